@@ -167,7 +167,7 @@ async fn read_and_decode(log: &dyn LogStore) -> anyhow::Result<u64> {
 async fn from_snapshot(store: &dyn Store, folded: &charter_control::Folded) -> anyhow::Result<f64> {
     let header = SnapshotHeader {
         format: Policy::SNAPSHOT_FORMAT,
-        code_version: charter_control::CODE_VERSION.to_owned(),
+        code_version: charter_policy::CODE_VERSION.to_owned(),
         log_id: folded.head.log_id,
         offset: folded.head.offset,
         hash: folded.head.hash,

@@ -156,7 +156,8 @@ pub struct Refusal {
 
 impl Refusal {
     /// Creates a refusal without a field or missing permissions.
-    pub(crate) fn new(code: Code, detail: impl Into<String>) -> Self {
+    /// Creates a refusal that concerns the command as a whole.
+    pub fn new(code: Code, detail: impl Into<String>) -> Self {
         Self {
             code,
             field: None,
@@ -168,7 +169,8 @@ impl Refusal {
     }
 
     /// Creates a refusal of one field.
-    pub(crate) fn for_field(code: Code, field: &str, detail: impl Into<String>) -> Self {
+    /// Creates a refusal that concerns one field of the command.
+    pub fn for_field(code: Code, field: &str, detail: impl Into<String>) -> Self {
         Self { field: Some(field.to_owned()), ..Self::new(code, detail) }
     }
 

@@ -5,107 +5,16 @@
 //! must not lose a key that exists nowhere else. After a restore without keys, the file has the only copies. If a new
 //! or restored installation was given the file of another one, the file holds that one's keys.
 
-use crate::{
-    backup_result::BackupResult,
-    control::{ControlPlane, Shared},
-    error::{CommandError, VersionNotReached},
-    operations::{OperationError, OperationHandle},
-    request::{Request, RequestMeta},
-};
-use async_trait::async_trait;
+use crate::{backup_port::{BackupWatch, Backups, CompletedBackup, KeyFileStatus}, backup_result::{BACKUP_OPERATION, BackupResult}, control::ControlPlane};
 use charter_commands::RecordBackup;
-use charter_events::{BackupTaken, Head, Timestamp, UserId};
+use charter_engine::{CommandError, OperationError, OperationHandle, Request, RequestMeta, VersionNotReached};
+use charter_events::{BackupTaken, UserId};
 use charter_policy::Caller;
-use charter_store::{BoxError, Operation, Store, StoreError, causes};
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicBool, AtomicU64, Ordering},
-    },
-    time::Duration,
-};
+use charter_store::{BoxError, Operation, StoreError, causes};
+use std::{sync::Arc, time::Duration};
 
-/// The `kind` of operations that are backups.
-pub const BACKUP_OPERATION: &str = "backup";
 /// How often progress is stored, and cancellation is checked.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
-
-/// The progress of a backup, and whether it must stop. The task that takes the backup shares it with the one that
-/// monitors it.
-#[derive(Debug, Default)]
-pub struct BackupWatch {
-    done: AtomicU64,
-    total: AtomicU64,
-    cancelled: AtomicBool,
-}
-
-impl BackupWatch {
-    /// Reports progress. Returns false if the backup must stop.
-    pub fn report(&self, done: u64, total: u64) -> bool {
-        self.done.store(done, Ordering::Relaxed);
-        self.total.store(total, Ordering::Relaxed);
-        !self.cancelled.load(Ordering::Relaxed)
-    }
-
-    /// Returns how much is done, and of how much.
-    pub fn progress(&self) -> (u64, u64) {
-        (self.done.load(Ordering::Relaxed), self.total.load(Ordering::Relaxed))
-    }
-
-    /// Makes the backup stop at its next progress report.
-    pub fn cancel(&self) {
-        self.cancelled.store(true, Ordering::Relaxed);
-    }
-
-    fn is_cancelled(&self) -> bool {
-        self.cancelled.load(Ordering::Relaxed)
-    }
-}
-
-/// A completed backup: written, read back and verified.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CompletedBackup {
-    /// The last event in the backup.
-    pub head: Head,
-    /// The backup file and the key file that were written.
-    pub result: BackupResult,
-}
-
-/// Whose keys the key file holds.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum KeyFileStatus {
-    /// It holds keys of this installation, or does not exist.
-    ThisInstallation {
-        /// The users whose key is in the file, but not in the store.
-        missing: Vec<UserId>,
-    },
-    /// It holds keys of another log, or of another history of this one.
-    OtherInstallation {
-        /// What shows this, as a text for people.
-        why: String,
-    },
-}
-
-/// The place where backups are written.
-///
-/// Errors are texts for people: from a store, from a file system, or because another process is writing there.
-#[async_trait]
-pub trait Backups: Send + Sync {
-    /// Takes a backup of a store. Also replaces the key file, unless that belongs to another installation.
-    async fn take(
-        &self,
-        store: Arc<dyn Store>,
-        now: Timestamp,
-        watch: Arc<BackupWatch>,
-    ) -> Result<CompletedBackup, BoxError>;
-
-    /// Returns whose keys the key file holds, and which of them the store lacks.
-    async fn key_file_status(&self, store: Arc<dyn Store>) -> Result<KeyFileStatus, BoxError>;
-
-    /// Replaces the key file, if there is one, with the keys in the store. Fails if the file belongs to another
-    /// installation.
-    async fn refresh_keys(&self, store: Arc<dyn Store>, now: Timestamp) -> Result<(), BoxError>;
-}
 
 /// Why a backup was not started.
 #[derive(Debug, thiserror::Error)]
@@ -185,10 +94,10 @@ impl ControlPlane {
         meta: RequestMeta,
     ) -> Result<Operation, BackupError> {
         let Some(backups) = self.inner.config.backups.clone() else { return Err(BackupError::NoFolder) };
-        let handle = self.begin_operation(BACKUP_OPERATION, "log", requested_by).await?;
-        let operation = self.operation(handle.id()).await?;
+        let handle = self.operations().begin(BACKUP_OPERATION, "log", requested_by).await?;
+        let operation = self.operations().get(handle.id()).await?;
         let control = self.clone();
-        self.inner.tasks.spawn(async move { control.run_backup(backups, requested_by, meta, handle).await });
+        self.spawn(async move { control.run_backup(backups, requested_by, meta, handle).await });
         Ok(operation)
     }
 
@@ -204,7 +113,7 @@ impl ControlPlane {
         watch: Arc<BackupWatch>,
     ) -> Result<BackupResult, BackupFailed> {
         self.require_no_key_lost(backups).await?;
-        let backup = backups.take(self.store(), self.inner.time(), Arc::clone(&watch)).await;
+        let backup = backups.take(self.store(), self.time(), Arc::clone(&watch)).await;
         let backup = backup.map_err(|error| {
             if watch.is_cancelled() { BackupFailed::Stopped } else { BackupFailed::Taking(error) }
         })?;
@@ -258,7 +167,7 @@ impl ControlPlane {
                 () = tokio::time::sleep(PROGRESS_INTERVAL) => {
                     let (done, total) = watch.progress();
                     let cancelled = handle.progress(done, total, "events written and checked").await.is_err();
-                    if cancelled || self.inner.stop.is_cancelled() {
+                    if cancelled || self.stop_signal().is_cancelled() {
                         watch.cancel();
                     }
                 }
@@ -282,7 +191,7 @@ impl ControlPlane {
             return Err(BackupFailed::NotRecorded { files: result.to_string(), error });
         }
         #[expect(clippy::cast_precision_loss, reason = "a gauge takes floats; seconds fit")]
-        let seconds = (self.inner.time().as_micros() / 1_000_000) as f64;
+        let seconds = (self.time().as_micros() / 1_000_000) as f64;
         metrics::gauge!("charter_last_backup_timestamp_seconds").set(seconds);
         Ok(result)
     }
@@ -309,32 +218,18 @@ impl ControlPlane {
     }
 }
 
-/// Whether the key file may still hold a key that was destroyed.
-#[derive(Debug)]
-pub(crate) struct KeyFileFlag(AtomicBool);
-
-impl KeyFileFlag {
-    /// Starts as true, because a user may have been erased while no server was running.
-    pub(crate) const fn new() -> Self {
-        Self(AtomicBool::new(true))
-    }
-
-    /// Records that a user was erased, by this server or another one.
-    pub(crate) fn mark_stale(&self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-}
-
 /// Removes destroyed keys from this server's key file. After a failure, the next round of housekeeping tries again.
-pub(crate) async fn refresh_keys(inner: &Arc<Shared>) {
+pub(crate) async fn refresh_keys(control: &ControlPlane) {
+    let inner = &control.inner;
     let Some(backups) = &inner.config.backups else { return };
-    if !inner.key_file.0.swap(false, Ordering::Relaxed) {
+    let mut renewed_at = inner.key_file_erasures.lock().await;
+    let erasures = control.accounts().erasures();
+    if renewed_at.replace(erasures) == Some(erasures) {
         return;
     }
-    let control = ControlPlane { inner: Arc::clone(inner) };
     let refreshed = match control.require_no_key_lost(backups.as_ref()).await {
         Ok(()) => {
-            let done = backups.refresh_keys(control.store(), inner.time()).await;
+            let done = backups.refresh_keys(control.store(), inner.engine.time()).await;
             done.map_err(BackupFailed::Taking)
         }
         Err(error) => Err(error),
@@ -348,7 +243,7 @@ pub(crate) async fn refresh_keys(inner: &Arc<Shared>) {
             tracing::warn!("the key file was not updated: {error}");
         }
         Err(error) => {
-            inner.key_file.mark_stale();
+            *renewed_at = None;
             tracing::warn!(error = %causes(&error), "the key file can't be updated: it may have keys of deleted users");
         }
     }

@@ -1,10 +1,12 @@
 //! The result of a completed backup: JSON for programs, a sentence for people. Must not know how a backup is taken.
 
-use crate::backup::BACKUP_OPERATION;
 use charter_events::{Hash, Offset};
 use charter_store::{Operation, OperationState, TABLE_TEXT_BYTES_MAX};
 use serde::{Deserialize, Serialize};
 use std::fmt;
+
+/// The `kind` of operations that are backups.
+pub const BACKUP_OPERATION: &str = "backup";
 
 /// A backup and the key file that belongs to it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,11 +1,8 @@
 //! Compares what users are allowed to do in two states: [`Policy::diff`], run on blocking threads, a few at a time.
 //! Must not check whether the caller is allowed to compare.
 
-use crate::{
-    as_of::HistoricalPolicy,
-    control::ControlPlane,
-    fair_share::{BlockingError, BlockingPool, ClientKey},
-};
+use crate::{as_of::HistoricalPolicy, control::ControlPlane};
+use charter_engine::{BlockingError, BlockingPool, ClientKey};
 use charter_events::Timestamp;
 use charter_policy::{Diff, DiffBounds, DiffFilter, DiffRow, Policy};
 use std::sync::Arc;
@@ -31,21 +28,17 @@ pub enum DiffError {
     Failed,
 }
 
-/// Limits how many comparisons run at the same time.
-pub(crate) struct Diffs(BlockingPool);
-
-impl Default for Diffs {
-    fn default() -> Self {
-        Self(BlockingPool::new(CONCURRENT_DIFFS_MAX, QUEUED_DIFFS_MAX))
-    }
+/// Creates the pool that limits how many comparisons run at the same time.
+pub(crate) fn pool() -> BlockingPool {
+    BlockingPool::new(CONCURRENT_DIFFS_MAX, QUEUED_DIFFS_MAX)
 }
 
 impl ControlPlane {
     /// Returns the newest policy, its head, and the time to evaluate questions at. All three are of one version,
     /// whatever is appended meanwhile.
     pub fn current(&self) -> HistoricalPolicy {
-        let state = self.inner.published.load();
-        let now = self.inner.time().max(state.head.recorded_at);
+        let state = self.state();
+        let now = self.time().max(state.head.recorded_at);
         HistoricalPolicy { policy: Arc::clone(&state.policy), now, head: state.head }
     }
 
@@ -81,7 +74,7 @@ impl ControlPlane {
     ) -> Result<Diff, DiffError> {
         let bounds = DiffBounds { rows_max, steps_max: DIFF_STEPS_MAX };
         let compare = move || before.0.diff_where(before.1, &after.0, after.1, &filter, bounds, &keep);
-        let compared = self.inner.diffs.0.run(client, self.inner.config.version_wait, compare).await;
+        let compared = self.inner.diffs.run(client, self.config().version_wait, compare).await;
         compared.map_err(|error| match error {
             BlockingError::Busy => DiffError::Busy,
             BlockingError::Failed(error) => {

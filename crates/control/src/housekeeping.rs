@@ -2,21 +2,13 @@
 //! credentials were last used. Decisions never wait for any of it. One server does this for all, but each stores the
 //! uses that it has seen.
 
-use crate::{
-    backup,
-    control::{ControlPlane, Shared},
-    error::CommandError,
-    identity,
-    log_follower::{self, with_timeout},
-    request::{Request, RequestMeta},
-    start, writer,
-};
-use charter_commands::{Command, EraseUser, ExpireGrants};
-use charter_events::{Timestamp, UserId, Via};
-use charter_policy::{Caller, UserStatus};
-use charter_store::{DELETE_ROWS_MAX, Leadership, SecretWrite, Task, causes};
-use std::{sync::Arc, time::Duration};
-use tokio::time::timeout;
+use crate::{backup, control::{ControlPlane, Shared}};
+use charter_commands::{Command, EraseUser, ExpireGrants, UpsertCoreCatalog};
+use charter_engine::{CommandError, Request};
+use charter_events::{Timestamp, UserId};
+use charter_policy::UserStatus;
+use charter_store::{DELETE_ROWS_MAX, SecretWrite, Task, causes};
+use std::{sync::atomic::Ordering, time::Duration};
 
 /// Idempotency records are kept for a day, and a little longer.
 const IDEMPOTENCY_RECORDS_KEPT_FOR: Duration = Duration::from_secs(25 * 3_600);
@@ -27,10 +19,8 @@ const ROUNDS_PER_CLEANUP: u32 = 30;
 /// The most accounts that one round erases.
 const ERASED_PER_ROUND_MAX: usize = 100;
 
-pub(crate) async fn run(inner: Arc<Shared>) {
-    let every = inner.config.housekeeping_every;
-    let stop = inner.stop.clone();
-    let control = ControlPlane { inner };
+pub(crate) async fn run(control: ControlPlane) {
+    let (every, stop) = (control.inner.config.housekeeping_every, control.stop_signal());
     let mut round: u32 = 0;
     while stop.run_until_cancelled(tokio::time::sleep(every)).await.is_some() {
         control.housekeeping(round.is_multiple_of(ROUNDS_PER_CLEANUP)).await;
@@ -43,20 +33,14 @@ impl ControlPlane {
     pub async fn housekeeping(&self, delete_old_rows: bool) {
         let inner = &self.inner;
         inner.historical_policies.remove_idle();
-        let _ = log_follower::follow_now(inner).await;
-        log_follower::record_unavailability(inner);
-        if inner.connectivity.is_failing() {
+        if !self.probe_store().await {
             return;
         }
-        // A successful read does not prove that writing works again.
-        if inner.health.is_store_suspect() {
-            writer::catch_up(inner).await;
-        }
-        identity::flush_last_uses(inner).await;
-        if inner.write_blocker().is_some() {
+        self.accounts().flush_last_uses().await;
+        if !self.accepts_commands() {
             return;
         }
-        if let Err(error) = start::bring_catalog_up_to_date(self).await {
+        if let Err(error) = bring_catalog_up_to_date(self).await {
             tracing::warn!(error = %causes(&error), "the core catalog can't be updated now");
         }
         if is_leader(inner).await {
@@ -67,7 +51,7 @@ impl ControlPlane {
             }
         }
         // Each server may have its own key file.
-        backup::refresh_keys(inner).await;
+        backup::refresh_keys(self).await;
     }
 
     /// Records expired grants, in commands of limited size.
@@ -84,7 +68,7 @@ impl ControlPlane {
 
     async fn erase_users(&self) {
         // An erasure can't be undone, so it waits until both clocks show that it is due.
-        let (policy, now) = (self.policy(), self.now().min(self.inner.config.clock.now()));
+        let (policy, now) = (self.policy(), self.now().min(self.config().clock.now()));
         let due = |user: &charter_policy::UserView<'_>| {
             user.status == UserStatus::AwaitingDeletion && user.erase_at.is_some_and(|at| at <= now)
         };
@@ -99,8 +83,7 @@ impl ControlPlane {
             ];
             match self.submit_as_system(EraseUser { user }.into(), secrets).await {
                 Ok(()) => {
-                    self.inner.profiles.evict(user);
-                    self.inner.key_file.mark_stale();
+                    self.accounts().forget(user);
                     overdue = overdue.saturating_sub(1);
                     erased += 1;
                 }
@@ -125,8 +108,7 @@ impl ControlPlane {
         secrets: Vec<SecretWrite>,
     ) -> Result<(), CommandError> {
         let name = command.name();
-        let request =
-            Request { secrets, ..Request::new(Caller::System, command, RequestMeta::new(Via::System)) };
+        let request = Request { secrets, ..Request::by_system(command) };
         match self.submit(request).await {
             Ok(_) => Ok(()),
             Err(error) => {
@@ -137,7 +119,7 @@ impl ControlPlane {
     }
 
     async fn delete_old_rows(&self) {
-        let now = self.inner.time();
+        let now = self.time();
         let store = &self.inner.store;
         while store
             .delete_idempotency_records_before(earlier(now, IDEMPOTENCY_RECORDS_KEPT_FOR))
@@ -155,34 +137,9 @@ impl ControlPlane {
 /// Whether this server leads housekeeping. If two servers both believe so, the second one finds nothing left to do.
 async fn is_leader(inner: &Shared) -> bool {
     let mut lead = inner.housekeeping_lead.lock().await;
-    let leads = ensure_leadership(inner, Task::Housekeeping, &mut lead).await;
+    let leads = inner.engine.ensure_leadership(Task::Housekeeping, &mut lead).await;
     metrics::gauge!("charter_housekeeping_leads").set(if leads { 1.0 } else { 0.0 });
     leads
-}
-
-/// Whether this server leads a task. Takes the leadership if no server has it.
-pub(crate) async fn ensure_leadership(
-    inner: &Shared,
-    task: Task,
-    lead: &mut Option<Box<dyn Leadership>>,
-) -> bool {
-    let wait = inner.config.store_wait;
-    if let Some(held) = lead.as_mut()
-        && !timeout(wait, held.is_held()).await.unwrap_or(false)
-    {
-        *lead = None;
-    }
-    if lead.is_none() {
-        match with_timeout(wait, "acquiring the leadership of a task", inner.store.acquire_leadership(task))
-            .await
-        {
-            Ok(taken) => *lead = taken,
-            Err(error) => {
-                tracing::warn!(?task, error = %causes(&error), "the leadership of a task can't be determined");
-            }
-        }
-    }
-    lead.is_some()
 }
 
 const fn is_full(rows: usize) -> bool {
@@ -191,4 +148,13 @@ const fn is_full(rows: usize) -> bool {
 
 fn earlier(now: Timestamp, duration: Duration) -> Timestamp {
     now.saturating_add_micros(-i64::try_from(duration.as_micros()).unwrap_or(i64::MAX))
+}
+
+/// Upgrades core's catalog to this build's, unless that was done before.
+pub(crate) async fn bring_catalog_up_to_date(control: &ControlPlane) -> Result<(), CommandError> {
+    if control.inner.catalog_due.load(Ordering::Relaxed) {
+        control.submit(Request::by_system(UpsertCoreCatalog {})).await?;
+        control.inner.catalog_due.store(false, Ordering::Relaxed);
+    }
+    Ok(())
 }

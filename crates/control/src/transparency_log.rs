@@ -8,23 +8,10 @@
 //! was folded: the signature covers what the log holds now. Hashes that are read again later must equal those in the
 //! tree. So a log that is changed under a running server is not served as if it were the signed one.
 
-use crate::{
-    control::{ControlPlane, Shared},
-    health::NotReady,
-};
-use charter_events::{Head, LogId, Offset};
-use charter_store::{
-    Fault, FaultKind, InstallationSecrets, StoreError, causes,
-    chain::{self, Verifier, write_record},
-    merkle::{
-        Checkpoint, InclusionProof, Nodes, ProofError, SignedNote, Signer, TILE_WIDTH, TileId, Tree, origin,
-        read::{self, ReadError},
-    },
-};
-use std::{
-    sync::{Arc, PoisonError, RwLock},
-    time::Instant,
-};
+use charter_engine::Engine;
+use charter_events::{Head, Offset};
+use charter_store::{Fault, FaultKind, InstallationSecrets, Store, StoreError, causes, chain::{self, Verifier, write_record}, merkle::{Checkpoint, InclusionProof, Nodes, ProofError, SignedNote, Signer, TILE_WIDTH, TileId, Tree, origin, read::{self, ReadError}}};
+use std::{sync::{Arc, PoisonError, RwLock}, time::{Duration, Instant}};
 
 /// How many events are read and verified at once. Other tasks get a turn between two pages.
 const PAGE_EVENTS_MAX: usize = 1_000;
@@ -62,7 +49,9 @@ pub struct SignedCheckpoint {
 }
 
 /// The tree as far as it is built, and the newest checkpoint.
-pub(crate) struct TransparencyLog {
+pub struct TransparencyLog {
+    engine: Engine,
+    store: Arc<dyn Store>,
     signer: Signer,
     state: RwLock<TreeState>,
 }
@@ -77,12 +66,18 @@ struct TreeState {
 
 impl TransparencyLog {
     /// Creates the empty tree of a log. It signs with the key of the installation.
-    pub(crate) fn new(log_id: LogId, secrets: &InstallationSecrets) -> Result<Self, StoreError> {
+    pub(crate) fn new(engine: &Engine, secrets: &InstallationSecrets) -> Result<Self, StoreError> {
+        let log_id = engine.log_id();
         let missing =
             || Fault::new(Offset::ZERO, FaultKind::File("the signing key for checkpoints is missing".into()));
         let key = secrets.signing_key.as_ref().ok_or_else(missing)?;
         let state = TreeState { tree: Arc::default(), verifier: Verifier::from_start(log_id), signed: None };
-        Ok(Self { signer: Signer::new(&origin(log_id), key), state: RwLock::new(state) })
+        Ok(Self {
+            engine: engine.clone(),
+            store: engine.store(),
+            signer: Signer::new(&origin(log_id), key),
+            state: RwLock::new(state),
+        })
     }
 
     fn load(&self) -> TreeState {
@@ -101,20 +96,19 @@ impl TransparencyLog {
 }
 
 /// Updates the tree until the server stops, or the log is found damaged.
-pub(crate) async fn run(inner: Arc<Shared>) {
-    let every = inner.config.checkpoint_every;
+pub(crate) async fn run(log: Arc<TransparencyLog>, every: Duration) {
     let started_at = Instant::now();
     let task = async {
         loop {
-            let first = inner.transparency_log.load().signed.is_none();
-            match grow(&inner).await {
+            let first = log.load().signed.is_none();
+            match grow(&log).await {
                 Ok(size) if first && size > 0 => {
                     tracing::info!(events = size, took = ?started_at.elapsed(), "the tree of the log is built");
                 }
                 Ok(_) => {}
                 Err(StoreError::Damaged(fault)) => {
                     tracing::error!(error = %causes(&fault), "the tree of the log can't be built");
-                    inner.health.fail(NotReady::Damaged { offset: fault.offset });
+                    log.engine.report_damage(fault.offset);
                     return;
                 }
                 Err(error) => tracing::warn!(error = %causes(&error), "the tree of the log can't be updated"),
@@ -122,53 +116,51 @@ pub(crate) async fn run(inner: Arc<Shared>) {
             tokio::time::sleep(every).await;
         }
     };
-    inner.stop.run_until_cancelled(task).await;
+    log.engine.stop_signal().run_until_cancelled(task).await;
 }
 
 /// Adds what was published since the last call, and signs a checkpoint if there was anything. Returns the size.
-async fn grow(inner: &Shared) -> Result<u64, StoreError> {
-    let head = inner.published.load().head;
+async fn grow(log: &TransparencyLog) -> Result<u64, StoreError> {
+    let head = log.engine.state().head;
     let size = head.offset.get();
     loop {
-        let TreeState { mut verifier, .. } = inner.transparency_log.load();
+        let TreeState { mut verifier, .. } = log.load();
         let at = verifier.head().offset;
         if at >= head.offset {
             break;
         }
         let limit = usize::try_from(size - at.get()).unwrap_or(usize::MAX).min(PAGE_EVENTS_MAX);
-        let page = inner.store.read(at, limit).await?;
+        let page = log.store.read(at, limit).await?;
         if page.is_empty() {
             return Err(Fault::new(at.plus(1).unwrap_or(Offset::MAX), FaultKind::Missing).into());
         }
         for event in page.iter().take(limit) {
             verifier.next(event)?;
         }
-        inner.transparency_log.update(|state| {
+        log.update(|state| {
             let tree = Arc::make_mut(&mut state.tree);
             page.iter().take(limit).for_each(|event| tree.push(event.hash));
             state.verifier = verifier;
         });
         tokio::task::yield_now().await;
     }
-    let signed = inner.transparency_log.load().signed.map_or(0, |signed| signed.checkpoint.size);
+    let signed = log.load().signed.map_or(0, |signed| signed.checkpoint.size);
     if signed != size {
-        if inner.transparency_log.load().verifier.head().hash != head.hash {
+        if log.load().verifier.head().hash != head.hash {
             return Err(Fault::new(head.offset, FaultKind::HeadMismatch).into());
         }
-        let root = inner.transparency_log.load().tree.root();
+        let root = log.load().tree.root();
         let checkpoint = Checkpoint { origin: origin(head.log_id), size, root };
-        let note = checkpoint.sign(&inner.transparency_log.signer);
-        inner
-            .transparency_log
-            .update(|state| state.signed = Some(Arc::new(SignedCheckpoint { checkpoint, note })));
+        let note = checkpoint.sign(&log.signer);
+        log.update(|state| state.signed = Some(Arc::new(SignedCheckpoint { checkpoint, note })));
     }
     Ok(size)
 }
 
-impl ControlPlane {
+impl TransparencyLog {
     /// Returns the public key that verifies the checkpoints of this log: `<name>+<id>+<base64>`.
     pub fn verifier_key(&self) -> String {
-        self.inner.transparency_log.signer.verifier_key().to_string()
+        self.signer.verifier_key().to_string()
     }
 
     /// Returns the newest checkpoint. A new one is signed about once a second while the log grows.
@@ -176,7 +168,7 @@ impl ControlPlane {
     /// # Errors
     /// [`TreeError::NotBuilt`].
     pub fn checkpoint(&self) -> Result<Arc<SignedCheckpoint>, TreeError> {
-        self.inner.transparency_log.signed().map(|(_, signed)| signed)
+        self.signed().map(|(_, signed)| signed)
     }
 
     /// Returns the hashes of a tile, or its entries, each after its length in two bytes (C2SP `tlog-tiles`). An entry
@@ -185,7 +177,7 @@ impl ControlPlane {
     /// # Errors
     /// [`TreeError`].
     pub async fn tile(&self, tile: TileId) -> Result<Vec<u8>, TreeError> {
-        let (tree, signed) = self.inner.transparency_log.signed()?;
+        let (tree, signed) = self.signed()?;
         let size = signed.checkpoint.size;
         if tile.leaves().is_none_or(|(_, end)| end > size) {
             return Err(TreeError::Beyond { size });
@@ -203,7 +195,7 @@ impl ControlPlane {
     }
 
     async fn leaves(&self, tree: &Tree, tile: u64) -> Result<Vec<charter_events::Hash>, TreeError> {
-        match read::leaves(self.inner.store.as_ref(), tree, tile).await {
+        match read::leaves(self.store.as_ref(), tree, tile).await {
             Ok(leaves) => Ok(leaves),
             Err(error) => Err(self.to_tree_error(error).await),
         }
@@ -211,12 +203,12 @@ impl ControlPlane {
 
     async fn entries(&self, tree: &Tree, tile: TileId) -> Result<Vec<u8>, TreeError> {
         let leaves = self.leaves(tree, tile.index).await?;
-        let log_id = self.log_id();
+        let log_id = self.engine.log_id();
         let mut at = tile.index.checked_mul(TILE_WIDTH).and_then(Offset::new).unwrap_or(Offset::MAX);
         let mut left = leaves.iter().take(usize::try_from(tile.width).unwrap_or(usize::MAX)).peekable();
         let mut entries = Vec::new();
         while left.peek().is_some() {
-            let page = self.inner.store.read(at, left.len()).await?;
+            let page = self.store.read(at, left.len()).await?;
             let next = at.plus(1).unwrap_or(Offset::MAX);
             if page.is_empty() {
                 return Err(self.damaged(next));
@@ -241,11 +233,11 @@ impl ControlPlane {
     /// # Errors
     /// [`TreeError`].
     pub async fn prove(&self, offset: Offset) -> Result<InclusionProof, TreeError> {
-        let (tree, signed) = self.inner.transparency_log.signed()?;
+        let (tree, signed) = self.signed()?;
         let size = signed.checkpoint.size;
         let index = offset.get().checked_sub(1).filter(|index| *index < size);
         let index = index.ok_or(TreeError::Beyond { size })?;
-        let store = self.inner.store.as_ref();
+        let store = self.store.as_ref();
         let proven = read::inclusion(store, &tree, index, size).await;
         let (leaf, path) = match proven {
             Ok(proven) => proven,
@@ -254,11 +246,11 @@ impl ControlPlane {
         let before = Offset::new(index).unwrap_or(Offset::MAX);
         let event = store.read(before, 1).await?.into_iter().next();
         let is_unchanged = |event: &charter_events::StoredEvent| {
-            event.hash == leaf && chain::hash(self.log_id(), event) == leaf
+            event.hash == leaf && chain::hash(self.engine.log_id(), event) == leaf
         };
         let event = event.filter(is_unchanged).ok_or_else(|| self.damaged(offset))?;
         let mut record = Vec::new();
-        write_record(self.log_id(), &event, &mut record);
+        write_record(self.engine.log_id(), &event, &mut record);
         Ok(InclusionProof { record, index, path, note: signed.note.clone() })
     }
 
@@ -277,9 +269,9 @@ impl ControlPlane {
     async fn first_damaged(&self, from: Offset) -> Offset {
         let before = Offset::new(from.get().saturating_sub(2)).unwrap_or(Offset::ZERO);
         let width = usize::try_from(TILE_WIDTH).unwrap_or(usize::MAX).saturating_add(1);
-        let Ok(page) = self.inner.store.read(before, width).await else { return from };
+        let Ok(page) = self.store.read(before, width).await else { return from };
         let Some(first) = page.first() else { return from };
-        let head = Head { offset: before, hash: first.prev_hash, ..chain::empty(self.log_id()) };
+        let head = Head { offset: before, hash: first.prev_hash, ..chain::empty(self.engine.log_id()) };
         let mut verifier = Verifier::from_head(head);
         let fault = page.iter().find_map(|event| verifier.next(event).err());
         fault.map_or(from, |fault| fault.offset.max(from))
@@ -288,7 +280,7 @@ impl ControlPlane {
     /// The log differs from what the tree was built from. Reports this, so that commands are refused.
     fn damaged(&self, offset: Offset) -> TreeError {
         tracing::error!(%offset, "the log differs from a signed checkpoint");
-        self.inner.health.fail(NotReady::Damaged { offset });
+        self.engine.report_damage(offset);
         TreeError::Damaged { offset }
     }
 }

@@ -3,13 +3,9 @@
 //!
 //! Must not decide whether a command can be undone. The commands do, at the head of the log like for everything else.
 
-use crate::{
-    as_of::AsOfError,
-    control::ControlPlane,
-    error::CommandError,
-    request::{Receipt, Request, RequestMeta},
-};
+use crate::{control::ControlPlane, replays::AsOfError};
 use charter_commands::{Code, NotUndoable, Refusal, UNDO_EVENTS_MAX, Undo};
+use charter_engine::{CommandError, Receipt, Request, RequestMeta};
 use charter_events::{
     DecodeError, Event, Offset, PermissionKey, Scope, StoredEvent, envelope::REASON_BYTES_MAX,
 };
@@ -140,7 +136,7 @@ impl ControlPlane {
         loop {
             let page = self.inner.store.read(undo.last_observed(), READ_EVENTS_MAX).await?;
             let seen = undo.last_observed();
-            observe_events(undo, &page)
+            undo.observe_stored(&page)
                 .map_err(|(offset, source)| UndoError::Unreadable { offset, source })?;
             if undo.last_observed() == seen {
                 return Ok(());
@@ -203,20 +199,6 @@ fn decode(stored: &StoredEvent) -> Result<Event, UndoError> {
     stored.decode().map_err(|source| UndoError::Unreadable { offset: stored.offset, source })
 }
 
-/// Passes events to an undo. Those that it has seen already, and those that don't follow, have no effect.
-///
-/// # Errors
-/// The event that this build can't read.
-pub(crate) fn observe_events(undo: &mut Undo, events: &[StoredEvent]) -> Result<(), (Offset, DecodeError)> {
-    for stored in events {
-        if stored.offset <= undo.last_observed() {
-            continue;
-        }
-        undo.observe(stored.offset, &stored.decode().map_err(|error| (stored.offset, error))?);
-    }
-    Ok(())
-}
-
 /// Returns the reason to record. The log has no other place for which command was undone.
 ///
 /// # Errors
@@ -229,14 +211,7 @@ fn recorded_reason(first: Offset, given: Option<&str>) -> Result<String, Command
         let detail = format!(
             "at most {bytes_left} bytes: `{prefix}` is added before it, and the limit is {REASON_BYTES_MAX}"
         );
-        return Err(CommandError::Refused(Refusal {
-            code: Code::LimitExceeded,
-            field: Some("reason".to_owned()),
-            detail,
-            missing: Vec::new(),
-            more: false,
-            objects: Vec::new(),
-        }));
+        return Err(CommandError::Refused(Refusal::for_field(Code::LimitExceeded, "reason", detail)));
     }
     Ok(prefix + why)
 }

@@ -4,7 +4,7 @@
 use crate::{api::Api, error::FollowerError, shared::Shared};
 use async_trait::async_trait;
 use charter_events::{Head, Offset, StoredEvent, Timestamp};
-use charter_policy::Policy;
+use charter_policy::{CODE_VERSION, Policy};
 use charter_store::{
     Append, IdempotencyKey, IdempotencyRecord, LogStore, SkippedSnapshot, Snapshot, SnapshotFilter,
     SnapshotHeader, SnapshotSearch, StoreError, chain, snapshot_files::SnapshotFiles,
@@ -17,9 +17,6 @@ use std::{
     },
 };
 use tokio_util::sync::CancellationToken;
-
-/// Snapshots of other builds are not read, because those may apply events differently.
-const CODE_VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("CHARTER_FOLD"));
 
 /// Returns the newest snapshot that belongs to the server's log, and the log's head at its version.
 pub(crate) async fn newest(

@@ -156,7 +156,7 @@ impl EventStream {
             return Err("the database can't be reached");
         }
         let policy = self.control.policy();
-        if !self.control.is_still_valid(&self.authenticated).await {
+        if !self.control.accounts().is_still_valid(&self.authenticated).await {
             return Err("your session or token is no longer valid");
         }
         match policy.at(self.control.now()).require(&self.caller, &self.key, Scope::Global) {

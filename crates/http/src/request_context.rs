@@ -353,8 +353,8 @@ impl AuthenticatedRequest {
     pub(crate) fn find_user(&self, text: &str) -> Option<UserId> {
         let control = &self.app.control;
         match self.as_of {
-            None => control.resolve_user(&self.policy, text),
-            Some(_) => control.resolve_historical_user(&self.policy, text),
+            None => control.accounts().resolve_user(&self.policy, text),
+            Some(_) => control.accounts().resolve_historical_user(&self.policy, text),
         }
     }
 
@@ -408,7 +408,7 @@ impl AuthenticatedRequest {
     /// # Errors
     /// 401, if the credential is no longer valid; 400 with the header's name, if a header is invalid.
     pub(crate) async fn meta(&self, body: Hash) -> Result<RequestMeta, Problem> {
-        if !self.app.control.is_still_valid(&self.authenticated).await {
+        if !self.app.control.accounts().is_still_valid(&self.authenticated).await {
             return Err(Problem::invalid_token());
         }
         Ok(self.context.meta(body)?.with_credential_check(&self.authenticated))

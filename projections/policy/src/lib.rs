@@ -55,3 +55,7 @@ pub type Because = DecisionReason;
 /// The former name of [`AllowedUser`].
 #[deprecated(note = "renamed to `AllowedUser`")]
 pub type Holder = AllowedUser;
+
+/// The version of the code that folds events: the package version, and a hash of its sources. Another build may fold
+/// differently, so its snapshots are not read.
+pub const CODE_VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("CHARTER_FOLD"));

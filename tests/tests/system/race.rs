@@ -8,7 +8,7 @@ use charter_commands::{
 };
 use charter_control::{
     Clock, Config, Freshness, Request, RequestMeta, SystemClock,
-    failpoints::race::{Racer, interleave, orders},
+    race::{Racer, interleave, orders},
 };
 use charter_events::{Subject, UserId, Via};
 use charter_policy::{Caller, Policy};
@@ -38,12 +38,11 @@ impl SharedDatabase {
     }
 
     async fn racer(&self) -> Racer {
-        let config = Config {
-            follow_every: Some(Duration::from_millis(10)),
-            lease_renew_every: Duration::from_millis(100),
-            verify_every: None,
-            ..Config::default()
-        };
+        let config = Config::default().with(|config| {
+            config.engine.follow_every = Some(Duration::from_millis(10));
+            config.engine.lease_renew_every = Duration::from_millis(100);
+            config.engine.verify_every = None;
+        });
         let store: Arc<dyn Store> = self.store().await;
         Racer::start(store, config).await.unwrap()
     }

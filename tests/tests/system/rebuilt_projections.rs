@@ -50,16 +50,15 @@ async fn append(store: &dyn Store, steps: &[Step]) {
 }
 
 fn config(seed: u64) -> Config {
-    Config {
-        clock: Arc::new(FixedClock),
-        follow_every: Some(Duration::from_millis(5)),
+    Config::default().with(|config| {
+        config.engine.clock = Arc::new(FixedClock);
+        config.engine.follow_every = Some(Duration::from_millis(5));
         // The history contains the expiry of its grants already.
-        housekeeping_every: Duration::from_secs(24 * 60 * 60),
-        verify_every: None,
-        tables_batch_events_max: 1 + usize::try_from(seed % 3).unwrap() * 700,
-        tables_poll_every: Duration::from_millis(50),
-        ..Config::default()
-    }
+        config.housekeeping_every = Duration::from_secs(24 * 60 * 60);
+        config.engine.verify_every = None;
+        config.projector.tables_batch_events_max = 1 + usize::try_from(seed % 3).unwrap() * 700;
+        config.projector.tables_poll_every = Duration::from_millis(50);
+    })
 }
 
 /// Whether the active generation of every projection has reached the head of the log.

@@ -55,7 +55,10 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         }
     })?;
     // Only run this command: create no setup code and verify nothing in the background.
-    let config = Config { create_setup_code: false, verify_every: None, ..Config::default() };
+    let config = Config::default().with(|config| {
+        config.create_setup_code = false;
+        config.engine.verify_every = None;
+    });
     let control = ControlPlane::start(opened.store.clone(), config).await?.control;
     let password = password.map(|p| SecretText::new(p.into_inner()));
     let recovered = recover(app, &control, &args, password).await;
@@ -75,7 +78,7 @@ async fn recover(
     args: &Args,
     password: Option<SecretText>,
 ) -> Outcome<&'static str> {
-    let existing = control.user_by_username(&control.policy(), args.username.as_str());
+    let existing = control.accounts().user_by_username(&control.policy(), args.username.as_str());
     let was_one = existing.is_some_and(|user| control.policy().is_administrator(user, now()));
     if let Some(user) = existing {
         app.out.note(&format!("Found the user {} ({user}).", args.username));
@@ -96,7 +99,11 @@ async fn recover(
         }),
     };
     let meta = RequestMeta { reason: app.reason(), ..RequestMeta::new(Via::Cli) };
-    control.recover_administrator(target, password, meta).await.map_err(|error| refused(&error))?;
+    control
+        .accounts()
+        .recover_administrator(target, password, meta)
+        .await
+        .map_err(|error| refused(&error))?;
     Ok(match existing {
         Some(_) if was_one => "was already an administrator",
         Some(_) => "is an administrator again",

@@ -20,7 +20,7 @@ use crate::{
     command::Decide,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, Offset, Timestamp};
+use charter_events::{DecodeError, Event, Offset, StoredEvent, Timestamp};
 use charter_policy::Policy;
 use std::collections::BTreeMap;
 
@@ -53,6 +53,20 @@ impl UndoableEvent {
 }
 
 impl Undo {
+    /// Passes events to an undo. Those that it has seen already, and those that don't follow, have no effect.
+    ///
+    /// # Errors
+    /// The event that this build can't read.
+    pub fn observe_stored(&mut self, events: &[StoredEvent]) -> Result<(), (Offset, DecodeError)> {
+        for stored in events {
+            if stored.offset <= self.last_observed() {
+                continue;
+            }
+            self.observe(stored.offset, &stored.decode().map_err(|error| (stored.offset, error))?);
+        }
+        Ok(())
+    }
+
     /// Prepares the undo of a command from the state just before it. `events` are all events of the command, the first
     /// at offset `first`; at most [`UNDO_EVENTS_MAX`].
     ///

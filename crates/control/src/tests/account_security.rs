@@ -29,25 +29,28 @@ async fn old_session_changes_address_only_with_password() {
     let (_, auth) = sign_in(&fixture, "root").await;
     let control = &fixture.control;
     let change_address = || {
-        control.edit_user(
+        control.accounts().edit_user(
             root.clone(),
             user,
             address("other@example.org"),
             meta().with_credential_check(&auth),
         )
     };
-    assert_eq!(code(control.require_recent_sign_in(&auth, None).await), "done");
+    assert_eq!(code(control.accounts().require_recent_sign_in(&auth, None).await), "done");
     fixture.clock.advance(Duration::from_secs(601));
-    assert_eq!(code(control.require_recent_sign_in(&auth, None).await), "recent_sign_in_required");
+    assert_eq!(code(control.accounts().require_recent_sign_in(&auth, None).await), "recent_sign_in_required");
     assert_eq!(
         code(change_address().await),
         "recent_sign_in_required",
         "password reset links are sent there"
     );
-    assert_eq!(code(control.require_recent_sign_in(&auth, Some(&secret("a guess"))).await), "wrong_secret");
-    assert_eq!(code(control.require_recent_sign_in(&auth, Some(&secret(PASSWORD))).await), "done");
+    assert_eq!(
+        code(control.accounts().require_recent_sign_in(&auth, Some(&secret("a guess"))).await),
+        "wrong_secret"
+    );
+    assert_eq!(code(control.accounts().require_recent_sign_in(&auth, Some(&secret(PASSWORD))).await), "done");
     let (_, auth) = sign_in(&fixture, "root").await;
-    let changed = control.edit_user(
+    let changed = control.accounts().edit_user(
         root.clone(),
         user,
         address("other@example.org"),
@@ -61,10 +64,10 @@ async fn token_changes_no_address_or_identity_of_its_user() {
     let (fixture, _, root) = set_up_with_mail(|_| {}).await;
     let user = root.user().unwrap();
     let new = NewToken { user, name: shown("an hour"), expires_at: None, permissions: None };
-    let token = fixture.control.issue_token(root.clone(), new, meta()).await.unwrap();
-    let auth = fixture.control.authenticate(token.secret.expose()).await.unwrap();
+    let token = fixture.control.accounts().issue_token(root.clone(), new, meta()).await.unwrap();
+    let auth = fixture.control.accounts().authenticate(token.secret.expose()).await.unwrap();
     let (head, caller) = (fixture.control.head(), || auth.caller.clone());
-    let changed = fixture.control.edit_user(
+    let changed = fixture.control.accounts().edit_user(
         caller(),
         user,
         address("other@example.org"),
@@ -73,8 +76,12 @@ async fn token_changes_no_address_or_identity_of_its_user() {
     assert_eq!(code(changed.await), "recent_sign_in_required");
     let identity =
         Identity { issuer: "https://id.example.org".parse().unwrap(), subject: "7".parse().unwrap() };
-    let linked =
-        fixture.control.set_identity(caller(), user, Some(identity), meta().with_credential_check(&auth));
+    let linked = fixture.control.accounts().set_identity(
+        caller(),
+        user,
+        Some(identity),
+        meta().with_credential_check(&auth),
+    );
     assert_eq!(code(linked.await), "recent_sign_in_required");
     assert_eq!(fixture.control.head(), head);
 }
@@ -85,13 +92,13 @@ async fn own_password_change_needs_current_password() {
     let user = root.user().unwrap();
     let head = fixture.control.head();
     let new = secret("another good password");
-    let reset = fixture.control.reset_password(root.clone(), user, &new, meta()).await;
+    let reset = fixture.control.accounts().reset_password(root.clone(), user, &new, meta()).await;
     assert_eq!(code(reset), "current_password_required");
     // Nor can they create a reset link for themselves.
-    let link = fixture.control.send_reset_link(root.clone(), user, meta()).await;
+    let link = fixture.control.accounts().send_reset_link(root.clone(), user, meta()).await;
     assert_ne!(code(link), "done");
     assert_eq!(fixture.control.head(), head);
-    assert!(fixture.control.sign_in("root", secret(PASSWORD)).await.is_ok());
+    assert!(fixture.control.accounts().sign_in("root", secret(PASSWORD)).await.is_ok());
 }
 
 #[tokio::test]
@@ -99,20 +106,20 @@ async fn changed_address_invalidates_sent_links() {
     let (fixture, mail_server, root) = set_up_with_mail(|_| {}).await;
     let control = &fixture.control;
     let alice = create_user(&fixture, &root, "alice").await;
-    control.request_password_reset("alice").unwrap();
+    control.accounts().request_password_reset("alice").unwrap();
     let reset = secret_in(&mail_server.email(0).await);
-    let bob = control.invite(root.clone(), test_profile("bob"), meta()).await.unwrap().user;
+    let bob = control.accounts().invite(root.clone(), test_profile("bob"), meta()).await.unwrap().user;
     let invitation = secret_in(&mail_server.email(1).await);
     let other_name = ProfilePatch { display_name: Some(Some(shown("Alice"))), ..ProfilePatch::default() };
-    control.edit_user(root.clone(), alice, other_name, meta()).await.unwrap();
+    control.accounts().edit_user(root.clone(), alice, other_name, meta()).await.unwrap();
     for user in [alice, bob] {
         let changed = address(&format!("{user}@example.org"));
-        control.edit_user(root.clone(), user, changed, meta()).await.unwrap();
+        control.accounts().edit_user(root.clone(), user, changed, meta()).await.unwrap();
     }
     let new = secret("another good password");
-    assert_eq!(code(control.reset_password_with_link(&reset, &new, meta()).await), "invalid_link");
+    assert_eq!(code(control.accounts().reset_password_with_link(&reset, &new, meta()).await), "invalid_link");
     let acceptance = InvitationAcceptance { secret: invitation, password: new, display_name: None };
-    assert_eq!(code(control.accept_invitation(acceptance, meta()).await), "invalid_link");
+    assert_eq!(code(control.accounts().accept_invitation(acceptance, meta()).await), "invalid_link");
 }
 
 /// Starts another server of the same installation, with changed settings.
@@ -131,40 +138,53 @@ async fn password_users_setting_restricts_use_and_reset() {
     let new = || secret("another good password");
 
     let named = |name: &str| PasswordUsers::Administrators(vec![name.parse().unwrap()]);
-    let control = start_with(&fixture, |config| config.password_users = named("root")).await;
-    assert!(control.an_administrator_can_sign_in());
-    assert!(control.sign_in("root", secret(PASSWORD)).await.is_ok());
-    assert_eq!(control.sign_in("alice", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
-    assert_eq!(code(control.reset_password(root.clone(), alice, &new(), meta()).await), "passwords_off");
+    let control = start_with(&fixture, |config| config.accounts.password_users = named("root")).await;
+    assert!(control.accounts().an_administrator_can_sign_in());
+    assert!(control.accounts().sign_in("root", secret(PASSWORD)).await.is_ok());
     assert_eq!(
-        code(control.change_password(&before, &secret(PASSWORD), &new(), meta()).await),
+        control.accounts().sign_in("alice", secret(PASSWORD)).await.unwrap_err(),
+        SignInError::Refused
+    );
+    assert_eq!(
+        code(control.accounts().reset_password(root.clone(), alice, &new(), meta()).await),
+        "passwords_off"
+    );
+    assert_eq!(
+        code(control.accounts().change_password(&before, &secret(PASSWORD), &new(), meta()).await),
         "passwords_off"
     );
 
     // A named user who is no administrator can't sign in either.
-    let control = start_with(&fixture, |config| config.password_users = named("alice")).await;
-    assert!(!control.an_administrator_can_sign_in());
-    assert_eq!(control.sign_in("alice", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
+    let control = start_with(&fixture, |config| config.accounts.password_users = named("alice")).await;
+    assert!(!control.accounts().an_administrator_can_sign_in());
+    assert_eq!(
+        control.accounts().sign_in("alice", secret(PASSWORD)).await.unwrap_err(),
+        SignInError::Refused
+    );
 
-    let control = start_with(&fixture, |config| config.password_users = PasswordUsers::None).await;
-    assert!(!control.an_administrator_can_sign_in());
-    assert_eq!(control.sign_in("root", secret(PASSWORD)).await.unwrap_err(), SignInError::PasswordsOff);
+    let control = start_with(&fixture, |config| config.accounts.password_users = PasswordUsers::None).await;
+    assert!(!control.accounts().an_administrator_can_sign_in());
+    assert_eq!(
+        control.accounts().sign_in("root", secret(PASSWORD)).await.unwrap_err(),
+        SignInError::PasswordsOff
+    );
 }
 
 #[tokio::test]
 async fn idle_session_ends_and_used_one_continues() {
     let (fixture, root) = set_up().await;
-    let control = start_with(&fixture, |config| config.session_idle = Duration::from_secs(3_600)).await;
-    let idle = control.sign_in("root", secret(PASSWORD)).await.unwrap().secret;
-    let used = control.sign_in("root", secret(PASSWORD)).await.unwrap().secret;
+    let control =
+        start_with(&fixture, |config| config.accounts.session_idle = Duration::from_secs(3_600)).await;
+    let idle = control.accounts().sign_in("root", secret(PASSWORD)).await.unwrap().secret;
+    let used = control.accounts().sign_in("root", secret(PASSWORD)).await.unwrap().secret;
     let user = root.user().unwrap();
     for _ in 0..4 {
         fixture.clock.advance(Duration::from_secs(1_200));
-        assert_eq!(control.authenticate(used.expose()).await.map(|auth| auth.user), Ok(user));
+        assert_eq!(control.accounts().authenticate(used.expose()).await.map(|auth| auth.user), Ok(user));
     }
-    assert_eq!(control.authenticate(idle.expose()).await.unwrap_err(), AuthError::Ended);
+    assert_eq!(control.accounts().authenticate(idle.expose()).await.unwrap_err(), AuthError::Ended);
     control.housekeeping(false).await;
-    assert_eq!(control.sessions(user).await.unwrap().len(), 1);
+    assert_eq!(control.accounts().sessions(user).await.unwrap().len(), 1);
 }
 
 #[tokio::test]
@@ -172,8 +192,13 @@ async fn security_changes_are_notified_by_email() {
     let (fixture, mail_server, root) = set_up_with_mail(|_| {}).await;
     let alice = create_user(&fixture, &root, "alice").await;
     let new = NewToken { user: alice, name: shown("backup job"), expires_at: None, permissions: None };
-    fixture.control.issue_token(Caller::of(alice), new, meta()).await.unwrap();
-    fixture.control.edit_user(root.clone(), alice, address("new@example.org"), meta()).await.unwrap();
+    fixture.control.accounts().issue_token(Caller::of(alice), new, meta()).await.unwrap();
+    fixture
+        .control
+        .accounts()
+        .edit_user(root.clone(), alice, address("new@example.org"), meta())
+        .await
+        .unwrap();
     let notices = mail_server.notices(3).await;
     let find = |to: &str, text: &str| {
         notices.iter().any(|email| email.to == to && email.text.expose().contains(text))
@@ -193,8 +218,8 @@ async fn own_changes_are_limited_for_each_user() {
         let control = fixture.control.clone();
         async move {
             let new = NewToken { user, name: shown("ci"), expires_at: None, permissions: None };
-            let issued = control.issue_token(Caller::of(user), new, meta()).await?;
-            control.revoke_token(Caller::of(user), issued.token, meta()).await
+            let issued = control.accounts().issue_token(Caller::of(user), new, meta()).await?;
+            control.accounts().revoke_token(Caller::of(user), issued.token, meta()).await
         }
     };
     let mut pairs = 0;
@@ -219,11 +244,12 @@ async fn ending_no_sessions_appends_no_event() {
     let (fixture, root) = set_up().await;
     let alice = create_user(&fixture, &root, "alice").await;
     let head = fixture.control.head();
-    let ended = fixture.control.end_sessions(Caller::of(alice), alice, meta()).await.unwrap();
+    let ended = fixture.control.accounts().end_sessions(Caller::of(alice), alice, meta()).await.unwrap();
     assert_eq!((ended.last, fixture.control.head()), (head.offset, head));
-    let of_other_user = fixture.control.end_sessions(Caller::of(alice), root.user().unwrap(), meta()).await;
+    let of_other_user =
+        fixture.control.accounts().end_sessions(Caller::of(alice), root.user().unwrap(), meta()).await;
     assert_eq!(code(of_other_user), "forbidden");
     sign_in(&fixture, "alice").await;
-    fixture.control.end_sessions(Caller::of(alice), alice, meta()).await.unwrap();
+    fixture.control.accounts().end_sessions(Caller::of(alice), alice, meta()).await.unwrap();
     assert_ne!(fixture.control.head(), head);
 }

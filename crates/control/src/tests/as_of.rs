@@ -5,10 +5,10 @@ use super::{
     fixture::{Fixture, ManualClock, group, meta, quiet_config, start},
     identity::{create_user, set_up},
 };
-use crate::{AsOfError, ClientKey, Config, ControlPlane, ProfilePatch, snapshots::CODE_VERSION};
+use crate::{AsOfError, ClientKey, Config, ControlPlane, ProfilePatch};
 use charter_commands::ScheduleDeletion;
 use charter_events::{Actor, CommandId, CommandMeta, Event, EventMeta, Offset, Timestamp, Via};
-use charter_policy::{Caller, Policy};
+use charter_policy::{CODE_VERSION, Caller, Policy};
 use charter_store::{
     AsOf, Batch, LogStore, MemoryStore, Snapshot, SnapshotHeader, SnapshotStore, Store, chain::Chain,
 };
@@ -203,7 +203,8 @@ async fn as_of_finds_version_another_server_just_committed() {
     let store = MemoryStore::default();
     let one = Fixture::on_store(store.clone()).await;
     let admin = one.administrator("root").await;
-    let config = Config { follow_every: Some(Duration::from_secs(1_000)), ..quiet_config(one.clock.clone()) };
+    let config = quiet_config(one.clock.clone())
+        .with(|config| config.engine.follow_every = Some(Duration::from_secs(1_000)));
     let other = start(&store, config).await.unwrap().control;
     let version = one.submit(admin, group("new")).await.unwrap().last;
     let historical = other.as_of(AsOf::Offset(version)).await.unwrap();
@@ -320,7 +321,7 @@ async fn name_finds_current_then_historical_user_but_no_erased_one() {
     let then = control.as_of(AsOf::Offset(control.head().offset)).await.unwrap().policy;
     for (user, name) in [(ann, "anna"), (bea, "ann")] {
         let patch = ProfilePatch { username: Some(name.parse().unwrap()), ..ProfilePatch::default() };
-        control.edit_user(root.clone(), user, patch, meta()).await.unwrap();
+        control.accounts().edit_user(root.clone(), user, patch, meta()).await.unwrap();
     }
     let dora = create_user(&fixture, &root, "dora").await;
     let erase_at = at("2026-03-10T00:00:00Z");
@@ -337,7 +338,7 @@ async fn name_finds_current_then_historical_user_but_no_erased_one() {
         (&cleo.to_string(), Some(cleo)),
         (&dora.to_string(), None),
     ] {
-        assert_eq!(control.resolve_historical_user(&then, text), found, "{text}");
+        assert_eq!(control.accounts().resolve_historical_user(&then, text), found, "{text}");
     }
-    assert!(control.profile(cleo).await.is_none());
+    assert!(control.accounts().profile(cleo).await.is_none());
 }

@@ -22,7 +22,7 @@ const EDITS_USERS: &[&str] = &["core.user.create", "core.user.edit"];
 async fn account(fixture: &Fixture, by: &Caller, kind: UserKind, username: &str) -> UserId {
     let password = (kind == UserKind::Person).then(|| secret(PASSWORD));
     let new = NewUser { kind, profile: test_profile(username), password };
-    let created = fixture.control.register_user(by.clone(), new, meta()).await.unwrap();
+    let created = fixture.control.accounts().register_user(by.clone(), new, meta()).await.unwrap();
     UserId::new(created.created.unwrap())
 }
 
@@ -46,7 +46,7 @@ async fn temporary_password_is_valid_for_one_sign_in_overall() {
     let other = passive_server(&fixture.store).await;
     let attempts = (0..8).map(|number| {
         let control = if number % 2 == 0 { fixture.control.clone() } else { other.clone() };
-        tokio::spawn(async move { control.sign_in("alice", secret(PASSWORD)).await })
+        tokio::spawn(async move { control.accounts().sign_in("alice", secret(PASSWORD)).await })
     });
     let (mut succeeded, mut refused) = (Vec::new(), Vec::new());
     for attempt in attempts.collect::<Vec<_>>() {
@@ -59,15 +59,21 @@ async fn temporary_password_is_valid_for_one_sign_in_overall() {
     let signed_in = succeeded.remove(0);
     assert!(signed_in.must_change_password);
 
-    let auth = fixture.control.authenticate(signed_in.secret.expose()).await.unwrap();
-    let same = fixture.control.change_password(&auth, &secret(PASSWORD), &secret(PASSWORD), meta()).await;
+    let auth = fixture.control.accounts().authenticate(signed_in.secret.expose()).await.unwrap();
+    let same =
+        fixture.control.accounts().change_password(&auth, &secret(PASSWORD), &secret(PASSWORD), meta()).await;
     assert_eq!(same.unwrap_err().code(), "password_not_new");
     let own = secret("another good password");
-    fixture.control.change_password(&auth, &secret(PASSWORD), &own, meta()).await.unwrap();
+    fixture.control.accounts().change_password(&auth, &secret(PASSWORD), &own, meta()).await.unwrap();
     for _ in 0..2 {
-        assert!(!fixture.control.sign_in("alice", own.clone()).await.unwrap().must_change_password);
+        assert!(
+            !fixture.control.accounts().sign_in("alice", own.clone()).await.unwrap().must_change_password
+        );
     }
-    assert_eq!(fixture.control.sign_in("alice", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
+    assert_eq!(
+        fixture.control.accounts().sign_in("alice", secret(PASSWORD)).await.unwrap_err(),
+        SignInError::Refused
+    );
 }
 
 #[tokio::test]
@@ -76,12 +82,14 @@ async fn credentials_end_when_user_outgrows_their_creator() {
     let helper = create_helper(&fixture, &root, EDITS_USERS).await;
     let alice = account(&fixture, &helper, UserKind::Person, "alice").await;
     let robot = account(&fixture, &helper, UserKind::Service, "robot").await;
-    let token = fixture.control.issue_token(helper.clone(), token_for(robot), meta()).await.unwrap();
-    let by_root = fixture.control.issue_token(root.clone(), token_for(robot), meta()).await.unwrap();
+    let token =
+        fixture.control.accounts().issue_token(helper.clone(), token_for(robot), meta()).await.unwrap();
+    let by_root =
+        fixture.control.accounts().issue_token(root.clone(), token_for(robot), meta()).await.unwrap();
     let (session, _) = sign_in(&fixture, "alice").await;
     let authenticate = |secret: SecretText| {
         let control = fixture.control.clone();
-        async move { control.authenticate(secret.expose()).await.map(|auth| auth.user) }
+        async move { control.accounts().authenticate(secret.expose()).await.map(|auth| auth.user) }
     };
 
     for user in [alice, robot] {
@@ -95,7 +103,10 @@ async fn credentials_end_when_user_outgrows_their_creator() {
     assert_eq!(authenticate(session).await, Err(AuthError::Ended));
     assert_eq!(authenticate(token.secret).await, Err(AuthError::Unknown), "its hash is removed");
     assert_eq!(authenticate(by_root.secret).await, Ok(robot), "root has every permission");
-    assert_eq!(fixture.control.sign_in("alice", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
+    assert_eq!(
+        fixture.control.accounts().sign_in("alice", secret(PASSWORD)).await.unwrap_err(),
+        SignInError::Refused
+    );
     assert!(fixture.store.password(alice).await.unwrap().is_none(), "its hash is removed too");
     let remaining = fixture.store.credentials_of(robot, CredentialKind::Token).await.unwrap();
     assert_eq!(remaining.iter().map(|row| row.id).collect::<Vec<_>>(), [by_root.token.as_uuid()]);
@@ -109,10 +120,11 @@ async fn returned_link_ends_when_user_outgrows_its_creator() {
         let acceptance =
             InvitationAcceptance { secret, password: self::secret(PASSWORD), display_name: None };
         let control = fixture.control.clone();
-        async move { control.accept_invitation(acceptance, meta()).await.map(|(user, _)| user) }
+        async move { control.accounts().accept_invitation(acceptance, meta()).await.map(|(user, _)| user) }
     };
     for (name, key, stays_valid) in [("alice", "core.user.edit", true), ("bob", "core.role.edit", false)] {
-        let invited = fixture.control.invite(helper.clone(), test_profile(name), meta()).await.unwrap();
+        let invited =
+            fixture.control.accounts().invite(helper.clone(), test_profile(name), meta()).await.unwrap();
         fixture.submit(root.clone(), global_grant(invited.user, &[key])).await.unwrap();
         let accepted = accept(invited.link.unwrap().secret).await;
         if stays_valid {
@@ -120,7 +132,12 @@ async fn returned_link_ends_when_user_outgrows_its_creator() {
         } else {
             assert!(matches!(accepted, Err(IdentityError::InvalidLink)), "{accepted:?}");
             // A link created by a user with the same permissions is valid.
-            let again = fixture.control.renew_invitation(root.clone(), invited.user, meta()).await.unwrap();
+            let again = fixture
+                .control
+                .accounts()
+                .renew_invitation(root.clone(), invited.user, meta())
+                .await
+                .unwrap();
             assert_eq!(accept(again.link.unwrap().secret).await.unwrap(), invited.user);
         }
     }
@@ -130,30 +147,35 @@ async fn returned_link_ends_when_user_outgrows_its_creator() {
 async fn renewed_token_invalidates_old_secret_everywhere() {
     let (fixture, root) = set_up().await;
     let robot = account(&fixture, &root, UserKind::Service, "robot").await;
-    let old = fixture.control.issue_token(root, token_for(robot), meta()).await.unwrap();
+    let old = fixture.control.accounts().issue_token(root, token_for(robot), meta()).await.unwrap();
     let other = passive_server(&fixture.store).await;
-    let there = other.authenticate(old.secret.expose()).await.unwrap();
-    let auth = fixture.control.authenticate(old.secret.expose()).await.unwrap();
+    let there = other.accounts().authenticate(old.secret.expose()).await.unwrap();
+    let auth = fixture.control.accounts().authenticate(old.secret.expose()).await.unwrap();
 
-    let (one, two) =
-        tokio::join!(fixture.control.renew_token(&auth, meta()), fixture.control.renew_token(&auth, meta()));
+    let (one, two) = tokio::join!(
+        fixture.control.accounts().renew_token(&auth, meta()),
+        fixture.control.accounts().renew_token(&auth, meta())
+    );
     let (renewed, refused) = if one.is_ok() { (one, two) } else { (two, one) };
     assert!(refused.is_err(), "of two concurrent renewals, one succeeds");
     let new = renewed.unwrap();
 
     assert_eq!(new.token, old.token);
-    let with_new = fixture.control.authenticate(new.secret.expose()).await.unwrap();
+    let with_new = fixture.control.accounts().authenticate(new.secret.expose()).await.unwrap();
     assert_eq!((&with_new.caller, with_new.expires_at), (&auth.caller, auth.expires_at));
-    assert!(fixture.control.authenticate(old.secret.expose()).await.is_err());
-    assert!(fixture.control.renew_token(&auth, meta()).await.is_err());
+    assert!(fixture.control.accounts().authenticate(old.secret.expose()).await.is_err());
+    assert!(fixture.control.accounts().renew_token(&auth, meta()).await.is_err());
     other.wait_for_version(new.receipt.last).await.unwrap();
-    assert!(!other.is_still_valid(&there).await, "also for a request in progress");
-    assert!(other.authenticate(old.secret.expose()).await.is_err());
-    assert!(other.authenticate(new.secret.expose()).await.is_ok());
+    assert!(!other.accounts().is_still_valid(&there).await, "also for a request in progress");
+    assert!(other.accounts().authenticate(old.secret.expose()).await.is_err());
+    assert!(other.accounts().authenticate(new.secret.expose()).await.is_ok());
     let restarted = Fixture::on_store(fixture.store.clone()).await;
-    assert!(restarted.control.authenticate(old.secret.expose()).await.is_err());
-    assert!(restarted.control.authenticate(new.secret.expose()).await.is_ok());
+    assert!(restarted.control.accounts().authenticate(old.secret.expose()).await.is_err());
+    assert!(restarted.control.accounts().authenticate(new.secret.expose()).await.is_ok());
 
     let (_, session) = sign_in(&fixture, "root").await;
-    assert_eq!(fixture.control.renew_token(&session, meta()).await.unwrap_err().code(), "invalid_state");
+    assert_eq!(
+        fixture.control.accounts().renew_token(&session, meta()).await.unwrap_err().code(),
+        "invalid_state"
+    );
 }

@@ -1,10 +1,7 @@
 //! Stores that fail, commits with an unknown outcome, servers that stop between two steps.
 
 use super::fixture::{Fixture, code, group, request, request_with_key};
-use crate::{
-    Config, NotReady,
-    failpoints::{Hooks, Outcome, Point},
-};
+use crate::{NotReady, failpoints::{Hooks, Outcome, Point}};
 use async_trait::async_trait;
 use charter_commands::UpsertCoreCatalog;
 use charter_policy::Caller;
@@ -62,7 +59,8 @@ async fn unknown_outcome_is_reported_then_found_in_the_log() {
     let first = Fixture::on_store(store.clone()).await;
     let admin = first.administrator("root").await;
     let hooks = Arc::new(CutOff(Mutex::new(None)));
-    let config = Config { hooks: Some(hooks.clone()), ..super::fixture::quiet_config(first.clock.clone()) };
+    let config = super::fixture::quiet_config(first.clock.clone())
+        .with(|config| config.engine.hooks = Some(hooks.clone()));
     let control = super::fixture::start(&store, config).await.unwrap().control;
     *hooks.0.lock().unwrap() = Some(store.clone());
     let command = request_with_key(&admin, "k", 1, group("ops"));
@@ -155,11 +153,10 @@ async fn unknown_outcome_is_found_even_if_other_batches_fail() {
     let admin = first.administrator("root").await;
     let hooks = Arc::new(CutOff(Mutex::new(None)));
     let version_wait = std::time::Duration::from_secs(30);
-    let config = Config {
-        hooks: Some(hooks.clone()),
-        version_wait,
-        ..super::fixture::quiet_config(first.clock.clone())
-    };
+    let config = super::fixture::quiet_config(first.clock.clone()).with(|config| {
+        config.engine.hooks = Some(hooks.clone());
+        config.engine.version_wait = version_wait;
+    });
     let control = super::fixture::start(&store, config).await.unwrap().control;
     *hooks.0.lock().unwrap() = Some(store.clone());
     assert_eq!(code(control.submit(request(admin.clone(), group("ops"))).await), "unavailable");
@@ -212,7 +209,8 @@ async fn server_with_panicked_writer_is_not_ready() {
     let first = Fixture::on_store(store.clone()).await;
     let admin = first.administrator("root").await;
     let hooks = Arc::new(Panics(false.into()));
-    let config = Config { hooks: Some(hooks.clone()), ..super::fixture::quiet_config(first.clock.clone()) };
+    let config = super::fixture::quiet_config(first.clock.clone())
+        .with(|config| config.engine.hooks = Some(hooks.clone()));
     let control = super::fixture::start(&store, config).await.unwrap().control;
     hooks.0.store(true, std::sync::atomic::Ordering::SeqCst);
     assert_eq!(code(control.submit(request(admin, group("ops"))).await), "unavailable");
@@ -233,7 +231,7 @@ async fn catch_up_behind_queued_commands_is_answered_with_them() {
     let two = submit("two");
     fixture.wait_for_queued(1).await;
     let control = fixture.control.clone();
-    let catch_up = tokio::spawn(async move { crate::writer::catch_up(&control.inner).await });
+    let catch_up = tokio::spawn(async move { control.catch_up().await });
     fixture.wait_for_queued(2).await;
     paused.resume();
     for answer in [one, two] {

@@ -1,10 +1,7 @@
 //! One client can't use up what others need: password attempts, e-mails, and the queue of the writer.
 
-use super::{
-    fixture::{Fixture, group, meta, quiet_config, request, start},
-    identity::{PASSWORD, create_user, secret, set_own_password, set_up, sign_in},
-};
-use crate::{ClientKey, Config, ControlPlane, InvitationAcceptance, SignInError, SignInMethod, SignInOrigin};
+use super::{fixture::{Fixture, group, meta, quiet_config, request, start}, identity::{PASSWORD, create_user, secret, set_own_password, set_up, sign_in}};
+use crate::{ClientKey, ControlPlane, InvitationAcceptance, SignInError, SignInMethod, SignInOrigin};
 use charter_policy::Caller;
 use charter_store::{MemoryStore, PausePoint};
 use std::time::Duration;
@@ -16,7 +13,7 @@ fn from(number: u8) -> Option<SignInOrigin> {
 
 /// A sign-in with a wrong password.
 async fn guess(control: &ControlPlane, from: Option<SignInOrigin>, name: &str) -> SignInError {
-    control.sign_in_from(from, name, secret("a wrong guess")).await.unwrap_err()
+    control.accounts().sign_in_from(from, name, secret("a wrong guess")).await.unwrap_err()
 }
 
 #[tokio::test]
@@ -28,23 +25,30 @@ async fn invalid_links_and_setup_codes_lock_out_no_user() {
         let password = secret(PASSWORD);
         let acceptance =
             InvitationAcceptance { secret: made_up.clone(), password: password.clone(), display_name: None };
-        assert_eq!(control.accept_invitation(acceptance, meta()).await.unwrap_err().code(), "invalid_link");
+        assert_eq!(
+            control.accounts().accept_invitation(acceptance, meta()).await.unwrap_err().code(),
+            "invalid_link"
+        );
         let made_up = secret(&made_up.expose().replace("chi_", "chr_"));
-        let reset = control.reset_password_with_link(&made_up, &password, meta()).await;
+        let reset = control.accounts().reset_password_with_link(&made_up, &password, meta()).await;
         assert_eq!(reset.unwrap_err().code(), "invalid_link");
     }
     let (_, auth) = sign_in(&fixture, "root").await;
     let new = secret("another good password");
-    control.change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
+    control.accounts().change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
 
     let new_installation = Fixture::new().await;
     let (code, names) =
         (new_installation.setup_code.clone().unwrap(), || super::identity::test_profile("root"));
     for _ in 0..207 {
-        let wrong = new_installation.control.setup(&secret("WRONG"), names(), secret(PASSWORD), meta()).await;
+        let wrong = new_installation
+            .control
+            .accounts()
+            .setup(&secret("WRONG"), names(), secret(PASSWORD), meta())
+            .await;
         assert_eq!(wrong.unwrap_err().code(), "wrong_secret");
     }
-    new_installation.control.setup(&code, names(), secret(PASSWORD), meta()).await.unwrap();
+    new_installation.control.accounts().setup(&code, names(), secret(PASSWORD), meta()).await.unwrap();
 }
 
 #[tokio::test]
@@ -60,7 +64,8 @@ async fn guesses_from_one_address_do_not_lock_out_others() {
         }
         for name in ["root", "alice"] {
             // Each time from a new address, where no user signed in before.
-            let signed_in = fixture.control.sign_in_from(from(100 + second), name, secret(PASSWORD)).await;
+            let signed_in =
+                fixture.control.accounts().sign_in_from(from(100 + second), name, secret(PASSWORD)).await;
             assert!(signed_in.is_ok(), "{name} in second {second}: {signed_in:?}");
         }
         fixture.clock.advance(Duration::from_secs(1));
@@ -71,14 +76,14 @@ async fn guesses_from_one_address_do_not_lock_out_others() {
 #[tokio::test]
 async fn wrong_passwords_do_not_lock_out_familiar_address() {
     let (fixture, _) = set_up().await;
-    assert!(fixture.control.sign_in_from(from(1), "root", secret(PASSWORD)).await.is_ok());
+    assert!(fixture.control.accounts().sign_in_from(from(1), "root", secret(PASSWORD)).await.is_ok());
     for _ in 0..10 {
         assert_eq!(guess(&fixture.control, from(2), "root").await, SignInError::Refused);
     }
-    let elsewhere = fixture.control.sign_in_from(from(3), "root", secret(PASSWORD)).await;
+    let elsewhere = fixture.control.accounts().sign_in_from(from(3), "root", secret(PASSWORD)).await;
     assert!(matches!(elsewhere, Err(SignInError::TooManyAttempts { .. })), "{elsewhere:?}");
     for _ in 0..20 {
-        assert!(fixture.control.sign_in_from(from(1), "root", secret(PASSWORD)).await.is_ok());
+        assert!(fixture.control.accounts().sign_in_from(from(1), "root", secret(PASSWORD)).await.is_ok());
     }
 }
 
@@ -88,6 +93,7 @@ async fn one_address_can_not_use_up_reset_emails() {
     let request_reset = |address, name: String| {
         fixture
             .control
+            .accounts()
             .request_password_reset_from(ClientKey::address(Some([192, 0, 2, address].into())), &name)
     };
     let accepted = (0..200).filter(|number| request_reset(1, format!("somebody-{number}")).is_ok()).count();
@@ -102,8 +108,10 @@ async fn disconnecting_client_leaves_queue_space_to_others() {
     let root = fixture.administrator("root").await;
     let busy = fixture.administrator("busy").await;
     fixture.control.clone().shutdown().await;
-    let config =
-        Config { queue_commands_max: 32, batch_commands_max: 1, ..quiet_config(fixture.clock.clone()) };
+    let config = quiet_config(fixture.clock.clone()).with(|config| {
+        config.engine.queue_commands_max = 32;
+        config.engine.batch_commands_max = 1;
+    });
     let control = start(&store, config).await.unwrap().control;
     let mut paused = store.hooks().pause_at(PausePoint::BeforeCommit);
     let submit = |caller: &Caller, name: String| {

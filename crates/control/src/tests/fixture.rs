@@ -74,15 +74,14 @@ impl Hooks for ScriptedHooks {
 /// A configuration without any background work.
 pub(super) fn quiet_config(clock: Arc<ManualClock>) -> Config {
     let never = Duration::from_secs(1_000_000);
-    Config {
-        clock,
-        snapshot_check_every: never,
-        housekeeping_every: never,
-        verify_every: None,
-        projections: Vec::new(),
-        version_wait: Duration::from_millis(50),
-        ..Config::default()
-    }
+    Config::default().with(|config| {
+        config.engine.clock = clock;
+        config.engine.snapshot_check_every = never;
+        config.housekeeping_every = never;
+        config.engine.verify_every = None;
+        config.projector.projections = Vec::new();
+        config.engine.version_wait = Duration::from_millis(50);
+    })
 }
 
 pub(super) struct Fixture {
@@ -101,7 +100,7 @@ impl Fixture {
     /// Starts another server on a store.
     pub(super) async fn on_store(store: MemoryStore) -> Self {
         let (clock, hooks) = (ManualClock::new(), Arc::new(ScriptedHooks::default()));
-        let config = Config { hooks: Some(hooks.clone()), ..quiet_config(clock.clone()) };
+        let config = quiet_config(clock.clone()).with(|config| config.engine.hooks = Some(hooks.clone()));
         let Started { control, setup_code, .. } = start(&store, config).await.unwrap();
         Self { store, clock, hooks, control, setup_code }
     }
@@ -133,12 +132,12 @@ impl Fixture {
     /// Waits until this many commands are queued behind the batch that is being written.
     pub(super) async fn wait_for_queued(&self, commands: usize) {
         for _ in 0..1_000_000 {
-            if self.control.inner.queue.waiting() >= commands {
+            if self.control.queued_commands() >= commands {
                 return;
             }
             tokio::task::yield_now().await;
         }
-        panic!("{} commands wait, not {commands}", self.control.inner.queue.waiting());
+        panic!("{} commands wait, not {commands}", self.control.queued_commands());
     }
 
     /// Submits commands so that the first is alone in its batch and the others are together in the next. Returns the

@@ -26,7 +26,10 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The configuration of a server that follows the log, and polls at this interval.
 pub(super) fn polling(every: Duration) -> Config {
-    Config { follow_every: Some(every), version_wait: TIMEOUT, ..quiet_config(ManualClock::new()) }
+    quiet_config(ManualClock::new()).with(|config| {
+        config.engine.follow_every = Some(every);
+        config.engine.version_wait = TIMEOUT;
+    })
 }
 
 pub(super) async fn start_server(store: impl Store + 'static, config: Config) -> ControlPlane {
@@ -109,7 +112,7 @@ async fn waiting_writer_does_not_delay_following() {
 async fn head_locked_for_too_long_fails_only_commands() {
     let fixture = Fixture::new().await;
     let admin = fixture.administrator("root").await;
-    let config = Config { lock_wait: Duration::ZERO, ..polling(Duration::from_millis(5)) };
+    let config = polling(Duration::from_millis(5)).with(|config| config.engine.lock_wait = Duration::ZERO);
     let other = start_server(fixture.store.clone(), config).await;
     let held = fixture.store.append().await.unwrap();
     let error = other.submit(request(admin.clone(), group("ops"))).await.unwrap_err();
@@ -200,8 +203,10 @@ async fn vanished_old_server_counts_until_its_lease_expires() {
 #[tokio::test]
 async fn servers_list_each_other_until_shutdown() {
     let store = MemoryStore::default();
-    let config =
-        || Config { lease_renew_every: Duration::from_millis(2), ..polling(Duration::from_millis(2)) };
+    let config = || {
+        polling(Duration::from_millis(2))
+            .with(|config| config.engine.lease_renew_every = Duration::from_millis(2))
+    };
     let (one, other) =
         (start_server(store.clone(), config()).await, start_server(store.clone(), config()).await);
     eventually("both know both", || one.servers().len() == 2 && other.servers().len() == 2).await;

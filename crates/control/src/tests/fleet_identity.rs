@@ -24,23 +24,24 @@ async fn new_credential_is_valid_on_other_servers_at_once() {
     let other = passive_server(&fixture.store).await;
     // The token and its user are newer than the policy of the other server.
     let alice = create_user(&fixture, &root, "alice").await;
-    let issued = fixture.control.issue_token(Caller::of(alice), token_of(alice), meta()).await.unwrap();
+    let issued =
+        fixture.control.accounts().issue_token(Caller::of(alice), token_of(alice), meta()).await.unwrap();
     assert!(other.policy().user(alice).is_none());
-    assert_eq!(other.authenticate(issued.secret.expose()).await.unwrap().user, alice);
+    assert_eq!(other.accounts().authenticate(issued.secret.expose()).await.unwrap().user, alice);
     let bob = create_user(&fixture, &root, "bob").await;
     let (session, _) = sign_in(&fixture, "bob").await;
     assert!(other.policy().user(bob).is_none());
-    assert_eq!(other.authenticate(session.expose()).await.unwrap().user, bob);
+    assert_eq!(other.accounts().authenticate(session.expose()).await.unwrap().user, bob);
     // A revocation is effective on the other server once it has read the event.
-    fixture.control.revoke_token(Caller::of(alice), issued.token, meta()).await.unwrap();
+    fixture.control.accounts().revoke_token(Caller::of(alice), issued.token, meta()).await.unwrap();
     other.wait_for_version(fixture.control.head().offset).await.unwrap();
-    assert_eq!(other.authenticate(issued.secret.expose()).await.unwrap_err(), AuthError::Ended);
+    assert_eq!(other.accounts().authenticate(issued.secret.expose()).await.unwrap_err(), AuthError::Ended);
 }
 
 #[tokio::test]
 async fn credential_of_unreached_version_is_unavailable() {
     let (fixture, root) = set_up().await;
-    let (secret, hash) = crate::identity::new_secret(crate::SESSION_PREFIX).unwrap();
+    let (secret, hash) = crate::Accounts::new_secret(crate::SESSION_PREFIX).unwrap();
     let row = CredentialRow {
         kind: CredentialKind::Session,
         id: Uuid::from_u128(9),
@@ -53,7 +54,10 @@ async fn credential_of_unreached_version_is_unavailable() {
         recipient_tag: None,
     };
     fixture.store.write_secrets(&[SecretWrite::PutCredential { hash, row }]).await.unwrap();
-    assert_eq!(fixture.control.authenticate(secret.expose()).await.unwrap_err(), AuthError::Unavailable);
+    assert_eq!(
+        fixture.control.accounts().authenticate(secret.expose()).await.unwrap_err(),
+        AuthError::Unavailable
+    );
 }
 
 #[tokio::test]
@@ -61,15 +65,15 @@ async fn new_user_and_password_are_valid_on_other_servers() {
     let (fixture, root) = set_up().await;
     let other = passive_server(&fixture.store).await;
     let alice = create_user(&fixture, &root, "alice").await;
-    let session = other.sign_in("alice", secret(PASSWORD)).await.unwrap().secret;
+    let session = other.accounts().sign_in("alice", secret(PASSWORD)).await.unwrap().secret;
     let new = secret("another good password");
-    fixture.control.reset_password(root, alice, &new, meta()).await.unwrap();
-    assert_eq!(other.sign_in("alice", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
+    fixture.control.accounts().reset_password(root, alice, &new, meta()).await.unwrap();
+    assert_eq!(other.accounts().sign_in("alice", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
     // For that sign-in, the other server has read the events that ended the session.
-    assert_eq!(other.authenticate(session.expose()).await.unwrap_err(), AuthError::Ended);
-    let again = other.sign_in("alice", new).await.unwrap().secret;
-    assert_eq!(other.authenticate(again.expose()).await.unwrap().user, alice);
-    assert_eq!(fixture.control.authenticate(again.expose()).await.unwrap().user, alice);
+    assert_eq!(other.accounts().authenticate(session.expose()).await.unwrap_err(), AuthError::Ended);
+    let again = other.accounts().sign_in("alice", new).await.unwrap().secret;
+    assert_eq!(other.accounts().authenticate(again.expose()).await.unwrap().user, alice);
+    assert_eq!(fixture.control.accounts().authenticate(again.expose()).await.unwrap().user, alice);
 }
 
 #[tokio::test]
@@ -80,12 +84,13 @@ async fn session_continues_everywhere_after_password_change() {
     let (elsewhere, _) = sign_in(&fixture, "root").await;
     let authenticate = |text: &SecretText| {
         let (other, text) = (other.clone(), text.expose().to_owned());
-        async move { other.authenticate(&text).await.map(|auth| auth.user) }
+        async move { other.accounts().authenticate(&text).await.map(|auth| auth.user) }
     };
     let id = root.user().unwrap();
     assert_eq!((authenticate(&here).await, authenticate(&elsewhere).await), (Ok(id), Ok(id)));
     let new = secret("another good password");
-    let changed = fixture.control.change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
+    let changed =
+        fixture.control.accounts().change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
     let renewed = changed.session.unwrap().secret;
     other.wait_for_version(changed.receipt.last).await.unwrap();
     for _ in 0..2 {
@@ -105,21 +110,22 @@ async fn session_continues_everywhere_after_password_change() {
 async fn concurrent_password_reset_overrules_own_change() {
     let (fixture, root) = set_up().await;
     let alice = create_user(&fixture, &root, "alice").await;
-    let issued = fixture.control.issue_token(Caller::of(alice), token_of(alice), meta()).await.unwrap();
-    let auth = fixture.control.authenticate(issued.secret.expose()).await.unwrap();
+    let issued =
+        fixture.control.accounts().issue_token(Caller::of(alice), token_of(alice), meta()).await.unwrap();
+    let auth = fixture.control.accounts().authenticate(issued.secret.expose()).await.unwrap();
     let mut paused = fixture.store.hooks().pause_at(PausePoint::BeforeLock);
     let control = fixture.control.clone();
     let changing = tokio::spawn(async move {
         let (old, new) = (secret(PASSWORD), secret("the intruder's password"));
-        control.change_password(&auth, &old, &new, meta()).await
+        control.accounts().change_password(&auth, &old, &new, meta()).await
     });
     paused.reached().await;
     let other = start_server(fixture.store.clone(), polling(Duration::from_millis(5))).await;
     let new = secret("another good password");
-    other.reset_password(root, alice, &new, meta()).await.unwrap();
+    other.accounts().reset_password(root, alice, &new, meta()).await.unwrap();
     paused.resume();
     assert_eq!(changing.await.unwrap().unwrap_err().code(), "stale");
-    assert!(fixture.control.sign_in("alice", new).await.is_ok());
+    assert!(fixture.control.accounts().sign_in("alice", new).await.is_ok());
 }
 
 #[tokio::test]
@@ -128,10 +134,10 @@ async fn surplus_session_ends_the_oldest_on_every_server() {
     let user = root.user().unwrap();
     let other = start_server(fixture.store.clone(), polling(Duration::from_millis(5))).await;
     let (first, _) = sign_in(&fixture, "root").await;
-    assert!(other.authenticate(first.expose()).await.is_ok());
+    assert!(other.accounts().authenticate(first.expose()).await.is_ok());
     let at = fixture.control.now().saturating_add_micros(1);
     let more = |number: u128| {
-        let (_, hash) = crate::identity::new_secret(crate::SESSION_PREFIX).unwrap();
+        let (_, hash) = crate::Accounts::new_secret(crate::SESSION_PREFIX).unwrap();
         let created_at_version = fixture.control.head().offset;
         let row = CredentialRow {
             kind: CredentialKind::Session,
@@ -148,10 +154,10 @@ async fn surplus_session_ends_the_oldest_on_every_server() {
     };
     let writes: Vec<_> = (1..=99).map(more).collect();
     fixture.store.write_secrets(&writes).await.unwrap();
-    fixture.control.sign_in("root", secret(PASSWORD)).await.unwrap();
+    fixture.control.accounts().sign_in("root", secret(PASSWORD)).await.unwrap();
     other.wait_for_version(fixture.control.head().offset).await.unwrap();
-    assert_eq!(other.authenticate(first.expose()).await.unwrap_err(), AuthError::Ended);
-    assert_eq!(fixture.control.sessions(user).await.unwrap().len(), 100);
+    assert_eq!(other.accounts().authenticate(first.expose()).await.unwrap_err(), AuthError::Ended);
+    assert_eq!(fixture.control.accounts().sessions(user).await.unwrap().len(), 100);
 }
 
 #[tokio::test]
@@ -161,10 +167,10 @@ async fn session_missing_from_store_can_be_ended() {
     let crate::Credential::Session(session) = auth.credential else { panic!("no session") };
     let row = charter_store::CredentialRef::Id(session.as_uuid());
     fixture.store.write_secrets(&[SecretWrite::RemoveCredential(row)]).await.unwrap();
-    assert!(fixture.control.authenticate(text.expose()).await.is_ok(), "the credential is cached");
+    assert!(fixture.control.accounts().authenticate(text.expose()).await.is_ok(), "the credential is cached");
     let user = root.user().unwrap();
-    fixture.control.end_session(root, user, session, meta()).await.unwrap();
-    assert_eq!(fixture.control.authenticate(text.expose()).await.unwrap_err(), AuthError::Ended);
+    fixture.control.accounts().end_session(root, user, session, meta()).await.unwrap();
+    assert_eq!(fixture.control.accounts().authenticate(text.expose()).await.unwrap_err(), AuthError::Ended);
 }
 
 #[tokio::test]
@@ -173,16 +179,22 @@ async fn setup_takes_latest_code_and_closes_on_all_servers() {
     let old = fixture.setup_code.clone().unwrap();
     let other = Fixture::on_store(fixture.store.clone()).await;
     let new = other.setup_code.clone().unwrap();
-    let wrong = other.control.setup(&old, test_profile("root"), secret(PASSWORD), meta()).await.unwrap_err();
+    let wrong = other
+        .control
+        .accounts()
+        .setup(&old, test_profile("root"), secret(PASSWORD), meta())
+        .await
+        .unwrap_err();
     assert_eq!(wrong.code(), "wrong_secret");
     let behind = passive_server(&fixture.store).await;
-    fixture.control.setup(&new, test_profile("root"), secret(PASSWORD), meta()).await.unwrap_err();
+    fixture.control.accounts().setup(&new, test_profile("root"), secret(PASSWORD), meta()).await.unwrap_err();
     // A third server has shown a third code. The latest one is valid on every server.
     let newest = Fixture::on_store(fixture.store.clone()).await.setup_code.unwrap();
-    fixture.control.setup(&newest, test_profile("root"), secret(PASSWORD), meta()).await.unwrap();
-    let closed = behind.setup(&newest, test_profile("other"), secret(PASSWORD), meta()).await.unwrap_err();
+    fixture.control.accounts().setup(&newest, test_profile("root"), secret(PASSWORD), meta()).await.unwrap();
+    let closed =
+        behind.accounts().setup(&newest, test_profile("other"), secret(PASSWORD), meta()).await.unwrap_err();
     assert_eq!(closed.code(), "setup_closed");
-    assert!(!behind.setup_is_open());
+    assert!(!behind.accounts().setup_is_open());
 }
 
 #[tokio::test]
@@ -190,13 +202,13 @@ async fn erasure_on_another_server_evicts_profile() {
     let (fixture, root) = set_up().await;
     let alice = create_user(&fixture, &root, "alice").await;
     let other = start_server(fixture.store.clone(), polling(Duration::from_millis(1))).await;
-    assert!(other.profile(alice).await.is_some() && other.inner.profiles.is_cached(alice));
+    assert!(other.accounts().profile(alice).await.is_some() && other.accounts().is_profile_cached(alice));
     let erase_at = at("2026-03-10T00:00:00Z");
     fixture.submit(root, ScheduleDeletion { user: alice, erase_at }).await.unwrap();
     fixture.clock.set("2026-03-10T00:00:00Z");
     fixture.control.housekeeping(true).await;
-    eventually("the profile is evicted", || !other.inner.profiles.is_cached(alice)).await;
-    assert!(other.profile(alice).await.is_none());
+    eventually("the profile is evicted", || !other.accounts().is_profile_cached(alice)).await;
+    assert!(other.accounts().profile(alice).await.is_none());
 }
 
 #[tokio::test]
@@ -207,13 +219,13 @@ async fn profile_edits_on_two_servers_are_both_kept() {
     let mut paused = fixture.store.hooks().pause_at(PausePoint::BeforeLock);
     let patch = ProfilePatch { external_id: Some(Some("E1".parse().unwrap())), ..ProfilePatch::default() };
     let (control, by) = (other.clone(), root.clone());
-    let editing = tokio::spawn(async move { control.edit_user(by, alice, patch, meta()).await });
+    let editing = tokio::spawn(async move { control.accounts().edit_user(by, alice, patch, meta()).await });
     paused.reached().await;
     let patch = ProfilePatch { email: Some(Some("new@example.org".to_owned())), ..ProfilePatch::default() };
-    fixture.control.edit_user(root, alice, patch, meta()).await.unwrap();
+    fixture.control.accounts().edit_user(root, alice, patch, meta()).await.unwrap();
     paused.resume();
     editing.await.unwrap().unwrap();
-    let Profile { email, external_id, .. } = other.profile(alice).await.unwrap();
+    let Profile { email, external_id, .. } = other.accounts().profile(alice).await.unwrap();
     assert_eq!(email.as_deref(), Some("new@example.org"));
     assert_eq!(external_id.map(|id| id.to_string()).as_deref(), Some("E1"));
 }

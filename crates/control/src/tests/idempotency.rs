@@ -76,10 +76,10 @@ async fn secret_is_returned_once() {
             RequestMeta { idempotency: Some(("k".to_owned(), Hash::new([1; 32]))), ..super::fixture::meta() };
         let new =
             NewToken { user: admin.user().unwrap(), name: shown("ci"), expires_at: None, permissions: None };
-        fixture.control.issue_token(admin.clone(), new, meta)
+        fixture.control.accounts().issue_token(admin.clone(), new, meta)
     };
     let issued = issue().await.unwrap();
-    assert!(fixture.control.authenticate(issued.secret.expose()).await.is_ok());
+    assert!(fixture.control.accounts().authenticate(issued.secret.expose()).await.is_ok());
     assert_eq!(issue().await.unwrap_err().code(), "secret_shown_once");
     assert_eq!(fixture.control.policy().tokens_of(admin.user().unwrap()).count(), 1);
 }

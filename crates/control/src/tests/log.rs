@@ -1,16 +1,9 @@
 //! Loading the log: restarts, snapshots, damage, events of another build. Also what housekeeping records.
 
-use super::{
-    faulty_store::FaultyStore,
-    fixture::{Fixture, ManualClock, code, group, quiet_config, request, start},
-};
-use crate::{Config, LoadError, NotReady, StartError};
-use charter_commands::{
-    AddMember, DeleteGroup, IssueGrant, Limits, RenameGroup, ScheduleDeletion, SuspendUser,
-};
-use charter_events::{
-    Affects, ChildTypes, CommandId, Content, Effect, Offset, Scope, StoredEvent, Subject, Timestamp, UserId,
-};
+use super::{faulty_store::FaultyStore, fixture::{Fixture, ManualClock, code, group, quiet_config, request, start}};
+use crate::{LoadError, NotReady, StartError};
+use charter_commands::{AddMember, DeleteGroup, IssueGrant, Limits, RenameGroup, ScheduleDeletion, SuspendUser};
+use charter_events::{Affects, ChildTypes, CommandId, Content, Effect, Offset, Scope, StoredEvent, Subject, Timestamp, UserId};
 use charter_policy::{Caller, Policy, UserStatus};
 use charter_store::{Batch, LogStore, MemoryStore, SnapshotFilter, SnapshotStore, Store, chain};
 use charter_testkit::ids::{shown, user};
@@ -76,7 +69,7 @@ async fn snapshot_without_anchor_in_the_log_is_ignored() {
     Fixture::on_store(other.clone()).await;
     let wanted = SnapshotFilter {
         format: Policy::SNAPSHOT_FORMAT,
-        code_version: crate::snapshots::CODE_VERSION.to_owned(),
+        code_version: charter_policy::CODE_VERSION.to_owned(),
         at_most: None,
     };
     let mut snapshot = fixture.store.latest(&wanted).await.unwrap().snapshot.unwrap();
@@ -92,10 +85,9 @@ async fn start_reports_progress() {
     append_history(&fixture).await;
     let seen = Arc::new(std::sync::Mutex::new(Vec::new()));
     let sink = Arc::clone(&seen);
-    let config = Config {
-        progress: Some(Arc::new(move |progress| sink.lock().unwrap().push(progress))),
-        ..quiet_config(ManualClock::new())
-    };
+    let config = quiet_config(ManualClock::new()).with(|config| {
+        config.engine.progress = Some(Arc::new(move |progress| sink.lock().unwrap().push(progress)))
+    });
     start(&fixture.store, config).await.unwrap();
     let seen = seen.lock().unwrap();
     assert!(seen.last().is_some_and(|last| last.done == last.total && last.total > Offset::ZERO));
@@ -138,7 +130,7 @@ async fn no_checkpoint_is_signed_over_a_damaged_event() {
     }
     let reason = NotReady::Damaged { offset: Offset::new(3).unwrap() };
     assert_eq!(control.readiness().not_ready, Some(reason));
-    assert!(matches!(control.checkpoint(), Err(crate::TreeError::NotBuilt)));
+    assert!(matches!(control.transparency_log().checkpoint(), Err(crate::TreeError::NotBuilt)));
 }
 
 #[tokio::test]
@@ -158,10 +150,8 @@ async fn accounts_that_cant_be_erased_do_not_block_others() {
     }
     fixture.control.clone().shutdown().await;
     fixture.clock.set("2026-03-11T00:00:00Z");
-    let config = Config {
-        limits: Limits { command_events: 1, ..Limits::default() },
-        ..quiet_config(fixture.clock.clone())
-    };
+    let config = quiet_config(fixture.clock.clone())
+        .with(|config| config.engine.limits = Limits { command_events: 1, ..Limits::default() });
     let control = start(&fixture.store, config).await.unwrap().control;
     control.housekeeping(true).await;
     let policy = control.policy();

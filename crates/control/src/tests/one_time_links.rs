@@ -102,17 +102,21 @@ pub(super) async fn set_up_with_mail(
 ) -> (Fixture, Arc<FakeMailServer>, Caller) {
     let (mail_server, store) = (Arc::new(FakeMailServer::default()), MemoryStore::default());
     let mut fixture = Fixture::on_store(store.clone()).await;
-    let mut config = Config {
-        mailer: Some(mail_server.clone()),
-        mail_retry_pause: Duration::from_millis(1),
-        public_url: Some("https://charter.example/".to_owned()),
-        ..quiet_config(fixture.clock.clone())
-    };
+    let mut config = quiet_config(fixture.clock.clone()).with(|config| {
+        config.accounts.mailer = Some(mail_server.clone());
+        config.accounts.mail_retry_pause = Duration::from_millis(1);
+        config.accounts.public_url = Some("https://charter.example/".to_owned());
+    });
     change(&mut config);
     let started = start(&store, config).await.unwrap();
     (fixture.control, fixture.setup_code) = (started.control, started.setup_code);
     let code = fixture.setup_code.clone().unwrap();
-    let receipt = fixture.control.setup(&code, test_profile("root"), secret(PASSWORD), meta()).await.unwrap();
+    let receipt = fixture
+        .control
+        .accounts()
+        .setup(&code, test_profile("root"), secret(PASSWORD), meta())
+        .await
+        .unwrap();
     let root = Caller::of(UserId::new(receipt.created.unwrap()));
     (fixture, mail_server, root)
 }
@@ -124,7 +128,7 @@ fn accept(
     let acceptance =
         InvitationAcceptance { secret: link.clone(), password: secret(PASSWORD), display_name: None };
     let control = control.clone();
-    async move { control.accept_invitation(acceptance, meta()).await.map(|(user, _)| user) }
+    async move { control.accounts().accept_invitation(acceptance, meta()).await.map(|(user, _)| user) }
 }
 
 fn code<T>(result: Result<T, IdentityError>) -> &'static str {
@@ -150,7 +154,7 @@ fn generous_limits() -> SignInLimits {
 #[tokio::test]
 async fn mailed_invitation_link_activates_account_once() {
     let (fixture, mail_server, root) = set_up_with_mail(|_| {}).await;
-    let invited = fixture.control.invite(root, test_profile("alice"), meta()).await.unwrap();
+    let invited = fixture.control.accounts().invite(root, test_profile("alice"), meta()).await.unwrap();
     assert!(invited.link.is_none(), "the inviting user does not see a mailed link");
     let email = mail_server.email(0).await;
     assert_eq!((email.to.as_str(), email.subject.as_str()), ("alice@example.org", "Invitation to Charter"));
@@ -160,11 +164,14 @@ async fn mailed_invitation_link_activates_account_once() {
     assert!(
         !text.contains('?') && text.contains("charter invitation accept --server https://charter.example/")
     );
-    assert_eq!(fixture.control.sign_in("alice", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
+    assert_eq!(
+        fixture.control.accounts().sign_in("alice", secret(PASSWORD)).await.unwrap_err(),
+        SignInError::Refused
+    );
 
     assert_eq!(accept(&fixture.control, &link).await.unwrap(), invited.user);
 
-    assert!(fixture.control.sign_in("alice", secret(PASSWORD)).await.is_ok());
+    assert!(fixture.control.accounts().sign_in("alice", secret(PASSWORD)).await.is_ok());
     assert_eq!(code(accept(&fixture.control, &link).await), "invalid_link");
     let left = fixture.store.credentials_of(invited.user, CredentialKind::Invitation).await.unwrap();
     assert!(left.is_empty(), "{left:?}");
@@ -173,13 +180,14 @@ async fn mailed_invitation_link_activates_account_once() {
 #[tokio::test]
 async fn link_is_returned_without_mail_server_or_address() {
     let (fixture, root) = super::identity::set_up().await;
-    let shown = fixture.control.invite(root, test_profile("alice"), meta()).await.unwrap().link.unwrap();
+    let shown =
+        fixture.control.accounts().invite(root, test_profile("alice"), meta()).await.unwrap().link.unwrap();
     assert!(shown.url.is_none(), "no public URL is configured");
     assert!(accept(&fixture.control, &shown.secret).await.is_ok());
 
     let (fixture, mail_server, root) = set_up_with_mail(|_| {}).await;
     let without = charter_events::Profile { email: None, ..test_profile("bob") };
-    let link = fixture.control.invite(root, without, meta()).await.unwrap().link.unwrap();
+    let link = fixture.control.accounts().invite(root, without, meta()).await.unwrap().link.unwrap();
     let url = link.url.unwrap();
     assert_eq!(url.expose(), format!("https://charter.example/invitation#{}", link.secret.expose()));
     assert_eq!(mail_server.count(), 0);
@@ -187,8 +195,10 @@ async fn link_is_returned_without_mail_server_or_address() {
 
 #[tokio::test]
 async fn concurrent_uses_of_a_link_succeed_once() {
-    let (fixture, mail_server, root) = set_up_with_mail(|config| config.sign_in = generous_limits()).await;
-    let invited = fixture.control.invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
+    let (fixture, mail_server, root) =
+        set_up_with_mail(|config| config.accounts.sign_in = generous_limits()).await;
+    let invited =
+        fixture.control.accounts().invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
     let link = secret_in(&mail_server.email(0).await);
     let uses: Vec<_> = (0..200).map(|_| tokio::spawn(accept(&fixture.control, &link))).collect();
     let mut codes = Vec::new();
@@ -199,14 +209,16 @@ async fn concurrent_uses_of_a_link_succeed_once() {
     assert!(codes.iter().all(|code| ["accepted", "invalid_link"].contains(code)), "{codes:?}");
 
     // The same for a password reset link.
-    fixture.control.request_password_reset("alice").unwrap();
+    fixture.control.accounts().request_password_reset("alice").unwrap();
     let link = secret_in(&mail_server.email(1).await);
     let head = fixture.control.head().offset;
     let uses: Vec<_> = (0..200)
         .map(|number| {
             let (control, link) = (fixture.control.clone(), link.clone());
             let new = secret(&format!("password number {number}"));
-            tokio::spawn(async move { control.reset_password_with_link(&link, &new, meta()).await.map(drop) })
+            tokio::spawn(async move {
+                control.accounts().reset_password_with_link(&link, &new, meta()).await.map(drop)
+            })
         })
         .collect();
     let mut accepted = Vec::new();
@@ -220,7 +232,7 @@ async fn concurrent_uses_of_a_link_succeed_once() {
     let events = fixture.control.events(head, 10).await.unwrap();
     assert_eq!(events.len(), 2, "one password change, and the end of the sessions");
     let new = secret(&format!("password number {}", accepted[0]));
-    assert!(fixture.control.sign_in("alice", new).await.is_ok());
+    assert!(fixture.control.accounts().sign_in("alice", new).await.is_ok());
     assert_eq!(fixture.control.policy().user(invited.user).unwrap().status, UserStatus::Active);
 }
 
@@ -228,22 +240,22 @@ async fn concurrent_uses_of_a_link_succeed_once() {
 async fn expired_replaced_or_withdrawn_link_is_invalid() {
     let (fixture, mail_server, root) = set_up_with_mail(|_| {}).await;
     let IssuedInvitation { user, .. } =
-        fixture.control.invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
+        fixture.control.accounts().invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
     let first = secret_in(&mail_server.email(0).await);
-    fixture.control.renew_invitation(root.clone(), user, meta()).await.unwrap();
+    fixture.control.accounts().renew_invitation(root.clone(), user, meta()).await.unwrap();
     let second = secret_in(&mail_server.email(1).await);
     assert_eq!(code(accept(&fixture.control, &first).await), "invalid_link");
     fixture.clock.advance(Duration::from_secs(7 * 24 * 3_600));
     assert_eq!(code(accept(&fixture.control, &second).await), "invalid_link");
 
-    fixture.control.renew_invitation(root.clone(), user, meta()).await.unwrap();
+    fixture.control.accounts().renew_invitation(root.clone(), user, meta()).await.unwrap();
     let third = secret_in(&mail_server.email(2).await);
-    fixture.control.withdraw_invitation(root.clone(), user, meta()).await.unwrap();
+    fixture.control.accounts().withdraw_invitation(root.clone(), user, meta()).await.unwrap();
     assert_eq!(code(accept(&fixture.control, &third).await), "invalid_link");
     assert!(fixture.store.user_key(user).await.unwrap().is_none(), "the encryption key is destroyed");
-    assert!(fixture.control.profile(user).await.is_none());
+    assert!(fixture.control.accounts().profile(user).await.is_none());
     assert!(
-        fixture.control.invite(root, test_profile("alice"), meta()).await.is_ok(),
+        fixture.control.accounts().invite(root, test_profile("alice"), meta()).await.is_ok(),
         "the username is free again"
     );
 }
@@ -252,7 +264,7 @@ async fn expired_replaced_or_withdrawn_link_is_invalid() {
 async fn link_replaced_while_it_is_used_is_invalid() {
     let (fixture, mail_server, root) = set_up_with_mail(|_| {}).await;
     let IssuedInvitation { user, .. } =
-        fixture.control.invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
+        fixture.control.accounts().invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
     let link = secret_in(&mail_server.email(0).await);
     // The writer is paused with another command while the link is replaced and then used.
     let mut paused = fixture.store.hooks().pause_at(charter_store::memory::PausePoint::BeforeLock);
@@ -264,7 +276,8 @@ async fn link_replaced_while_it_is_used_is_invalid() {
     });
     paused.reached().await;
     let (control, caller) = (fixture.control.clone(), Caller::System);
-    let renewed = tokio::spawn(async move { control.renew_invitation(caller, user, meta()).await });
+    let renewed =
+        tokio::spawn(async move { control.accounts().renew_invitation(caller, user, meta()).await });
     fixture.wait_for_queued(1).await;
     let taken = tokio::spawn(accept(&fixture.control, &link));
     fixture.wait_for_queued(2).await;
@@ -282,18 +295,18 @@ async fn password_reset_request_does_not_reveal_accounts() {
     fixture.submit(root.clone(), SuspendUser { user: suspended }).await.unwrap();
     let head = fixture.control.head().offset;
     for name in ["alice", "nobody", "suspended", "", "ROOT\u{0}", "root"] {
-        fixture.control.request_password_reset(name).unwrap();
+        fixture.control.accounts().request_password_reset(name).unwrap();
     }
     let emails = [mail_server.email(0).await, mail_server.email(1).await];
     assert!(emails.iter().any(|email| email.to == "alice@example.org"));
     let roots = emails.iter().find(|email| email.to == "root@example.org").unwrap();
     assert!(!roots.text.expose().contains('#'), "an administrator gets no link: {:?}", roots.text.expose());
     for _ in 0..2 {
-        fixture.control.request_password_reset("alice").unwrap();
-        fixture.control.request_password_reset("nobody").unwrap();
+        fixture.control.accounts().request_password_reset("alice").unwrap();
+        fixture.control.accounts().request_password_reset("nobody").unwrap();
     }
     for name in ["alice", "nobody"] {
-        let error = fixture.control.request_password_reset(name).unwrap_err();
+        let error = fixture.control.accounts().request_password_reset(name).unwrap_err();
         assert!(matches!(error, IdentityError::TooManyAttempts { retry_after_seconds: 600 }), "{name}");
     }
     assert_eq!(fixture.control.head().offset, head, "anonymous requests append no events");
@@ -303,7 +316,7 @@ async fn password_reset_request_does_not_reveal_accounts() {
 
     let (fixture, _) = super::identity::set_up().await;
     for name in ["root", "nobody"] {
-        assert_eq!(fixture.control.request_password_reset(name).unwrap_err().code(), "no_mail");
+        assert_eq!(fixture.control.accounts().request_password_reset(name).unwrap_err().code(), "no_mail");
     }
 }
 
@@ -313,25 +326,29 @@ async fn reset_link_ends_all_sessions_and_ends_with_them() {
     let alice = create_user(&fixture, &root, "alice").await;
     let (session, auth) = sign_in(&fixture, "alice").await;
     let request_reset = |email: usize| {
-        fixture.control.request_password_reset("alice").unwrap();
+        fixture.control.accounts().request_password_reset("alice").unwrap();
         mail_server.email(email)
     };
     let new = secret("another good password");
     let reset = |link: SecretText| {
         let (control, new) = (fixture.control.clone(), new.clone());
-        async move { code(control.reset_password_with_link(&link, &new, meta()).await) }
+        async move { code(control.accounts().reset_password_with_link(&link, &new, meta()).await) }
     };
     let link = secret_in(&request_reset(0).await);
-    let too_short = fixture.control.reset_password_with_link(&link, &secret("short"), meta()).await;
+    let too_short =
+        fixture.control.accounts().reset_password_with_link(&link, &secret("short"), meta()).await;
     assert_eq!(code(too_short), "password_too_short", "the link is still valid");
     assert_eq!(reset(link.clone()).await, "accepted");
-    assert_eq!(fixture.control.authenticate(session.expose()).await.unwrap_err(), AuthError::Ended);
-    assert!(!fixture.control.is_still_valid(&auth).await);
+    assert_eq!(
+        fixture.control.accounts().authenticate(session.expose()).await.unwrap_err(),
+        AuthError::Ended
+    );
+    assert!(!fixture.control.accounts().is_still_valid(&auth).await);
     assert_eq!(reset(link).await, "invalid_link");
 
     // Whatever ends the user's sessions makes the link invalid.
     let link = secret_in(&request_reset(1).await);
-    fixture.control.end_sessions(Caller::of(alice), alice, meta()).await.unwrap();
+    fixture.control.accounts().end_sessions(Caller::of(alice), alice, meta()).await.unwrap();
     assert_eq!(reset(link).await, "invalid_link");
     fixture.clock.advance(Duration::from_secs(600));
     let link = secret_in(&request_reset(2).await);
@@ -351,12 +368,12 @@ async fn reset_link_ends_all_sessions_and_ends_with_them() {
 async fn email_is_retried_unless_refused_permanently() {
     let (fixture, mail_server, root) = set_up_with_mail(|_| {}).await;
     *mail_server.failures.lock().unwrap() = vec![MailError::Failed(Some(451)), MailError::Failed(None)];
-    fixture.control.invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
+    fixture.control.accounts().invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
     mail_server.email(0).await;
     assert_eq!(*mail_server.attempts.lock().unwrap(), 3);
     *mail_server.failures.lock().unwrap() = vec![MailError::Refused(Some(550))];
-    fixture.control.invite(root.clone(), test_profile("bob"), meta()).await.unwrap();
-    fixture.control.invite(root, test_profile("carol"), meta()).await.unwrap();
+    fixture.control.accounts().invite(root.clone(), test_profile("bob"), meta()).await.unwrap();
+    fixture.control.accounts().invite(root, test_profile("carol"), meta()).await.unwrap();
     assert_eq!(mail_server.email(1).await.to, "carol@example.org");
     assert_eq!(*mail_server.attempts.lock().unwrap(), 5, "a permanent refusal is not retried");
 }
@@ -364,12 +381,12 @@ async fn email_is_retried_unless_refused_permanently() {
 #[tokio::test]
 async fn email_status_of_invitation_survives_restart() {
     let (fixture, mail_server, root) =
-        set_up_with_mail(|config| config.mail_drain = Duration::from_millis(20)).await;
+        set_up_with_mail(|config| config.accounts.mail_drain = Duration::from_millis(20)).await;
     let status = async |control: &ControlPlane, user| {
-        control.pending_invitation(user).await.unwrap().map(|link| link.email_status)
+        control.accounts().pending_invitation(user).await.unwrap().map(|link| link.email_status)
     };
     let IssuedInvitation { user: sent, .. } =
-        fixture.control.invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
+        fixture.control.accounts().invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
     mail_server.email(0).await;
     for _ in 0..2_000 {
         if status(&fixture.control, sent).await == Some(Some(EmailStatus::Sent)) {
@@ -383,7 +400,7 @@ async fn email_status_of_invitation_survives_restart() {
     // after the maximum delivery time.
     mail_server.failures.lock().unwrap().push(MailError::Refused(Some(550)));
     let IssuedInvitation { user: refused, .. } =
-        fixture.control.invite(root.clone(), test_profile("bob"), meta()).await.unwrap();
+        fixture.control.accounts().invite(root.clone(), test_profile("bob"), meta()).await.unwrap();
     let max_delivery_time = Duration::from_secs(200);
     fixture.clock.advance(max_delivery_time);
     for _ in 0..2_000 {
@@ -396,11 +413,11 @@ async fn email_status_of_invitation_survives_restart() {
     // One e-mail is still being sent when the server shuts down.
     mail_server.stall();
     let IssuedInvitation { user: stalled, .. } =
-        fixture.control.invite(root.clone(), test_profile("carol"), meta()).await.unwrap();
+        fixture.control.accounts().invite(root.clone(), test_profile("carol"), meta()).await.unwrap();
     assert_eq!(status(&fixture.control, stalled).await, Some(Some(EmailStatus::Waiting)));
     let without_address = charter_events::Profile { email: None, ..test_profile("dave") };
     let IssuedInvitation { user: shown, link, .. } =
-        fixture.control.invite(root.clone(), without_address, meta()).await.unwrap();
+        fixture.control.accounts().invite(root.clone(), without_address, meta()).await.unwrap();
     assert!(link.is_some());
     assert_eq!(status(&fixture.control, shown).await, Some(None));
 
@@ -412,19 +429,19 @@ async fn email_status_of_invitation_survives_restart() {
     assert_eq!(after(sent).await, Some(Some(EmailStatus::Sent)));
     assert_eq!(after(stalled).await, Some(Some(EmailStatus::Failed)), "no server is sending it any more");
     assert_eq!(after(shown).await, Some(None));
-    let renewed = started.control.renew_invitation(root.clone(), stalled, meta()).await.unwrap();
+    let renewed = started.control.accounts().renew_invitation(root.clone(), stalled, meta()).await.unwrap();
     assert!(renewed.link.is_some(), "a server without mail returns the link");
     assert_eq!(after(stalled).await, Some(None));
-    started.control.withdraw_invitation(root, stalled, meta()).await.unwrap();
+    started.control.accounts().withdraw_invitation(root, stalled, meta()).await.unwrap();
     assert_eq!(after(stalled).await, None);
 }
 
 #[tokio::test]
 async fn shutdown_attempts_each_email_once_more() {
     let (fixture, mail_server, root) =
-        set_up_with_mail(|config| config.mail_retry_pause = Duration::from_secs(3_600)).await;
+        set_up_with_mail(|config| config.accounts.mail_retry_pause = Duration::from_secs(3_600)).await;
     mail_server.failures.lock().unwrap().push(MailError::Failed(Some(451)));
-    fixture.control.invite(root, test_profile("alice"), meta()).await.unwrap();
+    fixture.control.accounts().invite(root, test_profile("alice"), meta()).await.unwrap();
     for _ in 0..2_000 {
         if *mail_server.attempts.lock().unwrap() == 1 {
             break;
@@ -440,13 +457,13 @@ async fn shutdown_attempts_each_email_once_more() {
 async fn secret_of_one_kind_is_invalid_as_another() {
     let (fixture, mail_server, root) = set_up_with_mail(|_| {}).await;
     let alice = create_user(&fixture, &root, "alice").await;
-    fixture.control.invite(root.clone(), test_profile("bob"), meta()).await.unwrap();
+    fixture.control.accounts().invite(root.clone(), test_profile("bob"), meta()).await.unwrap();
     let invitation = secret_in(&mail_server.email(0).await);
-    fixture.control.request_password_reset("alice").unwrap();
+    fixture.control.accounts().request_password_reset("alice").unwrap();
     let reset = secret_in(&mail_server.email(1).await);
     let (session, _) = sign_in(&fixture, "alice").await;
     let new = NewToken { user: alice, name: shown("ci"), expires_at: None, permissions: None };
-    let token = fixture.control.issue_token(Caller::of(alice), new, meta()).await.unwrap().secret;
+    let token = fixture.control.accounts().issue_token(Caller::of(alice), new, meta()).await.unwrap().secret;
     let head = fixture.control.head().offset;
     let kinds = [("chs_", &session), ("cht_", &token), ("chi_", &invitation), ("chr_", &reset)];
     for (kind, secret) in kinds {
@@ -460,9 +477,14 @@ async fn secret_of_one_kind_is_invalid_as_another() {
                 let new = super::identity::secret("another good password");
                 let is_valid = match as_kind {
                     "chi_" => accept(&fixture.control, &shown).await.is_ok(),
-                    "chr_" => fixture.control.reset_password_with_link(&shown, &new, meta()).await.is_ok(),
+                    "chr_" => fixture
+                        .control
+                        .accounts()
+                        .reset_password_with_link(&shown, &new, meta())
+                        .await
+                        .is_ok(),
                     // A secret that authenticates does so as its own kind.
-                    _ => fixture.control.authenticate(shown.expose()).await.is_ok_and(|auth| {
+                    _ => fixture.control.accounts().authenticate(shown.expose()).await.is_ok_and(|auth| {
                         shown.expose() != secret.expose() || !kind_of(&auth).starts_with(kind)
                     }),
                 };
@@ -471,7 +493,7 @@ async fn secret_of_one_kind_is_invalid_as_another() {
         }
     }
     assert_eq!(fixture.control.head().offset, head);
-    assert!(fixture.control.authenticate(session.expose()).await.is_ok());
+    assert!(fixture.control.accounts().authenticate(session.expose()).await.is_ok());
     assert!(accept(&fixture.control, &invitation).await.is_ok(), "none of this used up the link");
 }
 
@@ -481,12 +503,12 @@ async fn renewing_invitation_needs_permission() {
     let helper = create_user(&fixture, &root, "helper").await;
     fixture.submit(root.clone(), group("staff")).await.unwrap();
     let IssuedInvitation { user, .. } =
-        fixture.control.invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
+        fixture.control.accounts().invite(root.clone(), test_profile("alice"), meta()).await.unwrap();
     let staff = super::fixture::group_id(&fixture.control, "staff");
     fixture.submit(root.clone(), AddMember { group: staff, user }).await.unwrap();
-    let refused = fixture.control.renew_invitation(Caller::of(helper), user, meta()).await;
+    let refused = fixture.control.accounts().renew_invitation(Caller::of(helper), user, meta()).await;
     assert_eq!(code(refused), "forbidden");
-    assert!(fixture.control.renew_invitation(root, user, meta()).await.unwrap().link.is_some());
+    assert!(fixture.control.accounts().renew_invitation(root, user, meta()).await.unwrap().link.is_some());
     assert!(fixture.control.events(Offset::ZERO, 10_000).await.unwrap().len() > 1);
 }
 
@@ -498,11 +520,14 @@ async fn admin_reset_link_works_once_and_ends_with_sessions() {
     let new = secret("another good password");
     let reset = |link: SecretText| {
         let (control, new) = (fixture.control.clone(), new.clone());
-        async move { code(control.reset_password_with_link(&link, &new, meta()).await) }
+        async move { code(control.accounts().reset_password_with_link(&link, &new, meta()).await) }
     };
-    let send = || fixture.control.send_reset_link(root.clone(), alice, meta());
+    let send = || fixture.control.accounts().send_reset_link(root.clone(), alice, meta());
     assert!(send().await.unwrap().link.is_none());
-    assert_eq!(fixture.control.authenticate(session.expose()).await.unwrap_err(), AuthError::Ended);
+    assert_eq!(
+        fixture.control.accounts().authenticate(session.expose()).await.unwrap_err(),
+        AuthError::Ended
+    );
     let first = secret_in(&mail_server.email(0).await);
     send().await.unwrap();
     let second = secret_in(&mail_server.email(1).await);

@@ -16,7 +16,7 @@ async fn preview_without_free_thread_is_refused_after_timeout() {
     let fixture = Fixture::new().await;
     let admin = fixture.administrator("root").await;
     let head = fixture.control.head();
-    let previews = &fixture.control.inner.previews.0;
+    let previews = fixture.control.preview_pool();
     let turns: Vec<_> = std::iter::from_fn(|| previews.try_acquire(crate::ClientKey::Unidentified)).collect();
     assert_eq!(turns.len(), 2);
     let slot = PreviewSlot::default();

@@ -3,7 +3,7 @@
 use super::fixture::{Fixture, ManualClock, code, group, quiet_config, request};
 use crate::{
     Config,
-    failpoints::race::{Racer, interleave, orders},
+    race::{Racer, interleave, orders},
 };
 use charter_commands::{ChangePassword, Command, Guard, Guards, RevokeGrant, ScheduleDeletion, SuspendUser};
 use charter_events::{Subject, UserId};
@@ -57,7 +57,7 @@ async fn race(order: u32, removals: [Removal; 2], config: Config) -> ([bool; 2],
     interleave(&mut servers, order).await;
     let left = crate::fold_log(&store, None).await.unwrap().policy;
     // Otherwise they would follow the log during all races after this one.
-    servers.iter().for_each(|server| server.control().inner.stop.cancel());
+    servers.iter().for_each(|server| server.control().stop_signal().cancel());
     let answered = servers.map(|server| server.was_accepted());
     (answered, left.permanent_administrators(fixture.control.now()).len())
 }
@@ -85,11 +85,10 @@ async fn racing_servers_leave_one_administrator_in_every_order() {
 async fn racing_servers_that_follow_leave_one_administrator() {
     let often = Duration::from_millis(1);
     for order in orders() {
-        let config = Config {
-            follow_every: Some(often),
-            lease_renew_every: often,
-            ..quiet_config(ManualClock::new())
-        };
+        let config = quiet_config(ManualClock::new()).with(|config| {
+            config.engine.follow_every = Some(often);
+            config.engine.lease_renew_every = often;
+        });
         assert_one_is_left(order, [Removal::Suspend, Removal::RemovePassword], config).await;
     }
 }
@@ -109,7 +108,8 @@ async fn any_two_racing_removals_leave_one_administrator() {
 async fn race_without_the_guard_leaves_no_administrator() {
     for order in orders().step_by(97) {
         let disabled_guards = Guards::only(Guard::LastAdministrator);
-        let config = Config { disabled_guards, ..quiet_config(ManualClock::new()) };
+        let config =
+            quiet_config(ManualClock::new()).with(|config| config.engine.disabled_guards = disabled_guards);
         let (answered, left) = race(order, [Removal::GiveUpGrant, Removal::Suspend], config).await;
         assert_eq!((answered, left), ([true, true], 0), "order {order:012b}");
     }

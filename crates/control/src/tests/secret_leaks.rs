@@ -39,7 +39,7 @@ fn contains(haystack: &[u8], needle: &str) -> bool {
 async fn newest_snapshot(fixture: &Fixture) -> Vec<u8> {
     let filter = charter_store::SnapshotFilter {
         format: charter_policy::Policy::SNAPSHOT_FORMAT,
-        code_version: crate::snapshots::CODE_VERSION.to_owned(),
+        code_version: charter_policy::CODE_VERSION.to_owned(),
         at_most: None,
     };
     fixture.store.latest(&filter).await.unwrap().snapshot.unwrap().body
@@ -61,37 +61,38 @@ async fn secrets_and_profiles_appear_in_no_output() {
     let mut shown_by_debug = String::new();
     let mut show = |value: &dyn std::fmt::Debug| shown_by_debug.push_str(&format!("{value:?}\n{value:#?}\n"));
 
-    let wrong = control.setup(&SecretText::new("canary-code"), canaries(), password.clone(), meta()).await;
+    let wrong =
+        control.accounts().setup(&SecretText::new("canary-code"), canaries(), password.clone(), meta()).await;
     show(&wrong);
-    let receipt = control.setup(&code, canaries(), password.clone(), meta()).await.unwrap();
+    let receipt = control.accounts().setup(&code, canaries(), password.clone(), meta()).await.unwrap();
     let root = Caller::of(UserId::new(receipt.created.unwrap()));
-    let signed_in = control.sign_in(NAMES[0], password.clone()).await.unwrap();
-    let auth = control.authenticate(signed_in.secret.expose()).await.unwrap();
+    let signed_in = control.accounts().sign_in(NAMES[0], password.clone()).await.unwrap();
+    let auth = control.accounts().authenticate(signed_in.secret.expose()).await.unwrap();
     let new = NewToken { user: root.user().unwrap(), name: shown("ci"), expires_at: None, permissions: None };
-    let issued = control.issue_token(root.clone(), new, meta()).await.unwrap();
+    let issued = control.accounts().issue_token(root.clone(), new, meta()).await.unwrap();
     show(&(&receipt, &signed_in, &auth, &issued, &password, &code));
     let identity = canaries().identity.unwrap();
     let unlinked = Identity { subject: "canary-nobody".parse().unwrap(), ..identity.clone() };
-    show(&control.sign_in_with_identity(&identity).await.unwrap());
-    show(&control.sign_in_with_identity(&unlinked).await);
+    show(&control.accounts().sign_in_with_identity(&identity).await.unwrap());
+    show(&control.accounts().sign_in_with_identity(&unlinked).await);
     let guest = Profile { login_name: None, external_id: None, identity: None, ..canaries() };
     let guest = Profile { username: "guest".parse().unwrap(), ..guest };
-    let invited = control.invite(root.clone(), guest, meta()).await.unwrap();
+    let invited = control.accounts().invite(root.clone(), guest, meta()).await.unwrap();
     let link = invited.link.clone().unwrap().secret;
     let taken = InvitationAcceptance { secret: link.clone(), password: password.clone(), display_name: None };
-    show(&(&invited, &control.accept_invitation(taken.clone(), meta()).await.unwrap()));
-    show(&control.accept_invitation(taken, meta()).await);
+    show(&(&invited, &control.accounts().accept_invitation(taken.clone(), meta()).await.unwrap()));
+    show(&control.accounts().accept_invitation(taken, meta()).await);
     let to = NAMES[2].to_owned();
     show(&crate::Email { to, subject: NAMES[1].to_owned(), text: link.clone() });
     show(&(control, &control.readiness(), &RecoveryTarget::New(canaries())));
-    show(&control.sign_in(NAMES[3], SecretText::new("canary-wrong")).await);
+    show(&control.accounts().sign_in(NAMES[3], SecretText::new("canary-wrong")).await);
     let patch = ProfilePatch { email: Some(Some("canary no mail".to_owned())), ..ProfilePatch::default() };
-    show(&control.edit_user(root.clone(), root.user().unwrap(), patch, meta()).await);
+    show(&control.accounts().edit_user(root.clone(), root.user().unwrap(), patch, meta()).await);
     let again = NewUser { kind: UserKind::Person, profile: canaries(), password: Some(password.clone()) };
-    let taken = control.register_user(root.clone(), again, meta()).await.unwrap_err();
+    let taken = control.accounts().register_user(root.clone(), again, meta()).await.unwrap_err();
     show(&taken);
     shown_by_debug.push_str(&taken.to_string());
-    let prepared = control.prepare_for_tests(&canaries());
+    let prepared = control.accounts().prepare_for_tests(&canaries()).unwrap();
     shown_by_debug.push_str(&format!("{prepared:?}"));
     control.housekeeping(true).await;
     control.clone().shutdown().await;

@@ -1,7 +1,7 @@
 //! Nothing is answered or published before it is durable. The same test must fail for a writer with a seeded bug.
 
 use super::fixture::{Fixture, group, quiet_config, request, start};
-use crate::{Config, failpoints::Bug};
+use crate::failpoints::Bug;
 use charter_store::memory::PausePoint;
 
 /// How often other tasks run during a commit. An answer that was sent would have arrived long before.
@@ -17,7 +17,7 @@ async fn run_other_tasks() {
 async fn revealed_too_early(seeded: Option<Bug>) -> Vec<&'static str> {
     let fixture = Fixture::new().await;
     let admin = fixture.administrator("root").await;
-    let config = Config { seeded_bug: seeded, ..quiet_config(fixture.clock.clone()) };
+    let config = quiet_config(fixture.clock.clone()).with(|config| config.engine.seeded_bug = seeded);
     let control = start(&fixture.store, config).await.unwrap().control;
     let shows = |slug| control.policy().group_by_slug(slug).is_some();
     let mut revealed = Vec::new();

@@ -19,9 +19,9 @@ async fn refused_sign_in_takes_same_work_whatever_is_wrong() {
     let suspended = create_user(&fixture, &root, "suspended").await;
     fixture.submit(root.clone(), SuspendUser { user: suspended }).await.unwrap();
     let new = NewUser { kind: UserKind::Service, profile: test_profile("robot"), password: None };
-    fixture.control.register_user(root.clone(), new, meta()).await.unwrap();
+    fixture.control.accounts().register_user(root.clone(), new, meta()).await.unwrap();
     // The first comparison also creates the dummy hash.
-    assert!(fixture.control.sign_in("root", secret(PASSWORD)).await.is_ok());
+    assert!(fixture.control.accounts().sign_in("root", secret(PASSWORD)).await.is_ok());
     let cases = [
         ("root", "wrong password"),
         ("nobody", PASSWORD),
@@ -33,10 +33,10 @@ async fn refused_sign_in_takes_same_work_whatever_is_wrong() {
         ("root", &"x".repeat(100_000)),
     ];
     for (name, password) in cases {
-        let before = fixture.control.inner.identity.password_hash_count();
-        let error = fixture.control.sign_in(name, secret(password)).await.unwrap_err();
+        let before = fixture.control.accounts().password_hash_count();
+        let error = fixture.control.accounts().sign_in(name, secret(password)).await.unwrap_err();
         assert_eq!(error, SignInError::Refused, "{name}");
-        assert_eq!(fixture.control.inner.identity.password_hash_count() - before, 1, "{name}");
+        assert_eq!(fixture.control.accounts().password_hash_count() - before, 1, "{name}");
     }
 }
 
@@ -53,7 +53,7 @@ async fn wrong_secret_takes_same_lookups_whatever_is_wrong() {
     let (session, _) = sign_in(&fixture, "root").await;
     let user = root.user().unwrap();
     let new = NewToken { user, name: shown("ci"), expires_at: None, permissions: None };
-    let token = fixture.control.issue_token(root, new, meta()).await.unwrap();
+    let token = fixture.control.accounts().issue_token(root, new, meta()).await.unwrap();
     let store = FaultyStore::on(&fixture.store);
     // Another server, which has cached none of them yet.
     let other = start_server(store.clone(), quiet_config(fixture.clock.clone())).await;
@@ -70,14 +70,14 @@ async fn wrong_secret_takes_same_lookups_whatever_is_wrong() {
             format!("{of_other_kind}{rest}"),
         ];
         for secret in &wrong {
-            assert_eq!(other.authenticate(secret).await.unwrap_err(), AuthError::Unknown);
+            assert_eq!(other.accounts().authenticate(secret).await.unwrap_err(), AuthError::Unknown);
             assert_eq!(store.take_lookups(), 1, "the first time");
-            assert_eq!(other.authenticate(secret).await.unwrap_err(), AuthError::Unknown);
+            assert_eq!(other.accounts().authenticate(secret).await.unwrap_err(), AuthError::Unknown);
             assert_eq!(store.take_lookups(), 0, "the hash is cached as unknown");
         }
-        assert!(other.authenticate(valid).await.is_ok());
+        assert!(other.accounts().authenticate(valid).await.is_ok());
         assert_eq!(store.take_lookups(), 1, "a valid one takes the same");
-        assert!(other.authenticate(valid).await.is_ok());
+        assert!(other.accounts().authenticate(valid).await.is_ok());
         assert_eq!(store.take_lookups(), 0);
     }
 }
@@ -88,15 +88,15 @@ async fn guessing_is_limited_for_known_and_unknown_names() {
     for name in ["root", "nobody"] {
         for _ in 0..10 {
             assert_eq!(
-                fixture.control.sign_in(name, secret("wrong one")).await.unwrap_err(),
+                fixture.control.accounts().sign_in(name, secret("wrong one")).await.unwrap_err(),
                 SignInError::Refused
             );
         }
-        let error = fixture.control.sign_in(name, secret(PASSWORD)).await.unwrap_err();
+        let error = fixture.control.accounts().sign_in(name, secret(PASSWORD)).await.unwrap_err();
         assert_eq!(error, SignInError::TooManyAttempts { retry_after_seconds: 15 }, "{name}");
     }
     fixture.clock.advance(Duration::from_secs(15));
-    assert!(fixture.control.sign_in("root", secret(PASSWORD)).await.is_ok());
+    assert!(fixture.control.accounts().sign_in("root", secret(PASSWORD)).await.is_ok());
 }
 
 #[tokio::test]
@@ -106,17 +106,17 @@ async fn session_ends_by_expiry_suspension_or_sign_out() {
     set_own_password(&fixture, alice).await;
     let authenticate = |secret: &SecretText| {
         let (control, text) = (fixture.control.clone(), secret.expose().to_owned());
-        async move { control.authenticate(&text).await.map(|auth| auth.user) }
+        async move { control.accounts().authenticate(&text).await.map(|auth| auth.user) }
     };
     let (one, auth) = sign_in(&fixture, "alice").await;
     let (two, _) = sign_in(&fixture, "alice").await;
     assert_eq!((authenticate(&one).await, authenticate(&two).await), (Ok(alice), Ok(alice)));
-    assert_eq!(fixture.control.sessions(alice).await.unwrap().len(), 2);
+    assert_eq!(fixture.control.accounts().sessions(alice).await.unwrap().len(), 2);
     // Signing out ends one session.
-    fixture.control.sign_out(&auth, meta()).await.unwrap().unwrap();
+    fixture.control.accounts().sign_out(&auth, meta()).await.unwrap().unwrap();
     assert_eq!((authenticate(&one).await, authenticate(&two).await), (Err(AuthError::Ended), Ok(alice)));
-    assert!(!fixture.control.is_still_valid(&auth).await);
-    assert_eq!(fixture.control.sessions(alice).await.unwrap().len(), 1);
+    assert!(!fixture.control.accounts().is_still_valid(&auth).await);
+    assert_eq!(fixture.control.accounts().sessions(alice).await.unwrap().len(), 1);
     // Suspension ends all, and reactivation restores none.
     fixture.submit(root.clone(), SuspendUser { user: alice }).await.unwrap();
     assert_eq!(authenticate(&two).await, Err(AuthError::Ended));
@@ -128,7 +128,7 @@ async fn session_ends_by_expiry_suspension_or_sign_out() {
     assert_eq!(authenticate(&three).await, Ok(alice));
     fixture.clock.advance(Duration::from_secs(1));
     assert_eq!(authenticate(&three).await, Err(AuthError::Ended));
-    assert!(fixture.control.sessions(alice).await.unwrap().is_empty());
+    assert!(fixture.control.accounts().sessions(alice).await.unwrap().is_empty());
 }
 
 #[tokio::test]
@@ -136,10 +136,13 @@ async fn restarted_server_knows_which_sessions_ended() {
     let (fixture, root) = set_up().await;
     let (active, _) = sign_in(&fixture, "root").await;
     let (ended, auth) = sign_in(&fixture, "root").await;
-    fixture.control.sign_out(&auth, meta()).await.unwrap();
+    fixture.control.accounts().sign_out(&auth, meta()).await.unwrap();
     let restarted = Fixture::on_store(fixture.store.clone()).await;
-    assert_eq!(restarted.control.authenticate(active.expose()).await.unwrap().user, root.user().unwrap());
-    assert!(restarted.control.authenticate(ended.expose()).await.is_err());
+    assert_eq!(
+        restarted.control.accounts().authenticate(active.expose()).await.unwrap().user,
+        root.user().unwrap()
+    );
+    assert!(restarted.control.accounts().authenticate(ended.expose()).await.is_err());
 }
 
 #[tokio::test]
@@ -148,26 +151,37 @@ async fn password_change_ends_all_other_sessions() {
     let (here, auth) = sign_in(&fixture, "root").await;
     let (elsewhere, _) = sign_in(&fixture, "root").await;
     let new = secret("another good password");
-    let wrong =
-        fixture.control.change_password(&auth, &secret("not the one"), &new, meta()).await.unwrap_err();
+    let wrong = fixture
+        .control
+        .accounts()
+        .change_password(&auth, &secret("not the one"), &new, meta())
+        .await
+        .unwrap_err();
     assert!(matches!(wrong, IdentityError::WrongSecret { what: "password" }));
     let before = fixture.control.head().offset;
-    let changed = fixture.control.change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
+    let changed =
+        fixture.control.accounts().change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
     let (command, renewed) = (changed.receipt.command_id, changed.session.unwrap());
     let events = fixture.control.events(before, 10).await.unwrap();
     assert!(events.len() == 2 && events.iter().all(|event| event.command.command_id == command));
-    let now = fixture.control.authenticate(renewed.secret.expose()).await.unwrap();
+    let now = fixture.control.accounts().authenticate(renewed.secret.expose()).await.unwrap();
     assert_eq!((now.user, now.credential), (root.user().unwrap(), auth.credential));
     // Copies of the session's old secret are invalid.
-    assert!(fixture.control.authenticate(here.expose()).await.is_err());
-    assert!(!fixture.control.is_still_valid(&auth).await);
-    assert_eq!(fixture.control.authenticate(elsewhere.expose()).await.unwrap_err(), AuthError::Ended);
-    assert_eq!(fixture.control.sign_in("root", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
-    assert!(fixture.control.sign_in("root", new).await.is_ok());
+    assert!(fixture.control.accounts().authenticate(here.expose()).await.is_err());
+    assert!(!fixture.control.accounts().is_still_valid(&auth).await);
+    assert_eq!(
+        fixture.control.accounts().authenticate(elsewhere.expose()).await.unwrap_err(),
+        AuthError::Ended
+    );
+    assert_eq!(
+        fixture.control.accounts().sign_in("root", secret(PASSWORD)).await.unwrap_err(),
+        SignInError::Refused
+    );
+    assert!(fixture.control.accounts().sign_in("root", new).await.is_ok());
     let restarted = Fixture::on_store(fixture.store.clone()).await;
-    assert!(restarted.control.authenticate(renewed.secret.expose()).await.is_ok());
-    assert!(restarted.control.authenticate(here.expose()).await.is_err());
-    assert!(restarted.control.authenticate(elsewhere.expose()).await.is_err());
+    assert!(restarted.control.accounts().authenticate(renewed.secret.expose()).await.is_ok());
+    assert!(restarted.control.accounts().authenticate(here.expose()).await.is_err());
+    assert!(restarted.control.accounts().authenticate(elsewhere.expose()).await.is_err());
 }
 
 #[tokio::test]
@@ -176,9 +190,12 @@ async fn password_reset_ends_all_sessions() {
     let alice = create_user(&fixture, &root, "alice").await;
     let (session, _) = sign_in(&fixture, "alice").await;
     let new = secret("another good password");
-    fixture.control.reset_password(root, alice, &new, meta()).await.unwrap();
-    assert_eq!(fixture.control.authenticate(session.expose()).await.unwrap_err(), AuthError::Ended);
-    assert!(fixture.control.sign_in("alice", new).await.is_ok());
+    fixture.control.accounts().reset_password(root, alice, &new, meta()).await.unwrap();
+    assert_eq!(
+        fixture.control.accounts().authenticate(session.expose()).await.unwrap_err(),
+        AuthError::Ended
+    );
+    assert!(fixture.control.accounts().sign_in("alice", new).await.is_ok());
 }
 
 #[tokio::test]
@@ -189,13 +206,13 @@ async fn token_acts_for_its_user_until_expiry_or_revocation() {
     let expires_at = charter_testkit::at("2026-03-01T13:00:00Z");
     let issue = |expires_at, permissions, name: &str| {
         let new = NewToken { user: alice, name: shown(name), expires_at, permissions };
-        fixture.control.issue_token(Caller::of(alice), new, meta())
+        fixture.control.accounts().issue_token(Caller::of(alice), new, meta())
     };
     let short = issue(Some(expires_at), Some(permissions.clone()), "short").await.unwrap();
     let long = issue(None, None, "long").await.unwrap();
     let authenticate = |secret: &SecretText| {
         let (control, text) = (fixture.control.clone(), secret.expose().to_owned());
-        async move { control.authenticate(&text).await }
+        async move { control.accounts().authenticate(&text).await }
     };
     let auth = authenticate(&short.secret).await.unwrap();
     assert_eq!(
@@ -205,18 +222,18 @@ async fn token_acts_for_its_user_until_expiry_or_revocation() {
     assert_eq!(auth.expires_at, Some(expires_at));
     let all = Caller::User { id: alice, ceiling: None, token: Some(long.token) };
     assert_eq!(authenticate(&long.secret).await.unwrap().caller, all);
-    assert_eq!(fixture.control.tokens(alice).await.unwrap().len(), 2);
+    assert_eq!(fixture.control.accounts().tokens(alice).await.unwrap().len(), 2);
     fixture.clock.set("2026-03-01T13:00:00Z");
     assert_eq!(authenticate(&short.secret).await.unwrap_err(), AuthError::Ended);
     // Housekeeping writes the last use.
     fixture.control.housekeeping(false).await;
-    let tokens = fixture.control.tokens(alice).await.unwrap();
+    let tokens = fixture.control.accounts().tokens(alice).await.unwrap();
     let last_used = tokens.iter().find(|token| token.id == long.token).unwrap().last_used;
     assert!(last_used.is_some());
-    fixture.control.revoke_token(Caller::of(alice), long.token, meta()).await.unwrap();
+    fixture.control.accounts().revoke_token(Caller::of(alice), long.token, meta()).await.unwrap();
     assert_eq!(authenticate(&long.secret).await.unwrap_err(), AuthError::Ended);
     let restarted = Fixture::on_store(fixture.store.clone()).await;
-    assert!(restarted.control.authenticate(long.secret.expose()).await.is_err());
+    assert!(restarted.control.accounts().authenticate(long.secret.expose()).await.is_err());
 }
 
 #[tokio::test]
@@ -224,8 +241,8 @@ async fn command_of_ended_credential_appends_nothing() {
     let (fixture, root) = set_up().await;
     let user = root.user().unwrap();
     let new = NewToken { user, name: shown("ci"), expires_at: None, permissions: None };
-    let issued = fixture.control.issue_token(root.clone(), new, meta()).await.unwrap();
-    let by_token = fixture.control.authenticate(issued.secret.expose()).await.unwrap();
+    let issued = fixture.control.accounts().issue_token(root.clone(), new, meta()).await.unwrap();
+    let by_token = fixture.control.accounts().authenticate(issued.secret.expose()).await.unwrap();
     let (_, by_session) = sign_in(&fixture, "root").await;
     let request_of = |auth: &Authenticated, slug| {
         Request::new(auth.caller.clone(), group(slug).into(), meta().with_credential_check(auth))
@@ -251,9 +268,11 @@ async fn sign_in_attempts_do_not_block_password_change() {
     let (fixture, root) = set_up().await;
     let (_, auth) = sign_in(&fixture, "root").await;
     let id = root.user().unwrap().to_string();
-    while fixture.control.sign_in(&id, secret("wrong one")).await.unwrap_err() == SignInError::Refused {}
+    while fixture.control.accounts().sign_in(&id, secret("wrong one")).await.unwrap_err()
+        == SignInError::Refused
+    {}
     let new = secret("another good password");
-    fixture.control.change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
+    fixture.control.accounts().change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
 }
 
 #[tokio::test]
@@ -261,25 +280,32 @@ async fn secret_of_one_kind_is_unknown_as_another() {
     let (fixture, root) = set_up().await;
     let (session, _) = sign_in(&fixture, "root").await;
     let as_token = session.expose().replace("chs_", "cht_");
-    assert_eq!(fixture.control.authenticate(&as_token).await.unwrap_err(), AuthError::Unknown);
+    assert_eq!(fixture.control.accounts().authenticate(&as_token).await.unwrap_err(), AuthError::Unknown);
     let new = NewToken { user: root.user().unwrap(), name: shown("ci"), expires_at: None, permissions: None };
-    let issued = fixture.control.issue_token(root, new, meta()).await.unwrap();
+    let issued = fixture.control.accounts().issue_token(root, new, meta()).await.unwrap();
     let as_session = issued.secret.expose().replace("cht_", "chs_");
-    assert_eq!(fixture.control.authenticate(&as_session).await.unwrap_err(), AuthError::Unknown);
+    assert_eq!(fixture.control.accounts().authenticate(&as_session).await.unwrap_err(), AuthError::Unknown);
     let setup = Fixture::new().await.setup_code.unwrap();
-    assert_eq!(fixture.control.authenticate(setup.expose()).await.unwrap_err(), AuthError::Malformed);
+    assert_eq!(
+        fixture.control.accounts().authenticate(setup.expose()).await.unwrap_err(),
+        AuthError::Malformed
+    );
 }
 
 #[tokio::test]
 async fn caller_without_permission_causes_no_hashing() {
     let (fixture, root) = set_up().await;
     let alice = Caller::of(create_user(&fixture, &root, "alice").await);
-    let before = fixture.control.inner.identity.password_hash_count();
+    let before = fixture.control.accounts().password_hash_count();
     let new =
         NewUser { kind: UserKind::Person, profile: test_profile("bob"), password: Some(secret(PASSWORD)) };
-    let error = fixture.control.register_user(alice.clone(), new, meta()).await.unwrap_err();
+    let error = fixture.control.accounts().register_user(alice.clone(), new, meta()).await.unwrap_err();
     assert_eq!(error.code(), "forbidden");
-    let reset = fixture.control.reset_password(alice, root.user().unwrap(), &secret(PASSWORD), meta()).await;
+    let reset = fixture
+        .control
+        .accounts()
+        .reset_password(alice, root.user().unwrap(), &secret(PASSWORD), meta())
+        .await;
     assert_eq!(reset.unwrap_err().code(), "forbidden");
-    assert_eq!(fixture.control.inner.identity.password_hash_count(), before);
+    assert_eq!(fixture.control.accounts().password_hash_count(), before);
 }

@@ -23,10 +23,13 @@ async fn start(folder: &Path) -> (Arc<SqliteStore>, Started) {
 async fn restart_on_sqlite_restores_everything_that_was_answered() {
     let folder = tempfile::tempdir().unwrap();
     let (store, Started { control, setup_code, .. }) = start(folder.path()).await;
-    let receipt =
-        control.setup(&setup_code.unwrap(), test_profile("root"), secret(PASSWORD), meta()).await.unwrap();
+    let receipt = control
+        .accounts()
+        .setup(&setup_code.unwrap(), test_profile("root"), secret(PASSWORD), meta())
+        .await
+        .unwrap();
     let root = Caller::of(UserId::new(receipt.created.unwrap()));
-    let session = control.sign_in("root", secret(PASSWORD)).await.unwrap().secret;
+    let session = control.accounts().sign_in("root", secret(PASSWORD)).await.unwrap().secret;
     let mut callers = JoinSet::new();
     for number in 0..64 {
         let (control, root) = (control.clone(), root.clone());
@@ -50,8 +53,8 @@ async fn restart_on_sqlite_restores_everything_that_was_answered() {
     assert_eq!(from_snapshot, Some(head.offset));
     assert_eq!((control.policy().digest(), control.head()), (digest, head));
     assert_eq!(control.policy().groups().count(), 321);
-    assert_eq!(control.authenticate(session.expose()).await.unwrap().user, root.user().unwrap());
-    assert_eq!(control.profile(root.user().unwrap()).await.unwrap(), test_profile("root"));
+    assert_eq!(control.accounts().authenticate(session.expose()).await.unwrap().user, root.user().unwrap());
+    assert_eq!(control.accounts().profile(root.user().unwrap()).await.unwrap(), test_profile("root"));
     let again = control.submit(request_with_key(&root, "k", 1, group("keyed"))).await.unwrap();
     assert!(again.repeated && again.command_id == answered.command_id);
     assert_eq!(code(control.submit(request(root, group("keyed"))).await), "name_taken");

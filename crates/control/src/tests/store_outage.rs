@@ -1,12 +1,7 @@
 //! A store that is unavailable, hangs or has another time, and a log that can't be followed.
 
-use super::{
-    faulty_store::FaultyStore,
-    fixture::{Fixture, ManualClock, code, group, quiet_config, request},
-    fleet::{NEVER, eventually, polling, start_server},
-    log::append_unknown_event,
-};
-use crate::{Clock, Config, ControlPlane, Freshness, NotReady, StreamFault};
+use super::{faulty_store::FaultyStore, fixture::{Fixture, ManualClock, code, group, quiet_config, request}, fleet::{NEVER, eventually, polling, start_server}, log::append_unknown_event};
+use crate::{Clock, ControlPlane, Freshness, NotReady, StreamFault};
 use charter_events::{Offset, Timestamp};
 use charter_policy::Caller;
 use charter_store::{LogStore, MemoryStore};
@@ -16,7 +11,11 @@ use std::{sync::Arc, time::Duration};
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 async fn start_follower(store: &MemoryStore, stale_decisions: Duration) -> ControlPlane {
-    start_server(store.clone(), Config { stale_decisions, ..polling(POLL_INTERVAL) }).await
+    start_server(
+        store.clone(),
+        polling(POLL_INTERVAL).with(|config| config.engine.stale_decisions = stale_decisions),
+    )
+    .await
 }
 
 fn is_stale(control: &ControlPlane) -> bool {
@@ -56,8 +55,10 @@ async fn server_without_store_is_stale_and_recovers_by_itself() {
 async fn hanging_store_counts_as_unavailable() {
     let fixture = Fixture::new().await;
     let faulty = FaultyStore::on(&fixture.store);
-    let config =
-        Config { store_wait: Duration::from_millis(20), stale_decisions: NEVER, ..polling(POLL_INTERVAL) };
+    let config = polling(POLL_INTERVAL).with(|config| {
+        config.engine.store_wait = Duration::from_millis(20);
+        config.engine.stale_decisions = NEVER;
+    });
     let control = start_server(faulty.clone(), config).await;
     wait_until_recovered(&control).await;
     faulty.hang(true);
@@ -108,7 +109,7 @@ async fn server_with_two_clocks() -> (ControlPlane, Caller, Arc<ManualClock>, Ar
     let fixture = Fixture::new().await;
     let admin = fixture.administrator("root").await;
     let (host, store_clock) = (ManualClock::new(), ManualClock::new());
-    let config = Config { follow_every: Some(POLL_INTERVAL), ..quiet_config(host.clone()) };
+    let config = quiet_config(host.clone()).with(|config| config.engine.follow_every = Some(POLL_INTERVAL));
     let control = start_server(FaultyStore::with_clock(&fixture.store, &store_clock), config).await;
     (control, admin, host, store_clock, fixture.store)
 }
@@ -129,7 +130,7 @@ async fn changed_host_clock_has_no_effect_if_store_has_one() {
     }
     control.shutdown().await;
     // A restart on a host whose clock is wrong.
-    let config = Config { follow_every: Some(POLL_INTERVAL), ..quiet_config(host) };
+    let config = quiet_config(host).with(|config| config.engine.follow_every = Some(POLL_INTERVAL));
     let store_clock = ManualClock::new();
     let control = start_server(FaultyStore::with_clock(&store, &store_clock), config).await;
     assert!(is_about(control.now(), "2026-03-01T12:00:00Z"));
@@ -179,12 +180,15 @@ async fn poll_from_lagging_replica_is_no_damage_and_no_contact() {
     let old = fixture.control.head();
     fixture.submit(admin.clone(), group("ops")).await.unwrap();
     let faulty = FaultyStore::on(&fixture.store);
-    let control =
-        start_server(faulty.clone(), Config { stale_decisions: NEVER, ..polling(POLL_INTERVAL) }).await;
+    let control = start_server(
+        faulty.clone(),
+        polling(POLL_INTERVAL).with(|config| config.engine.stale_decisions = NEVER),
+    )
+    .await;
     wait_until_recovered(&control).await;
     faulty.poll_replica(Some(old));
     for round in 0..20 {
-        assert!(!crate::log_follower::follow_now(&control.inner).await);
+        assert!(!control.follow_now().await);
         let reason = control.readiness().not_ready;
         assert!(matches!(reason, None | Some(NotReady::StoreUnavailable)), "{reason:?}");
         // The writer reads the head from the log itself, under the lock.
@@ -208,12 +212,13 @@ async fn server_with_panicked_follower_is_not_ready() {
 async fn sign_in_fails_if_log_cant_be_followed() {
     let fixture = Fixture::new().await;
     let faulty = FaultyStore::on(&fixture.store);
-    let config = Config { store_wait: Duration::from_millis(20), ..polling(POLL_INTERVAL) };
+    let config = polling(POLL_INTERVAL).with(|config| config.engine.store_wait = Duration::from_millis(20));
     let control = start_server(faulty.clone(), config).await;
     assert!(control.sync().await);
     faulty.hang(true);
     assert!(!control.sync().await);
-    let refused = control.sign_in("nobody", crate::SecretText::new("some password")).await.unwrap_err();
+    let refused =
+        control.accounts().sign_in("nobody", crate::SecretText::new("some password")).await.unwrap_err();
     assert_eq!(refused, crate::SignInError::Unavailable);
     assert!(fixture.control.sync().await, "there is no other writer to follow");
 }
@@ -221,7 +226,7 @@ async fn sign_in_fails_if_log_cant_be_followed() {
 #[tokio::test]
 async fn host_clock_is_used_if_store_has_none() {
     let clock = ManualClock::new();
-    let config = Config { follow_every: Some(POLL_INTERVAL), ..quiet_config(clock.clone()) };
+    let config = quiet_config(clock.clone()).with(|config| config.engine.follow_every = Some(POLL_INTERVAL));
     let control = start_server(MemoryStore::default(), config).await;
     clock.set("2026-03-05T00:00:00Z");
     assert_eq!(control.now(), clock.now());

@@ -1,8 +1,9 @@
 //! An undo is decided at the head, so changes that are made while it waits count.
 
 use super::fixture::{Fixture, group, group_id, request};
-use crate::{CommandError, UndoError, request::RequestMeta};
+use crate::{CommandError, UndoError};
 use charter_commands::{Code, NotUndoableReason, RenameGroup};
+use charter_engine::RequestMeta;
 use charter_events::{Via, envelope::REASON_BYTES_MAX};
 use charter_store::memory::PausePoint as StorePoint;
 

@@ -77,7 +77,7 @@ async fn checks_fail_after_a_long_outage_of_the_server() {
     let store = MemoryStore::default();
     let server = Server::on(&store, "127.0.0.1:0".parse().unwrap(), None).await;
     let (at, token) = (server.at, server.token.clone());
-    let ada = server.control.resolve_user(&server.control.policy(), "ada").unwrap();
+    let ada = server.control.accounts().resolve_user(&server.control.policy(), "ada").unwrap();
     let limits = FollowerConfig { check_every: SOON * 5, stale_max: Some(SOON * 100), ..server.config() };
     let follower = Follower::start(limits).await.unwrap();
     let allowed = |follower: &Follower, user: UserId| {

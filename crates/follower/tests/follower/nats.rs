@@ -108,7 +108,7 @@ async fn register_user(control: &ControlPlane) -> Offset {
         identity: None,
     };
     let new = NewUser { kind: UserKind::Person, profile, password: None };
-    control.register_user(Caller::System, new, request).await.unwrap();
+    control.accounts().register_user(Caller::System, new, request).await.unwrap();
     control.head().offset
 }
 

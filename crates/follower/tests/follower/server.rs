@@ -48,7 +48,7 @@ impl Server {
         if let Some(code) = started.setup_code.filter(|_| server.token.is_empty()) {
             let first = json!({"code": code.expose(), "username": "ada", "password": PASSWORD});
             assert_eq!(server.post("/setup", first).await, 201);
-            let ada = server.control.resolve_user(&server.control.policy(), "ada").unwrap();
+            let ada = server.control.accounts().resolve_user(&server.control.policy(), "ada").unwrap();
             server.token = server.token_of(ada).await;
         }
         server
@@ -101,15 +101,23 @@ impl Server {
             identity: None,
         };
         let new = NewUser { kind: UserKind::Person, profile, password: None };
-        let receipt =
-            self.control.register_user(Caller::System, new, RequestMeta::new(Via::Cli)).await.unwrap();
+        let receipt = self
+            .control
+            .accounts()
+            .register_user(Caller::System, new, RequestMeta::new(Via::Cli))
+            .await
+            .unwrap();
         UserId::new(receipt.created.unwrap())
     }
 
     pub(crate) async fn token_of(&self, user: UserId) -> String {
         let new = NewToken { user, name: "test".parse().unwrap(), expires_at: None, permissions: None };
-        let receipt =
-            self.control.issue_token(Caller::of(user), new, RequestMeta::new(Via::Cli)).await.unwrap();
+        let receipt = self
+            .control
+            .accounts()
+            .issue_token(Caller::of(user), new, RequestMeta::new(Via::Cli))
+            .await
+            .unwrap();
         receipt.secret.expose().to_owned()
     }
 

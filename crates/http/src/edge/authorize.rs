@@ -94,7 +94,7 @@ pub(crate) async fn authorize(
         }
     };
     if let (Some(caller), true) = (&caller, admission.as_ref().is_some_and(|admission| admission.waited))
-        && !app.control.is_still_valid(caller).await
+        && !app.control.accounts().is_still_valid(caller).await
     {
         return Err(Problem::invalid_token());
     }
@@ -261,7 +261,11 @@ async fn policy_at_version(
         return Ok(app.control.policy());
     };
     let policy = app.control.wait_for_version(version).await?;
-    if app.control.is_still_valid(authenticated).await { Ok(policy) } else { Err(Problem::invalid_token()) }
+    if app.control.accounts().is_still_valid(authenticated).await {
+        Ok(policy)
+    } else {
+        Err(Problem::invalid_token())
+    }
 }
 
 /// Returns the request for the historical state that `as_of` selects. The caller must be allowed to read the whole log
@@ -283,7 +287,7 @@ async fn resolve_as_of(request: &AuthenticatedRequest, text: &str) -> Result<Aut
     check_access(&request.policy)?;
     let historical = control.as_of_for(request.share, as_of).await?;
     check_access(&control.policy())?;
-    if control.is_still_valid(&request.authenticated).await {
+    if control.accounts().is_still_valid(&request.authenticated).await {
         Ok(request.with_historical_policy(historical))
     } else {
         Err(Problem::invalid_token())
@@ -383,7 +387,7 @@ async fn authenticate(app: &App, method: &Method, headers: &HeaderMap) -> Result
     if !scheme.eq_ignore_ascii_case("bearer") {
         return Err(Problem::unauthenticated());
     }
-    Ok(app.control.authenticate(secret.trim()).await?)
+    Ok(app.control.accounts().authenticate(secret.trim()).await?)
 }
 
 /// Authenticates the session of a browser, which must send the request from a page of this installation.
@@ -399,7 +403,7 @@ async fn authenticate_by_cookie(
     if !secret.starts_with(SESSION_PREFIX) {
         return Err(Problem::invalid_token());
     }
-    Ok(app.control.authenticate(secret).await?)
+    Ok(app.control.accounts().authenticate(secret).await?)
 }
 
 /// Parses a header that holds an offset.

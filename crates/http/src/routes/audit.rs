@@ -49,7 +49,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     filters.extend(type_filter(&request)?);
     filters.extend(range_filters(&request).await?);
     filters.extend(text_filter(&request, may_read_all)?);
-    let listed = request.app.control.list_rows(&query(filters, &page), request.policy.version()).await?;
+    let listed =
+        request.app.control.projector().list_rows(&query(filters, &page), request.policy.version()).await?;
     let mut rows = listed.rows;
     let more = rows.len() > page.limit;
     rows.truncate(page.limit);

@@ -70,7 +70,11 @@ async fn require_still_allowed(request: &AuthenticatedRequest) -> Result<(), Pro
     let control = &request.app.control;
     let policy = control.policy();
     policy.at(control.now()).require(&request.caller, &core_key(event_stream::READ_KEY)?, Scope::Global)?;
-    if control.is_still_valid(&request.authenticated).await { Ok(()) } else { Err(Problem::invalid_token()) }
+    if control.accounts().is_still_valid(&request.authenticated).await {
+        Ok(())
+    } else {
+        Err(Problem::invalid_token())
+    }
 }
 
 /// Returns the policy at the version or time that a parameter names.

@@ -29,7 +29,7 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
     let readiness = request.app.control.readiness();
     match readiness.not_ready {
         None => {
-            let degraded = request.app.control.degraded();
+            let degraded = request.app.control.projector().degraded();
             Ok(ApiResponse::ok(readiness.version, dto::Health { status: "ready".to_owned(), degraded }))
         }
         Some(reason) => Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason.code(), reason.to_string())),

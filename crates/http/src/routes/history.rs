@@ -112,7 +112,7 @@ pub(crate) async fn log(request: AuthenticatedRequest) -> ApiResult<dto::LogInfo
         head: head.offset,
         head_hash: head.hash,
         recorded_at: head.recorded_at,
-        verifier_key: request.app.control.verifier_key(),
+        verifier_key: request.app.control.transparency_log().verifier_key(),
         state_digest,
     };
     Ok(ApiResponse::ok(version, info))

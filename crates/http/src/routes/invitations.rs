@@ -33,8 +33,12 @@ pub(crate) async fn invite(
         external_id: new.external_id,
         identity: None,
     };
-    let invited =
-        request.app.control.invite(request.caller.clone(), profile, request.meta(hash).await?).await?;
+    let invited = request
+        .app
+        .control
+        .accounts()
+        .invite(request.caller.clone(), profile, request.meta(hash).await?)
+        .await?;
     let location = format!("/api/v1/users/{}", invited.user);
     Ok(ApiResponse::created(invited.receipt.last, location, to_response(&request, invited).await?))
 }
@@ -50,7 +54,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     let names = UserNames::of(&request, views.iter().map(|view| view.id)).await;
     let mut items = Vec::with_capacity(views.len());
     for view in views {
-        let link = request.app.control.pending_invitation(view.id).await?;
+        let link = request.app.control.accounts().pending_invitation(view.id).await?;
         items.push(dto::PendingInvitation {
             user: names.user(view.id),
             expires_at: link.and_then(|link| link.expires_at),
@@ -73,7 +77,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 pub(crate) async fn resend(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::Invitation> {
     let user = path_user(&request, "core.user.create")?;
     let meta = request.meta(body.hash).await?;
-    let invited = request.app.control.renew_invitation(request.caller.clone(), user, meta).await?;
+    let invited = request.app.control.accounts().renew_invitation(request.caller.clone(), user, meta).await?;
     Ok(ApiResponse::ok(invited.receipt.last, to_response(&request, invited).await?))
 }
 
@@ -87,7 +91,8 @@ pub(crate) async fn resend(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let user = path_user(&request, "core.user.delete")?;
     let meta = request.meta(body.hash).await?;
-    let receipt = request.app.control.withdraw_invitation(request.caller.clone(), user, meta).await?;
+    let receipt =
+        request.app.control.accounts().withdraw_invitation(request.caller.clone(), user, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
 
@@ -108,8 +113,9 @@ pub(crate) async fn accept(
         display_name: input.display_name,
     };
     let control = &request.app.control;
-    let (id, receipt) = control.accept_invitation(acceptance, link_request_meta(&request, hash)?).await?;
-    let profile = control.profile(id).await;
+    let (id, receipt) =
+        control.accounts().accept_invitation(acceptance, link_request_meta(&request, hash)?).await?;
+    let profile = control.accounts().profile(id).await;
     let user = dto::UserRef {
         id,
         username: profile.as_ref().map(|profile| profile.username.to_string()),
@@ -129,7 +135,7 @@ pub(crate) async fn forgot_password(
     request: PublicRequest,
     body: Body<dto::ForgotPasswordRequest>,
 ) -> ApiResult<()> {
-    request.app.control.request_password_reset_from(request.share, &body.value.username)?;
+    request.app.control.accounts().request_password_reset_from(request.share, &body.value.username)?;
     Ok(ApiResponse::no_content(request.policy.version()))
 }
 
@@ -144,7 +150,8 @@ pub(crate) async fn reset_password(request: PublicRequest, body: Body<dto::Reset
     let secret = SecretText::new(input.secret.into_inner());
     let password = SecretText::new(input.password.into_inner());
     let meta = link_request_meta(&request, hash)?;
-    let (_, receipt) = request.app.control.reset_password_with_link(&secret, &password, meta).await?;
+    let (_, receipt) =
+        request.app.control.accounts().reset_password_with_link(&secret, &password, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
 

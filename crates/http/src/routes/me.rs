@@ -61,7 +61,8 @@ pub(crate) async fn change_password(
     let current = SecretText::new(body.value.current.expose());
     let new = SecretText::new(body.value.new.expose());
     let meta = request.meta(body.hash).await?;
-    let changed = request.app.control.change_password(&request.authenticated, &current, &new, meta).await?;
+    let changed =
+        request.app.control.accounts().change_password(&request.authenticated, &current, &new, meta).await?;
     let version = changed.receipt.last;
     let Some(session) = changed.session else { return Ok(ApiResponse::no_content(version)) };
     if !request.headers.contains_key(header::AUTHORIZATION) {
@@ -91,7 +92,7 @@ pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody
     responses((status = 200, description = "All active sessions, at most 100", body = dto::List<dto::Session>)))]
 pub(crate) async fn sessions(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Session>> {
     request.require_unlimited_token()?;
-    let sessions = request.app.control.sessions(request.user).await?;
+    let sessions = request.app.control.accounts().sessions(request.user).await?;
     let items = sessions
         .into_iter()
         .map(|session| dto::Session {
@@ -124,6 +125,7 @@ pub(crate) async fn end_sessions(request: AuthenticatedRequest, body: NoBody) ->
     let receipt = request
         .app
         .control
+        .accounts()
         .end_sessions(request.caller.clone(), request.user, request.meta(body.hash).await?)
         .await?;
     Ok(ApiResponse::no_content(receipt.last))
@@ -135,12 +137,16 @@ pub(crate) async fn end_sessions(request: AuthenticatedRequest, body: NoBody) ->
     responses((status = 204, description = "The session ended")))]
 pub(crate) async fn end_session(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let session: SessionId = request.path_param("id").parse().map_err(|_| Problem::not_found())?;
-    let own = request.app.control.sessions(request.user).await?;
+    let own = request.app.control.accounts().sessions(request.user).await?;
     if !own.iter().any(|known| known.id == session) {
         return Err(Problem::not_found());
     }
     let meta = request.meta(body.hash).await?;
-    let receipt =
-        request.app.control.end_session(request.caller.clone(), request.user, session, meta).await?;
+    let receipt = request
+        .app
+        .control
+        .accounts()
+        .end_session(request.caller.clone(), request.user, session, meta)
+        .await?;
     Ok(ApiResponse::no_content(receipt.last))
 }

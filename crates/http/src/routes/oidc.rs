@@ -119,9 +119,10 @@ async fn handle_callback(request: &PublicRequest) -> ApiResult<()> {
     if let Some(invited) = browser_flow.invitation {
         let (secret, name) = (invited.secret(), invited.display_name);
         let meta = invitations::link_request_meta(request, Hash::new(id))?;
-        control.accept_invitation_with_identity(&secret, identity.clone(), name, meta).await?;
+        control.accounts().accept_invitation_with_identity(&secret, identity.clone(), name, meta).await?;
     }
     let session = control
+        .accounts()
         .sign_in_with_identity_from(Some(request.sign_in_origin(method)), &identity)
         .await
         .map_err(Problem::from_identity_sign_in)?;
@@ -197,6 +198,7 @@ pub(crate) async fn finish_device(
         DevicePoll::Denied => Err(Problem::declined()),
         DevicePoll::Done(subject) => {
             let session = control
+                .accounts()
                 .sign_in_with_identity_from(
                     Some(request.sign_in_origin(SignInMethod::DeviceCode)),
                     &to_identity(&subject)?,

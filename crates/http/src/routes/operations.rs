@@ -24,7 +24,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     if !KINDS.iter().flat_map(|kind| keys(kind)).any(|key| request.has_core_permission(key, Scope::Global)) {
         request.require("core.projection.read", Scope::Global)?;
     }
-    let all = request.app.control.operations().await?.into_iter().filter(|one| can_see(&request, one));
+    let all = request.app.control.operations().list().await?.into_iter().filter(|one| can_see(&request, one));
     let items = all.map(dto::Operation::from).collect();
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
 }
@@ -46,7 +46,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Operati
     responses((status = 200, description = "The cancelled operation", body = dto::Operation)))]
 pub(crate) async fn cancel(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     let id = path_operation_to_control(&request).await?;
-    Ok(ApiResponse::ok(request.policy.version(), request.app.control.cancel_operation(id).await?.into()))
+    Ok(ApiResponse::ok(request.policy.version(), request.app.control.operations().cancel(id).await?.into()))
 }
 
 /// Resumes a cancelled operation.
@@ -55,7 +55,7 @@ pub(crate) async fn cancel(request: AuthenticatedRequest, _body: NoBody) -> ApiR
     responses((status = 200, description = "The running operation", body = dto::Operation)))]
 pub(crate) async fn resume(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     let id = path_operation_to_control(&request).await?;
-    Ok(ApiResponse::ok(request.policy.version(), request.app.control.resume_operation(id).await?.into()))
+    Ok(ApiResponse::ok(request.policy.version(), request.app.control.operations().resume(id).await?.into()))
 }
 
 /// One operation kind for each set of permissions.
@@ -79,7 +79,7 @@ fn can_see(request: &AuthenticatedRequest, operation: &Operation) -> bool {
 /// Returns the operation of the path. The result is 404 if the caller may not see it.
 async fn path_operation(request: &AuthenticatedRequest) -> Result<Operation, Problem> {
     let id = Uuid::try_parse(request.path_param("id")).map_err(|_| Problem::not_found())?;
-    let operation = request.app.control.operation(id).await?;
+    let operation = request.app.control.operations().get(id).await?;
     if can_see(request, &operation) { Ok(operation) } else { Err(Problem::not_found()) }
 }
 
@@ -88,7 +88,7 @@ async fn path_operation_to_control(request: &AuthenticatedRequest) -> Result<Uui
     let operation = path_operation(request).await?;
     let [_, control_key] = keys(&operation.kind);
     request.require(control_key, Scope::Global)?;
-    if request.app.control.is_still_valid(&request.authenticated).await {
+    if request.app.control.accounts().is_still_valid(&request.authenticated).await {
         Ok(operation.id)
     } else {
         Err(Problem::invalid_token())

@@ -16,7 +16,8 @@ use charter_store::Operation;
     responses((status = 200, description = "All projections", body = dto::List<dto::Projection>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Projection>> {
     request.require("core.projection.read", Scope::Global)?;
-    let items = request.app.control.projections().await?.into_iter().map(dto::Projection::from).collect();
+    let items =
+        request.app.control.projector().projections().await?.into_iter().map(dto::Projection::from).collect();
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
 }
 
@@ -43,7 +44,10 @@ pub(crate) async fn rebuild(
             return Err(Problem::invalid_member("not_with_hold", "accept_difference", detail));
         }
     };
-    accepted(&request, control.rebuild(request.path_param("name"), on_built, &request.caller).await)
+    accepted(
+        &request,
+        control.projector().rebuild(request.path_param("name"), on_built, &request.caller).await,
+    )
 }
 
 /// Puts a rebuilt generation of a projection into use.
@@ -54,7 +58,10 @@ pub(crate) async fn rebuild(
     responses((status = 202, description = "The operation that was started", body = dto::Operation)))]
 pub(crate) async fn switch(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     require_rebuild_permission(&request).await?;
-    accepted(&request, request.app.control.switch(request.path_param("name"), &request.caller).await)
+    accepted(
+        &request,
+        request.app.control.projector().switch(request.path_param("name"), &request.caller).await,
+    )
 }
 
 /// Puts the previous generation of a projection back into use.
@@ -65,7 +72,10 @@ pub(crate) async fn switch(request: AuthenticatedRequest, _body: NoBody) -> ApiR
     responses((status = 202, description = "The operation that was started", body = dto::Operation)))]
 pub(crate) async fn rollback(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     require_rebuild_permission(&request).await?;
-    accepted(&request, request.app.control.roll_back(request.path_param("name"), &request.caller).await)
+    accepted(
+        &request,
+        request.app.control.projector().roll_back(request.path_param("name"), &request.caller).await,
+    )
 }
 
 /// Skips the event at which a projection stopped.
@@ -82,15 +92,15 @@ pub(crate) async fn skip(
     request.require("core.projection.rebuild", Scope::Global)?;
     let (control, name, meta) =
         (&request.app.control, request.path_param("name"), request.meta(body.hash).await?);
-    let version = control.skip_event(name, body.value.offset, &request.caller, meta).await?;
-    Ok(ApiResponse::ok(version, control.projection(name).await?.into()))
+    let version = control.projector().skip_event(name, body.value.offset, &request.caller, meta).await?;
+    Ok(ApiResponse::ok(version, control.projector().projection(name).await?.into()))
 }
 
 /// Requires the permission to rebuild projections, and a credential that is still valid. These requests are no
 /// commands, which would be checked again before they take effect.
 async fn require_rebuild_permission(request: &AuthenticatedRequest) -> Result<(), Problem> {
     request.require("core.projection.rebuild", Scope::Global)?;
-    if request.app.control.is_still_valid(&request.authenticated).await {
+    if request.app.control.accounts().is_still_valid(&request.authenticated).await {
         Ok(())
     } else {
         Err(Problem::invalid_token())

@@ -34,6 +34,7 @@ pub(crate) async fn sign_in(
     let session = request
         .app
         .control
+        .accounts()
         .sign_in_from(Some(request.sign_in_origin(SignInMethod::Password)), &credentials.username, password)
         .await?;
     if !credentials.cookie {
@@ -58,7 +59,7 @@ pub(crate) async fn session_created(
 
 /// Converts a new session, with the secret that is shown only once.
 pub(crate) async fn with_secret(app: &App, session: SignedIn) -> dto::SessionStarted {
-    let profile = app.control.profile(session.user).await;
+    let profile = app.control.accounts().profile(session.user).await;
     dto::SessionStarted {
         secret: Some(dto::Secret::new(session.secret.expose())),
         session: session.session,
@@ -77,7 +78,7 @@ pub(crate) async fn with_secret(app: &App, session: SignedIn) -> dto::SessionSta
     responses((status = 200, description = "The ways to sign in", body = dto::SignInMethods)))]
 pub(crate) async fn sign_in_methods(request: PublicRequest) -> ApiResult<dto::SignInMethods> {
     let oidc = request.app.oidc.as_ref().map(|provider| dto::SignInProvider { name: provider.name.clone() });
-    let password = *request.app.control.password_users() != PasswordUsers::None;
+    let password = *request.app.control.accounts().password_users() != PasswordUsers::None;
     Ok(ApiResponse::ok(request.policy.version(), dto::SignInMethods { password, oidc }))
 }
 
@@ -87,7 +88,13 @@ pub(crate) async fn sign_in_methods(request: PublicRequest) -> ApiResult<dto::Si
 pub(crate) async fn sign_out(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let by_cookie = !request.headers.contains_key(header::AUTHORIZATION);
     let expired_cookie = by_cookie.then(|| cookies::clear_session(&request.app.config)).flatten();
-    match request.app.control.sign_out(&request.authenticated, request.meta(body.hash).await?).await? {
+    match request
+        .app
+        .control
+        .accounts()
+        .sign_out(&request.authenticated, request.meta(body.hash).await?)
+        .await?
+    {
         Some(receipt) => Ok(ApiResponse::no_content(receipt.last).cookie(expired_cookie)),
         None => Err(Problem::new(
             StatusCode::CONFLICT,

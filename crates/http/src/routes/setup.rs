@@ -14,7 +14,10 @@ use charter_events::{Profile, UserId};
 #[utoipa::path(get, path = "/api/v1/setup", operation_id = "setup_state", tag = "first run",
     responses((status = 200, description = "The state of the setup", body = dto::SetupState)))]
 pub(crate) async fn state(request: PublicRequest) -> ApiResponse<dto::SetupState> {
-    ApiResponse::ok(request.policy.version(), dto::SetupState { needed: request.app.control.setup_is_open() })
+    ApiResponse::ok(
+        request.policy.version(),
+        dto::SetupState { needed: request.app.control.accounts().setup_is_open() },
+    )
 }
 
 /// Creates the first administrator.
@@ -38,7 +41,7 @@ pub(crate) async fn first_administrator(
     };
     let (code, password) =
         (SecretText::new(input.code.into_inner()), SecretText::new(input.password.into_inner()));
-    let receipt = request.app.control.setup(&code, profile, password, request.meta(hash)?).await?;
+    let receipt = request.app.control.accounts().setup(&code, profile, password, request.meta(hash)?).await?;
     let id = UserId::new(receipt.created.ok_or_else(Problem::internal)?);
     let user = dto::UserRef {
         id,

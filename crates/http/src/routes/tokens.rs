@@ -38,8 +38,12 @@ pub(crate) async fn issue_own(
 #[utoipa::path(post, path = "/api/v1/user/me/tokens/renew", operation_id = "renew_token", tag = "me",
     responses((status = 200, description = "The token with its new secret", body = dto::TokenIssued)))]
 pub(crate) async fn renew(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::TokenIssued> {
-    let renewed =
-        request.app.control.renew_token(&request.authenticated, request.meta(body.hash).await?).await?;
+    let renewed = request
+        .app
+        .control
+        .accounts()
+        .renew_token(&request.authenticated, request.meta(body.hash).await?)
+        .await?;
     let last = renewed.receipt.last;
     Ok(ApiResponse::ok(last, to_response(&request, renewed).await?))
 }
@@ -95,7 +99,7 @@ fn path_user(request: &AuthenticatedRequest) -> Result<UserId, Problem> {
 
 async fn list_tokens(request: &AuthenticatedRequest, user: UserId) -> ApiResult<dto::List<dto::Token>> {
     request.require_unlimited_token()?;
-    let tokens = request.app.control.tokens(user).await?;
+    let tokens = request.app.control.accounts().tokens(user).await?;
     let names = maker_names(request, tokens.iter().filter_map(|token| token.made_by)).await;
     let items = tokens.into_iter().map(|token| to_dto(token, &names)).collect();
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
@@ -130,10 +134,14 @@ async fn issue_token(
 ) -> ApiResult<dto::TokenIssued> {
     let Body { value: dto::TokenRequest { name, expires_at, permissions, password }, hash } = body;
     let password = password.map(|password| SecretText::new(password.into_inner()));
-    request.app.control.require_recent_sign_in(&request.authenticated, password.as_ref()).await?;
+    request.app.control.accounts().require_recent_sign_in(&request.authenticated, password.as_ref()).await?;
     let new = NewToken { user, name, expires_at, permissions };
-    let issued =
-        request.app.control.issue_token(request.caller.clone(), new, request.meta(hash).await?).await?;
+    let issued = request
+        .app
+        .control
+        .accounts()
+        .issue_token(request.caller.clone(), new, request.meta(hash).await?)
+        .await?;
     let last = issued.receipt.last;
     let response = to_response(request, issued).await?;
     Ok(ApiResponse::created(last, format!("{path}/{}", response.token.id), response))
@@ -161,7 +169,11 @@ async fn revoke_token(
     if request.policy.token(token).is_none_or(|known| known.user != user) {
         return Err(Problem::not_found());
     }
-    let receipt =
-        request.app.control.revoke_token(request.caller.clone(), token, request.meta(body).await?).await?;
+    let receipt = request
+        .app
+        .control
+        .accounts()
+        .revoke_token(request.caller.clone(), token, request.meta(body).await?)
+        .await?;
     Ok(ApiResponse::no_content(receipt.last))
 }

@@ -52,7 +52,7 @@ fn respond(request: &AuthenticatedRequest, kind: &'static str, body: impl IntoRe
                body = String, content_type = "text/plain")))]
 pub(crate) async fn checkpoint(request: AuthenticatedRequest) -> Result<Response, Problem> {
     request.require(event_stream::READ_KEY, Scope::Global)?;
-    let signed = request.app.control.checkpoint()?;
+    let signed = request.app.control.transparency_log().checkpoint()?;
     Ok(respond(&request, TEXT, signed.note.to_string()))
 }
 
@@ -69,7 +69,7 @@ pub(crate) async fn checkpoint(request: AuthenticatedRequest) -> Result<Response
 pub(crate) async fn tile(request: AuthenticatedRequest) -> Result<Response, Problem> {
     request.require(event_stream::READ_KEY, Scope::Global)?;
     let tile: TileId = request.path_param("tile").parse().map_err(|_| Problem::not_found())?;
-    let bytes = request.app.control.tile(tile).await?;
+    let bytes = request.app.control.transparency_log().tile(tile).await?;
     Ok(respond(&request, "application/octet-stream", bytes))
 }
 
@@ -86,8 +86,13 @@ pub(crate) async fn proof(request: AuthenticatedRequest) -> Result<Response, Pro
         request.params.number::<u64>("offset")?.and_then(Offset::new).filter(|offset| *offset > Offset::ZERO);
     let offset =
         offset.ok_or_else(|| Problem::invalid_parameter("offset", "must be the offset of an event"))?;
-    let proof =
-        request.app.control.prove(offset).await.map_err(|error| proof_problem(&request, offset, error))?;
+    let proof = request
+        .app
+        .control
+        .transparency_log()
+        .prove(offset)
+        .await
+        .map_err(|error| proof_problem(&request, offset, error))?;
     Ok(respond(&request, TEXT, proof.to_string()))
 }
 

@@ -57,8 +57,12 @@ pub(crate) async fn create(
     };
     let password = new.password.map(|password| SecretText::new(password.into_inner()));
     let new = NewUser { kind: new.kind.unwrap_or(UserKind::Person), profile, password };
-    let receipt =
-        request.app.control.register_user(request.caller.clone(), new, request.meta(hash).await?).await?;
+    let receipt = request
+        .app
+        .control
+        .accounts()
+        .register_user(request.caller.clone(), new, request.meta(hash).await?)
+        .await?;
     let id = UserId::new(receipt.created.ok_or_else(Problem::internal)?);
     let (user, changed_at) = user_after(&request, receipt.last, id).await?;
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/users/{id}"), user).etag(changed_at))
@@ -94,8 +98,12 @@ pub(crate) async fn patch(
         external_id: value.external_id,
         identity: None,
     };
-    let receipt =
-        request.app.control.edit_user(request.caller.clone(), id, patch, request.meta(hash).await?).await?;
+    let receipt = request
+        .app
+        .control
+        .accounts()
+        .edit_user(request.caller.clone(), id, patch, request.meta(hash).await?)
+        .await?;
     respond_with_user(&request, receipt.last, id).await
 }
 
@@ -160,7 +168,8 @@ pub(crate) async fn credential_reset(
     let id = path_user(&request, "core.user.edit")?;
     let password = SecretText::new(body.value.password.expose());
     let meta = request.meta(body.hash).await?;
-    let receipt = request.app.control.reset_password(request.caller.clone(), id, &password, meta).await?;
+    let receipt =
+        request.app.control.accounts().reset_password(request.caller.clone(), id, &password, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
 
@@ -178,7 +187,7 @@ pub(crate) async fn link_identity(
     let id = path_user(&request, "core.user.edit")?;
     let Body { value, hash } = body;
     let (caller, meta) = (request.caller.clone(), request.meta(hash).await?);
-    let receipt = request.app.control.set_identity(caller, id, Some(value.into()), meta).await?;
+    let receipt = request.app.control.accounts().set_identity(caller, id, Some(value.into()), meta).await?;
     respond_with_user(&request, receipt.last, id).await
 }
 
@@ -191,7 +200,7 @@ pub(crate) async fn link_identity(
 pub(crate) async fn unlink_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let id = path_user(&request, "core.user.edit")?;
     let (caller, meta) = (request.caller.clone(), request.meta(body.hash).await?);
-    let receipt = request.app.control.set_identity(caller, id, None, meta).await?;
+    let receipt = request.app.control.accounts().set_identity(caller, id, None, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
 
@@ -222,7 +231,7 @@ pub(crate) async fn send_reset_link(
     let id = path_user(&request, "core.user.edit")?;
     let meta = request.meta(body.hash).await?;
     let IssuedResetLink { user, expires_at, link, receipt } =
-        request.app.control.send_reset_link(request.caller.clone(), id, meta).await?;
+        request.app.control.accounts().send_reset_link(request.caller.clone(), id, meta).await?;
     let after = request.after_version(receipt.last).await?;
     let link = dto::ResetLink {
         user: views::user_ref(&after, user).await,

@@ -64,7 +64,7 @@ pub(crate) async fn create(request: AuthenticatedRequest, message: ScimBody) -> 
     let attributes = attributes(&request)?;
     let new = GroupUpdate::from_message(&request, JsonObject::new(message.members)?)?.into_group()?;
     let meta = request.meta(message.hash).await?;
-    let receipt = request.app.control.provision_group(request.caller.clone(), new, meta).await?;
+    let receipt = request.app.control.accounts().provision_group(request.caller.clone(), new, meta).await?;
     let id = GroupId::new(receipt.created.ok_or_else(Problem::internal)?);
     let response = group_response(&request.after_version(receipt.last).await?, id, &attributes)?;
     Ok(response.created(group::location(id)))
@@ -156,7 +156,7 @@ async fn change(
     // The expected version applies to the change as a whole, not to each of its commands.
     meta.if_match = None;
     let change = GroupChange { expected_version: request.if_match, ..change };
-    match request.app.control.change_group(request.caller.clone(), group, change, meta).await? {
+    match request.app.control.accounts().change_group(request.caller.clone(), group, change, meta).await? {
         Some(receipt) => group_response(&request.after_version(receipt.last).await?, group, &attributes),
         None => {
             require_unchanged(request, view.changed_at)?;

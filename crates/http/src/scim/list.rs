@@ -178,13 +178,13 @@ async fn users(
     let sees_groups = user::sees_groups(request);
     let policy = Arc::clone(&request.policy);
     let candidate = filter.as_ref().and_then(Filter::unique_key).map(|(field, text)| match field {
-        Field::UserName => control.user_by_login_name(&policy, text),
-        Field::ExternalId => control.user_by_external_id(&policy, text),
+        Field::UserName => control.accounts().user_by_login_name(&policy, text),
+        Field::ExternalId => control.accounts().user_by_external_id(&policy, text),
         _ => exact_id(text).map(UserId::new),
     });
     if let Some(candidate) = candidate {
         let profiles = match candidate {
-            Some(user) => control.profiles(&[user]).await,
+            Some(user) => control.accounts().profiles(&[user]).await,
             None => HashMap::new(),
         };
         let view = candidate.and_then(|user| policy.user(user)).filter(is_in_directory);
@@ -198,7 +198,8 @@ async fn users(
     }
     let needs_profiles =
         filter.as_ref().is_some_and(Filter::needs_profiles) || sort.is_some_and(Field::is_encrypted);
-    let profiles = if needs_profiles { control.all_profiles(&policy).await? } else { HashMap::new() };
+    let profiles =
+        if needs_profiles { control.accounts().all_profiles(&policy).await? } else { HashMap::new() };
     spawn_blocking(move || matching_users(&policy, &profiles, filter.as_ref(), sort, sees_groups)).await
 }
 

@@ -66,7 +66,7 @@ pub(crate) async fn create(request: AuthenticatedRequest, message: ScimBody) -> 
     let attributes = attributes(&request)?;
     let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account()?;
     let meta = request.meta(message.hash).await?;
-    let receipt = request.app.control.provision_user(request.caller.clone(), new, meta).await?;
+    let receipt = request.app.control.accounts().provision_user(request.caller.clone(), new, meta).await?;
     let id = UserId::new(receipt.created.ok_or_else(Problem::internal)?);
     let response = user_response(&request.after_version(receipt.last).await?, id, &attributes).await?;
     Ok(response.created(user::location(id)))
@@ -157,7 +157,7 @@ fn path_user<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<UserVie
 async fn editable(request: &AuthenticatedRequest) -> Result<(UserView<'_>, Profile), Problem> {
     request.require("core.user.edit", Scope::Global)?;
     let view = path_user(request, READ)?;
-    let profile = request.app.control.profile(view.id).await;
+    let profile = request.app.control.accounts().profile(view.id).await;
     Ok((
         view,
         profile.ok_or_else(|| {
@@ -180,7 +180,8 @@ async fn change(
     };
     let meta = request.meta(body).await?;
     let change = AccountChange { expected_version: request.if_match, ..change };
-    let receipt = request.app.control.change_account(request.caller.clone(), user, change, meta).await?;
+    let receipt =
+        request.app.control.accounts().change_account(request.caller.clone(), user, change, meta).await?;
     user_response(&request.after_version(receipt.last).await?, user, &attributes).await
 }
 
@@ -204,7 +205,7 @@ async fn user_response(
     attributes: &AttributeSelection,
 ) -> ScimResult {
     let view = request.policy.user(id).filter(is_in_directory).ok_or_else(Problem::not_found)?;
-    let profile = request.app.control.profile(id).await;
+    let profile = request.app.control.accounts().profile(id).await;
     let resource = UserResource::new(&request.policy, view, profile.as_ref(), user::sees_groups(request));
     Ok(ScimResponse::ok(request.policy.version(), resource.to_json(attributes)?).with_etag(resource.etag()))
 }

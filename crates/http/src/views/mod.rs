@@ -38,7 +38,7 @@ impl UserNames {
         let mut ids: Vec<UserId> = users.into_iter().collect();
         ids.sort_unstable();
         ids.dedup();
-        Self(request.app.control.profiles(&ids).await)
+        Self(request.app.control.accounts().profiles(&ids).await)
     }
 
     pub(crate) fn profile(&self, user: UserId) -> Option<&Profile> {

@@ -222,7 +222,7 @@ async fn find(
         after: cursor_row(page)?,
         limit: page.limit.saturating_add(1),
     };
-    let mut rows = request.app.control.list_rows(&query, request.policy.version()).await?.rows;
+    let mut rows = request.app.control.projector().list_rows(&query, request.policy.version()).await?.rows;
     let more = rows.len() > page.limit;
     rows.truncate(page.limit);
     let next = rows
@@ -284,7 +284,7 @@ pub(crate) async fn users<'a>(
         _ => UserKind::Person,
     });
     let query = UserQuery { search: search.as_deref(), kind, status: status(request)?, order, descending };
-    let all = request.app.control.find_users(&request.policy, query).await?;
+    let all = request.app.control.accounts().find_users(&request.policy, query).await?;
     let from = page_start(request, page, &all)?;
     let rows = all.get(from..).unwrap_or_default();
     let page_rows = rows.get(..page.limit).unwrap_or(rows);

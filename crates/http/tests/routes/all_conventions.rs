@@ -69,7 +69,7 @@ async fn minimum_version_of_read_is_accepted_or_refused_if_invalid() {
 
 #[tokio::test]
 async fn version_not_reached_in_time_is_503() {
-    let config = Config { version_wait: Duration::from_millis(20), ..Config::default() };
+    let config = Config::default().with(|config| config.engine.version_wait = Duration::from_millis(20));
     let api = Api::with_config(config).await;
     let call = api.call("GET", "/user/me").by(&api.admin).header("policy-version-min", "100000");
     let reply = call.send().await.refused(503, "version_not_reached");

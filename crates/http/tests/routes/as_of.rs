@@ -257,7 +257,8 @@ async fn cursor_is_bound_to_its_version() {
 /// Returns an installation with the server `s1` and the user `bob`, on a clock that tests advance.
 async fn with_offset_clock() -> (Api, Arc<OffsetClock>, String) {
     let clock = Arc::new(OffsetClock::default());
-    let mut api = Api::with_config(Config { clock: clock.clone(), ..Config::default() }).await;
+    let mut api =
+        Api::with_config(Config::default().with(|config| config.engine.clock = clock.clone())).await;
     api.admin("PUT", "/catalog/minecraft", catalog()).await.ok(200);
     let s1 = json!({"type": "server", "name": "One", "external_id": "s1"});
     api.admin("POST", "/objects", s1).await.ok(201);

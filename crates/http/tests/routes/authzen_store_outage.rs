@@ -11,7 +11,10 @@ use std::time::Duration;
 const SHORT: Duration = Duration::from_millis(10);
 
 async fn gateway(stale_decisions: Duration) -> Gateway {
-    let config = Config { follow_every: Some(SHORT), stale_decisions, ..Config::default() };
+    let config = Config::default().with(|config| {
+        config.engine.follow_every = Some(SHORT);
+        config.engine.stale_decisions = stale_decisions;
+    });
     let api = Api::with_config(config).await;
     api.admin("PUT", "/catalog/minecraft", crate::support::catalog()).await.ok(200);
     let s1 = json!({"type": "server", "name": "One", "external_id": "s1"});

@@ -142,7 +142,9 @@ const fn later(time: Timestamp, micros: i64) -> Timestamp {
 /// Returns an installation with the user `dave`, and its clock.
 async fn with_clock() -> (Api, ManualClock) {
     let clock = ManualClock(Arc::new(AtomicI64::new(1_780_000_000_000_000)));
-    let api = Api::with_config(Config { clock: Arc::new(clock.clone()), ..Config::default() }).await;
+    let api =
+        Api::with_config(Config::default().with(|config| config.engine.clock = Arc::new(clock.clone())))
+            .await;
     api.user_without_token("dave").await;
     (api, clock)
 }

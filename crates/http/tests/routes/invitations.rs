@@ -58,7 +58,11 @@ async fn api_with_mail() -> (Api, Arc<RecordingMailer>) {
 pub(crate) async fn api_with_mail_and_config(config: Config) -> (Api, Arc<RecordingMailer>) {
     let mailer = Arc::new(RecordingMailer::default());
     let public_url = Some("https://charter.example".to_owned());
-    let api = Api::with_config(Config { mailer: Some(mailer.clone()), public_url, ..config }).await;
+    let api = Api::with_config(config.with(|config| {
+        config.accounts.mailer = Some(mailer.clone());
+        config.accounts.public_url = public_url;
+    }))
+    .await;
     (api, mailer)
 }
 

@@ -50,11 +50,10 @@ impl Projection for Groups {
 }
 
 async fn api() -> Api {
-    let config = Config {
-        projections: vec![&Groups],
-        tables_poll_every: Duration::from_millis(5),
-        ..Config::default()
-    };
+    let config = Config::default().with(|config| {
+        config.projector.projections = vec![&Groups];
+        config.projector.tables_poll_every = Duration::from_millis(5);
+    });
     let api = Api::with_config(config).await;
     wait_until(&api, "/projections", |reply| reply.body["items"][0]["status"] == "following").await;
     wait_until(&api, "/projections", |reply| reply.body["items"][0]["operation"].is_null()).await;

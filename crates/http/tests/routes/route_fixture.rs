@@ -142,15 +142,15 @@ impl PreparedRequest {
 impl RouteFixture {
     pub(crate) async fn new() -> Self {
         let (clock, mailer) = (Arc::new(OffsetClock::default()), Arc::new(RecordingMailer::default()));
-        let config = Config {
-            clock: clock.clone(),
-            mailer: Some(mailer.clone()),
-            public_url: Some("https://charter.example".to_owned()),
-            backups: Some(Arc::new(EndlessBackups)),
-            projections: charter_tables::PROJECTIONS.iter().copied().chain([&GROUPS as _]).collect(),
-            tables_poll_every: Duration::from_millis(5),
-            ..Config::default()
-        };
+        let config = Config::default().with(|config| {
+            config.engine.clock = clock.clone();
+            config.accounts.mailer = Some(mailer.clone());
+            config.accounts.public_url = Some("https://charter.example".to_owned());
+            config.backups = Some(Arc::new(EndlessBackups));
+            config.projector.projections =
+                charter_tables::PROJECTIONS.iter().copied().chain([&GROUPS as _]).collect();
+            config.projector.tables_poll_every = Duration::from_millis(5);
+        });
         let mut api = Api::populated_with(config).await;
         api.admin = api.token(api.id_of("ada"), None).await;
         let boss = api.user("boss").await;
@@ -552,7 +552,8 @@ fn scim_body(method: &str, path: &str, n: usize) -> Value {
 /// Issues a token that expires at `end`.
 async fn issue_expiring_token(api: &Api, user: UserId, end: Timestamp) -> String {
     let new = NewToken { user, name: "ends".parse().unwrap(), expires_at: Some(end), permissions: None };
-    let issued = api.control.issue_token(Caller::of(user), new, RequestMeta::new(Via::Cli)).await.unwrap();
+    let issued =
+        api.control.accounts().issue_token(Caller::of(user), new, RequestMeta::new(Via::Cli)).await.unwrap();
     issued.secret.expose().to_owned()
 }
 

@@ -217,7 +217,7 @@ impl Clock for MonthAheadClock {
 #[tokio::test]
 async fn erased_user_is_not_found_by_name() {
     let clock = Arc::new(MonthAheadClock::default());
-    let api = Api::with_config(Config { clock: clock.clone(), ..Config::default() }).await;
+    let api = Api::with_config(Config::default().with(|config| config.engine.clock = clock.clone())).await;
     create_users(&api).await;
     assert_eq!(read_all_pages(&api, &api.admin, "/users?q=cleo", 100, "username").await, ["cleo"]);
     let user = api.id_of("cleo");
@@ -267,8 +267,10 @@ async fn invalid_search_or_order_is_refused() {
 
 #[tokio::test]
 async fn search_without_tables_is_503_and_plain_lists_still_work() {
-    let config =
-        Config { projections: Vec::new(), version_wait: Duration::from_millis(20), ..Config::default() };
+    let config = Config::default().with(|config| {
+        config.projector.projections = Vec::new();
+        config.engine.version_wait = Duration::from_millis(20);
+    });
     let api = Api::with_config(config).await;
     create_groups(&api).await;
     let reply = api.admin("GET", "/groups?q=a", Value::Null).await.refused(503, "tables_not_built");
@@ -283,7 +285,10 @@ async fn search_without_tables_is_503_and_plain_lists_still_work() {
 
 #[tokio::test]
 async fn tables_behind_the_requested_version_return_no_rows() {
-    let api = Api::with_config(Config { version_wait: Duration::from_millis(50), ..Config::default() }).await;
+    let api = Api::with_config(
+        Config::default().with(|config| config.engine.version_wait = Duration::from_millis(50)),
+    )
+    .await;
     create_groups(&api).await;
     let (table, _) = DIRECTORY.table("groups").unwrap();
     let query = Query {
@@ -298,7 +303,7 @@ async fn tables_behind_the_requested_version_return_no_rows() {
     let head = api.head();
     let (wanted, mut waited) = (head.plus(1).unwrap(), 0);
     let behind = loop {
-        match api.control.list_rows(&query, wanted).await.unwrap_err() {
+        match api.control.projector().list_rows(&query, wanted).await.unwrap_err() {
             // The tables may still be catching up with the head.
             TablesError::Behind { at, wanted } if at == head => break wanted,
             error if waited < 100 => drop(error),
@@ -307,5 +312,5 @@ async fn tables_behind_the_requested_version_return_no_rows() {
         waited += 1;
     };
     assert_eq!(behind, wanted);
-    assert_eq!(api.control.list_rows(&query, head).await.unwrap().rows.len(), 4);
+    assert_eq!(api.control.projector().list_rows(&query, head).await.unwrap().rows.len(), 4);
 }

@@ -13,7 +13,8 @@ const KINDS: [&str; 6] = ["session", "token", "invitation", "reset", "setup code
 async fn secret_of_one_kind_is_refused_as_another_kind() {
     // High limits on attempts, so that each request is refused because of its secret.
     let sign_in = SignInLimits { per_name_burst: 10_000, overall_burst: 10_000, ..SignInLimits::default() };
-    let (api, mailer) = api_with_mail_and_config(Config { sign_in, ..Config::default() }).await;
+    let (api, mailer) =
+        api_with_mail_and_config(Config::default().with(|config| config.accounts.sign_in = sign_in)).await;
     for name in ["alice", "carol"] {
         let new = json!({"username": name, "email": format!("{name}@example.org"), "password": PASSWORD});
         api.admin("POST", "/users", new).await.ok(201);

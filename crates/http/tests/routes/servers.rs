@@ -22,7 +22,10 @@ async fn active_servers_are_listed_to_callers_with_permission() {
 
 /// Returns an installation whose store is unreachable.
 async fn without_store(stale_decisions: Duration) -> Api {
-    let config = Config { follow_every: Some(SHORT), stale_decisions, ..Config::default() };
+    let config = Config::default().with(|config| {
+        config.engine.follow_every = Some(SHORT);
+        config.engine.stale_decisions = stale_decisions;
+    });
     let api = Api::with_config(config).await;
     api.store.hooks().set_unavailable(true);
     api

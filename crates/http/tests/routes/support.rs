@@ -213,8 +213,12 @@ impl Api {
             identity: None,
         };
         let new = NewUser { kind: UserKind::Person, profile, password: None };
-        let receipt =
-            self.control.register_user(Caller::System, new, RequestMeta::new(Via::Cli)).await.unwrap();
+        let receipt = self
+            .control
+            .accounts()
+            .register_user(Caller::System, new, RequestMeta::new(Via::Cli))
+            .await
+            .unwrap();
         UserId::new(receipt.created.unwrap())
     }
 
@@ -232,14 +236,14 @@ impl Api {
         let permissions = permissions
             .map(|permissions| permissions.iter().map(|item| item.parse::<Pattern>().unwrap()).collect());
         let new = NewToken { user, name: "test".parse().unwrap(), expires_at: None, permissions };
-        self.control.issue_token(Caller::of(by), new, RequestMeta::new(Via::Cli)).await.unwrap()
+        self.control.accounts().issue_token(Caller::of(by), new, RequestMeta::new(Via::Cli)).await.unwrap()
     }
 
     /// Gives a user the password as if they had chosen it themselves, so that it is valid for any number of sign-ins.
     pub(crate) async fn set_chosen_password(&self, username: &str) {
         let (user, password) = (self.id_of(username), SecretText::new(PASSWORD));
         let meta = RequestMeta::new(Via::Cli);
-        self.control.reset_password(Caller::System, user, &password, meta).await.unwrap();
+        self.control.accounts().reset_password(Caller::System, user, &password, meta).await.unwrap();
     }
 
     /// Gives a user the password, and returns the secret of a new session.
@@ -251,7 +255,7 @@ impl Api {
     }
 
     pub(crate) fn id_of(&self, username: &str) -> UserId {
-        self.control.resolve_user(&self.control.policy(), username).unwrap()
+        self.control.accounts().resolve_user(&self.control.policy(), username).unwrap()
     }
 
     /// Grants permission keys as the administrator, and returns the id of the grant.

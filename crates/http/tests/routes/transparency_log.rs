@@ -142,7 +142,7 @@ async fn proof_is_valid_alone_and_in_the_next_checkpoint() {
     let old = checkpoint(&api).await;
     let text = api.admin("GET", "/log/proof?offset=30", Value::Null).await.ok(200).text;
     let proof: InclusionProof = text.parse().unwrap();
-    let key: VerifierKey = api.control.verifier_key().parse().unwrap();
+    let key: VerifierKey = api.control.transparency_log().verifier_key().parse().unwrap();
     assert_eq!(proof.check(&key).unwrap().size, old.size());
     let leaf = tlog_tiles::record_hash(&proof.record);
     let path: Vec<_> = proof.path.iter().map(|hash| tlog_tiles::Hash(*hash.as_bytes())).collect();

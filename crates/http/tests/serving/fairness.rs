@@ -35,7 +35,11 @@ impl Installation {
             let (user, password) = (made["id"].as_str().unwrap(), SecretText::new(password_of(name)));
             // As if the user had chosen it, so that it is valid for any number of sign-ins.
             let meta = RequestMeta::new(Via::Cli);
-            control.reset_password(Caller::System, user.parse().unwrap(), &password, meta).await.unwrap();
+            control
+                .accounts()
+                .reset_password(Caller::System, user.parse().unwrap(), &password, meta)
+                .await
+                .unwrap();
         }
         let grant =
             json!({"subject": "user:gateway", "permissions": ["core.decision.read"], "scope": "global"});

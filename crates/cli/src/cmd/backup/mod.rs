@@ -156,7 +156,10 @@ fn print_backup(app: &App, result: &Value, file: Option<&Value>) -> Outcome<()> 
 
 async fn take_backup(app: &App, opened: &OpenStore, backups: FolderBackups) -> Outcome<BackupResult> {
     // Only take the backup: create no setup code and verify nothing in the background.
-    let config = Config { create_setup_code: false, verify_every: None, ..Config::default() };
+    let config = Config::default().with(|config| {
+        config.create_setup_code = false;
+        config.engine.verify_every = None;
+    });
     let control = ControlPlane::start(opened.store.clone(), config).await?.control;
     let meta = RequestMeta { reason: app.reason(), ..RequestMeta::new(Via::Cli) };
     let watch = Arc::new(BackupWatch::default());

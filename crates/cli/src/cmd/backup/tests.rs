@@ -12,14 +12,13 @@ use std::{fs, io::Cursor, path::Path, sync::Arc, time::Duration};
 async fn server(store: &MemoryStore, dir: &Path) -> ControlPlane {
     let args = FolderArgs { backups: Some(dir.to_owned()), backup_keys: Some(dir.join("users.keys")) };
     let folder = args.folder(&StoreLocation::Folder(dir.to_owned())).unwrap();
-    let config = Config {
-        backups: Some(Arc::new(FolderBackups(folder))),
-        housekeeping_every: Duration::from_secs(1_000_000),
-        verify_every: None,
-        projections: Vec::new(),
-        create_setup_code: false,
-        ..Config::default()
-    };
+    let config = Config::default().with(|config| {
+        config.backups = Some(Arc::new(FolderBackups(folder)));
+        config.housekeeping_every = Duration::from_secs(1_000_000);
+        config.engine.verify_every = None;
+        config.projector.projections = Vec::new();
+        config.create_setup_code = false;
+    });
     ControlPlane::start(Arc::new(store.clone()), config).await.unwrap().control
 }
 
@@ -33,6 +32,7 @@ async fn administrator(control: &ControlPlane, name: &str) {
         identity: None,
     };
     control
+        .accounts()
         .recover_administrator(RecoveryTarget::New(profile), None, RequestMeta::new(Via::Cli))
         .await
         .unwrap();

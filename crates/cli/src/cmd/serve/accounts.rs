@@ -38,15 +38,17 @@ impl AccountArgs {
     }
 
     /// Adds these settings to those of the control plane.
-    pub(super) fn control_config(&self, config: Config) -> Outcome<Config> {
+    pub(super) fn control_config(&self, mut config: Config) -> Outcome<Config> {
         let session_idle = Duration::from_secs(self.session_idle * 60);
-        Ok(Config { password_users: self.users()?, session_idle, ..config })
+        config.accounts.password_users = self.users()?;
+        config.accounts.session_idle = session_idle;
+        Ok(config)
     }
 }
 
 /// Warns if no administrator can sign in. The server starts all the same.
 pub(super) fn warn_if_nobody_can_administer(app: &App, control: &ControlPlane) {
-    if !control.an_administrator_can_sign_in() {
+    if !control.accounts().an_administrator_can_sign_in() {
         app.out.warn(
             "No administrator can sign in: none has a password that they can use, or an identity at the provider. \
              `--password-users NAME` allows a password for one.",

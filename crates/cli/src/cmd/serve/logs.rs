@@ -22,9 +22,27 @@ const NATS_DIRECTIVE: &str = "async_nats=warn";
 /// The target of panics. They are always logged.
 const PANIC_TARGET: &str = "charter::panic";
 
+/// Targets that stand for several crates: operators name a part of the server, not the crates it consists of.
+const PARTS: [(&str, &[&str]); 2] = [
+    ("charter_control", &["charter_engine", "charter_accounts", "charter_projector"]),
+    ("charter_http", &["charter_scim", "charter_authzen"]),
+];
+
+/// Repeats each directive about a part of the server for the crates of that part.
+fn for_crates_of_parts(directives: &str) -> String {
+    let mut added = String::new();
+    for directive in directives.split(',') {
+        let (target, level) = directive.split_once('=').unwrap_or((directive, "trace"));
+        let crates = PARTS.iter().filter(|(part, _)| *part == target.trim()).flat_map(|(_, crates)| *crates);
+        added.extend(crates.map(|name| format!("{name}={level},")));
+    }
+    added
+}
+
 /// Builds the filter for logs.
 pub(super) fn filter(directives: &str) -> Outcome<EnvFilter> {
-    EnvFilter::try_new(format!("{NATS_DIRECTIVE},{directives},{TRACES}=off,{PANIC_TARGET}=error"))
+    let parts = for_crates_of_parts(directives);
+    EnvFilter::try_new(format!("{NATS_DIRECTIVE},{parts}{directives},{TRACES}=off,{PANIC_TARGET}=error"))
         .map_err(|error| Failure::usage(format!("`{directives}` does not say what to log: {error}")))
 }
 
@@ -85,5 +103,12 @@ mod tests {
         let logged = captured.text();
         assert!(logged.contains("logs.rs:") && logged.contains("panic"), "{logged}");
         assert!(!logged.contains("secret"), "{logged}");
+    }
+
+    #[test]
+    fn directive_about_a_part_applies_to_its_crates() {
+        let text = filter("warn,charter_control=debug,charter_accounts=error").unwrap().to_string();
+        assert!(text.contains("charter_engine=debug") && text.contains("charter_accounts=error"), "{text}");
+        assert!(!text.contains("charter_accounts=debug") && !text.contains("charter_scim"), "{text}");
     }
 }

@@ -203,21 +203,18 @@ async fn serve(
 }
 
 fn config(app: &App, args: &Args, location: &StoreLocation) -> Outcome<Config> {
-    args.accounts.control_config(Config {
-        installation_name: args.installation_name.clone(),
-        progress: Some(progress(app)),
-        follow_every: location.is_shared().then_some(FOLLOW_EVERY),
-        stale_decisions: Duration::from_secs(args.stale_decisions),
-        backups: args
-            .backups
-            .folder(location)
-            .map(|folder| Arc::new(FolderBackups(folder)) as Arc<dyn Backups>),
-        mailer: args.mail.mailer()?,
-        public_url: args.mail.public_url()?.map(|url| url.to_string()),
-        oidc_issuer: args.oidc.issuer()?,
-        oidc_scim_external_id: args.oidc.links_by_scim(),
-        ..Config::default()
-    })
+    let mut config = Config::default();
+    config.installation_name = args.installation_name.clone();
+    config.engine.progress = Some(progress(app));
+    config.engine.follow_every = location.is_shared().then_some(FOLLOW_EVERY);
+    config.engine.stale_decisions = Duration::from_secs(args.stale_decisions);
+    config.backups =
+        args.backups.folder(location).map(|folder| Arc::new(FolderBackups(folder)) as Arc<dyn Backups>);
+    config.accounts.mailer = args.mail.mailer()?;
+    config.accounts.public_url = args.mail.public_url()?.map(|url| url.to_string());
+    config.accounts.oidc_issuer = args.oidc.issuer()?;
+    config.accounts.oidc_scim_external_id = args.oidc.links_by_scim();
+    args.accounts.control_config(config)
 }
 
 async fn start_publishing(

@@ -1,26 +1,14 @@
 //! A stress test: commands at full rate while tables are rebuilt, cancelled, resumed, switched and rolled back, and
 //! their server is stopped, at random times. Readers never see a mixture of versions, nor an older version than before.
 
-use super::{
-    rebuild::{create_group, with_groups},
-    test_projections::{
-        Quirk, active_generation, as_store, config_with, digests, first_page, projection_state, slugs,
-        test_projection, wait_until,
-    },
-};
-use crate::{Config, ControlPlane, OnBuilt, tests::fleet::start_server};
+use super::{rebuild::{create_group, with_groups}, test_projections::{Quirk, active_generation, as_store, config_with, digests, first_page, projection_state, slugs, test_projection, wait_until}};
+use crate::{ControlPlane, OnBuilt, tests::fleet::start_server};
 use charter_events::{Event, Offset};
 use charter_policy::Caller;
 use charter_store::{MemoryStore, OperationState, RowPage};
 use charter_tables::{Projection, Value};
 use charter_testkit::Rng;
-use std::{
-    collections::BTreeMap,
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
-};
+use std::{collections::BTreeMap, sync::{Arc, atomic::{AtomicBool, Ordering}}};
 
 /// Reads pages until it is stopped. Returns them in the order they were read.
 async fn reader(
@@ -53,22 +41,22 @@ async fn group_counts(store: &MemoryStore) -> BTreeMap<Offset, usize> {
 }
 
 async fn random_request(control: &ControlPlane, admin: &Caller, rng: &mut Rng) {
-    let newest = control.operations().await.unwrap().into_iter().next();
+    let newest = control.operations().list().await.unwrap().into_iter().next();
     // Most requests are refused. They must do no harm.
     match rng.below(7) {
-        0 => drop(control.rebuild("groups", OnBuilt::Switch, admin).await),
-        1 => drop(control.rebuild("groups", OnBuilt::Hold, admin).await),
-        2 => drop(control.rebuild("groups", OnBuilt::ForceSwitch, admin).await),
-        3 => drop(control.switch("groups", admin).await),
-        4 => drop(control.roll_back("groups", admin).await),
+        0 => drop(control.projector().rebuild("groups", OnBuilt::Switch, admin).await),
+        1 => drop(control.projector().rebuild("groups", OnBuilt::Hold, admin).await),
+        2 => drop(control.projector().rebuild("groups", OnBuilt::ForceSwitch, admin).await),
+        3 => drop(control.projector().switch("groups", admin).await),
+        4 => drop(control.projector().roll_back("groups", admin).await),
         5 => {
             if let Some(newest) = newest {
-                drop(control.cancel_operation(newest.id).await);
+                drop(control.operations().cancel(newest.id).await);
             }
         }
         _ => {
             if let Some(newest) = newest {
-                drop(control.resume_operation(newest.id).await);
+                drop(control.operations().resume(newest.id).await);
             }
         }
     }
@@ -77,7 +65,7 @@ async fn random_request(control: &ControlPlane, admin: &Caller, rng: &mut Rng) {
 async fn run_stress_test(seed: u64) {
     let (store, admin) = with_groups(30).await;
     let groups = test_projection("groups", 1, Quirk::None);
-    let config = || Config { tables_batch_events_max: 4, ..config_with(&[groups]) };
+    let config = || config_with(&[groups]).with(|config| config.projector.tables_batch_events_max = 4);
     let mut control = start_server(store.clone(), config()).await;
     slugs(&control, groups).await;
     let stop = Arc::new(AtomicBool::new(false));
@@ -95,9 +83,7 @@ async fn run_stress_test(seed: u64) {
         }
         if rng.below(12) == 0 {
             // The runner is dropped wherever it is, as after a kill.
-            control.inner.stop.cancel();
-            control.inner.tasks.close();
-            control.inner.tasks.wait().await;
+            control.stop_tasks().await;
             control.shutdown().await;
             control = start_server(store.clone(), config()).await;
         }
@@ -139,9 +125,9 @@ async fn assert_generations_equal(
     admin: &Caller,
     projection: &'static dyn Projection,
 ) {
-    let operation = control.rebuild("groups", OnBuilt::Switch, admin).await.unwrap();
+    let operation = control.projector().rebuild("groups", OnBuilt::Switch, admin).await.unwrap();
     super::test_projections::wait_until_done(control, operation.id).await;
-    let rolled = control.roll_back("groups", admin).await.unwrap();
+    let rolled = control.projector().roll_back("groups", admin).await.unwrap();
     super::test_projections::wait_until_done(control, rolled.id).await;
     assert!(active_generation(control, projection).await.is_some());
     let states = digests(control, projection).await;
@@ -151,7 +137,7 @@ async fn assert_generations_equal(
     let same = states.iter().filter(|(at, _)| at.get() + 3 > furthest.get());
     let digests: Vec<_> = same.map(|(_, digest)| *digest).collect();
     assert!(digests.len() >= 2 && digests.windows(2).all(|pair| pair[0] == pair[1]), "{states:?}");
-    let failed = control.operations().await.unwrap();
+    let failed = control.operations().list().await.unwrap();
     let failed: Vec<_> = failed.iter().filter(|one| one.state == OperationState::Failed).collect();
     assert!(failed.is_empty(), "{failed:?}");
 }

@@ -1,21 +1,9 @@
 //! Tables that were made from another history, as after a restore: they are not read, and are rebuilt.
 
-use super::{
-    rebuild::{create_group, with_groups},
-    test_projections::{
-        Quirk, active_generation, as_store, config_with, first_page, server, slugs, test_projection,
-        wait_until, wait_until_done, wait_until_idle,
-    },
-};
-use crate::{
-    Config, OnBuilt, TablesError,
-    tests::{faulty_store::FaultyStore, fleet::start_server},
-};
+use super::{rebuild::{create_group, with_groups}, test_projections::{Quirk, active_generation, as_store, config_with, first_page, server, slugs, test_projection, wait_until, wait_until_done, wait_until_idle}};
+use crate::{OnBuilt, TablesError, tests::{faulty_store::FaultyStore, fleet::start_server}};
 use charter_events::{Hash, Offset, Timestamp};
-use charter_store::{
-    Checkpoint, GenerationRef, LogStore, MemoryStore, OperationState, Query, ServerStore, Store, TableFault,
-    TableStore,
-};
+use charter_store::{Checkpoint, GenerationRef, LogStore, MemoryStore, OperationState, Query, ServerStore, Store, TableFault, TableStore};
 use charter_tables::{Changes, Projection, Value};
 use uuid::Uuid;
 
@@ -60,15 +48,15 @@ async fn tables_of_another_history_are_rebuilt() {
             let fault = TableFault { offset: Offset::new(99).unwrap(), why: "no such event".into() };
             store.set_fault(target, Some(fault)).await.unwrap();
         }
-        let config =
-            Config { follow_every: Some(std::time::Duration::from_millis(2)), ..config_with(&[groups]) };
+        let config = config_with(&[groups])
+            .with(|config| config.engine.follow_every = Some(std::time::Duration::from_millis(2)));
         let control = start_server(store.clone(), config).await;
         create_group(&control, &admin, "after").await;
         wait_until("they are rebuilt", || async { active_generation(&control, groups).await == Some(2) })
             .await;
         let seen = slugs(&control, groups).await;
         assert!(seen.len() == 6 && !seen.contains(&"lost".to_owned()), "{seen:?}");
-        assert!(control.degraded().is_empty());
+        assert!(control.projector().degraded().is_empty());
     }
 }
 
@@ -79,13 +67,17 @@ async fn rows_of_another_history_are_never_listed() {
     create_foreign_tables(&store, groups, 40).await;
     // Another server leads, and has not handled them yet.
     let held = store.acquire_leadership(charter_store::Task::Tables).await.unwrap();
-    let config = Config { version_wait: std::time::Duration::from_millis(50), ..config_with(&[groups]) };
+    let config = config_with(&[groups])
+        .with(|config| config.engine.version_wait = std::time::Duration::from_millis(50));
     let control = start_server(store.clone(), config).await;
-    let result = control.list_rows(&query(groups), Offset::ZERO).await;
+    let result = control.projector().list_rows(&query(groups), Offset::ZERO).await;
     assert!(matches!(result, Err(TablesError::NotBuilt)), "{result:?}");
     drop(held);
     wait_until("they are rebuilt", || async { active_generation(&control, groups).await == Some(2) }).await;
-    assert_eq!(control.list_rows(&query(groups), control.head().offset).await.unwrap().rows.len(), 5);
+    assert_eq!(
+        control.projector().list_rows(&query(groups), control.head().offset).await.unwrap().rows.len(),
+        5
+    );
 }
 
 #[tokio::test]
@@ -95,8 +87,8 @@ async fn cancelled_rebuild_does_not_block_rebuild_after_restore() {
     let control = server(&store, &[groups]).await;
     slugs(&control, groups).await;
     wait_until_idle(&control).await;
-    let stopped = control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
-    control.cancel_operation(stopped.id).await.unwrap();
+    let stopped = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
+    control.operations().cancel(stopped.id).await.unwrap();
     control.shutdown().await;
     store.retire_generation("groups", 1).await.unwrap();
     let lost = create_foreign_tables(&store, groups, 40).await;
@@ -112,23 +104,23 @@ async fn cancelled_rebuild_does_not_block_rebuild_after_restore() {
 async fn resumed_rebuild_replays_without_delaying_active_tables() {
     let (store, admin) = with_groups(60).await;
     let groups = test_projection("groups", 1, Quirk::Slow);
-    let config = || Config { tables_batch_events_max: 5, ..config_with(&[groups]) };
+    let config = || config_with(&[groups]).with(|config| config.projector.tables_batch_events_max = 5);
     let control = start_server(store.clone(), config()).await;
     slugs(&control, groups).await;
     wait_until_idle(&control).await;
-    let operation = control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
+    let operation = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
     let moves = || async {
         let all = store.generations().await.unwrap();
         all.iter().any(|one| one.number == 2 && one.checkpoint.offset.get() > 10)
     };
     wait_until("it moves", moves).await;
-    control.cancel_operation(operation.id).await.unwrap();
+    control.operations().cancel(operation.id).await.unwrap();
     control.shutdown().await;
     let faulty = FaultyStore::without_snapshots(&store);
     let control = start_server(faulty.clone(), config()).await;
-    assert_eq!(control.operation(operation.id).await.unwrap().state, OperationState::Cancelled);
+    assert_eq!(control.operations().get(operation.id).await.unwrap().state, OperationState::Cancelled);
     faulty.hold_pages(true);
-    control.resume_operation(operation.id).await.unwrap();
+    control.operations().resume(operation.id).await.unwrap();
     wait_until("it is being replayed", || async { faulty.take_page_offsets().contains(&Offset::ZERO) }).await;
     wait_until_active_reaches(&store, groups, create_group(&control, &admin, "meanwhile").await).await;
     faulty.hold_pages(false);

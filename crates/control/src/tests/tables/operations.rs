@@ -18,34 +18,34 @@ use uuid::Uuid;
 async fn operation_runs_once_and_reports_progress_and_result() {
     let control = server(&MemoryStore::default(), &[]).await;
     let requested_by = Some(user("root"));
-    let mut work = control.begin_operation("backup", "log", requested_by).await.unwrap();
-    let again = control.begin_operation("backup", "log", requested_by).await;
+    let mut work = control.operations().begin("backup", "log", requested_by).await.unwrap();
+    let again = control.operations().begin("backup", "log", requested_by).await;
     assert!(matches!(again, Err(OperationError::Running { id }) if id == work.id()));
-    assert!(control.begin_operation("backup", "elsewhere", None).await.is_ok());
+    assert!(control.operations().begin("backup", "elsewhere", None).await.is_ok());
     work.progress(3, 10, "reading").await.unwrap();
-    let seen = control.operation(work.id()).await.unwrap();
+    let seen = control.operations().get(work.id()).await.unwrap();
     assert_eq!((seen.state, seen.done, seen.total), (OperationState::Running, 3, 10));
     assert_eq!((seen.detail.as_str(), seen.requested_by), ("reading", Some(user("root").as_uuid())));
     assert!(!work.is_cancelled().await);
     let ended = work.finish(Ok("written".to_owned())).await.unwrap();
     assert_eq!((ended.state, ended.detail.as_str()), (OperationState::Done, "written"));
-    assert_eq!(control.operation(ended.id).await.unwrap(), ended);
-    assert_eq!(control.resume_operation(ended.id).await.unwrap_err().code(), "not_resumable");
-    assert!(control.begin_operation("backup", "log", None).await.is_ok());
+    assert_eq!(control.operations().get(ended.id).await.unwrap(), ended);
+    assert_eq!(control.operations().resume(ended.id).await.unwrap_err().code(), "not_resumable");
+    assert!(control.operations().begin("backup", "log", None).await.is_ok());
 }
 
 #[tokio::test]
 async fn progress_after_cancellation_does_not_undo_it() {
     let control = server(&MemoryStore::default(), &[]).await;
-    let mut work = control.begin_operation("backup", "log", None).await.unwrap();
-    control.cancel_operation(work.id()).await.unwrap();
+    let mut work = control.operations().begin("backup", "log", None).await.unwrap();
+    control.operations().cancel(work.id()).await.unwrap();
     assert_eq!(work.progress(4, 10, "reading").await, Err(OperationCancelled));
     assert!(work.is_cancelled().await);
-    let seen = control.operation(work.id()).await.unwrap();
+    let seen = control.operations().get(work.id()).await.unwrap();
     assert_eq!((seen.state, seen.done), (OperationState::Cancelled, 0));
-    assert_eq!(control.resume_operation(work.id()).await.unwrap_err().code(), "not_resumable");
+    assert_eq!(control.operations().resume(work.id()).await.unwrap_err().code(), "not_resumable");
     let unknown = Uuid::from_u128(7);
-    for refused in [control.cancel_operation(unknown).await, control.resume_operation(unknown).await] {
+    for refused in [control.operations().cancel(unknown).await, control.operations().resume(unknown).await] {
         assert_eq!(refused.unwrap_err().code(), "not_found");
     }
 }
@@ -54,26 +54,26 @@ async fn progress_after_cancellation_does_not_undo_it() {
 async fn operation_of_vanished_server_fails_and_can_be_restarted() {
     let clock = ManualClock::new();
     let control = start_server(MemoryStore::default(), quiet_config(clock.clone())).await;
-    let lost = control.begin_operation("backup", "log", None).await.unwrap().id();
+    let lost = control.operations().begin("backup", "log", None).await.unwrap().id();
     clock.advance(Duration::from_secs(120));
-    assert_eq!(control.operation(lost).await.unwrap().state, OperationState::Running);
+    assert_eq!(control.operations().get(lost).await.unwrap().state, OperationState::Running);
     clock.advance(Duration::from_micros(1));
-    let seen = control.operation(lost).await.unwrap();
+    let seen = control.operations().get(lost).await.unwrap();
     assert_eq!((seen.state, seen.detail.as_str()), (OperationState::Failed, "its server stopped"));
-    assert!(control.begin_operation("backup", "log", None).await.is_ok());
+    assert!(control.operations().begin("backup", "log", None).await.is_ok());
     // The newest is first, even if the clock went back.
     clock.set("2020-01-01T00:00:00Z");
-    let last = control.begin_operation("backup", "elsewhere", None).await.unwrap().id();
-    assert_eq!(control.operations().await.unwrap()[0].id, last);
+    let last = control.operations().begin("backup", "elsewhere", None).await.unwrap().id();
+    assert_eq!(control.operations().list().await.unwrap()[0].id, last);
 }
 
 #[tokio::test]
 async fn long_detail_is_truncated_between_characters() {
     let control = server(&MemoryStore::default(), &[]).await;
-    let work = control.begin_operation("backup", "log", None).await.unwrap();
+    let work = control.operations().begin("backup", "log", None).await.unwrap();
     let ended = work.finish(Err("é".repeat(10_000))).await.unwrap();
     assert_eq!(ended.detail, "é".repeat(2_048));
     let control =
         start_server(FaultyStore::on(&MemoryStore::default()), quiet_config(ManualClock::new())).await;
-    assert!(control.operations().await.unwrap().is_empty());
+    assert!(control.operations().list().await.unwrap().is_empty());
 }

@@ -1,14 +1,8 @@
 //! Events that a projection can't process: it stops there and reports that, and the others continue. It continues once
 //! an administrator skips the event.
 
-use super::{
-    rebuild::{create_group, with_groups},
-    test_projections::{
-        Quirk, active_generation, config_with, projection_state, server, slugs, test_projection,
-        unprivileged_user, wait_until, wait_until_done, wait_until_ended, with_reason,
-    },
-};
-use crate::{Config, ControlPlane, OnBuilt, ProjectionStatus, tests::fleet::start_server};
+use super::{rebuild::{create_group, with_groups}, test_projections::{Quirk, active_generation, config_with, projection_state, server, slugs, test_projection, unprivileged_user, wait_until, wait_until_done, wait_until_ended, with_reason}};
+use crate::{ControlPlane, OnBuilt, ProjectionStatus, tests::fleet::start_server};
 use charter_events::Offset;
 use charter_policy::Caller;
 use charter_store::{MemoryStore, OperationState};
@@ -39,7 +33,7 @@ async fn assert_stops_and_resumes(quirk: Quirk, expected: &str) {
     assert_eq!(slugs(&control, healthy).await.len(), 12);
     assert!(control.readiness().is_ready());
     wait_until("it is reported", || async {
-        control.degraded() == [format!("projection `faulty` stopped at offset {at}")]
+        control.projector().degraded() == [format!("projection `faulty` stopped at offset {at}")]
     })
     .await;
     // It is still stopped after a restart.
@@ -54,7 +48,7 @@ async fn assert_stops_and_resumes(quirk: Quirk, expected: &str) {
 async fn assert_refusals(control: &ControlPlane, admin: &Caller, at: Offset, last: Offset) {
     let skip = |offset: u64, caller: &Caller, why: &str| {
         let (control, caller, meta) = (control.clone(), caller.clone(), with_reason(why));
-        async move { control.skip_event("faulty", offset, &caller, meta).await }
+        async move { control.projector().skip_event("faulty", offset, &caller, meta).await }
     };
     let before = control.head();
     for (offset, why, code) in [
@@ -67,13 +61,13 @@ async fn assert_refusals(control: &ControlPlane, admin: &Caller, at: Offset, las
         assert_eq!(skip(offset, admin, why).await.unwrap_err().code(), code, "{offset}");
     }
     assert_eq!(skip(at.get(), &unprivileged_user(), "why").await.unwrap_err().code(), "forbidden");
-    let unknown = control.skip_event("nothing", at.get(), admin, with_reason("why")).await;
+    let unknown = control.projector().skip_event("nothing", at.get(), admin, with_reason("why")).await;
     assert_eq!(unknown.unwrap_err().code(), "not_found");
     assert_eq!(control.head(), before);
 }
 
 async fn assert_resumes(control: &ControlPlane, admin: &Caller, faulty: &'static dyn Projection, at: Offset) {
-    control.skip_event("faulty", at.get(), admin, with_reason("it is broken")).await.unwrap();
+    control.projector().skip_event("faulty", at.get(), admin, with_reason("it is broken")).await.unwrap();
     let seen = slugs(control, faulty).await;
     assert_eq!(seen.len(), 11);
     assert!(seen.contains(&"after".to_owned()) && !seen.contains(&"bad".to_owned()));
@@ -83,9 +77,11 @@ async fn assert_resumes(control: &ControlPlane, admin: &Caller, faulty: &'static
     assert_eq!(skipped.len(), 1);
     assert_eq!(skipped[0].command.reason.as_deref(), Some("it is broken"));
     // A rebuild skips the event too, and results in the same rows.
-    wait_until_done(control, control.rebuild("faulty", OnBuilt::Switch, admin).await.unwrap().id).await;
+    wait_until_done(control, control.projector().rebuild("faulty", OnBuilt::Switch, admin).await.unwrap().id)
+        .await;
     assert_eq!((slugs(control, faulty).await, active_generation(control, faulty).await), (seen, Some(2)));
-    wait_until("there are no problems any longer", || async { control.degraded().is_empty() }).await;
+    wait_until("there are no problems any longer", || async { control.projector().degraded().is_empty() })
+        .await;
 }
 
 #[tokio::test]
@@ -105,7 +101,8 @@ async fn projection_with_an_invalid_row_stops_until_event_is_skipped() {
 
 async fn assert_found_in_old_log(store: MemoryStore, admin: Caller, quirk: Quirk, batch: usize) {
     let (healthy, faulty) = (test_projection("healthy", 1, Quirk::None), test_projection("faulty", 1, quirk));
-    let config = Config { tables_batch_events_max: batch, ..config_with(&[healthy, faulty]) };
+    let config =
+        config_with(&[healthy, faulty]).with(|config| config.projector.tables_batch_events_max = batch);
     let control = start_server(store, config).await;
     assert_eq!(slugs(&control, healthy).await.len(), 40);
     let stopped = || async { projection_state(&control, faulty).await.status == ProjectionStatus::Stopped };
@@ -119,12 +116,16 @@ async fn assert_found_in_old_log(store: MemoryStore, admin: Caller, quirk: Quirk
     assert!(text.contains("\"g023\""), "{text}");
     // There are no active tables yet. The operation that builds them was cancelled, and continues by itself once the
     // event is skipped.
-    let builder = control.operations().await.unwrap();
+    let builder = control.operations().list().await.unwrap();
     let builder = builder.iter().find(|one| one.target.starts_with("faulty/")).unwrap();
     let builder = wait_until_ended(&control, builder.id).await;
     assert_eq!(builder.state, OperationState::Cancelled, "{builder:?}");
     assert_eq!(active_generation(&control, faulty).await, None);
-    control.skip_event("faulty", fault.offset.get(), &admin, with_reason("broken")).await.unwrap();
+    control
+        .projector()
+        .skip_event("faulty", fault.offset.get(), &admin, with_reason("broken"))
+        .await
+        .unwrap();
     assert_eq!(slugs(&control, faulty).await.len(), 39);
     wait_until_done(&control, builder.id).await;
 }

@@ -1,17 +1,7 @@
 //! Following the log, rebuilds, switches, rollbacks, and continuing after a crash.
 
-use super::test_projections::{
-    Quirk, active_generation, as_store, config_with, digests, first_page, projection_state, server, slugs,
-    test_projection, unprivileged_user, wait_until, wait_until_done, wait_until_ended, wait_until_idle,
-};
-use crate::{
-    Config, ControlPlane, OnBuilt, ProjectionError, ProjectionStatus,
-    tests::{
-        faulty_store::FaultyStore,
-        fixture::{Fixture, group, group_id, request},
-        fleet::start_server,
-    },
-};
+use super::test_projections::{Quirk, active_generation, as_store, config_with, digests, first_page, projection_state, server, slugs, test_projection, unprivileged_user, wait_until, wait_until_done, wait_until_ended, wait_until_idle};
+use crate::{ControlPlane, OnBuilt, ProjectionError, ProjectionStatus, tests::{faulty_store::FaultyStore, fixture::{Fixture, group, group_id, request}, fleet::start_server}};
 use charter_commands::DeleteGroup;
 use charter_events::{Event, Offset, ProjectionRebuilt};
 use charter_policy::Caller;
@@ -59,7 +49,7 @@ async fn first_build_follows_the_log_and_is_not_recorded() {
     let state = projection_state(&control, groups).await;
     assert_eq!((state.status, state.behind), (ProjectionStatus::Following, 0));
     assert!(recorded(&store).await.is_empty());
-    assert!(control.degraded().is_empty());
+    assert!(control.projector().degraded().is_empty());
 }
 
 #[tokio::test]
@@ -69,7 +59,7 @@ async fn rebuild_switches_is_recorded_and_keeps_old_generation() {
     let control = server(&store, &[groups]).await;
     let before = slugs(&control, groups).await;
     wait_until_idle(&control).await;
-    let operation = control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
+    let operation = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
     assert_eq!((operation.kind.as_str(), operation.target.as_str()), ("projection.rebuild", "groups/2"));
     wait_until_done(&control, operation.id).await;
     assert_eq!((slugs(&control, groups).await, active_generation(&control, groups).await), (before, Some(2)));
@@ -77,7 +67,11 @@ async fn rebuild_switches_is_recorded_and_keeps_old_generation() {
     assert_eq!(found.iter().map(|one| (one.generation, one.differed)).collect::<Vec<_>>(), [(2, false)]);
     assert_eq!(projection_state(&control, groups).await.generations.len(), 2);
     // The next rebuild leaves two generations again.
-    wait_until_done(&control, control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap().id).await;
+    wait_until_done(
+        &control,
+        control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap().id,
+    )
+    .await;
     wait_until("the first one is removed", || async {
         let remaining = projection_state(&control, groups).await.generations;
         remaining.iter().map(|one| one.number).collect::<Vec<_>>() == [2, 3]
@@ -91,30 +85,34 @@ async fn held_generation_waits_for_switch_and_can_be_rolled_back() {
     let groups = test_projection("groups", 1, Quirk::None);
     let control = server(&store, &[groups]).await;
     slugs(&control, groups).await;
-    for nothing in [control.switch("groups", &admin).await, control.roll_back("groups", &admin).await] {
+    for nothing in [
+        control.projector().switch("groups", &admin).await,
+        control.projector().roll_back("groups", &admin).await,
+    ] {
         let code = nothing.unwrap_err().code();
         assert!(matches!(code, "nothing_to_switch_to" | "nothing_to_roll_back_to"), "{code}");
     }
     wait_until_idle(&control).await;
-    wait_until_done(&control, control.rebuild("groups", OnBuilt::Hold, &admin).await.unwrap().id).await;
+    wait_until_done(&control, control.projector().rebuild("groups", OnBuilt::Hold, &admin).await.unwrap().id)
+        .await;
     create_group(&control, &admin, "meanwhile").await;
     assert_eq!(
         (slugs(&control, groups).await.len(), active_generation(&control, groups).await),
         (6, Some(1))
     );
-    wait_until_done(&control, control.switch("groups", &admin).await.unwrap().id).await;
+    wait_until_done(&control, control.projector().switch("groups", &admin).await.unwrap().id).await;
     assert_eq!(
         (slugs(&control, groups).await.len(), active_generation(&control, groups).await),
         (6, Some(2))
     );
     create_group(&control, &admin, "after").await;
-    wait_until_done(&control, control.roll_back("groups", &admin).await.unwrap().id).await;
+    wait_until_done(&control, control.projector().roll_back("groups", &admin).await.unwrap().id).await;
     assert_eq!(
         (slugs(&control, groups).await.len(), active_generation(&control, groups).await),
         (7, Some(1))
     );
     // And back again.
-    wait_until_done(&control, control.roll_back("groups", &admin).await.unwrap().id).await;
+    wait_until_done(&control, control.projector().roll_back("groups", &admin).await.unwrap().id).await;
     assert_eq!(
         (slugs(&control, groups).await.len(), active_generation(&control, groups).await),
         (7, Some(2))
@@ -126,12 +124,12 @@ async fn held_generation_waits_for_switch_and_can_be_rolled_back() {
 async fn only_newest_cancelled_rebuild_can_be_resumed() {
     let (store, admin) = with_groups(200).await;
     let groups = test_projection("groups", 1, Quirk::Slow);
-    let config = Config { tables_batch_events_max: 10, ..config_with(&[groups]) };
+    let config = config_with(&[groups]).with(|config| config.projector.tables_batch_events_max = 10);
     let control = start_server(store.clone(), config).await;
     slugs(&control, groups).await;
     wait_until_idle(&control).await;
-    let first = control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
-    match control.rebuild("groups", OnBuilt::Switch, &admin).await {
+    let first = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
+    match control.projector().rebuild("groups", OnBuilt::Switch, &admin).await {
         Err(error @ ProjectionError::Running { id }) => {
             assert_eq!((id, error.code()), (first.id, "rebuild_running"));
         }
@@ -142,8 +140,8 @@ async fn only_newest_cancelled_rebuild_can_be_resumed() {
         all.iter().any(|one| one.number == 2 && one.offset > Offset::ZERO)
     };
     wait_until("it moves", moved).await;
-    control.cancel_operation(first.id).await.unwrap();
-    assert_eq!(control.cancel_operation(first.id).await.unwrap_err().code(), "not_running");
+    control.operations().cancel(first.id).await.unwrap();
+    assert_eq!(control.operations().cancel(first.id).await.unwrap_err().code(), "not_running");
     create_group(&control, &admin, "meanwhile").await;
     assert_eq!(
         (slugs(&control, groups).await.len(), active_generation(&control, groups).await),
@@ -157,19 +155,19 @@ async fn only_newest_cancelled_rebuild_can_be_resumed() {
         .unwrap()
         .offset;
     assert!(stopped_at < control.head().offset, "it advanced after the cancellation");
-    let resumed = control.resume_operation(first.id).await.unwrap();
+    let resumed = control.operations().resume(first.id).await.unwrap();
     assert_eq!(resumed.state, OperationState::Running);
     wait_until_done(&control, first.id).await;
     assert_eq!(
         (slugs(&control, groups).await.len(), active_generation(&control, groups).await),
         (201, Some(2))
     );
-    assert_eq!(control.resume_operation(first.id).await.unwrap_err().code(), "not_resumable");
+    assert_eq!(control.operations().resume(first.id).await.unwrap_err().code(), "not_resumable");
     // A cancelled operation can't be resumed once a newer one was started.
-    let second = control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
-    control.cancel_operation(second.id).await.unwrap();
-    let third = control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
-    let refused = control.resume_operation(second.id).await.unwrap_err();
+    let second = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
+    control.operations().cancel(second.id).await.unwrap();
+    let third = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
+    let refused = control.operations().resume(second.id).await.unwrap_err();
     assert_eq!(refused.to_string(), "the operation can't be resumed: a newer operation has replaced it");
     wait_until_done(&control, third.id).await;
     assert_eq!(active_generation(&control, groups).await, Some(4));
@@ -184,16 +182,18 @@ async fn rebuild_with_different_rows_needs_a_forced_switch() {
     slugs(&control, groups).await;
     TURNED.store(true, Ordering::SeqCst);
     wait_until_idle(&control).await;
-    let operation =
-        wait_until_ended(&control, control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap().id)
-            .await;
+    let operation = wait_until_ended(
+        &control,
+        control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap().id,
+    )
+    .await;
     assert_eq!(operation.state, OperationState::Failed);
     assert!(operation.detail.contains("nothing was switched"), "{}", operation.detail);
-    assert_eq!(control.resume_operation(operation.id).await.unwrap_err().code(), "not_resumable");
+    assert_eq!(control.operations().resume(operation.id).await.unwrap_err().code(), "not_resumable");
     assert_eq!(active_generation(&control, groups).await, Some(1));
     assert!(recorded(&store).await.is_empty());
     // An administrator who knows that the active tables are wrong can force the switch, and that is recorded.
-    let accepted = control.rebuild("groups", OnBuilt::ForceSwitch, &admin).await.unwrap();
+    let accepted = control.projector().rebuild("groups", OnBuilt::ForceSwitch, &admin).await.unwrap();
     wait_until_done(&control, accepted.id).await;
     assert_eq!(active_generation(&control, groups).await, Some(3));
     assert_eq!(recorded(&store).await.iter().map(|one| one.differed).collect::<Vec<_>>(), [true]);
@@ -210,7 +210,7 @@ async fn old_version_is_read_until_new_version_is_built() {
     slugs(&control, old).await;
     control.shutdown().await;
     let new = test_projection("groups", 2, Quirk::Slow);
-    let config = Config { tables_batch_events_max: 5, ..config_with(&[new]) };
+    let config = config_with(&[new]).with(|config| config.projector.tables_batch_events_max = 5);
     let control = start_server(store.clone(), config).await;
     assert_eq!(projection_state(&control, new).await.status, ProjectionStatus::OtherVersion);
     let page = first_page(as_store(&store).as_ref(), old).await.unwrap();
@@ -234,11 +234,11 @@ async fn old_version_is_read_until_new_version_is_built() {
 async fn rebuild_of_vanished_server_continues_on_another() {
     let (store, admin) = with_groups(200).await;
     let slow = test_projection("groups", 1, Quirk::Slow);
-    let config = || Config { tables_batch_events_max: 5, ..config_with(&[slow]) };
+    let config = || config_with(&[slow]).with(|config| config.projector.tables_batch_events_max = 5);
     let control = start_server(store.clone(), config()).await;
     slugs(&control, slow).await;
     wait_until_idle(&control).await;
-    let operation = control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
+    let operation = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
     let built = || async {
         let all = projection_state(&control, slow).await.generations;
         all.iter().find(|one| one.number == 2).map_or(0, |one| one.offset.get())
@@ -260,7 +260,7 @@ async fn rebuild_of_vanished_server_continues_on_another() {
 async fn command_larger_than_a_batch_is_never_split() {
     let (store, admin) = with_groups(10).await;
     let groups = test_projection("groups", 1, Quirk::None);
-    let config = Config { tables_batch_events_max: 1, ..config_with(&[groups]) };
+    let config = config_with(&[groups]).with(|config| config.projector.tables_batch_events_max = 1);
     let control = start_server(store.clone(), config).await;
     create_group(&control, &admin, "more").await;
     assert_eq!(slugs(&control, groups).await.len(), 11);
@@ -275,13 +275,27 @@ async fn rebuild_needs_permission_and_an_existing_projection() {
     let control = server(&store, &[groups]).await;
     slugs(&control, groups).await;
     assert_eq!(
-        control.rebuild("groups", OnBuilt::Switch, &unprivileged_user()).await.unwrap_err().code(),
+        control
+            .projector()
+            .rebuild("groups", OnBuilt::Switch, &unprivileged_user())
+            .await
+            .unwrap_err()
+            .code(),
         "forbidden"
     );
-    assert_eq!(control.switch("groups", &unprivileged_user()).await.unwrap_err().code(), "forbidden");
-    assert_eq!(control.roll_back("groups", &unprivileged_user()).await.unwrap_err().code(), "forbidden");
-    assert_eq!(control.rebuild("nothing", OnBuilt::Switch, &admin).await.unwrap_err().code(), "not_found");
-    assert_eq!(control.projection("nothing").await.unwrap_err().code(), "not_found");
+    assert_eq!(
+        control.projector().switch("groups", &unprivileged_user()).await.unwrap_err().code(),
+        "forbidden"
+    );
+    assert_eq!(
+        control.projector().roll_back("groups", &unprivileged_user()).await.unwrap_err().code(),
+        "forbidden"
+    );
+    assert_eq!(
+        control.projector().rebuild("nothing", OnBuilt::Switch, &admin).await.unwrap_err().code(),
+        "not_found"
+    );
+    assert_eq!(control.projector().projection("nothing").await.unwrap_err().code(), "not_found");
     assert_eq!(projection_state(&control, groups).await.generations.len(), 1);
 }
 
@@ -306,10 +320,11 @@ async fn tables_recover_after_store_outages() {
 async fn two_leading_runners_write_correct_rows() {
     let (store, admin) = with_groups(100).await;
     let groups = test_projection("groups", 1, Quirk::Slow);
-    let config = || Config {
-        tables_batch_events_max: 7,
-        follow_every: Some(std::time::Duration::from_millis(2)),
-        ..config_with(&[groups])
+    let config = || {
+        config_with(&[groups]).with(|config| {
+            config.projector.tables_batch_events_max = 7;
+            config.engine.follow_every = Some(std::time::Duration::from_millis(2));
+        })
     };
     let one = start_server(FaultyStore::with_leadership_for_all(&store), config()).await;
     let other = start_server(FaultyStore::with_leadership_for_all(&store), config()).await;
@@ -317,7 +332,7 @@ async fn two_leading_runners_write_correct_rows() {
         let control = if number % 2 == 0 { &one } else { &other };
         create_group(control, &admin, &format!("more-{number}")).await;
         if number % 10 == 0 {
-            let _ = control.rebuild("groups", OnBuilt::Switch, &admin).await;
+            let _ = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await;
         }
     }
     let idle =

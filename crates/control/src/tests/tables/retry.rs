@@ -35,13 +35,19 @@ async fn refused_operation_fails_with_reason_and_others_continue() {
         slugs(&control, others).await;
         faulty.fail_tables(call, Some(dependent_view));
         wait_until_idle(&control).await;
-        let failed =
-            wait_until_ended(&control, control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap().id)
-                .await;
+        let failed = wait_until_ended(
+            &control,
+            control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap().id,
+        )
+        .await;
         assert_eq!(failed.state, OperationState::Failed, "{call}");
         assert!(failed.detail.contains("view mine depends on view groups"), "{}", failed.detail);
         faulty.fail_tables(call, None);
-        wait_until_done(&control, control.rebuild("others", OnBuilt::Switch, &admin).await.unwrap().id).await;
+        wait_until_done(
+            &control,
+            control.projector().rebuild("others", OnBuilt::Switch, &admin).await.unwrap().id,
+        )
+        .await;
         assert_eq!(
             (active_generation(&control, groups).await, active_generation(&control, others).await),
             (Some(1), Some(2))
@@ -60,22 +66,23 @@ async fn delayed_operation_is_reported_and_others_continue() {
     slugs(&control, others).await;
     // Operations are handled newest first, so the other one comes after it.
     wait_until_idle(&control).await;
-    let other = control.rebuild("others", OnBuilt::Hold, &admin).await.unwrap();
+    let other = control.projector().rebuild("others", OnBuilt::Hold, &admin).await.unwrap();
     faulty.fail_tables("activate_generation", Some(locked));
-    let waits = control.rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
+    let waits = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
     wait_until_done(&control, other.id).await;
     wait_until("it is reported", || async {
-        let wrong = control.degraded();
+        let wrong = control.projector().degraded();
         wrong.iter().any(|one| one.contains("operation on `groups/2` can't continue"))
     })
     .await;
-    let reported = control.operation(waits.id).await.unwrap();
+    let reported = control.operations().get(waits.id).await.unwrap();
     assert!(reported.detail.contains("trying again"), "{}", reported.detail);
     create_group(&control, &admin, "meanwhile").await;
     assert_eq!((slugs(&control, groups).await.len(), slugs(&control, others).await.len()), (6, 6));
     faulty.fail_tables("activate_generation", None);
     wait_until_done(&control, waits.id).await;
-    wait_until("there are no problems any longer", || async { control.degraded().is_empty() }).await;
+    wait_until("there are no problems any longer", || async { control.projector().degraded().is_empty() })
+        .await;
 }
 
 #[tokio::test]
@@ -86,10 +93,11 @@ async fn refused_store_call_does_not_stop_the_runner() {
     let control = start_server(faulty.clone(), config_with(&[groups])).await;
     slugs(&control, groups).await;
     let at = create_group(&control, &admin, "bad").await;
-    wait_until("it stops", || async { !control.degraded().is_empty() }).await;
+    wait_until("it stops", || async { !control.projector().degraded().is_empty() }).await;
     // Clearing the fault is refused, while the runner reads the store.
     faulty.fail_tables("set_fault", Some(dependent_view));
     control
+        .projector()
         .skip_event("groups", at.get(), &admin, super::test_projections::with_reason("broken"))
         .await
         .unwrap();
@@ -109,11 +117,11 @@ async fn older_leading_build_ignores_rebuilds_of_newer_one() {
     let requested = [("groups", new), ("added", added)];
     let mut started = Vec::new();
     for (name, _) in requested {
-        started.push(newer.rebuild(name, OnBuilt::Switch, &admin).await.unwrap().id);
+        started.push(newer.projector().rebuild(name, OnBuilt::Switch, &admin).await.unwrap().id);
     }
     tokio::time::sleep(Duration::from_millis(100)).await;
     for id in &started {
-        assert_eq!(newer.operation(*id).await.unwrap().state, OperationState::Running);
+        assert_eq!(newer.operations().get(*id).await.unwrap().state, OperationState::Running);
     }
     older.shutdown().await;
     for ((_, projection), id) in requested.into_iter().zip(started) {
@@ -133,13 +141,13 @@ async fn same_operation_started_on_two_servers_runs_once() {
     let control = server(&store, &[]).await;
     let faulty = FaultyStore::on(&store);
     let other = start_server(faulty.clone(), config_with(&[])).await;
-    let first = control.begin_operation("backup", "log", Some(user("root"))).await.unwrap();
+    let first = control.operations().begin("backup", "log", Some(user("root"))).await.unwrap();
     // The other server read the operations before that.
     faulty.return_operations_once(Vec::new());
-    let second = other.begin_operation("backup", "log", None).await;
+    let second = other.operations().begin("backup", "log", None).await;
     assert!(matches!(second, Err(OperationError::Running { id }) if id == first.id()), "{second:?}");
     faulty.return_operations_once(Vec::new());
-    assert!(other.begin_operation("backup", "elsewhere", None).await.is_ok());
+    assert!(other.operations().begin("backup", "elsewhere", None).await.is_ok());
     assert_eq!(running(&store).await.len(), 2);
 }
 
@@ -148,11 +156,11 @@ async fn outdated_read_does_not_undo_end_of_operation() {
     let store = MemoryStore::default();
     let faulty = FaultyStore::on(&store);
     let control = start_server(faulty.clone(), config_with(&[])).await;
-    let work = control.begin_operation("backup", "log", None).await.unwrap();
+    let work = control.operations().begin("backup", "log", None).await.unwrap();
     let read = store.operations().await.unwrap();
     let long_ago = read[0].updated_at.saturating_add_micros(-1_000_000_000);
     let ended = work.finish(Ok("written".to_owned())).await.unwrap();
     faulty.return_operations_once(vec![Operation { updated_at: long_ago, ..read[0].clone() }]);
-    control.operations().await.unwrap();
+    control.operations().list().await.unwrap();
     assert_eq!(store.operations().await.unwrap(), [ended]);
 }

@@ -108,12 +108,11 @@ impl Projection for TestProjection {
 
 /// The configuration of a server that updates these projections, and often checks for work.
 pub(super) fn config_with(projections: &[&'static dyn Projection]) -> Config {
-    Config {
-        projections: projections.to_vec(),
-        tables_poll_every: Duration::from_millis(5),
-        version_wait: TIMEOUT,
-        ..quiet_config(ManualClock::new())
-    }
+    quiet_config(ManualClock::new()).with(|config| {
+        config.projector.projections = projections.to_vec();
+        config.projector.tables_poll_every = Duration::from_millis(5);
+        config.engine.version_wait = TIMEOUT;
+    })
 }
 
 pub(super) async fn server(store: &MemoryStore, projections: &[&'static dyn Projection]) -> ControlPlane {
@@ -133,7 +132,7 @@ pub(super) async fn wait_until<F: Future<Output = bool>>(what: &str, mut is_so: 
 /// Waits until no operation is running: a first build is activated shortly before it is done.
 pub(super) async fn wait_until_idle(control: &ControlPlane) {
     wait_until("no operation is running", || async {
-        let all = control.operations().await.unwrap();
+        let all = control.operations().list().await.unwrap();
         all.iter().all(|one| one.state != OperationState::Running)
     })
     .await;
@@ -170,14 +169,14 @@ pub(super) async fn slugs(control: &ControlPlane, projection: &'static dyn Proje
         }
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
-    panic!("`{name}` never reached {head}: {:?}", control.projection(name).await);
+    panic!("`{name}` never reached {head}: {:?}", control.projector().projection(name).await);
 }
 
 pub(super) async fn projection_state(
     control: &ControlPlane,
     projection: &'static dyn Projection,
 ) -> ProjectionState {
-    control.projection(projection.spec().name).await.unwrap()
+    control.projector().projection(projection.spec().name).await.unwrap()
 }
 
 /// Returns the number of the active generation.
@@ -191,9 +190,10 @@ pub(super) async fn active_generation(
 
 /// Waits until an operation is no longer running.
 pub(super) async fn wait_until_ended(control: &ControlPlane, id: Uuid) -> Operation {
-    let not_running = || async { control.operation(id).await.unwrap().state != OperationState::Running };
+    let not_running =
+        || async { control.operations().get(id).await.unwrap().state != OperationState::Running };
     wait_until("the operation ends", not_running).await;
-    control.operation(id).await.unwrap()
+    control.operations().get(id).await.unwrap()
 }
 
 /// Waits until an operation is done.

@@ -1,0 +1,78 @@
+//! Password reset links that an administrator creates for another user. They are sent by e-mail or returned once, and
+//! used like those of a self-service reset.
+
+use crate::{
+    accounts::Accounts,
+    email_templates,
+    error::IdentityError,
+    mailer::Email,
+    one_time_links::{Delivery, LinkPurpose, NewLink},
+    secret::OneTimeLink,
+};
+use charter_commands::SendResetLink;
+use charter_engine::{Receipt, Request, RequestMeta};
+use charter_events::{Timestamp, UserId};
+use charter_policy::Caller;
+
+/// A password reset link that was sent, or that the caller hands over.
+#[derive(Debug, Clone)]
+pub struct IssuedResetLink {
+    /// The user whose password is reset.
+    pub user: UserId,
+    /// When the link expires.
+    pub expires_at: Timestamp,
+    /// The link, returned once. None when it was sent by e-mail.
+    pub link: Option<OneTimeLink>,
+    /// The receipt of the command.
+    pub receipt: Receipt,
+}
+
+impl Accounts {
+    /// Creates a link with which a user sets a new password, and sends it by e-mail. Without a mail server or an e-mail
+    /// address, the link is returned instead. The user's sessions end, and previous links become invalid.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn send_reset_link(
+        &self,
+        caller: Caller,
+        user: UserId,
+        meta: RequestMeta,
+    ) -> Result<IssuedResetLink, IdentityError> {
+        let names = self.profile(user).await;
+        let delivery = self.delivery_to(&caller, names.as_ref().and_then(|names| names.email.as_deref()))?;
+        let shown = matches!(delivery, Delivery::Shown);
+        let NewLink { secret, credential, row, expires_at } =
+            self.new_link(LinkPurpose::Reset, user, names.as_ref(), shown)?;
+        let request = Request {
+            secrets: vec![LinkPurpose::Reset.remove_all(user)],
+            credential: Some(credential),
+            returns_secret: shown,
+            ..Request::new(caller, SendResetLink { user, show_link: shown }.into(), meta)
+        };
+        self.refuse_own_password_change(user, &request).await?;
+        self.require_password_user(&request, user, names.as_ref())?;
+        let receipt = self.engine.submit(request).await?;
+        let link = self.link_with_secret(LinkPurpose::Reset, &secret);
+        let (expires_at, link) = match delivery {
+            Delivery::Shown => (expires_at, Some(link)),
+            // The first request has already sent the e-mail, with its own secret.
+            Delivery::ByEmail(..) if receipt.repeated => {
+                (self.link_expiry(user, LinkPurpose::Reset).await?, None)
+            }
+            Delivery::ByEmail(slot, to) => {
+                let (policy, server) = (self.engine.policy(), self.config.public_url.as_deref());
+                let (subject, text) = email_templates::admin_password_reset(
+                    policy.installation(),
+                    server,
+                    &link,
+                    names.as_ref(),
+                    expires_at,
+                );
+                self.mail.enqueue(slot, user, Some(row), Email { to, subject, text });
+                (expires_at, None)
+            }
+        };
+        Ok(IssuedResetLink { user, expires_at, link, receipt })
+    }
+}

@@ -1,0 +1,94 @@
+//! The errors of use cases on accounts and credentials. No message contains a secret or personal data.
+
+use charter_commands::Refusal;
+use charter_engine::CommandError;
+use charter_store::StoreError;
+
+/// Why a use case of accounts and credentials failed.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum IdentityError {
+    /// The command failed.
+    #[error(transparent)]
+    Command(#[from] CommandError),
+    /// A member of the profile or a password is invalid (422).
+    #[error("{detail}")]
+    Invalid {
+        /// The name of the member.
+        field: &'static str,
+        /// The stable code of what is wrong.
+        code: &'static str,
+        /// What would be valid. Does not contain the value.
+        detail: &'static str,
+    },
+    /// The current password, or the setup code, is wrong (403).
+    #[error("the {what} is wrong")]
+    WrongSecret {
+        /// `password` or `setup code`.
+        what: &'static str,
+    },
+    /// Callers can't set their own password without the current one (403).
+    #[error(
+        "to change your own password you need the current one: use `charter password` or `PUT \
+         /api/v1/user/me/password`, or ask another administrator"
+    )]
+    CurrentPasswordRequired,
+    /// The sign-in of the caller is too long ago for this operation (403).
+    #[error(
+        "you signed in more than ten minutes ago: sign in again, or send your password with this request"
+    )]
+    RecentSignInRequired,
+    /// The user may not have a password in this installation (409).
+    #[error("this account can't have a password: sign in with the identity provider")]
+    PasswordsOff,
+    /// There were too many attempts (429).
+    #[error("too many attempts: wait a while, then try again")]
+    TooManyAttempts {
+        /// Seconds until the next attempt is allowed.
+        retry_after_seconds: u64,
+    },
+    /// The link is unknown, used, expired, replaced or withdrawn. The client does not learn which (401).
+    #[error("this link is not valid, or no longer: ask for a new one")]
+    InvalidLink,
+    /// The installation sends no e-mail (409).
+    #[error("this installation sends no e-mail: ask an administrator for a new password")]
+    NoMail,
+    /// The queue of e-mails is full (503).
+    #[error("too many e-mails are being sent: try again later")]
+    MailQueueFull,
+}
+
+impl IdentityError {
+    /// The stable code of the error.
+    pub const fn code(&self) -> &'static str {
+        match self {
+            Self::Command(error) => error.code(),
+            Self::Invalid { code, .. } => code,
+            Self::WrongSecret { .. } => "wrong_secret",
+            Self::CurrentPasswordRequired => "current_password_required",
+            Self::RecentSignInRequired => "recent_sign_in_required",
+            Self::PasswordsOff => "passwords_off",
+            Self::TooManyAttempts { .. } => "too_many_attempts",
+            Self::InvalidLink => "invalid_link",
+            Self::NoMail => "no_mail",
+            Self::MailQueueFull => "overloaded",
+        }
+    }
+}
+
+impl From<Refusal> for IdentityError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Command(CommandError::Refused(refusal))
+    }
+}
+
+impl From<StoreError> for IdentityError {
+    fn from(error: StoreError) -> Self {
+        Self::Command(error.into())
+    }
+}
+
+pub(crate) const fn no_randomness() -> IdentityError {
+    IdentityError::Command(CommandError::Unavailable {
+        reason: "the operating system provides no random numbers",
+    })
+}

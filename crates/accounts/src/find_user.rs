@@ -1,0 +1,77 @@
+//! Finds a user by id or by one of their names. Names are compared by their tags, so nothing is decrypted.
+
+use crate::accounts::Accounts;
+use charter_events::{Identity, UserId};
+use charter_policy::Policy;
+use uuid::Uuid;
+
+/// The longest reference that is looked up, in bytes: a type, a colon and an external id.
+pub const REFERENCE_BYTES_MAX: usize = 128 + 1 + 256;
+
+/// Whether a reference is an id, and not a name.
+pub fn is_id(text: &str) -> bool {
+    parse_id(text).is_some()
+}
+
+/// Parses a reference that is an id.
+pub fn parse_id(text: &str) -> Option<Uuid> {
+    // Only the hyphenated form is an id: 32 hexadecimal digits without hyphens may be an external id.
+    (text.len() == 36).then(|| Uuid::try_parse(text).ok()).flatten()
+}
+
+impl Accounts {
+    /// Finds a user by id, username or external id. Erased users are found by id only.
+    pub fn resolve_user(&self, policy: &Policy, text: &str) -> Option<UserId> {
+        if text.len() > REFERENCE_BYTES_MAX {
+            return None;
+        }
+        if let Some(id) = parse_id(text) {
+            let id = UserId::new(id);
+            return policy.user(id).map(|_| id);
+        }
+        let tag = self.profile_cipher.tag(text);
+        let id = policy.user_by_tag(&tag)?;
+        let profile = policy.user(id)?.profile?;
+        (profile.username == tag || profile.external_id == Some(tag)).then_some(id)
+    }
+
+    /// Finds a user by username only, not by id or external id.
+    pub fn user_by_username(&self, policy: &Policy, username: &str) -> Option<UserId> {
+        let tag = self.profile_cipher.tag(username);
+        let id = policy.user_by_tag(&tag)?;
+        (policy.user(id)?.profile?.username == tag).then_some(id)
+    }
+
+    /// Finds a user by the name they sign in with, in any case: their login name or, without one, their username.
+    pub fn user_by_login_name(&self, policy: &Policy, name: &str) -> Option<UserId> {
+        let tag = self.profile_cipher.login_name_tag(name);
+        let id = policy.user_by_tag(&tag)?;
+        let profile = policy.user(id)?.profile?;
+        (profile.login_name.unwrap_or(profile.username) == tag).then_some(id)
+    }
+
+    /// Finds a user by external id only.
+    pub fn user_by_external_id(&self, policy: &Policy, external_id: &str) -> Option<UserId> {
+        let tag = self.profile_cipher.tag(external_id);
+        let id = policy.user_by_tag(&tag)?;
+        (policy.user(id)?.profile?.external_id == Some(tag)).then_some(id)
+    }
+
+    /// Finds the user who is linked to an identity at a provider. Names, e-mail addresses and ids are never compared
+    /// with the identity.
+    pub fn user_by_identity(&self, policy: &Policy, identity: &Identity) -> Option<UserId> {
+        let tag = self.profile_cipher.identity_tag(identity);
+        let id = policy.user_by_tag(&tag)?;
+        (policy.user(id)?.profile?.identity == Some(tag)).then_some(id)
+    }
+
+    /// Resolves a user in a historical question: by id, by their current name, or by a name they had then, if no
+    /// user of that time has it now. Users that were erased since are found only by id, as everywhere.
+    pub fn resolve_historical_user(&self, historical: &Policy, text: &str) -> Option<UserId> {
+        let now = self.engine.policy();
+        let existed = |user: &UserId| historical.user(*user).is_some();
+        let has_name = |user: &UserId| now.user(*user).is_some_and(|view| view.profile.is_some());
+        let by_present_name = self.resolve_user(&now, text).filter(existed);
+        by_present_name.or_else(|| self.resolve_user(historical, text).filter(has_name))
+    }
+}

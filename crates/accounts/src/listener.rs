@@ -1,0 +1,66 @@
+//! What accounts add to every command: the limit on changes of one's own account, and security notices by e-mail.
+
+use crate::{
+    accounts::Accounts,
+    email_templates,
+    mail_queue::log_dropped_notice,
+    mailer::Email,
+    own_change_limit::limit_own_changes,
+    security_notices::{self, SecurityNotice},
+};
+use charter_engine::{AfterCommit, ClientKey, CommandError, Listener, Request};
+use charter_events::{Event, Timestamp, UserId};
+use charter_policy::{Caller, Policy};
+use std::sync::Arc;
+
+impl Listener for Accounts {
+    fn admit(&self, policy: &Policy, request: &Request) -> Result<(), CommandError> {
+        limit_own_changes(self, policy, request)
+    }
+
+    fn decided(
+        self: Arc<Self>,
+        before: &Policy,
+        caller: &Caller,
+        events: &[Event],
+        at: Timestamp,
+    ) -> Option<AfterCommit> {
+        if !self.sends_mail() {
+            return None;
+        }
+        let notices = security_notices::for_events(before, caller, events, at);
+        Some(Box::new(move || {
+            for notice in notices {
+                let accounts = Arc::clone(&self);
+                self.engine.spawn(async move { accounts.send_notice(notice).await });
+            }
+        }))
+    }
+
+    fn user_erased(&self, user: UserId) {
+        self.forget(user);
+    }
+}
+
+impl Accounts {
+    async fn send_notice(&self, notice: SecurityNotice) {
+        let names = self.profile(notice.user).await;
+        let previous = match &notice.previous_profile {
+            Some(previous) => self.decrypt_profile(notice.user, previous).await.ok().flatten(),
+            None => None,
+        };
+        let address = |names: Option<&charter_events::Profile>| names.and_then(|names| names.email.clone());
+        let mut addresses = vec![address(names.as_ref()), address(previous.as_ref())];
+        addresses.dedup();
+        let (policy, server) = (self.engine.policy(), self.config.public_url.as_deref());
+        for to in addresses.into_iter().flatten() {
+            let Ok(slot) = self.mail.reserve_for_notice(ClientKey::User(notice.user)) else {
+                log_dropped_notice(notice.user);
+                return;
+            };
+            let (subject, text) =
+                email_templates::notice(policy.installation(), server, names.as_ref(), &notice);
+            self.mail.enqueue(slot, notice.user, None, Email { to, subject, text });
+        }
+    }
+}

@@ -1,0 +1,447 @@
+//! Provisioning: accounts and groups that an external directory synchronizes. All changes of one request are one
+//! command, so all or none of them happen.
+
+use crate::{
+    accounts::Accounts,
+    error::IdentityError,
+    users::{EDIT_ATTEMPTS_MAX, NewUser, PreparedUser, ProfilePatch, identity_at},
+};
+use charter_commands::{
+    AddMember, Code, Command, CommandBatch, CreateGroup, GROUP_CREATED_IN_BATCH, ReactivateUser,
+    RegisterUser, RemoveMember, RenameGroup, SetGroupExternalId, SuspendUser,
+};
+use charter_engine::{CommandError, Precondition, Receipt, Request, RequestMeta};
+use charter_events::{DisplayName, ExternalId, GroupId, Issuer, Offset, Profile, Slug, UserId, UserKind};
+use charter_policy::{Caller, Policy, UserStatus, UserView};
+use std::{collections::BTreeSet, sync::Arc};
+use uuid::Uuid;
+
+/// How many numbered endings a generated slug is tried with before it gets a unique one.
+const SLUG_ENDINGS_MAX: usize = 20;
+/// How many bytes of a name a generated slug contains, so that there is space for an ending.
+const SLUG_BASE_BYTES_MAX: usize = 80;
+
+/// An account of a person, as a directory creates it.
+#[derive(Clone)]
+pub struct NewAccount {
+    /// The name with which the user signs in.
+    pub login_name: String,
+    /// The display name.
+    pub display_name: Option<DisplayName>,
+    /// The e-mail address.
+    pub email: Option<String>,
+    /// The user's id in the directory.
+    pub external_id: Option<ExternalId>,
+    /// Whether the account is active.
+    pub active: bool,
+}
+
+/// A change of an account by a directory.
+#[derive(Clone, Default)]
+pub struct AccountChange {
+    /// The changes of names and e-mail address.
+    pub names: ProfilePatch,
+    /// Whether the account is active. Unchanged when absent.
+    pub active: Option<bool>,
+    /// The last event that had changed the account when the directory read it. The change is refused (`stale`) when
+    /// there is a later one.
+    pub expected_version: Option<Offset>,
+}
+
+/// A group, as a directory creates it.
+#[derive(Debug, Clone)]
+pub struct NewGroup {
+    /// The name of the group. Its slug is generated from it.
+    pub name: DisplayName,
+    /// The group's id in the directory.
+    pub external_id: Option<ExternalId>,
+    /// The members.
+    pub members: Vec<UserId>,
+}
+
+/// A change of a group by a directory.
+#[derive(Debug, Clone, Default)]
+pub struct GroupChange {
+    /// The name of the group. Unchanged when absent.
+    pub name: Option<DisplayName>,
+    /// The group's id in the directory, or none. Unchanged when absent.
+    pub external_id: Option<Option<ExternalId>>,
+    /// The members.
+    pub members: MemberChange,
+    /// The last event that had changed the group when the directory read it. The change is refused (`stale`) when there
+    /// is a later one.
+    pub expected_version: Option<Offset>,
+}
+
+/// How a group's members change.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum MemberChange {
+    /// Adds and removes users. No user is in both sets.
+    Edit {
+        /// The users to add.
+        add: BTreeSet<UserId>,
+        /// The users to remove.
+        remove: BTreeSet<UserId>,
+    },
+    /// Makes these users the members. Only members that the directory knows of are removed.
+    Replace(BTreeSet<UserId>),
+}
+
+impl Default for MemberChange {
+    fn default() -> Self {
+        Self::Edit { add: BTreeSet::new(), remove: BTreeSet::new() }
+    }
+}
+
+impl MemberChange {
+    /// Adds users, in addition to the changes so far.
+    pub fn add(&mut self, users: BTreeSet<UserId>) {
+        match self {
+            Self::Replace(all) => all.extend(users),
+            Self::Edit { add, remove } => {
+                remove.retain(|user| !users.contains(user));
+                add.extend(users);
+            }
+        }
+    }
+
+    /// Removes users, in addition to the changes so far.
+    pub fn remove(&mut self, users: BTreeSet<UserId>) {
+        match self {
+            Self::Replace(all) => all.retain(|user| !users.contains(user)),
+            Self::Edit { add, remove } => {
+                add.retain(|user| !users.contains(user));
+                remove.extend(users);
+            }
+        }
+    }
+
+    /// The users that are to be members.
+    pub fn added(&self) -> impl Iterator<Item = UserId> + '_ {
+        match self {
+            Self::Replace(users) | Self::Edit { add: users, .. } => users.iter().copied(),
+        }
+    }
+
+    /// The users to add and to remove, compared with the current members.
+    fn diff(&self, policy: &Policy, group: GroupId) -> (Vec<UserId>, Vec<UserId>) {
+        let joining = self.added().filter(|user| !policy.is_member(group, *user)).collect();
+        let leaving = match self {
+            Self::Edit { remove, .. } => {
+                remove.iter().copied().filter(|user| policy.is_member(group, *user)).collect()
+            }
+            Self::Replace(all) => {
+                let known = |user: &UserId| policy.user(*user).is_some_and(|user| is_in_directory(&user));
+                policy.members(group).filter(|user| !all.contains(user)).filter(known).collect()
+            }
+        };
+        (joining, leaving)
+    }
+}
+
+/// Whether a directory knows of an account: it belongs to a person, and is neither erased nor scheduled for deletion.
+pub fn is_in_directory(user: &UserView<'_>) -> bool {
+    user.kind == UserKind::Person && !matches!(user.status, UserStatus::AwaitingDeletion | UserStatus::Erased)
+}
+
+impl Accounts {
+    /// Creates an account of a person, with a username generated from the login name. An account that is not active is
+    /// created and suspended in one command.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn provision_user(
+        &self,
+        caller: Caller,
+        new: NewAccount,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let username = match self.free_username(&self.engine.policy(), &new.login_name) {
+            Some(username) => username,
+            None => unique_slug(&new.login_name, "user")?,
+        };
+        match self.register_account(caller.clone(), &new, username, meta.clone()).await {
+            // Another request took the name meanwhile. Nothing was written for this one, so the retry creates no second
+            // account.
+            Err(error) if is_taken(&error, "username") => {
+                self.register_account(caller, &new, unique_slug(&new.login_name, "user")?, meta).await
+            }
+            result => result,
+        }
+    }
+
+    async fn register_account(
+        &self,
+        caller: Caller,
+        new: &NewAccount,
+        username: Slug,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let NewAccount { login_name, display_name, email, external_id, active } = new.clone();
+        let linked = self.directory_issuer().zip(external_id.as_ref());
+        let identity = linked.map(|(issuer, id)| identity_at(issuer, id)).transpose()?;
+        let login_name = Some(login_name);
+        let names = Profile { username, display_name, email, login_name, external_id, identity };
+        if active {
+            let new = NewUser { kind: UserKind::Person, profile: names, password: None };
+            return self.register_user(caller, new, meta).await;
+        }
+        let PreparedUser { user, profile, key } = self.prepare_user(&names)?;
+        let register = RegisterUser { user, kind: UserKind::Person, profile, has_password: false };
+        let commands = vec![register.into(), SuspendUser { user }.into()];
+        let request =
+            Request { secrets: vec![key], ..Request::new(caller, CommandBatch { commands }.into(), meta) };
+        Ok(self.engine.submit(request).await?)
+    }
+
+    /// Changes the names, the e-mail address and the status of an account in one command.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn change_account(
+        self: &Arc<Self>,
+        caller: Caller,
+        user: UserId,
+        change: AccountChange,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let accounts = self.clone();
+        let work = async move {
+            for _ in 1..EDIT_ATTEMPTS_MAX {
+                let (caller, change, meta) = (caller.clone(), change.clone(), meta.clone());
+                let has_expected_version = change.expected_version.is_some();
+                match accounts.change_account_once(caller, user, change, meta).await {
+                    Err(error) if error.code() == Code::Stale.as_str() && !has_expected_version => {}
+                    result => return result,
+                }
+            }
+            accounts.change_account_once(caller, user, change, meta).await
+        };
+        self.change_profile(user, work).await
+    }
+
+    async fn change_account_once(
+        &self,
+        caller: Caller,
+        user: UserId,
+        change: AccountChange,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let AccountChange { names, active, expected_version } = change;
+        let has_edits = names.changes_profile() || names.kind.is_some();
+        let (edit, profile_precondition) = self.edit(user, names, self.directory_issuer()).await?;
+        let changed = edit.changed.clone();
+        let status = self.engine.policy().user(user).map(|user| user.status);
+        let status_change = match active {
+            Some(true) if status != Some(UserStatus::Invited) => Some(ReactivateUser { user }.into()),
+            Some(false) => Some(SuspendUser { user }.into()),
+            // Only the user can activate an invited account, by accepting the invitation.
+            Some(true) | None => None,
+        };
+        let edit = (has_edits || status_change.is_none()).then(|| Command::from(edit));
+        let commands: Vec<Command> = edit.into_iter().chain(status_change).collect();
+        let command = into_batch(commands);
+        let account_precondition =
+            expected_version.map(|changed_at| Precondition::Account { user, changed_at });
+        let precondition = account_precondition.or(profile_precondition);
+        let request = Request { precondition, ..Request::new(caller, command, meta) };
+        self.require_recent_for_profile(user, &changed, &request).await?;
+        Ok(self.engine.submit(request).await?)
+    }
+
+    /// Creates a group with its members in one command. Its slug is generated from its name.
+    ///
+    /// # Errors
+    /// [`CommandError`].
+    pub async fn provision_group(
+        &self,
+        caller: Caller,
+        new: NewGroup,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let policy = self.engine.policy();
+        let is_free = |slug: &Slug| policy.group_by_slug(slug.as_str()).is_none();
+        let slug = match slug_candidates(new.name.as_str(), "group").find(is_free) {
+            Some(slug) => slug,
+            None => unique_slug(new.name.as_str(), "group")?,
+        };
+        match self.make_group(caller.clone(), &new, slug, meta.clone()).await {
+            Err(error) if is_taken(&error, "slug") => {
+                let slug = unique_slug(new.name.as_str(), "group")?;
+                self.make_group(caller, &new, slug, meta).await
+            }
+            result => result,
+        }
+    }
+
+    async fn make_group(
+        &self,
+        caller: Caller,
+        new: &NewGroup,
+        slug: Slug,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let create = CreateGroup { slug, name: new.name.clone() };
+        let group = GROUP_CREATED_IN_BATCH;
+        let external_id =
+            new.external_id.clone().map(|id| SetGroupExternalId { group, external_id: Some(id) });
+        let join = new.members.iter().map(|user| AddMember { group, user: *user }.into());
+        let commands = [Command::from(create)].into_iter();
+        let commands = commands.chain(external_id.map(Command::from)).chain(join).collect();
+        Ok(self.engine.submit(Request::new(caller, into_batch(commands), meta)).await?)
+    }
+
+    /// Changes a group's name, its id in the directory and its members in one command. Members are added before others
+    /// are removed. None when nothing had to change.
+    ///
+    /// # Errors
+    /// [`CommandError`].
+    pub async fn change_group(
+        &self,
+        caller: Caller,
+        group: GroupId,
+        change: GroupChange,
+        meta: RequestMeta,
+    ) -> Result<Option<Receipt>, IdentityError> {
+        for _ in 1..EDIT_ATTEMPTS_MAX {
+            match self.change_group_once(caller.clone(), group, &change, meta.clone()).await {
+                Err(error) if error.code() == Code::Stale.as_str() && change.expected_version.is_none() => {
+                    // Another server may have changed the group. Its events are read before the next attempt.
+                    let _ = self.engine.sync().await;
+                }
+                result => return result,
+            }
+        }
+        self.change_group_once(caller, group, &change, meta).await
+    }
+
+    async fn change_group_once(
+        &self,
+        caller: Caller,
+        group: GroupId,
+        change: &GroupChange,
+        meta: RequestMeta,
+    ) -> Result<Option<Receipt>, IdentityError> {
+        let policy = self.engine.policy();
+        let view = policy.group(group);
+        let GroupChange { name, external_id, members, expected_version } = change;
+        let name = name.clone().filter(|name| view.is_none_or(|view| view.name != name));
+        let rename = name.map(|name| RenameGroup { group, name }.into());
+        let external_id =
+            external_id.clone().filter(|id| view.is_none_or(|view| view.external_id != id.as_ref()));
+        let external_id = external_id.map(|external_id| SetGroupExternalId { group, external_id }.into());
+        let (joining, leaving) = members.diff(&policy, group);
+        let join = joining.into_iter().map(|user| AddMember { group, user }.into());
+        let leave = leaving.into_iter().map(|user| RemoveMember { group, user }.into());
+        let commands: Vec<Command> = rename.into_iter().chain(external_id).chain(join).chain(leave).collect();
+        if commands.is_empty() {
+            return Ok(None);
+        }
+        // The members to remove were chosen from the current ones, so the group must not have changed since.
+        let read_version =
+            matches!(members, MemberChange::Replace(_)).then(|| view.map(|view| view.changed_at)).flatten();
+        let precondition =
+            expected_version.or(read_version).map(|changed_at| Precondition::Group { group, changed_at });
+        let request = Request { precondition, ..Request::new(caller, into_batch(commands), meta) };
+        Ok(Some(self.engine.submit(request).await?))
+    }
+
+    /// The issuer whose subjects the directory's external ids are, if that is configured.
+    fn directory_issuer(&self) -> Option<&Issuer> {
+        let config = &self.config;
+        config.oidc_issuer.as_ref().filter(|_| config.oidc_scim_external_id)
+    }
+
+    /// A username like the login name that no user has.
+    fn free_username(&self, policy: &Policy, login_name: &str) -> Option<Slug> {
+        let is_free = |name: &Slug| policy.user_by_tag(&self.profile_cipher.tag(name.as_str())).is_none();
+        slug_candidates(login_name, "user").find(is_free)
+    }
+}
+
+/// Combines several commands into one. A single command stays as it is.
+fn into_batch(commands: Vec<Command>) -> Command {
+    match <[Command; 1]>::try_from(commands) {
+        Ok([command]) => command,
+        Err(commands) => CommandBatch { commands }.into(),
+    }
+}
+
+/// Slugs like a name, each with a different ending. None has the form of an id.
+fn slug_candidates(name: &str, otherwise: &str) -> impl Iterator<Item = Slug> {
+    let base = slug_base(name, otherwise);
+    let endings = (2..SLUG_ENDINGS_MAX).map({
+        let base = base.clone();
+        move |number| format!("{base}-{number}")
+    });
+    let all = std::iter::once(base).chain(endings).filter(|text| Uuid::try_parse(text).is_err());
+    all.filter_map(|text| text.parse().ok())
+}
+
+/// The part of a name that a slug may contain, in lower case. Other characters become hyphens.
+fn slug_base(name: &str, otherwise: &str) -> String {
+    let allowed = |c: char| match c.to_ascii_lowercase() {
+        c @ ('a'..='z' | '0'..='9' | '_' | '.' | '-') => c,
+        _ => '-',
+    };
+    let base: String = name.chars().map(allowed).take(SLUG_BASE_BYTES_MAX).collect();
+    let base = base.trim_start_matches(['_', '.', '-']).trim_end_matches('-');
+    if base.is_empty() { otherwise.to_owned() } else { base.to_owned() }
+}
+
+/// A slug like a name, with a unique ending.
+fn unique_slug(name: &str, otherwise: &str) -> Result<Slug, IdentityError> {
+    let slug = format!("{}-{}", slug_base(name, otherwise), Uuid::now_v7().simple());
+    let invalid = |_| IdentityError::Invalid {
+        field: "name",
+        code: "invalid_name",
+        detail: "no slug can be made from this name: choose another",
+    };
+    slug.parse().map_err(invalid)
+}
+
+/// Whether a command was refused because a generated name is taken.
+fn is_taken(error: &IdentityError, field: &str) -> bool {
+    let IdentityError::Command(CommandError::Refused(refusal)) = error else { return false };
+    refusal.code == Code::NameTaken && refusal.field.as_deref() == Some(field)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn generated_slug_resembles_name() {
+        for (name, base) in [
+            ("Alice.Smith@Example.com", "alice.smith-example.com"),
+            ("bob", "bob"),
+            ("..bob--", "bob"),
+            ("\u{430}dmin", "dmin"),
+            ("\u{65e5}\u{672c}", "user"),
+            ("___", "user"),
+            (&"x".repeat(128), &"x".repeat(SLUG_BASE_BYTES_MAX)),
+        ] {
+            assert_eq!(slug_base(name, "user"), base, "{name}");
+            let unique = unique_slug(name, "user").unwrap();
+            assert!(unique.as_str().starts_with(base) && unique.as_str() != base, "{unique}");
+            assert!(slug_candidates(name, "user").count() >= SLUG_ENDINGS_MAX - 2, "{name}");
+        }
+        let id = "0190e9a0-0000-7000-8000-000000000001";
+        assert_eq!(slug_candidates(id, "user").next().unwrap().as_str(), format!("{id}-2"));
+    }
+
+    #[test]
+    fn last_change_of_member_wins() {
+        let [one, two] = [1, 2].map(UserId::from_u128);
+        let mut change = MemberChange::default();
+        change.add([one, two].into());
+        change.remove([one].into());
+        assert_eq!(change, MemberChange::Edit { add: [two].into(), remove: [one].into() });
+        change.add([one].into());
+        assert_eq!(change, MemberChange::Edit { add: [one, two].into(), remove: [].into() });
+        let mut change = MemberChange::Replace([one].into());
+        change.add([two].into());
+        change.remove([one].into());
+        assert_eq!(change, MemberChange::Replace([two].into()));
+    }
+}

@@ -1,0 +1,97 @@
+//! E-mails that notify users of changes to how their account is accessed: who made the change, when, and what to do if
+//! they did not expect it.
+//!
+//! Notices are derived from the events of a command, so they don't depend on the route or protocol it came through. The
+//! server that appended the events sends them, and no command waits for them. Fewer notices than requested e-mails fit
+//! into the queue; those that don't fit are dropped.
+
+use charter_events::{DisplayName, Event, ProfileField, Sealed, Timestamp, UserId, UserKind};
+use charter_policy::{Caller, Policy};
+use std::collections::BTreeMap;
+
+/// A change to how a user's account is accessed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum SecurityChange {
+    PasswordSet,
+    PasswordRemoved,
+    Address,
+    IdentityLinked,
+    IdentityUnlinked,
+    TokenIssued(DisplayName),
+    TokenRevoked(DisplayName),
+}
+
+/// Who made a change. Without a name, because users may not be allowed to see who administers their account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ChangedBy {
+    User,
+    Administrator,
+    Host,
+}
+
+/// The changes that one command made for one user.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct SecurityNotice {
+    pub(crate) user: UserId,
+    pub(crate) by: ChangedBy,
+    pub(crate) at: Timestamp,
+    pub(crate) changes: Vec<SecurityChange>,
+    /// The encrypted profile before the e-mail address changed, because the old address is notified too.
+    pub(crate) previous_profile: Option<Sealed>,
+}
+
+/// The notices for the events of a command. `before` is the policy on which the command was decided.
+pub(crate) fn for_events(
+    before: &Policy,
+    caller: &Caller,
+    events: &[Event],
+    at: Timestamp,
+) -> Vec<SecurityNotice> {
+    let mut found: BTreeMap<UserId, Vec<SecurityChange>> = BTreeMap::new();
+    for (user, change) in events.iter().flat_map(|event| security_changes(before, event)) {
+        found.entry(user).or_default().push(change);
+    }
+    let notice = |(id, changes): (UserId, Vec<SecurityChange>)| {
+        // Services read no e-mail, and an account that the command itself created has no earlier state that could
+        // change.
+        let user = before.user(id).filter(|user| user.kind == UserKind::Person && user.is_active())?;
+        let by = match caller {
+            Caller::User { id: by, .. } if *by == id => ChangedBy::User,
+            Caller::User { .. } | Caller::Module(_) => ChangedBy::Administrator,
+            Caller::System => ChangedBy::Host,
+        };
+        let address_changed = changes.contains(&SecurityChange::Address);
+        let previous_profile = user.profile.filter(|_| address_changed).map(|profile| profile.sealed.clone());
+        Some(SecurityNotice { user: id, by, at, changes, previous_profile })
+    };
+    found.into_iter().filter_map(notice).collect()
+}
+
+fn security_changes(before: &Policy, event: &Event) -> Vec<(UserId, SecurityChange)> {
+    match event {
+        Event::CredentialPasswordChanged(changed) if changed.has_password => {
+            vec![(changed.user, SecurityChange::PasswordSet)]
+        }
+        Event::CredentialPasswordChanged(changed) => vec![(changed.user, SecurityChange::PasswordRemoved)],
+        Event::UserProfileChanged(changed) => {
+            let linked = changed.profile.identity.is_some();
+            let identity =
+                if linked { SecurityChange::IdentityLinked } else { SecurityChange::IdentityUnlinked };
+            let has = |field| changed.changed.contains(&field);
+            let address = has(ProfileField::Email).then_some(SecurityChange::Address);
+            let identity = has(ProfileField::Identity).then_some(identity);
+            address.into_iter().chain(identity).map(|change| (changed.user, change)).collect()
+        }
+        Event::CredentialTokenIssued(issued) => {
+            vec![(issued.user, SecurityChange::TokenIssued(issued.name.clone()))]
+        }
+        Event::CredentialTokenRevoked(revoked) => {
+            let token = before.token(revoked.token);
+            token
+                .map(|token| (token.user, SecurityChange::TokenRevoked(token.name.clone())))
+                .into_iter()
+                .collect()
+        }
+        _ => Vec::new(),
+    }
+}

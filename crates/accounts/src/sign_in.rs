@@ -1,0 +1,262 @@
+//! Sign-in with a password, or with an identity that a provider has just verified. The error never says what was wrong,
+//! and a password takes the same work whatever is wrong.
+
+use crate::{
+    accounts::Accounts,
+    config::PasswordUsers,
+    passwords::{self, Busy, RemainingUses},
+    secret::{SESSION_PREFIX, SecretText, hash_of, new_secret},
+};
+use charter_commands::EndSession;
+use charter_engine::{ClientKey, RequestMeta};
+use charter_events::{Identity, SessionId, Timestamp, UserId, Via};
+use charter_policy::{Caller, Policy, UserView};
+use charter_store::{
+    CredentialKind, CredentialRow, PasswordHash, SecretWrite, SignInOrigin, StoreError, USER_AGENT_BYTES_MAX,
+    causes,
+};
+use uuid::Uuid;
+
+/// How many sessions a user may have. A further one ends the oldest.
+const SESSIONS_PER_USER_MAX: usize = 100;
+
+/// Why a sign-in failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum SignInError {
+    /// The name or the password is wrong, or the account is not active. The client does not learn which (401).
+    #[error("the name or password is wrong, or the account is not active")]
+    Refused,
+    /// No user of this installation has a password (409).
+    #[error("this installation has no passwords: sign in with the identity provider")]
+    PasswordsOff,
+    /// The password is right, but another user set it, so it was valid for one sign-in, which has happened (401).
+    #[error(
+        "another user set this password, and it worked for one sign-in only: ask an administrator for a new one, or \
+         for a link to choose your own"
+    )]
+    PasswordUsedUp,
+    /// There were too many attempts at the name, from the address, or overall (429).
+    #[error("too many attempts: wait a while, then try again")]
+    TooManyAttempts {
+        /// Seconds until the next attempt is allowed.
+        retry_after_seconds: u64,
+    },
+    /// The store is unreachable, or the system provides no random numbers (503).
+    #[error("sign-in does not work now: try again later")]
+    Unavailable,
+}
+
+impl From<StoreError> for SignInError {
+    fn from(error: StoreError) -> Self {
+        tracing::error!(error = %causes(&error), "a sign-in failed");
+        Self::Unavailable
+    }
+}
+
+impl From<Busy> for SignInError {
+    fn from(Busy: Busy) -> Self {
+        Self::TooManyAttempts { retry_after_seconds: 1 }
+    }
+}
+
+/// A session that has just begun.
+#[derive(Debug, Clone)]
+pub struct SignedIn {
+    /// The secret that the client sends from now on. Returned once.
+    pub secret: SecretText,
+    /// The id of the session.
+    pub session: SessionId,
+    /// The user who signed in.
+    pub user: UserId,
+    /// When the session expires.
+    pub expires_at: Timestamp,
+    /// Another user set the password, and it was valid for this sign-in only: the user must choose a new one now.
+    pub must_change_password: bool,
+}
+
+/// Truncates the user agent to the length that the store holds.
+fn with_short_user_agent(mut origin: SignInOrigin) -> SignInOrigin {
+    if let Some(text) = &mut origin.user_agent {
+        text.truncate(text.floor_char_boundary(USER_AGENT_BYTES_MAX));
+    }
+    origin
+}
+
+impl Accounts {
+    /// Begins a session for a user who gives their name and password.
+    ///
+    /// # Errors
+    /// [`SignInError`].
+    pub async fn sign_in(&self, name: &str, password: SecretText) -> Result<SignedIn, SignInError> {
+        self.sign_in_from(None, name, password).await
+    }
+
+    /// Like [`Self::sign_in`], with the origin of the session, which is shown to its user. Guesses from elsewhere can't
+    /// lock out a name at an address that it recently signed in from.
+    ///
+    /// # Errors
+    /// [`SignInError`].
+    pub async fn sign_in_from(
+        &self,
+        origin: Option<SignInOrigin>,
+        name: &str,
+        password: SecretText,
+    ) -> Result<SignedIn, SignInError> {
+        if *self.password_users() == PasswordUsers::None {
+            return Err(SignInError::PasswordsOff);
+        }
+        let limiter = &self.sign_in_limiter;
+        let from = ClientKey::address(origin.as_ref().and_then(|origin| origin.address));
+        let name_tag = self.profile_cipher.purpose_tag("sign-in", &name.to_lowercase());
+        let attempt = limiter
+            .attempt(name_tag.as_bytes(), from, self.engine.time())
+            .map_err(|retry_after_seconds| SignInError::TooManyAttempts { retry_after_seconds })?;
+        // Users that another server has just created, and passwords that it has just changed, are effective here at
+        // once. This happens for unknown names too, so that it takes the same time.
+        if !self.engine.sync().await {
+            return Err(SignInError::Unavailable);
+        }
+        // The policy is read before the password: a password that is changed meanwhile ends the session at once.
+        let policy = self.engine.policy();
+        let user = self.user_by_login(&policy, name);
+        // The store is read for unknown names too, so that it takes the same time.
+        let hash = self.store.password(user.unwrap_or(UserId::new(Uuid::nil()))).await?;
+        let hash = hash.filter(|_| user.is_some());
+        let matches = self.passwords.matches(from, &password, hash.clone()).await;
+        // A password that was not compared does not count as an attempt.
+        let matches = matches.inspect_err(|_| limiter.give_back(&attempt))?;
+        let (user, hash) = user.zip(hash).filter(|_| matches).ok_or(SignInError::Refused)?;
+        let temporary = match passwords::remaining_uses(&hash) {
+            RemainingUses::Unlimited => None,
+            RemainingUses::Once => Some(hash),
+            // This counts as an attempt: the user who set the password knows it too.
+            RemainingUses::UsedUp => return Err(SignInError::PasswordUsedUp),
+        };
+        limiter.succeeded(&attempt, self.engine.time());
+        self.begin_session(&policy, user, temporary, origin).await
+    }
+
+    /// Begins a session for the user who is linked to an identity. Only its issuer and subject count. The error is the
+    /// same whether no user is linked or their account is not active.
+    ///
+    /// The caller must have just verified the provider's proof of the identity; nothing is verified here.
+    ///
+    /// # Errors
+    /// [`SignInError`].
+    pub async fn sign_in_with_identity(&self, identity: &Identity) -> Result<SignedIn, SignInError> {
+        self.sign_in_with_identity_from(None, identity).await
+    }
+
+    /// Like [`Self::sign_in_with_identity`], with the origin of the session, which is shown to its user.
+    ///
+    /// # Errors
+    /// [`SignInError`].
+    pub async fn sign_in_with_identity_from(
+        &self,
+        origin: Option<SignInOrigin>,
+        identity: &Identity,
+    ) -> Result<SignedIn, SignInError> {
+        // Nothing is guessed and nothing is hashed here, so these attempts are not counted with those at passwords,
+        // which any client can make.
+        if !self.engine.sync().await {
+            return Err(SignInError::Unavailable);
+        }
+        // The session begins at this version, so unlinking the identity meanwhile ends it at once.
+        let policy = self.engine.policy();
+        let user = self
+            .user_by_identity(&policy, identity)
+            .filter(|user| policy.user(*user).is_some_and(|user| user.is_active()))
+            .ok_or(SignInError::Refused)?;
+        self.begin_session(&policy, user, None, origin).await
+    }
+
+    /// Finds an active user by username or login name who has a password and may use it.
+    pub(crate) fn user_by_login(&self, policy: &Policy, name: &str) -> Option<UserId> {
+        let (exact, folded) = (self.profile_cipher.tag(name), self.profile_cipher.login_name_tag(name));
+        let can_sign_in = |user: &UserView<'_>| {
+            user.is_active() && user.has_password && self.may_use_password(policy, user)
+        };
+        let user = |id: UserId| policy.user(id).filter(can_sign_in);
+        let by_username = policy
+            .user_by_tag(&exact)
+            .and_then(user)
+            .filter(|user| user.profile.is_some_and(|profile| profile.username == exact));
+        let by_login_name = policy
+            .user_by_tag(&folded)
+            .and_then(user)
+            .filter(|user| user.profile.is_some_and(|profile| profile.login_name == Some(folded)));
+        by_username.or(by_login_name).map(|user| user.id)
+    }
+
+    /// Begins a session. `temporary` is the stored hash of the temporary password that it uses up.
+    async fn begin_session(
+        &self,
+        policy: &Policy,
+        user: UserId,
+        temporary: Option<PasswordHash>,
+        origin: Option<SignInOrigin>,
+    ) -> Result<SignedIn, SignInError> {
+        let (secret, hash) = new_secret(SESSION_PREFIX).ok_or(SignInError::Unavailable)?;
+        let now = self.engine.now();
+        let duration_micros = i64::try_from(self.config.session_duration.as_micros()).unwrap_or(i64::MAX);
+        let row = CredentialRow {
+            kind: CredentialKind::Session,
+            id: temporary.as_ref().map_or_else(Uuid::now_v7, id_of_only_session),
+            user,
+            created_at: now,
+            expires_at: Some(now.saturating_add_micros(duration_micros)),
+            created_at_version: policy.version(),
+            last_used: None,
+            origin: origin.map(with_short_user_agent),
+            recipient_tag: None,
+        };
+        self.end_surplus_sessions(user).await?;
+        let must_change_password = temporary.is_some();
+        let mut writes = vec![SecretWrite::PutCredential { hash: hash.clone(), row: row.clone() }];
+        writes.extend(temporary.map(|old| {
+            let new = passwords::mark_used(&old);
+            SecretWrite::ReplacePassword { user, old, new }
+        }));
+        match self.store.write_secrets(&writes).await {
+            Err(StoreError::Refused(_)) if must_change_password => return Err(SignInError::PasswordUsedUp),
+            written => written?,
+        }
+        let signed_in = SignedIn {
+            secret,
+            session: SessionId::new(row.id),
+            user,
+            expires_at: row.expires_at.unwrap_or(Timestamp::MAX),
+            must_change_password,
+        };
+        self.cache_credential(&hash, row);
+        Ok(signed_in)
+    }
+
+    /// Ends a user's oldest sessions, on every server, when they have as many as allowed.
+    async fn end_surplus_sessions(&self, user: UserId) -> Result<(), SignInError> {
+        let sessions = self.store.sessions_of(user).await?;
+        if sessions.len() >= SESSIONS_PER_USER_MAX {
+            let tag = self.profile_cipher.purpose_tag("surplus", &user.to_string());
+            let attempt =
+                self.surplus_session_limiter.attempt_by_identified(tag.as_bytes(), self.engine.time());
+            attempt.map_err(|retry_after_seconds| SignInError::TooManyAttempts { retry_after_seconds })?;
+        }
+        for row in sessions.into_iter().skip(SESSIONS_PER_USER_MAX - 1) {
+            let expires_at = row.expires_at.unwrap_or(Timestamp::MAX);
+            let command = EndSession { session: SessionId::new(row.id), user, expires_at };
+            let ended = self.end_session_with(Caller::of(user), command, RequestMeta::new(Via::System)).await;
+            ended.map_err(|error| {
+                tracing::error!(error = %causes(&error), "the oldest session can't be ended");
+                SignInError::Unavailable
+            })?;
+        }
+        Ok(())
+    }
+}
+
+/// The id of the only session that a temporary password can begin. A second one, at the same time or on another server,
+/// would have the same id, which the store refuses.
+fn id_of_only_session(hash: &PasswordHash) -> Uuid {
+    let [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, ..] = hash_of(hash.expose());
+    uuid::Builder::from_custom_bytes([a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p]).into_uuid()
+}

@@ -1,0 +1,69 @@
+//! Evaluates questions as of a historical version: from the nearest earlier state in the cache, and the events after
+//! it.
+//!
+//! Owns the limits of such questions: how many states are cached, how many replays run at the same time, how long
+//! callers wait. Must not check the caller's permissions: other code does, with the current policy.
+
+use crate::{control::ControlPlane, replays::{self, AsOfError}};
+use charter_engine::ClientKey;
+use charter_events::{Head, Timestamp};
+use charter_policy::Policy;
+use charter_store::as_of::{self, AsOf, ResolvedVersion};
+use std::sync::Arc;
+
+/// A policy at one version, and the time to evaluate it at.
+#[derive(Clone)]
+pub struct HistoricalPolicy {
+    /// The policy.
+    pub policy: Arc<Policy>,
+    /// The requested time, or that of the version's last event. Grants that expired later are active.
+    pub now: Timestamp,
+    /// The head of the log at this version.
+    pub head: Head,
+}
+
+impl std::fmt::Debug for HistoricalPolicy {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("HistoricalPolicy")
+            .field("head", &self.head)
+            .field("now", &self.now)
+            .finish_non_exhaustive()
+    }
+}
+
+impl ControlPlane {
+    /// Returns the policy as of an offset or a time. This includes what other servers committed and this one has not
+    /// published yet. For a large log this may take long. After a timeout the replay continues, so that a later call
+    /// succeeds.
+    ///
+    /// # Errors
+    /// [`AsOfError`].
+    pub async fn as_of(&self, requested: AsOf) -> Result<HistoricalPolicy, AsOfError> {
+        self.as_of_for(ClientKey::Unidentified, requested).await
+    }
+
+    /// Does the same as [`ControlPlane::as_of`] for a caller that may only use their share of the replays.
+    ///
+    /// # Errors
+    /// [`AsOfError`].
+    pub async fn as_of_for(&self, client: ClientKey, requested: AsOf) -> Result<HistoricalPolicy, AsOfError> {
+        let inner = &self.inner;
+        let beyond = |head: &Head| match requested {
+            AsOf::Offset(offset) => offset > head.offset,
+            AsOf::Time(time) => time > head.recorded_at,
+        };
+        let mut published = inner.engine.state();
+        if beyond(&published.head) && self.sync().await {
+            published = inner.engine.state();
+        }
+        let log = inner.store.as_ref();
+        let ResolvedVersion { head, now } =
+            as_of::resolve_version(log, &published.head, requested, self.now()).await?;
+        let state = if head.offset == published.head.offset {
+            published
+        } else {
+            replays::state(&inner.historical_policies, client, head).await?
+        };
+        Ok(HistoricalPolicy { policy: Arc::clone(&state.policy), now, head })
+    }
+}

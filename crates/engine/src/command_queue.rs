@@ -1,0 +1,49 @@
+//! The queue between callers and the writer.
+
+use crate::{
+    error::CommandError,
+    fair_share::{PermitPool, Permits},
+    request::{Receipt, Request},
+};
+use tokio::sync::{mpsc, oneshot};
+use tracing::Span;
+
+/// A command that waits for the writer.
+pub(crate) struct Job {
+    pub(crate) request: Request,
+    pub(crate) reply: oneshot::Sender<Result<Receipt, CommandError>>,
+    /// The span of the command, from the queue to its answer.
+    pub(crate) span: Span,
+    /// The place of the command in the queue. If the caller stops waiting, it is free only after the command was
+    /// decided.
+    pub(crate) place: Permits,
+}
+
+/// A message to the writer.
+pub(crate) enum WriterMessage {
+    Command(Box<Job>),
+    /// Lock the head and read what is missing. Answered once that was tried.
+    CatchUp(oneshot::Sender<()>),
+}
+
+/// The receiving end of the queue.
+pub(crate) type Jobs = mpsc::Receiver<WriterMessage>;
+
+/// The sending end of the queue, and the pool that limits what each caller may have in it.
+pub(crate) struct Queue {
+    pub(crate) sender: mpsc::Sender<WriterMessage>,
+    pub(crate) places: PermitPool,
+}
+
+impl Queue {
+    pub(crate) fn new(commands_max: usize) -> (Self, Jobs) {
+        let (sender, jobs) = mpsc::channel(commands_max.max(1));
+        (Self { sender, places: PermitPool::new(commands_max.max(1)) }, jobs)
+    }
+
+    /// Returns how many commands wait.
+    #[cfg(feature = "failpoints")]
+    pub(crate) fn waiting(&self) -> usize {
+        self.sender.max_capacity() - self.sender.capacity()
+    }
+}

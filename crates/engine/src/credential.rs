@@ -1,0 +1,69 @@
+//! Whether a session or token is valid under a policy. This is checked when a request arrives, and again by the writer.
+
+use charter_events::{Pattern, SessionId, Timestamp, TokenId};
+use charter_policy::Policy;
+use charter_store::{CredentialKind, CredentialRow};
+use std::sync::Arc;
+
+/// The credential that a caller authenticated with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Credential {
+    /// A session of a browser or a command line.
+    Session(SessionId),
+    /// An API token.
+    Token(TokenId),
+}
+
+/// Checks whether a credential is still valid. Holds nothing of its secret.
+#[derive(Debug, Clone)]
+pub struct CredentialCheck(pub Arc<CredentialRow>);
+
+impl CredentialCheck {
+    /// When the user signed in. None for a token.
+    pub fn signed_in_at(&self) -> Option<Timestamp> {
+        (self.0.kind == CredentialKind::Session).then_some(self.0.created_at)
+    }
+
+    /// Whether the credential is valid under a policy at a given time.
+    pub(crate) fn is_valid(&self, policy: &Policy, now: Timestamp) -> bool {
+        validate_credential(policy, &self.0, now).is_some()
+    }
+}
+
+/// A session or token that is valid.
+pub struct ValidCredential {
+    /// Its kind and id.
+    pub credential: Credential,
+    /// The token permissions. None if it has all permissions of its user.
+    pub permissions: Option<Arc<[Pattern]>>,
+    /// It is valid until just before this time.
+    pub expires_at: Option<Timestamp>,
+}
+
+/// Checks a stored credential. Returns none if it has ended, or its user is not active.
+pub fn validate_credential(policy: &Policy, row: &CredentialRow, now: Timestamp) -> Option<ValidCredential> {
+    let has_ended = |end: Option<Timestamp>| end.is_some_and(|end| end <= now);
+    if has_ended(row.expires_at) || !policy.user(row.user).is_some_and(|user| user.is_active()) {
+        return None;
+    }
+    let (credential, permissions, expires_at) = match row.kind {
+        CredentialKind::Session => {
+            let session = SessionId::new(row.id);
+            if policy.session_is_ended(session, row.user, row.created_at_version) {
+                return None;
+            }
+            (Credential::Session(session), None, row.expires_at)
+        }
+        CredentialKind::Token => {
+            let id = TokenId::new(row.id);
+            let token = policy.token(id).filter(|token| token.user == row.user)?;
+            if has_ended(token.expires_at) {
+                return None;
+            }
+            (Credential::Token(id), token.mask.cloned(), token.expires_at)
+        }
+        // The secret of a one-time link never authenticates a request.
+        CredentialKind::Invitation | CredentialKind::Reset => return None,
+    };
+    Some(ValidCredential { credential, permissions, expires_at })
+}

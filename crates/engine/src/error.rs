@@ -1,0 +1,99 @@
+//! The errors of commands and of the start. No message contains a secret or personal data.
+
+use crate::load::LoadError;
+use charter_commands::Refusal;
+use charter_store::{StoreError, causes};
+
+/// Why a command was not carried out.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum CommandError {
+    /// The command was refused. Nothing was appended.
+    #[error("{}", .0.detail)]
+    Refused(Refusal),
+    /// The idempotency key was used before with another request.
+    #[error("this idempotency key was already used for another request: use a new one")]
+    IdempotencyKeyReused,
+    /// The request is a repetition, and the first response contained a secret, which is not stored.
+    #[error("this request already succeeded, and its secret is shown only once: create a new one")]
+    SecretShownOnce,
+    /// The log can't be written now. Unless the request had an idempotency key, it is unknown whether the command took
+    /// effect.
+    #[error("{reason}")]
+    Unavailable {
+        /// What is wrong, for users.
+        reason: &'static str,
+    },
+    /// The command would append an event type that a running server of an older build can't read. Nothing was appended.
+    #[error("this change has to wait until every server is upgraded: {reason}")]
+    UpgradeInProgress {
+        /// Which server does not know which event type, for users.
+        reason: String,
+    },
+    /// The caller has changed their own account too often (429).
+    #[error("you have changed your own account too often: try again later")]
+    TooManyOwnChanges {
+        /// Seconds until the next change is allowed.
+        retry_after_seconds: u64,
+    },
+    /// The queue of the writer is full. Another attempt may succeed soon.
+    #[error("too many changes are waiting: try again")]
+    QueueFull,
+    /// Too many previews are running. Another attempt may succeed soon.
+    #[error("too many previews are running: try again")]
+    PreviewsBusy,
+    /// The request was a preview. The command would be accepted, its effects are in the preview slot, and nothing was
+    /// written.
+    #[error("this was only a preview")]
+    Previewed,
+}
+
+impl CommandError {
+    /// The stable code of the error.
+    pub const fn code(&self) -> &'static str {
+        match self {
+            Self::Refused(refusal) => refusal.code.as_str(),
+            Self::IdempotencyKeyReused => "idempotency_key_reused",
+            Self::SecretShownOnce => "secret_shown_once",
+            Self::Unavailable { .. } => "unavailable",
+            Self::UpgradeInProgress { .. } => "upgrade_in_progress",
+            Self::TooManyOwnChanges { .. } => "too_many_own_changes",
+            Self::QueueFull => "queue_full",
+            Self::PreviewsBusy => "overloaded",
+            Self::Previewed => "previewed",
+        }
+    }
+}
+
+impl From<Refusal> for CommandError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+impl From<StoreError> for CommandError {
+    /// Logs the error of the store for operators. Callers don't see it.
+    fn from(error: StoreError) -> Self {
+        tracing::error!(error = %causes(&error), code = error.code(), "the database can't be reached");
+        Self::Unavailable { reason: "the database can't be reached" }
+    }
+}
+
+/// Why a server can't start.
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    /// The log can't be read completely.
+    #[error(transparent)]
+    Load(#[from] LoadError),
+    /// The store failed.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// The first events could not be appended.
+    #[error("the installation could not be created: {0}")]
+    Prepare(#[from] CommandError),
+    /// The name of the installation is invalid.
+    #[error(transparent)]
+    Name(#[from] charter_events::InvalidName),
+    /// The system provides no random numbers.
+    #[error("the operating system provides no random numbers")]
+    NoRandomness,
+}

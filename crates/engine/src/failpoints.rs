@@ -1,0 +1,56 @@
+//! Hooks before each step of the writer, for tests that force an order of steps or a failure. Not compiled into the
+//! product.
+
+use async_trait::async_trait;
+
+/// A step of the writer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Point {
+    /// Before the head is locked.
+    Lock,
+    /// The head is locked, and all events of other servers are read. Nothing is decided yet.
+    Decide,
+    /// The batch is decided; nothing is written yet.
+    Append,
+    /// Everything is written; nothing is durable yet.
+    Commit,
+    /// Everything is durable. Nothing is published yet.
+    Publish,
+    /// Everything is published. No caller has an answer yet.
+    Reply,
+}
+
+/// What a hook makes of a step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Outcome {
+    /// The step is taken.
+    Continue,
+    /// The step fails as if the store had refused it, before it had any effect.
+    Fail,
+    /// At [`Point::Commit`]: the commit takes effect, but reports an error.
+    FailAfter,
+}
+
+/// Called by the writer before each step.
+#[async_trait]
+pub trait Hooks: Send + Sync {
+    /// Runs before a step, which waits for it.
+    async fn before(&self, point: Point) -> Outcome;
+}
+
+/// Runs the hook of a step, if there is one.
+pub(crate) async fn run_hook(hooks: Option<&dyn Hooks>, point: Point) -> Outcome {
+    match hooks {
+        Some(hooks) => hooks.before(point).await,
+        None => Outcome::Continue,
+    }
+}
+
+/// A bug in the writer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Bug {
+    /// Commands are answered before they are durable.
+    AnswerEarly,
+    /// The new policy is published before it is durable.
+    PublishEarly,
+}

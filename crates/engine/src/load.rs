@@ -1,0 +1,252 @@
+//! Builds the policy from the log: from a snapshot whose anchor is checked, and the events after it, each verified
+//! against its predecessor. No event is ever skipped: a skipped revocation grants access.
+
+use crate::{
+    config::{StartProgress, StartProgressFn},
+    health::NotReady,
+    published::State,
+};
+use charter_events::{DecodeError, Event, Hash, Head, Offset, StoredEvent, Timestamp, UserId};
+use charter_policy::{CODE_VERSION, FoldError, Policy};
+use charter_store::{
+    Fault, FaultKind, Pages, SkippedSnapshot, Snapshot, SnapshotFilter, SnapshotSearch, Store, StoreError,
+    chain::{self, Verifier},
+};
+use std::sync::Arc;
+
+/// How many events are read at once.
+const PAGE_EVENTS_MAX: usize = 2_000;
+
+/// Why a log can't be folded.
+#[derive(Debug, thiserror::Error)]
+pub enum LoadError {
+    /// An event differs from what was written.
+    #[error(transparent)]
+    Damaged(Fault),
+    /// This build can't read an event.
+    #[error("the event at offset {offset} can't be read")]
+    Unknown {
+        /// The event's offset.
+        offset: Offset,
+        /// Why it can't be read.
+        #[source]
+        source: DecodeError,
+    },
+    /// An event contradicts those before it.
+    #[error("the event at offset {offset} contradicts earlier events")]
+    Inconsistent {
+        /// The event's offset.
+        offset: Offset,
+        /// What the contradiction is.
+        #[source]
+        source: FoldError,
+    },
+    /// The store can't be read.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
+impl LoadError {
+    /// Returns what this error means for the readiness of a server.
+    pub fn not_ready(&self) -> NotReady {
+        match self {
+            Self::Damaged(fault) => NotReady::Damaged { offset: fault.offset },
+            Self::Unknown { offset, .. } => NotReady::UnknownEvent { offset: *offset },
+            Self::Inconsistent { offset, .. } => NotReady::Inconsistent { offset: *offset },
+            Self::Store(StoreError::Damaged(fault)) => NotReady::Damaged { offset: fault.offset },
+            Self::Store(_) => NotReady::StoreUnavailable,
+        }
+    }
+}
+
+/// The result of folding a log.
+#[derive(Clone)]
+pub struct Folded {
+    /// The policy at the head.
+    pub policy: Policy,
+    /// The head of the log.
+    pub head: Head,
+    /// The version of the snapshot that the fold began with. None if it read the whole log.
+    pub from_snapshot: Option<Offset>,
+}
+
+/// A policy that is being built from a log.
+pub struct Folding {
+    /// The policy after the events so far.
+    pub policy: Policy,
+    /// The users that were erased by the events so far. Cached data about them must be removed.
+    pub(crate) erased: Vec<UserId>,
+    verifier: Verifier,
+}
+
+impl Folding {
+    /// Begins with the policy at a head.
+    pub const fn new(policy: Policy, head: Head) -> Self {
+        Self { policy, erased: Vec::new(), verifier: Verifier::between_commands(head) }
+    }
+
+    /// Returns the last event that was applied.
+    pub const fn head(&self) -> Head {
+        self.verifier.head()
+    }
+
+    /// Verifies and applies the next events.
+    pub(crate) fn fold(&mut self, events: &[StoredEvent]) -> Result<(), LoadError> {
+        events.iter().try_for_each(|event| self.fold_with(event, |_, _| {}))
+    }
+
+    /// Verifies and applies the next event. Calls `observe` with it and the state just before it.
+    ///
+    /// # Errors
+    /// [`LoadError`].
+    pub fn fold_with(
+        &mut self,
+        event: &StoredEvent,
+        observe: impl FnOnce(&Policy, &Event),
+    ) -> Result<(), LoadError> {
+        self.verifier.next(event).map_err(LoadError::Damaged)?;
+        let offset = event.offset;
+        let decoded = event.decode().map_err(|source| LoadError::Unknown { offset, source })?;
+        observe(&self.policy, &decoded);
+        self.policy
+            .apply(&event.meta(), &decoded)
+            .map_err(|source| LoadError::Inconsistent { offset, source })?;
+        if let Event::UserErased(erased) = &decoded {
+            self.erased.push(erased.user);
+        }
+        Ok(())
+    }
+
+    /// Fails unless the last event is the head of the log.
+    pub(crate) fn require_head(&self, head: &Head) -> Result<(), LoadError> {
+        let at = self.head();
+        if self.verifier.within_command() || at.offset < head.offset {
+            let missing = at.offset.plus(1).unwrap_or(Offset::MAX);
+            return Err(LoadError::Damaged(Fault::new(missing, FaultKind::Missing)));
+        }
+        if at != *head {
+            return Err(LoadError::Damaged(Fault::new(at.offset, FaultKind::HeadMismatch)));
+        }
+        Ok(())
+    }
+}
+
+/// Folds the log of a store up to its head, from the newest usable snapshot or from the beginning.
+///
+/// # Errors
+/// [`LoadError`] at the first event that is damaged, unknown or inconsistent, and if the store can't be read.
+pub async fn fold_log(store: &dyn Store, progress: Option<&StartProgressFn>) -> Result<Folded, LoadError> {
+    let head = store.head().await?;
+    let snapshot = usable_snapshot(store, &head).await?;
+    let from_snapshot = snapshot.as_ref().map(|(_, anchor)| anchor.offset);
+    let (policy, at) = snapshot.unwrap_or_else(|| (Policy::new(), chain::empty(head.log_id)));
+    let mut folding = Folding::new(policy, at);
+    fold_until(store, &mut folding, &head, progress).await?;
+    Ok(Folded { policy: folding.policy, head, from_snapshot })
+}
+
+/// Reads, verifies and applies the events up to `head`.
+pub(crate) async fn fold_until(
+    store: &dyn Store,
+    folding: &mut Folding,
+    head: &Head,
+    progress: Option<&StartProgressFn>,
+) -> Result<(), LoadError> {
+    let mut pages = Pages::new(store, folding.head().offset, head.offset).with_events_max(PAGE_EVENTS_MAX);
+    while let Some(page) = pages.next().await? {
+        folding.fold(&page)?;
+        if let Some(progress) = progress {
+            progress(StartProgress { done: folding.head().offset, total: head.offset });
+        }
+        tokio::task::yield_now().await;
+    }
+    folding.require_head(head)
+}
+
+/// Returns how many events to read next. Never beyond the head: events that are appended meanwhile are left for later.
+pub fn page_limit(at: Offset, head: &Head) -> usize {
+    let missing = head.offset.get().saturating_sub(at.get());
+    usize::try_from(missing).unwrap_or(usize::MAX).min(PAGE_EVENTS_MAX)
+}
+
+/// Returns the newest snapshot that belongs to this log and whose anchor is still in it. Others are ignored: the log is
+/// authoritative, and can always be replayed.
+pub(crate) async fn usable_snapshot(
+    store: &dyn Store,
+    head: &Head,
+) -> Result<Option<(Policy, Head)>, LoadError> {
+    let wanted = SnapshotFilter {
+        format: Policy::SNAPSHOT_FORMAT,
+        code_version: CODE_VERSION.to_owned(),
+        at_most: Some(head.offset),
+    };
+    let SnapshotSearch { snapshot, skipped: ignored } = store.latest(&wanted).await?;
+    for SkippedSnapshot { name, why } in ignored {
+        tracing::info!(name, why, "a snapshot was skipped");
+    }
+    let Some(Snapshot { header, body }) = snapshot else { return Ok(None) };
+    let Some(anchor) = anchor(store, head, header.offset, header.hash).await? else {
+        tracing::warn!(offset = %header.offset, "a snapshot that does not belong to this log was skipped");
+        return Ok(None);
+    };
+    // Decoding a large policy takes seconds of processor time, so it runs on a blocking thread.
+    match tokio::task::spawn_blocking(move || Policy::from_snapshot(&body)).await {
+        Ok(Ok(policy)) if policy.version() == header.offset => Ok(Some((policy, anchor))),
+        Ok(_) | Err(_) => {
+            tracing::warn!(offset = %header.offset, "an unreadable snapshot was skipped");
+            Ok(None)
+        }
+    }
+}
+
+/// Returns the head as it was at an offset. None unless the event there ends a command, and both its stored and its
+/// computed hash are the given one.
+async fn anchor(
+    store: &dyn Store,
+    head: &Head,
+    offset: Offset,
+    hash: Hash,
+) -> Result<Option<Head>, LoadError> {
+    let Some(before) = offset.get().checked_sub(1).and_then(Offset::new) else { return Ok(None) };
+    let events = store.read(before, 1).await?;
+    let fits = |event: &&StoredEvent| event.offset == offset && event.hash == hash && event.ends_command();
+    let Some(event) = events.first().filter(fits) else { return Ok(None) };
+    let previous =
+        Head { log_id: head.log_id, offset: before, hash: event.prev_hash, recorded_at: Timestamp::MIN };
+    Ok(chain::verify(&previous, event).ok())
+}
+
+/// Returns a fold to continue if the log has grown since a state. The state must have been published before the head
+/// was read. A log that ends before it, or differs there, is not the log that this server has seen.
+pub(crate) fn folding_if_behind(state: &State, head: &Head) -> Result<Option<Folding>, LoadError> {
+    if *head == state.head {
+        return Ok(None);
+    }
+    if head.log_id != state.head.log_id || head.offset == state.head.offset {
+        return Err(LoadError::Damaged(Fault::new(state.head.offset, FaultKind::HeadMismatch)));
+    }
+    if head.offset < state.head.offset {
+        let missing = head.offset.plus(1).unwrap_or(Offset::MAX);
+        return Err(LoadError::Damaged(Fault::new(missing, FaultKind::Missing)));
+    }
+    Ok(Some(Folding::new((*state.policy).clone(), state.head)))
+}
+
+/// Returns the state at a previous head of the log.
+///
+/// # Errors
+/// [`LoadError`].
+pub async fn state_at(store: &dyn Store, head: Head) -> Result<Arc<State>, LoadError> {
+    let snapshot = usable_snapshot(store, &head).await?;
+    let (policy, at) = snapshot.unwrap_or_else(|| (Policy::new(), chain::empty(head.log_id)));
+    fold_to(store, Folding::new(policy, at), head).await
+}
+
+/// Continues a fold up to a head.
+///
+/// # Errors
+/// [`LoadError`].
+pub async fn fold_to(store: &dyn Store, mut folding: Folding, head: Head) -> Result<Arc<State>, LoadError> {
+    fold_until(store, &mut folding, &head, None).await?;
+    Ok(Arc::new(State { policy: Arc::new(folding.policy), head }))
+}

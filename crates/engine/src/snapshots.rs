@@ -1,0 +1,56 @@
+//! Writes snapshots of the policy, regularly and at shutdown. Without a snapshot, the next start is slower, and nothing
+//! else.
+
+use crate::shared::Shared;
+use charter_policy::{CODE_VERSION, Policy};
+use charter_store::{Snapshot, SnapshotHeader, causes};
+use std::{
+    sync::{Arc, atomic::Ordering},
+    time::Instant,
+};
+
+/// Checks regularly whether enough events or enough time have passed since the last snapshot.
+pub(crate) async fn run(inner: Arc<Shared>) {
+    let config = &inner.config;
+    let mut last_written = Instant::now();
+    while inner.stop.run_until_cancelled(tokio::time::sleep(config.snapshot_check_every)).await.is_some() {
+        let version = inner.published.version().get();
+        let since = version.saturating_sub(inner.last_snapshot.load(Ordering::Relaxed));
+        if since >= config.snapshot_every_events || last_written.elapsed() >= config.snapshot_every {
+            write_if_newer(&inner).await;
+            last_written = Instant::now();
+        }
+    }
+}
+
+/// Writes a snapshot of the published policy, unless the last one has the same version.
+pub(crate) async fn write_if_newer(inner: &Arc<Shared>) {
+    let state = inner.published.load();
+    let version = state.head.offset;
+    if version.get() <= inner.last_snapshot.load(Ordering::Relaxed) {
+        return;
+    }
+    let started_at = Instant::now();
+    let policy = Arc::clone(&state.policy);
+    // Encoding a large policy takes seconds of processor time, so it runs on a blocking thread.
+    let body = match tokio::task::spawn_blocking(move || policy.to_snapshot()).await {
+        Ok(Ok(body)) => body,
+        Ok(Err(error)) => return tracing::error!(error = %causes(&error), "a snapshot can't be created"),
+        Err(error) => return tracing::error!(error = %causes(&error), "a snapshot can't be created"),
+    };
+    let bytes = body.len();
+    let header = SnapshotHeader {
+        format: Policy::SNAPSHOT_FORMAT,
+        code_version: CODE_VERSION.to_owned(),
+        log_id: state.head.log_id,
+        offset: version,
+        hash: state.head.hash,
+    };
+    match inner.store.save(Snapshot { header, body }).await {
+        Ok(()) => {
+            inner.last_snapshot.fetch_max(version.get(), Ordering::Relaxed);
+            tracing::info!(%version, bytes, took = ?started_at.elapsed(), "snapshot written");
+        }
+        Err(error) => tracing::error!(error = %causes(&error), "a snapshot can't be stored"),
+    }
+}

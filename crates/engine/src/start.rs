@@ -1,0 +1,146 @@
+//! Starts an engine on a store: takes a lease, folds the log, and spawns the tasks.
+
+use crate::{
+    boot_time::BootInstant,
+    clock::StoreClock,
+    command_queue::{Jobs, Queue},
+    config::EngineConfig,
+    engine::Engine,
+    error::StartError,
+    fair_share::BlockingPool,
+    follower_signals::FollowerSignals,
+    health::Health,
+    leases::Servers,
+    listener::Listeners,
+    load::{Folded, fold_log},
+    log_follower,
+    published::Published,
+    shared::Shared,
+    snapshots,
+    store_connectivity::StoreConnectivity,
+    verify, writer,
+};
+use charter_events::{Offset, Timestamp};
+use charter_store::{Store, causes};
+use std::sync::{Arc, atomic::AtomicU64};
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
+
+/// How many previews are decided at the same time. Each costs as much as its command, without the queue that limits
+/// those.
+const CONCURRENT_PREVIEWS_MAX: usize = 2;
+
+/// How many previews wait in the queue.
+const QUEUED_PREVIEWS_MAX: usize = 64;
+
+impl Engine {
+    /// Folds the log and starts the writer. Also returns the version of the snapshot that the fold began with.
+    ///
+    /// # Errors
+    /// [`StartError`]: the log is damaged or unknown to this build, or the store refuses.
+    pub async fn start(
+        store: Arc<dyn Store>,
+        config: EngineConfig,
+    ) -> Result<(Self, Option<Offset>), StartError> {
+        writer::register_counters();
+        let clock = StoreClock::new();
+        let sent = BootInstant::now();
+        if let Some(store_time) = store.poll().await?.now {
+            clock.record_measurement(sent, BootInstant::now(), store_time, config.clock.now());
+        }
+        let servers = Servers::new(&config, time(&clock, &config));
+        let read = match read_with_lease(store.as_ref(), &config, &clock, &servers).await {
+            Ok(read) => read,
+            Err(error) => {
+                servers.end(store.as_ref(), &config).await;
+                return Err(error);
+            }
+        };
+        let from_snapshot = read.from_snapshot;
+        let (inner, jobs) = assemble(store, config, clock, servers, read);
+        inner.tasks.spawn(writer::run(Arc::clone(&inner), jobs));
+        inner.tasks.spawn(log_follower::run(Arc::clone(&inner)));
+        inner.tasks.spawn(log_follower::listen(Arc::clone(&inner)));
+        inner.tasks.spawn(log_follower::announce(Arc::clone(&inner)));
+        inner.tasks.spawn(renew_lease(Arc::clone(&inner)));
+        Ok((Self { inner }, from_snapshot))
+    }
+
+    /// Starts to write snapshots and to verify the log in the background.
+    pub fn start_maintenance(&self) {
+        self.spawn(snapshots::run(Arc::clone(&self.inner)));
+        self.spawn(verify::run(Arc::clone(&self.inner)));
+    }
+}
+
+fn time(clock: &StoreClock, config: &EngineConfig) -> Timestamp {
+    clock.now().unwrap_or_else(|| config.clock.now())
+}
+
+/// Reads the log, and renews the lease of this server meanwhile, however long it takes. So from before the first event
+/// on, no other server appends what this one can't read.
+async fn read_with_lease(
+    store: &dyn Store,
+    config: &EngineConfig,
+    clock: &StoreClock,
+    servers: &Servers,
+) -> Result<Folded, StartError> {
+    servers.renew(store, config, time(clock, config), Offset::ZERO).await?;
+    let renew_lease = async {
+        loop {
+            tokio::time::sleep(config.lease_renew_every).await;
+            if let Err(error) = servers.renew(store, config, time(clock, config), Offset::ZERO).await {
+                tracing::warn!(error = %causes(&error), "this server's lease can't be renewed");
+            }
+        }
+    };
+
+    tokio::select! {
+        folded = fold_log(store, config.progress.as_ref()) => Ok(folded?),
+        never = renew_lease => never,
+    }
+}
+
+fn assemble(
+    store: Arc<dyn Store>,
+    config: EngineConfig,
+    store_clock: StoreClock,
+    servers: Servers,
+    folded: Folded,
+) -> (Arc<Shared>, Jobs) {
+    let (queue, jobs) = Queue::new(config.queue_commands_max);
+    let inner = Shared {
+        published: Published::new(folded.policy, folded.head),
+        health: Health::default(),
+        connectivity: StoreConnectivity::new(config.follow_every.map(|every| every + config.store_wait)),
+        store_clock,
+        log_follower: FollowerSignals::new(),
+        servers,
+        queue,
+        previews: BlockingPool::new(CONCURRENT_PREVIEWS_MAX, QUEUED_PREVIEWS_MAX),
+        last_snapshot: AtomicU64::new(folded.from_snapshot.map_or(0, Offset::get)),
+        listeners: Listeners::default(),
+        tasks: TaskTracker::new(),
+        stop: CancellationToken::new(),
+        store,
+        config,
+    };
+    (Arc::new(inner), jobs)
+}
+
+/// Renews the lease of this server until it stops.
+async fn renew_lease(inner: Arc<Shared>) {
+    let config = &inner.config;
+    let every = config.lease_renew_every.min(config.lease_duration / 2);
+    let mut failing = false;
+    while inner.stop.run_until_cancelled(tokio::time::sleep(every)).await.is_some() {
+        let version = inner.published.version();
+        let renewed = inner.servers.renew(inner.store.as_ref(), config, inner.time(), version).await;
+        if let Err(error) = &renewed
+            && !failing
+        {
+            tracing::warn!(error = %causes(&error), "this server's lease can't be renewed");
+        }
+        failing = renewed.is_err();
+        metrics::gauge!("charter_lease_age_seconds").set(inner.servers.age().as_secs_f64());
+    }
+}

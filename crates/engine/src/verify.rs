@@ -1,0 +1,78 @@
+//! Verifies the whole log in the background, because a start verifies only what it folds. After a fault the server is
+//! not ready and refuses commands, and reports the first damaged offset.
+
+use crate::{engine::Engine, load::LoadError, shared::Shared};
+use charter_events::{Head, Offset};
+use charter_store::{
+    Fault, FaultKind, causes,
+    chain::{self, Verifier},
+};
+use std::{sync::Arc, time::Duration};
+
+/// How many events are read at once.
+const PAGE_EVENTS_MAX: u32 = 1_000;
+
+/// Verifies the log once after the start, then at an interval.
+pub(crate) async fn run(inner: Arc<Shared>) {
+    let Some(every) = inner.config.verify_every else { return };
+    let pace = inner.config.verify_events_per_second.max(1);
+    let task = async {
+        loop {
+            match verify_once(&inner, Some(pace)).await {
+                Ok(head) => tracing::info!(version = %head.offset, "the log is intact"),
+                Err(error) => report(&inner, &error),
+            }
+            tokio::time::sleep(every).await;
+        }
+    };
+    inner.stop.run_until_cancelled(task).await;
+}
+
+fn report(inner: &Shared, error: &LoadError) {
+    tracing::error!(error = %causes(&error), "the log can't be verified");
+    if !matches!(error, LoadError::Store(store) if store.fault().is_none()) {
+        inner.health.fail(error.not_ready());
+    }
+}
+
+/// Verifies every event up to the published head. The last one must be that head.
+async fn verify_once(inner: &Shared, events_per_second: Option<u32>) -> Result<Head, LoadError> {
+    let head = inner.published.load().head;
+    let mut verifier = Verifier::from_start(head.log_id);
+    while verifier.head().offset < head.offset {
+        let missing = head.offset.get() - verifier.head().offset.get();
+        let limit = u32::try_from(missing).map_or(PAGE_EVENTS_MAX, |missing| missing.min(PAGE_EVENTS_MAX));
+        let limit = usize::try_from(limit).unwrap_or(1);
+        let page = inner.store.read(verifier.head().offset, limit).await?;
+        if page.is_empty() {
+            let missing = verifier.head().offset.plus(1).unwrap_or(Offset::MAX);
+            return Err(LoadError::Damaged(Fault::new(missing, FaultKind::Missing)));
+        }
+        for event in &page {
+            verifier.next(event).map_err(LoadError::Damaged)?;
+        }
+        if let Some(pace) = events_per_second {
+            let events = u32::try_from(page.len()).unwrap_or(PAGE_EVENTS_MAX);
+            tokio::time::sleep(Duration::from_secs(1) * events / pace).await;
+        }
+    }
+    if verifier.head() != head && head != chain::empty(head.log_id) {
+        return Err(LoadError::Damaged(Fault::new(head.offset, FaultKind::HeadMismatch)));
+    }
+    Ok(head)
+}
+
+impl Engine {
+    /// Verifies the whole log now, without throttling, and returns its head. After a fault the server is not ready and
+    /// refuses commands.
+    ///
+    /// # Errors
+    /// [`LoadError::Damaged`] with the first damaged offset; [`LoadError::Store`].
+    pub async fn verify_log(&self) -> Result<Head, LoadError> {
+        let result = verify_once(&self.inner, None).await;
+        if let Err(error) = &result {
+            report(&self.inner, error);
+        }
+        result
+    }
+}

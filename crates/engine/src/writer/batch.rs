@@ -1,0 +1,387 @@
+//! A batch of commands for one transaction. They are decided in order, each on the policy that the ones before it
+//! result in.
+//!
+//! Nothing here is visible before it is durable. A refused command leaves no trace, and does not affect the others.
+
+use super::obsolete_secrets::obsolete_secrets;
+use crate::{
+    TRACES,
+    command_queue::Job,
+    error::CommandError,
+    listener::{AfterCommit, Listener},
+    log_follower::record_head_metrics,
+    preview::{Preview, PreviewSlot},
+    published::State,
+    request::{Receipt, Request},
+    shared::Shared,
+};
+use charter_commands::{Code, Command, CommandEvents, Context, Refusal, decide};
+use charter_events::{CommandId, CommandMeta, Hash, Head, Offset, StoredEvent, Timestamp};
+use charter_policy::{Caller, Policy};
+use charter_store::{
+    Append, Batch, Chain, ChainError, IdempotencyKey, IdempotencyRecord, READ_EVENTS_MAX, StoreError,
+};
+use std::{
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::{Arc, atomic::Ordering},
+};
+use tokio::sync::oneshot;
+use tracing::Span;
+use uuid::Uuid;
+
+/// How many events a waiting undo can receive while the head is locked. If more were appended meanwhile, it is refused
+/// (`stale`).
+const UNDO_EVENTS_BEHIND_MAX: u64 = 20_000;
+
+type Reply = oneshot::Sender<Result<Receipt, CommandError>>;
+
+/// A transaction in progress.
+pub(super) struct StagedBatch {
+    policy: Policy,
+    /// The head of the log, without what is staged.
+    head_before: Offset,
+    chain: Chain,
+    now: Timestamp,
+    pub(super) batch: Batch,
+    replies: Vec<(Reply, Result<Receipt, CommandError>)>,
+    /// The spans of the commands, until they are answered.
+    spans: Vec<Span>,
+    /// What listeners begin once the batch is durable.
+    after_commit: Vec<AfterCommit>,
+}
+
+impl StagedBatch {
+    /// Starts with the state at the head, which is locked.
+    pub(super) fn new(inner: &Shared, state: &State) -> Self {
+        Self {
+            policy: (*state.policy).clone(),
+            head_before: state.head.offset,
+            chain: Chain::new(state.head),
+            now: inner.time().max(state.head.recorded_at),
+            batch: Batch::default(),
+            replies: Vec::new(),
+            spans: Vec::new(),
+            after_commit: Vec::new(),
+        }
+    }
+
+    /// Returns the span of the work that is done for all commands together. It is a child of the first command's span,
+    /// and follows from the others.
+    pub(super) fn append_span(&self) -> Span {
+        let Some((first, others)) = self.spans.split_first() else { return Span::none() };
+        let events = i64::try_from(self.batch.events.len()).unwrap_or(i64::MAX);
+        let span = tracing::info_span!(target: TRACES, parent: first, "append", charter.events = events);
+        for other in others {
+            span.follows_from(other);
+        }
+        span
+    }
+
+    pub(super) const fn head(&self) -> Head {
+        self.chain.head()
+    }
+
+    pub(super) fn events(&self) -> usize {
+        self.batch.events.len()
+    }
+
+    pub(super) fn writes_nothing(&self) -> bool {
+        self.batch.events.is_empty() && self.batch.idempotency_records.is_empty()
+    }
+
+    /// Decides one command. An error is one of the store, and fails the whole transaction.
+    pub(super) async fn process(
+        &mut self,
+        inner: &Shared,
+        append: &mut dyn Append,
+        job: Job,
+    ) -> Result<(), StoreError> {
+        let Job { mut request, reply, span, place: _until_decided } = job;
+        let first_record = match idempotency_key(&request) {
+            None => None,
+            Some(key) => match self.batch.idempotency_records.iter().find(|record| record.key == key) {
+                Some(record) => Some(record.clone()),
+                None => match append.idempotency_record(&key).await {
+                    Ok(record) => record,
+                    Err(error) => {
+                        self.replies.push((reply, Err(CommandError::Unavailable { reason: "" })));
+                        return Err(error);
+                    }
+                },
+            },
+        };
+        let result = match first_record {
+            Some(record) => repeated_receipt(&request, &record),
+            None => match self.update_undo(append, &mut request).await {
+                Ok(()) => span.in_scope(|| self.decide(inner, request)),
+                Err(error) => {
+                    self.replies.push((reply, Err(CommandError::Unavailable { reason: "" })));
+                    return Err(error);
+                }
+            },
+        };
+        self.replies.push((reply, result));
+        self.spans.push(span);
+        Ok(())
+    }
+
+    /// Passes to an undo what happened while it waited. An undo that has not received everything is refused when it is
+    /// decided.
+    async fn update_undo(&self, append: &mut dyn Append, request: &mut Request) -> Result<(), StoreError> {
+        let Command::Undo(undo) = &mut request.command else { return Ok(()) };
+        if self.head_before.get().saturating_sub(undo.last_observed().get()) > UNDO_EVENTS_BEHIND_MAX {
+            return Ok(());
+        }
+        while undo.last_observed() < self.head_before {
+            let page = append.read_since(undo.last_observed(), READ_EVENTS_MAX).await?;
+            let seen = undo.last_observed();
+            if undo.observe_stored(&page).is_err() || undo.last_observed() == seen {
+                return Ok(());
+            }
+        }
+        // What was staged here can always be read.
+        let _ = undo.observe_stored(&self.batch.events);
+        Ok(())
+    }
+
+    fn decide(&mut self, inner: &Shared, request: Request) -> Result<Receipt, CommandError> {
+        let _deciding = tracing::info_span!(target: TRACES, "decide").entered();
+        let before = self.policy.clone();
+        // A rule that panics is a bug. It must fail this command only, not the writer.
+        let decided = catch_unwind(AssertUnwindSafe(|| {
+            if request
+                .meta
+                .credential
+                .as_ref()
+                .is_some_and(|credential| !credential.is_valid(&self.policy, self.now))
+            {
+                return Err(credential_ended());
+            }
+            if request.precondition.as_ref().is_some_and(|seen| !seen.holds(&self.policy, self.now)) {
+                return Err(changed_meanwhile());
+            }
+            let decided = decide_at(inner, &self.policy, &request, self.now)?;
+            inner.servers.require_readable_by_all(&decided.events)?;
+            let command_id = CommandId::new(Uuid::now_v7());
+            let events = self.stage(&request, command_id, &decided)?;
+            if let Some(counter) = &request.meta.ended_credentials {
+                counter.store(decided.ended_credentials, Ordering::Relaxed);
+            }
+            let react = |listener: Arc<dyn Listener>| {
+                listener.decided(&before, &request.caller, &decided.events, self.now)
+            };
+            let after_commit: Vec<_> = inner.listeners.all().into_iter().filter_map(react).collect();
+            Ok((command_id, decided.created, events, obsolete_secrets(&decided.events), after_commit))
+        }))
+        .unwrap_or_else(|_| {
+            tracing::error!(command = request.command.name(), "the evaluation of a command panicked");
+            Err(CommandError::Unavailable { reason: "the change can't be evaluated" })
+        });
+        match decided {
+            Ok((command_id, created, events, ended, after_commit)) => {
+                self.batch.secrets.extend(ended);
+                self.after_commit.extend(after_commit);
+                Ok(self.accept(request, command_id, created, events))
+            }
+            Err(error) => {
+                self.policy = before;
+                Err(error)
+            }
+        }
+    }
+
+    /// Makes the events, and applies them to the staged policy. After an error the caller must restore the policy.
+    fn stage(
+        &mut self,
+        request: &Request,
+        command_id: CommandId,
+        decided: &CommandEvents,
+    ) -> Result<Vec<StoredEvent>, CommandError> {
+        if decided.events.is_empty() {
+            return Ok(Vec::new());
+        }
+        let meta = CommandMeta {
+            command_id,
+            actor: request.caller.attribution(&self.policy),
+            via: request.meta.via,
+            request_id: request.meta.request_id.clone(),
+            reason: request.meta.reason.clone(),
+        };
+        let mut chain = self.chain.clone();
+        let events = chain.extend(&meta, &decided.events, self.now, &mut Uuid::now_v7).map_err(too_large)?;
+        for (stored, event) in events.iter().zip(&decided.events) {
+            self.policy.apply(&stored.meta(), event).map_err(|error| {
+                tracing::error!(command = request.command.name(), %error, "an event of a command can't be applied");
+                CommandError::Unavailable { reason: "the change contradicts the log" }
+            })?;
+        }
+        self.chain = chain;
+        Ok(events)
+    }
+
+    fn accept(
+        &mut self,
+        request: Request,
+        command_id: CommandId,
+        created: Option<Uuid>,
+        events: Vec<StoredEvent>,
+    ) -> Receipt {
+        let last = self.chain.head().offset;
+        let first = events.first().map_or(last, |event| event.offset);
+        if !events.is_empty() {
+            self.batch.events.extend(events);
+            self.batch.secrets.extend(request.secrets);
+            self.batch.secrets.extend(request.credential.map(|credential| credential.beginning_at(last)));
+        }
+        if let Some((key, request_hash)) = request.meta.idempotency {
+            self.batch.idempotency_records.push(IdempotencyRecord {
+                key: IdempotencyKey { caller: idempotency_owner(&request.caller), key },
+                request_hash,
+                command_id,
+                first,
+                last,
+                created_id: created,
+                has_secret: request.returns_secret,
+                at: self.now,
+            });
+        }
+        Receipt { command_id, first, last, created, repeated: false }
+    }
+
+    /// Publishes the new policy, and begins the work of listeners. Everything in the batch must be durable.
+    pub(super) fn publish(&mut self, inner: &Arc<Shared>) {
+        if !self.batch.events.is_empty() {
+            let head = self.chain.head();
+            inner.published.publish(std::mem::take(&mut self.policy), head);
+            record_head_metrics(head.offset, 0);
+            inner.log_follower.report_commit(head.offset);
+            self.after_commit.drain(..).for_each(|begin| begin());
+        }
+        #[expect(clippy::cast_precision_loss, reason = "a histogram takes floats; a batch is short")]
+        metrics::histogram!("charter_writer_batch_commands").record(self.replies.len() as f64);
+    }
+
+    /// Does before the commit what must come after it, if a test seeded that bug.
+    #[cfg(feature = "failpoints")]
+    pub(super) fn apply_seeded_bug(&mut self, inner: &Shared) {
+        use crate::failpoints::Bug;
+        match inner.config.seeded_bug {
+            None => {}
+            Some(Bug::PublishEarly) => drop(inner.published.publish(self.policy.clone(), self.head())),
+            Some(Bug::AnswerEarly) => {
+                for (reply, result) in self.replies.drain(..) {
+                    let _ = reply.send(result);
+                }
+            }
+        }
+    }
+
+    pub(super) fn reply_all(self) {
+        for (reply, result) in self.replies {
+            let outcome = match &result {
+                Ok(receipt) if receipt.repeated => "repeated",
+                Ok(_) => "accepted",
+                Err(CommandError::Unavailable { .. }) => "unavailable",
+                Err(_) => "refused",
+            };
+            metrics::counter!("charter_commands_total", "outcome" => outcome).increment(1);
+            // If the caller has stopped waiting, the result of the command stays the same.
+            let _ = reply.send(result);
+        }
+    }
+
+    /// Answers that nothing was written, as far as is known. This includes refusals, because they may depend on another
+    /// command that is lost.
+    pub(super) fn reply_unavailable(self, reason: &'static str) {
+        for (reply, _) in self.replies {
+            metrics::counter!("charter_commands_total", "outcome" => "unavailable").increment(1);
+            let _ = reply.send(Err(CommandError::Unavailable { reason }));
+        }
+    }
+}
+
+/// Decides a command as the writer would, on a copy of the published policy, and stores what it would do in the slot.
+/// The staged events are dropped.
+pub(crate) fn preview(inner: &Shared, request: Request, slot: &PreviewSlot) -> CommandError {
+    let state = inner.published.load();
+    let mut stage = StagedBatch::new(inner, &state);
+    match stage.decide(inner, request) {
+        Err(error) => error,
+        Ok(Receipt { created, .. }) => {
+            slot.fill(Preview {
+                before: Arc::clone(&state.policy),
+                after: Arc::new(stage.policy),
+                now: stage.now,
+                events: stage.batch.events,
+                created,
+            });
+            CommandError::Previewed
+        }
+    }
+}
+
+/// Returns the first result again, if the request is the same.
+fn repeated_receipt(request: &Request, record: &IdempotencyRecord) -> Result<Receipt, CommandError> {
+    let hash: Option<Hash> = request.meta.idempotency.as_ref().map(|(_, hash)| *hash);
+    if hash != Some(record.request_hash) {
+        return Err(CommandError::IdempotencyKeyReused);
+    }
+    if record.has_secret {
+        return Err(CommandError::SecretShownOnce);
+    }
+    let IdempotencyRecord { command_id, first, last, created_id: created, .. } = *record;
+    Ok(Receipt { command_id, first, last, created, repeated: true })
+}
+
+pub(super) fn idempotency_key(request: &Request) -> Option<IdempotencyKey> {
+    let (key, _) = request.meta.idempotency.as_ref()?;
+    Some(IdempotencyKey { caller: idempotency_owner(&request.caller), key: key.clone() })
+}
+
+/// Returns the owner of an idempotency key: no caller ever gets the result of another one.
+fn idempotency_owner(caller: &Caller) -> String {
+    match caller {
+        Caller::User { id, .. } => format!("user:{id}"),
+        Caller::Module(namespace) => format!("module:{namespace}"),
+        Caller::System => "system".to_owned(),
+    }
+}
+
+/// The credential was valid when the request arrived, and ended while it waited.
+fn credential_ended() -> CommandError {
+    CommandError::Refused(Refusal::new(
+        Code::InactiveCaller,
+        "your session or token has ended: sign in again",
+    ))
+}
+
+/// What the command was based on has changed since it was read.
+fn changed_meanwhile() -> CommandError {
+    CommandError::Refused(Refusal::new(Code::Stale, "the data was changed in the meantime: try again"))
+}
+
+fn too_large(error: ChainError) -> CommandError {
+    let code = match error {
+        ChainError::CommandSize(_) => Code::TooManyConsequences,
+        ChainError::OffsetsExhausted | ChainError::TooLong { .. } | ChainError::Encode { .. } => {
+            Code::LimitExceeded
+        }
+    };
+    CommandError::Refused(Refusal::new(code, error.to_string()))
+}
+
+pub(super) fn decide_at(
+    inner: &Shared,
+    policy: &Policy,
+    request: &Request,
+    now: Timestamp,
+) -> Result<CommandEvents, Refusal> {
+    let mut ids = Uuid::now_v7;
+    let mut context =
+        Context::new(&request.caller, now, &mut ids, &inner.config.limits).if_match(request.meta.if_match);
+    #[cfg(feature = "failpoints")]
+    {
+        context.disabled_guards = inner.config.disabled_guards;
+    }
+    decide(policy, &request.command, &mut context)
+}

@@ -1,0 +1,167 @@
+//! The path to the log: one queue, one task that writes ([`task`]), one transaction for many commands ([`batch`]).
+//!
+//! Callers only wait. A queued command is carried out even if its caller stops waiting.
+//!
+//! For each batch of at most 128 commands, the store gets these requests, from the third on with the head locked:
+//! 1. which servers are active, but only while one of them is of an older build;
+//! 2. the lock on the head (waits for the batches of other servers, with a timeout);
+//! 3. the events that other servers appended, in pages of 2,000; nothing if there are none;
+//! 4. for each command with an idempotency key, its idempotency record; for each undo, the events since it read the
+//!    log;
+//! 5. the write of all events, idempotency records and secrets;
+//! 6. the commit. If it fails, one more lock and read find out the outcome.
+//!
+//! Besides these, a refusal without the writer reads the head once, and each commit notifies the other servers once,
+//! without delaying the answers.
+
+mod batch;
+mod follow;
+mod obsolete_secrets;
+mod task;
+
+use crate::{
+    TRACES,
+    command_queue::{Job, WriterMessage},
+    error::CommandError,
+    fair_share::{BlockingError, ClientKey},
+    preview::PreviewSlot,
+    request::{Receipt, Request, RequestMeta},
+    shared::Shared,
+    store_connectivity::with_timeout,
+};
+use batch::{decide_at, idempotency_key};
+use charter_commands::{Code, Command, CommandEvents, Refusal};
+use charter_events::envelope::{REASON_BYTES_MAX, REQUEST_ID_BYTES_MAX};
+use charter_policy::Policy;
+use std::sync::Arc;
+use tokio::sync::{mpsc, oneshot};
+
+pub(crate) use task::run;
+
+/// The longest idempotency key, in bytes.
+const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
+
+/// Queues a command, and waits for its result. A preview is decided here and not queued.
+pub(crate) async fn submit(inner: &Arc<Shared>, request: Request) -> Result<Receipt, CommandError> {
+    check_meta(&request.meta)?;
+    if inner.stop.is_cancelled() {
+        return Err(CommandError::Unavailable { reason: "the server is shutting down" });
+    }
+    if let Some(reason) = inner.write_blocker() {
+        return Err(CommandError::Unavailable { reason: reason.reason() });
+    }
+    if let Some(slot) = request.meta.preview.clone() {
+        return Err(preview(inner, request, slot).await);
+    }
+    precheck(inner, &request).await?;
+    for listener in inner.listeners.all() {
+        listener.admit(&inner.published.policy(), &request)?;
+    }
+    let (reply, answer) = oneshot::channel();
+    let span = tracing::info_span!(target: TRACES, "command", charter.command = request.command.name());
+    let place = inner
+        .queue
+        .places
+        .try_acquire(ClientKey::caller(&request.caller), 1)
+        .ok_or(CommandError::QueueFull)?;
+    inner
+        .queue
+        .sender
+        .try_send(WriterMessage::Command(Box::new(Job { request, reply, span, place })))
+        .map_err(|error| match error {
+            mpsc::error::TrySendError::Full(_) => CommandError::QueueFull,
+            mpsc::error::TrySendError::Closed(_) => {
+                CommandError::Unavailable { reason: "the server is shutting down" }
+            }
+        })?;
+    answer
+        .await
+        .unwrap_or(Err(CommandError::Unavailable { reason: "the writer has failed: restart the server" }))
+}
+
+/// Makes the writer lock the head and read what is missing, and waits until that was tried. If the queue is full, the
+/// writer will do so anyway.
+pub(crate) async fn catch_up(inner: &Shared) {
+    let (reply, done) = oneshot::channel();
+    if inner.queue.sender.try_send(WriterMessage::CatchUp(reply)).is_ok() {
+        let _ = done.await;
+    }
+}
+
+/// Registers the counters at the start, because a metric that is missing until its first use can't be monitored.
+pub(crate) fn register_counters() {
+    for outcome in ["accepted", "repeated", "refused", "unavailable"] {
+        metrics::counter!("charter_commands_total", "outcome" => outcome).increment(0);
+    }
+    metrics::counter!("charter_lock_timeouts_total").increment(0);
+}
+
+/// Refuses a command on the published policy if the writer would refuse it anyway, so that an expensive guard does not
+/// delay the writer. The refusal counts only if the policy is at the head of the log, and the request can't be a repeat
+/// of one that was accepted.
+pub(crate) async fn precheck(inner: &Arc<Shared>, request: &Request) -> Result<(), CommandError> {
+    let state = inner.published.load();
+    // The writer passes to the undo what it has not seen.
+    if matches!(&request.command, Command::Undo(undo) if undo.last_observed() < state.policy.version()) {
+        return Ok(());
+    }
+    let Err(refusal) = dry_run(inner, &state.policy, request) else { return Ok(()) };
+    if let Some(key) = idempotency_key(request) {
+        // Checked only now. Once a command was carried out, the same command is refused (the name is taken), but its
+        // repeat must get the first result.
+        let record = inner.store.idempotency_record(&key);
+        match with_timeout(inner.config.store_wait, "reading an idempotency record", record).await {
+            Ok(None) => {}
+            Ok(Some(_)) | Err(_) => return Ok(()),
+        }
+    }
+    match with_timeout(inner.config.store_wait, "reading the head of the log", inner.store.head()).await {
+        Ok(head) if head.offset == state.head.offset => {
+            metrics::counter!("charter_commands_total", "outcome" => "refused").increment(1);
+            Err(CommandError::Refused(refusal))
+        }
+        Ok(_) | Err(_) => Ok(()),
+    }
+}
+
+/// Decides a request on a policy, without writing anything.
+pub(crate) fn dry_run(inner: &Shared, policy: &Policy, request: &Request) -> Result<CommandEvents, Refusal> {
+    let now = inner.time().max(policy.recorded_at());
+    decide_at(inner, policy, request, now)
+}
+
+fn check_meta(meta: &RequestMeta) -> Result<(), CommandError> {
+    let too_long = |field: &str, maximum: usize| {
+        Err(CommandError::Refused(Refusal::for_field(
+            Code::LimitExceeded,
+            field,
+            format!("at most {maximum} bytes"),
+        )))
+    };
+    let byte_len = |text: &Option<String>| text.as_ref().map_or(0, String::len);
+    if byte_len(&meta.reason) > REASON_BYTES_MAX {
+        return too_long("reason", REASON_BYTES_MAX);
+    }
+    if byte_len(&meta.request_id) > REQUEST_ID_BYTES_MAX {
+        return too_long("request_id", REQUEST_ID_BYTES_MAX);
+    }
+    if meta.idempotency.as_ref().is_some_and(|(key, _)| key.len() > IDEMPOTENCY_KEY_BYTES_MAX) {
+        return too_long("idempotency_key", IDEMPOTENCY_KEY_BYTES_MAX);
+    }
+    Ok(())
+}
+
+/// Decides a command on a copy of the policy, on a blocking thread. Waits for a free one, with a timeout.
+async fn preview(inner: &Arc<Shared>, request: Request, slot: PreviewSlot) -> CommandError {
+    let (name, client) = (request.command.name(), ClientKey::caller(&request.caller));
+    let shared = Arc::clone(inner);
+    let decide = move || batch::preview(&shared, request, &slot);
+    match inner.previews.run(client, inner.config.version_wait, decide).await {
+        Ok(outcome) => outcome,
+        Err(BlockingError::Busy) => CommandError::PreviewsBusy,
+        Err(BlockingError::Failed(error)) => {
+            tracing::error!(command = name, %error, "a preview failed");
+            CommandError::Unavailable { reason: "the change can't be evaluated" }
+        }
+    }
+}

@@ -1,0 +1,241 @@
+//! Generations at the same event advance as a group: the log is read and folded once for all of them. The rows and the
+//! checkpoint of each one are written in a separate transaction. So one that fails leaves the group, and does not delay
+//! the others.
+
+use crate::{
+    project::{Batch, Bounds, GenerationBatch, checkpoint, find_faulty_event, table_fault},
+    projector::Projector,
+};
+use charter_engine::{LoadError, State, page_limit, with_timeout};
+use charter_events::{Offset, StoredEvent};
+use charter_store::{Checkpoint, Fault, FaultKind, GenerationRef, StoreError, TableFault, causes};
+use charter_tables::Projection;
+use std::{sync::Arc, time::Duration};
+
+/// The timeout for one page of events.
+const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A generation that advances.
+#[derive(Clone, Copy)]
+pub(crate) struct GroupMember {
+    pub(crate) projection: &'static dyn Projection,
+    pub(crate) number: u32,
+}
+
+impl GroupMember {
+    pub(crate) fn target(&self) -> GenerationRef {
+        GenerationRef { spec: self.projection.spec(), number: self.number }
+    }
+
+    pub(crate) fn matches(&self, projection: &str, number: u32) -> bool {
+        self.number == number && self.projection.spec().name == projection
+    }
+}
+
+/// Generations at the same event.
+pub(crate) struct BatchGroup {
+    /// The state at that event.
+    pub(crate) state: Arc<State>,
+    pub(crate) members: Vec<GroupMember>,
+    /// The most commands in the next batch. After a row was refused, it is half of the last batch, until the faulty
+    /// event is found.
+    pub(crate) commands_max: usize,
+}
+
+/// Why the tables could not be updated.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RunnerError {
+    /// The log can't be read or folded.
+    #[error(transparent)]
+    Load(#[from] LoadError),
+    /// The store failed.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// Folding the log panicked.
+    #[error("reading events for the tables panicked")]
+    Panicked,
+}
+
+/// The result of advancing a group.
+pub(crate) struct Step {
+    /// How many events were processed.
+    pub(crate) events: u64,
+    /// Generations that can continue only in a separate group, from where this one started.
+    pub(crate) split_off: Option<BatchGroup>,
+    /// Whether the known state of the generations is outdated.
+    pub(crate) is_outdated: bool,
+}
+
+impl BatchGroup {
+    pub(crate) const fn new(state: Arc<State>, members: Vec<GroupMember>) -> Self {
+        Self { state, members, commands_max: usize::MAX }
+    }
+
+    pub(crate) fn checkpoint(&self) -> Checkpoint {
+        checkpoint(&self.state.head)
+    }
+
+    /// Whether other generations may join the group.
+    pub(crate) const fn accepts_members(&self) -> bool {
+        self.commands_max == usize::MAX
+    }
+
+    /// Advances by one batch, but not beyond the published state.
+    pub(crate) async fn step(
+        &mut self,
+        projector: &Projector,
+        goal: &Arc<State>,
+    ) -> Result<Step, RunnerError> {
+        let before = Arc::clone(&self.state);
+        let batch = match self.batch(projector, goal).await {
+            Ok(batch) => batch,
+            Err(RunnerError::Load(error)) if faulty_offset(&error).is_some() => {
+                return self.stop_all(projector, &error).await;
+            }
+            Err(error) => return Err(error),
+        };
+        let commands = batch.commands();
+        let (policy, head, parts) = batch.into_parts();
+        // At the published state, the two share their memory.
+        let reached = head == goal.head;
+        self.state =
+            if reached { Arc::clone(goal) } else { Arc::new(State { policy: Arc::new(policy), head }) };
+        let events = head.offset.get().saturating_sub(before.head.offset.get());
+        let mut split_off =
+            Self { state: Arc::clone(&before), members: Vec::new(), commands_max: commands / 2 };
+        let mut is_outdated = false;
+        for (member, part) in std::mem::take(&mut self.members).into_iter().zip(parts) {
+            match write(projector, member, &before, part).await {
+                Ok(true) => self.members.push(member),
+                Ok(false) | Err(StoreError::CheckpointMoved { .. }) => is_outdated = true,
+                Err(StoreError::Row { .. } | StoreError::Refused(_)) if commands > 1 => {
+                    split_off.members.push(member);
+                }
+                Err(error @ (StoreError::Row { .. } | StoreError::Refused(_))) => {
+                    stop_at_row(projector, member, &before, goal, &error).await?;
+                    is_outdated = true;
+                }
+                Err(error) => return Err(error.into()),
+            }
+        }
+        let more = self.commands_max.saturating_mul(2);
+        self.commands_max =
+            if reached || more > projector.config.tables_batch_events_max { usize::MAX } else { more };
+        Ok(Step {
+            events,
+            split_off: Some(split_off).filter(|split_off| !split_off.members.is_empty()),
+            is_outdated,
+        })
+    }
+
+    async fn batch(&self, projector: &Projector, goal: &Arc<State>) -> Result<Batch, RunnerError> {
+        let bounds =
+            Bounds { events_max: projector.config.tables_batch_events_max, commands_max: self.commands_max };
+        let projections = self.members.iter().map(|member| member.projection);
+        let State { policy, head } = self.state.as_ref();
+        let mut batch = Batch::new((**policy).clone(), *head, projections, bounds);
+        loop {
+            let at = batch.head().offset;
+            let limit = page_limit(at, &goal.head).min(bounds.events_max.max(1));
+            let page = projector.store.read(at, limit);
+            let page = with_timeout(PAGE_TIMEOUT, "reading events for the tables", page).await?;
+            if page.is_empty() {
+                let missing = at.plus(1).unwrap_or(Offset::MAX);
+                return Err(LoadError::Damaged(Fault::new(missing, FaultKind::Missing)).into());
+            }
+            let present = Arc::clone(&goal.policy);
+            let taken = tokio::task::spawn_blocking(move || batch.take(&page, &present).map(|()| batch));
+            batch = taken.await.map_err(|_| RunnerError::Panicked)??;
+            if !batch.is_open() {
+                return Ok(batch);
+            }
+        }
+    }
+
+    /// The log can't be folded any further: stops all generations of the group before that event.
+    async fn stop_all(&mut self, projector: &Projector, error: &LoadError) -> Result<Step, RunnerError> {
+        let offset = faulty_offset(error).unwrap_or(Offset::ZERO);
+        for member in self.members.drain(..) {
+            record_fault(projector, member, table_fault(offset, &causes(error))).await?;
+        }
+        Ok(Step { events: 0, split_off: None, is_outdated: true })
+    }
+}
+
+/// Returns the offset at which the log is faulty. None if the store only did not answer.
+fn faulty_offset(error: &LoadError) -> Option<Offset> {
+    match error {
+        LoadError::Damaged(fault) | LoadError::Store(StoreError::Damaged(fault)) => Some(fault.offset),
+        LoadError::Unknown { offset, .. } | LoadError::Inconsistent { offset, .. } => Some(*offset),
+        LoadError::Store(_) => None,
+    }
+}
+
+/// Writes a batch to one generation. Returns whether that can continue.
+async fn write(
+    projector: &Projector,
+    member: GroupMember,
+    before: &State,
+    part: GenerationBatch,
+) -> Result<bool, StoreError> {
+    let (from, to) = (checkpoint(&before.head), checkpoint(&part.head));
+    if from != to {
+        projector.store.change_rows(member.target(), from, to, &part.changes).await?;
+    }
+    match part.fault {
+        None => Ok(true),
+        Some(fault) => {
+            record_fault(projector, member, fault).await?;
+            Ok(false)
+        }
+    }
+}
+
+/// Logs and stores that a generation stops at an event.
+async fn record_fault(
+    projector: &Projector,
+    member: GroupMember,
+    fault: TableFault,
+) -> Result<(), StoreError> {
+    let (projection, generation) = (member.projection.spec().name, member.number);
+    let TableFault { offset, why } = &fault;
+    tracing::error!(projection, generation, %offset, why, "a projection stopped at an event that it can't apply");
+    projector.store.set_fault(member.target(), Some(fault)).await
+}
+
+/// The next command results in a row that is never accepted. Finds the event that the row comes from, and stops the
+/// generation there.
+async fn stop_at_row(
+    projector: &Projector,
+    member: GroupMember,
+    before: &State,
+    goal: &State,
+    error: &StoreError,
+) -> Result<(), RunnerError> {
+    let command = next_command(projector, before).await?;
+    let table = match error {
+        StoreError::Row { table, .. } => Some(table.as_str()),
+        _ => None,
+    };
+    let at = ((*before.policy).clone(), before.head);
+    let offset = find_faulty_event(at, &command, member.projection, table, &goal.policy)?;
+    Ok(record_fault(projector, member, table_fault(offset, &causes(error))).await?)
+}
+
+async fn next_command(projector: &Projector, before: &State) -> Result<Vec<StoredEvent>, StoreError> {
+    let mut command: Vec<StoredEvent> = Vec::new();
+    let mut at = before.head.offset;
+    loop {
+        let page = projector.store.read(at, projector.config.tables_batch_events_max.max(1));
+        let page = with_timeout(PAGE_TIMEOUT, "reading events for the tables", page).await?;
+        let Some(last) = page.last() else { return Ok(command) };
+        at = last.offset;
+        for event in page {
+            let ends = event.ends_command();
+            command.push(event);
+            if ends {
+                return Ok(command);
+            }
+        }
+    }
+}

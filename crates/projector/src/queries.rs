@@ -1,0 +1,108 @@
+//! Reads pages of the projections' tables that are at least as new as what the caller has seen. Must not know what a
+//! row means, or who may see it: the caller chooses the rows.
+
+use crate::{history::head_at, projector::Projector};
+use charter_events::Offset;
+use charter_store::{Query, RowPage, StoreError};
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+/// The pause before the tables are read again, at first and at most. Another server may be updating them.
+const RETRY_PAUSE_MIN: Duration = Duration::from_millis(5);
+const RETRY_PAUSE_MAX: Duration = Duration::from_millis(200);
+
+/// Why a table could not be read.
+#[derive(Debug, thiserror::Error)]
+pub enum TablesError {
+    /// The tables did not reach the version that the caller has seen in time.
+    #[error("the tables are at offset {at}, and offset {wanted} is needed: try again")]
+    Behind {
+        /// The offset that they have reached.
+        at: Offset,
+        /// The requested offset.
+        wanted: Offset,
+    },
+    /// The tables were not built yet, or not by this build.
+    #[error("the tables are not built yet: see `charter projections ls`")]
+    NotBuilt,
+    /// The store can't be read.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
+impl TablesError {
+    /// Returns the stable code of the error.
+    pub const fn code(&self) -> &'static str {
+        match self {
+            Self::Behind { .. } => "tables_behind",
+            Self::NotBuilt => "tables_not_built",
+            Self::Store(_) => "unavailable",
+        }
+    }
+}
+
+impl Projector {
+    /// Returns a page of rows from the active tables, once they have reached a version. Waits no longer than
+    /// the engine's `version_wait`. All rows are from one generation at one checkpoint.
+    ///
+    /// # Errors
+    /// [`TablesError`].
+    pub async fn list_rows(&self, query: &Query, at_least: Offset) -> Result<RowPage, TablesError> {
+        let name = query.spec.name;
+        if !self.config.projections.iter().any(|projection| projection.spec().name == name) {
+            return Err(TablesError::NotBuilt);
+        }
+        let until = Instant::now() + self.engine.config().version_wait;
+        let mut moved = self.tables.moved.subscribe();
+        let mut next_query = query.clone();
+        let mut pause = RETRY_PAUSE_MIN;
+        loop {
+            moved.mark_unchanged();
+            let listed = self.store.list_rows(&next_query).await?;
+            let at = match self.ignore_other_history(query, listed).await? {
+                Some(listed) if listed.checkpoint.offset >= at_least => {
+                    if next_query.limit == query.limit {
+                        return Ok(listed);
+                    }
+                    // The tables never go back, so the page itself is new enough too.
+                    next_query = query.clone();
+                    continue;
+                }
+                Some(listed) => Some(listed.checkpoint.offset),
+                None => None,
+            };
+            let retry_at = Instant::now() + pause;
+            if retry_at >= until {
+                return Err(
+                    at.map_or(TablesError::NotBuilt, |at| TablesError::Behind { at, wanted: at_least })
+                );
+            }
+            // While the tables are behind, only their checkpoint is read.
+            next_query =
+                Query { filters: Vec::new(), after: None, order_by: None, limit: 0, ..query.clone() };
+            pause = (pause * 2).min(RETRY_PAUSE_MAX);
+            if timeout_at(retry_at, moved.changed()).await.is_ok_and(|result| result.is_err()) {
+                sleep_until(retry_at).await;
+            }
+        }
+    }
+
+    /// Returns the page, unless its tables were made from another history, such as that before a restore: those count
+    /// as not built. This is checked once for each generation, by its last event.
+    async fn ignore_other_history(
+        &self,
+        query: &Query,
+        listed: Option<RowPage>,
+    ) -> Result<Option<RowPage>, StoreError> {
+        let Some(listed) = listed else { return Ok(None) };
+        let (tables, name) = (&self.tables, query.spec.name);
+        if tables.is_of_this_log(name, listed.generation) {
+            return Ok(Some(listed));
+        }
+        if head_at(self, listed.checkpoint).await?.is_none() {
+            return Ok(None);
+        }
+        tables.confirm_of_this_log(name, listed.generation);
+        Ok(Some(listed))
+    }
+}

@@ -1,0 +1,87 @@
+//! The task that updates the tables: runs rounds until the server stops, and pauses after a failure.
+
+use crate::{
+    projector::Projector,
+    runner::{Progress, ProjectionRunner},
+};
+use charter_events::Offset;
+use charter_store::causes;
+use std::{sync::Arc, time::Duration};
+use tokio::{sync::watch, time::sleep};
+
+/// Changes that are closer together than this are processed together.
+const ROUND_INTERVAL_MIN: Duration = Duration::from_millis(10);
+/// The pause after a failure: at first, and at most.
+const FAILED_PAUSE_MIN: Duration = Duration::from_millis(100);
+const FAILED_PAUSE_MAX: Duration = Duration::from_secs(5);
+
+/// Reports it if the runner panics.
+struct PanicGuard(Arc<Projector>, bool);
+
+impl Drop for PanicGuard {
+    fn drop(&mut self) {
+        if !self.1 {
+            tracing::error!("the task that updates the tables has failed: restart the server");
+            self.0.tables.record_runner_end();
+        }
+    }
+}
+
+/// Updates the tables until the server stops.
+async fn run(projector: Arc<Projector>) {
+    if projector.config.projections.is_empty() {
+        return;
+    }
+    let mut guard = PanicGuard(Arc::clone(&projector), false);
+    projector.engine.stop_signal().run_until_cancelled(run_rounds(&projector)).await;
+    guard.1 = true;
+}
+
+async fn run_rounds(projector: &Arc<Projector>) {
+    let mut runner = ProjectionRunner::new(Arc::clone(projector));
+    let mut versions = projector.engine.versions();
+    let mut pause = FAILED_PAUSE_MIN;
+    let mut failing = false;
+    loop {
+        match runner.run_round().await {
+            Ok(Progress::Unsupported) => return tracing::info!("this database does not support projections"),
+            Ok(progress) => {
+                (failing, pause) = (false, FAILED_PAUSE_MIN);
+                match progress {
+                    Progress::More => tokio::task::yield_now().await,
+                    _ => wait_for_work(projector, &mut runner, &mut versions).await,
+                }
+            }
+            Err(error) => {
+                if !failing {
+                    tracing::warn!(error = %causes(&error), "the tables can't be updated");
+                }
+                failing = true;
+                runner.request_refresh();
+                sleep(pause).await;
+                pause = (pause * 2).min(FAILED_PAUSE_MAX);
+            }
+        }
+    }
+}
+
+/// Waits until there may be something to do.
+async fn wait_for_work(
+    projector: &Projector,
+    runner: &mut ProjectionRunner,
+    versions: &mut watch::Receiver<Offset>,
+) {
+    sleep(ROUND_INTERVAL_MIN).await;
+    tokio::select! {
+        _ = versions.changed() => {}
+        () = projector.operations.changed.notified() => runner.request_refresh(),
+        () = sleep(projector.config.tables_poll_every) => {}
+    }
+}
+
+impl Projector {
+    /// Starts to update the tables in the background, whenever this server has the leadership for that.
+    pub fn start(self: &Arc<Self>) {
+        self.engine.spawn(run(Arc::clone(self)));
+    }
+}
