@@ -6,7 +6,7 @@ use crate::{
     exit::{Failure, Outcome, ResultExt},
     output::{Format, Out, TableLayout},
 };
-use charter_http::dto::Secret;
+use charter_api_types::Secret;
 use clap::builder::TypedValueParser;
 use std::{
     io::{self, BufRead, IsTerminal, Read},

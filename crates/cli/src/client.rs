@@ -5,7 +5,7 @@ mod notices;
 mod preview;
 
 use crate::exit::{Exit, Failure, Outcome, ResultExt, error_chain};
-use charter_http::dto::{Secret, SetupState, UndoBlocker};
+use charter_api_types::{Secret, SetupState, UndoBlocker};
 use notices::Notices;
 use reqwest::{Method, Response, StatusCode, header};
 use serde::{Serialize, de::DeserializeOwned};

@@ -2,7 +2,7 @@
 //! can read it. Knows paths and TOML, and nothing of HTTP.
 
 use crate::exit::{Exit, Failure, Outcome, ResultExt};
-use charter_http::dto::Secret;
+use charter_api_types::Secret;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,

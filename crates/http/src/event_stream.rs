@@ -5,11 +5,6 @@
 //! A stream is a task and a channel that holds one page. The next page is read only after the last one was taken. So a
 //! slow reader holds two pages at most, and a reader that takes nothing is disconnected.
 
-use crate::{
-    edge::ShutdownSignal,
-    problem::Problem,
-    request_context::{AuthenticatedRequest, core_key},
-};
 use axum::{
     body::{Body, Bytes},
     http::{HeaderName, header},
@@ -17,6 +12,12 @@ use axum::{
 };
 use charter_control::{Authenticated, ControlPlane, Freshness, Permits};
 use charter_events::{EventJson, Offset, PermissionKey, Scope, StoredEvent};
+use charter_http_core::{
+    problem::Problem,
+    request_context::{AuthenticatedRequest, core_key},
+    rule::READ_HISTORY,
+};
+use charter_http_server::ShutdownSignal;
 use charter_policy::{AccessControl, Caller};
 use charter_store::causes;
 use futures_util::stream;
@@ -33,9 +34,6 @@ const PAGE_BYTES: usize = 256 * 1024;
 /// For how many heartbeats a page may wait until the reader takes it.
 const STALLED_HEARTBEATS_MAX: u32 = 4;
 
-/// The permission key that a reader needs for as long as they read.
-pub(crate) const READ_KEY: &str = "core.audit.read";
-
 /// Responds with the events after an offset, and with new ones as they are appended.
 ///
 /// # Errors
@@ -51,7 +49,7 @@ pub(crate) fn respond(
         control: app.control.clone(),
         caller: request.caller.clone(),
         authenticated: request.authenticated.clone(),
-        key: core_key(READ_KEY)?,
+        key: core_key(READ_HISTORY)?,
         versions: app.control.versions(),
         after,
         heartbeat: app.config.heartbeat_every,

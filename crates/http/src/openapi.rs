@@ -3,15 +3,15 @@
 
 mod query_parameters;
 
-use crate::{
-    access::{ACCESS_TABLE, Gate, RouteRule, TypeKey},
-    dto::{ProblemBody, ScimError, UndoBlocker},
-    edge::{OTHER_PARAMETERS, PROBE_PATHS},
+use charter_api_types::{ProblemBody, ScimError, UndoBlocker};
+use charter_events::envelope::REASON_BYTES_MAX;
+use charter_http_core::{
+    query_params::OTHER_PARAMETERS,
     renamed,
     request_context::IDEMPOTENCY_KEY_BYTES_MAX,
-    scim,
+    rule::{Gate, PROBE_PATHS, RouteRule, TypeKey},
 };
-use charter_events::envelope::REASON_BYTES_MAX;
+use charter_scim as scim;
 use query_parameters::query_parameter;
 use std::collections::BTreeSet;
 use utoipa::{
@@ -97,9 +97,9 @@ Some schemas and members have an old and a new name. Both are valid: responses c
 either. The old names are marked as deprecated.";
 
 /// Adds what the access table defines to the document.
-pub(crate) fn complete_document(mut document: Document) -> Document {
+pub(crate) fn complete_document(mut document: Document, rules: &[RouteRule]) -> Document {
     let mut tags = BTreeSet::new();
-    for route in ACCESS_TABLE {
+    for route in rules {
         if let Some(operation) =
             document.paths.paths.get_mut(route.path).and_then(|item| operation(item, route.method))
         {

@@ -2,7 +2,7 @@
 //!
 //! The table here is the one that counts; ARCHITECTURE.md shows it and is compared with it.
 
-use crate::metadata::{Member, Workspace};
+use crate::{metadata::{Member, Workspace}, tree::Tree, module_cycles};
 use std::fmt::Write;
 
 /// A crate of the workspace, and what it may depend on.
@@ -34,9 +34,34 @@ const CRATES: &[CrateRule] = &[
     impure("store-postgres", "3 (adapter)", &["events", "store", "tables"]),
     impure("bus-nats", "3 (adapter)", &["events", "store"]),
     impure("follower", "4", &["events", "policy", "store", "bus-nats"]),
-    impure("control", "3", &["events", "policy", "tables", "commands", "store"]),
+    impure("engine", "3", &["events", "policy", "commands", "store"]),
+    impure("accounts", "3", &["events", "policy", "commands", "store", "engine"]),
+    impure("projector", "3", &["events", "policy", "tables", "commands", "store", "engine"]),
+    impure("control", "3", &["events", "policy", "commands", "store", "engine", "accounts", "projector"]),
     impure("oidc", "2", &[]),
-    impure("http", "4", &["events", "policy", "tables", "commands", "store", "control", "oidc"]),
+    impure("api-types", "2", &["events"]),
+    impure("http-server", "2", &[]),
+    impure("http-core", "4", &["events", "policy", "commands", "store", "oidc", "api-types", "control"]),
+    impure("scim", "4", &["events", "policy", "commands", "api-types", "control", "http-core"]),
+    impure("authzen", "4", &["events", "policy", "api-types", "http-core"]),
+    impure(
+        "http",
+        "4",
+        &[
+            "events",
+            "policy",
+            "tables",
+            "commands",
+            "store",
+            "oidc",
+            "api-types",
+            "control",
+            "http-server",
+            "http-core",
+            "scim",
+            "authzen",
+        ],
+    ),
     impure("replay-tools", "4", &["events", "policy", "tables", "commands", "store"]),
     impure(
         "cli",
@@ -54,6 +79,7 @@ const CRATES: &[CrateRule] = &[
             "follower",
             "control",
             "oidc",
+            "api-types",
             "http",
             "replay-tools",
             "testkit",
@@ -134,9 +160,11 @@ pub(crate) fn table() -> String {
     text
 }
 
-/// Checks this workspace.
+/// Checks this workspace: the dependencies between its crates, and those between their modules.
 pub(crate) fn check_workspace() -> anyhow::Result<Vec<String>> {
-    Ok(check(&crate::metadata::read()?))
+    let mut faults = check(&crate::metadata::read()?);
+    faults.extend(module_cycles::check(&Tree::read()?)?);
+    Ok(faults)
 }
 
 fn check(workspace: &Workspace) -> Vec<String> {

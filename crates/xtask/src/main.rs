@@ -11,6 +11,7 @@ mod compat;
 mod layers;
 mod links;
 mod metadata;
+mod module_cycles;
 mod openapi;
 mod schemas;
 mod tidy;
@@ -28,7 +29,7 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Fail on a dependency between crates that the layer table does not have.
+    /// Fail on a dependency between crates that the layer table does not have, and on cycles of modules.
     Layers {
         /// Print the table as ARCHITECTURE.md must show it, and check nothing.
         #[arg(long)]

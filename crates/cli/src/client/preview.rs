@@ -2,7 +2,7 @@
 
 use super::{ApiResponse, Client};
 use crate::exit::{Failure, Outcome, ResultExt};
-use charter_http::dto::PreviewRequest;
+use charter_api_types::PreviewRequest;
 use reqwest::Method;
 use serde_json::Value;
 

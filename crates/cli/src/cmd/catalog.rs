@@ -6,7 +6,7 @@ use crate::{
     client::{Client, route},
     exit::{Exit, Failure, Outcome},
 };
-use charter_http::dto::{CatalogApplied, CatalogDocument};
+use charter_api_types::{CatalogApplied, CatalogDocument};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 

@@ -10,8 +10,8 @@ use crate::{
     help::example,
     output::Format,
 };
+use charter_api_types::{AccessChange, Change, ChangeScope, DiffResponse, PreviewResponse};
 use charter_events::PermissionKey;
-use charter_http::dto::{AccessChange, Change, ChangeScope, DiffResponse, PreviewResponse};
 use charter_store::AsOf;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

@@ -12,10 +12,10 @@ use crate::{
     help::example,
     output::Format,
 };
-use charter_events::PermissionKey;
-use charter_http::dto::{
+use charter_api_types::{
     AllowedObjectsRequest, CheckRequest, Decision, EffectiveRequest, Explanation, WhoCanRequest,
 };
+use charter_events::PermissionKey;
 use serde::Serialize;
 use serde_json::Value;
 

@@ -8,11 +8,11 @@ use crate::{
     cmd::common::parse_end,
     exit::{Exit, Failure, Outcome},
 };
+use charter_api_types::{
+    GrantCreate, GroupCreate, InheritanceRequest, ObjectCreate, RoleCreate, TransferRequest, UserCreate,
+};
 use charter_events::{
     Affects, ChildTypes, DisplayName, Effect, ExternalId, ObjectType, PermissionKey, Slug, UserKind,
-};
-use charter_http::dto::{
-    GrantCreate, GroupCreate, InheritanceRequest, ObjectCreate, RoleCreate, TransferRequest, UserCreate,
 };
 use reqwest::Method;
 use serde::Deserialize;

@@ -7,7 +7,7 @@ use crate::{
     client::Client,
     exit::{Exit, Failure, Outcome},
 };
-use charter_http::dto::{DeviceAuthorization, DeviceTokenRequest, SessionStarted};
+use charter_api_types::{DeviceAuthorization, DeviceTokenRequest, SessionStarted};
 use serde_json::json;
 use std::time::{Duration, Instant};
 

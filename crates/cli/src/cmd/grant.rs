@@ -14,8 +14,8 @@ use crate::{
     help::example,
     output::text_of,
 };
+use charter_api_types::GrantCreate;
 use charter_events::{Affects, ChildTypes, Effect, PermissionKey, Timestamp};
-use charter_http::dto::GrantCreate;
 use reqwest::Method;
 use serde_json::Value;
 

@@ -10,8 +10,8 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     help::example,
 };
+use charter_api_types::{GroupCreate, GroupPatch};
 use charter_events::{DisplayName, Slug};
-use charter_http::dto::{GroupCreate, GroupPatch};
 use reqwest::Method;
 use serde_json::Value;
 

@@ -8,10 +8,10 @@ use crate::{
     help::example,
     output::{TableLayout, as_sent, column},
 };
-use charter_events::{DisplayName, ExternalId, Slug, Timestamp};
-use charter_http::dto::{
+use charter_api_types::{
     ForgotPasswordRequest, Invitation, InvitationAccept, InvitationCreate, ResetLink, ResetRequest, Secret,
 };
+use charter_events::{DisplayName, ExternalId, Slug, Timestamp};
 use reqwest::Method;
 use serde_json::Value;
 
@@ -193,7 +193,7 @@ async fn accept(app: &App, name: Option<DisplayName>, link: LinkArgs) -> Outcome
     let (secret, password) = link.read(app)?;
     let body = InvitationAccept { secret, password, display_name: name };
     let done = anonymous_client(app)?.post("/invitations/accept", &body).await?;
-    let user: charter_http::dto::UserRef = done.parse()?;
+    let user: charter_api_types::UserRef = done.parse()?;
     let username = user.username.unwrap_or_default();
     app.out.note(&format!("Your account is ready. Sign in with `charter login {username}`."));
     Ok(())

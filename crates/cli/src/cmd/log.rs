@@ -4,7 +4,7 @@ use crate::{
     app::App,
     exit::{Exit, Outcome},
 };
-use charter_http::dto::LogInfo;
+use charter_api_types::LogInfo;
 use serde_json::json;
 
 /// What to ask of the log.

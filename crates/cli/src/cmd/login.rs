@@ -8,7 +8,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
 };
-use charter_http::dto::{
+use charter_api_types::{
     ChangePasswordRequest, CurrentUser, Secret, SessionStarted, SignInMethods, SignInRequest,
 };
 use reqwest::Method;

@@ -10,8 +10,8 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     help::example,
 };
+use charter_api_types::{InheritanceRequest, MoveRequest, ObjectCreate, ObjectPatch, TransferRequest};
 use charter_events::{DisplayName, ExternalId, ObjectType};
-use charter_http::dto::{InheritanceRequest, MoveRequest, ObjectCreate, ObjectPatch, TransferRequest};
 use reqwest::Method;
 use serde::Serialize;
 use serde_json::Value;

@@ -8,7 +8,7 @@ use crate::{
     help::example,
     output::{Progress, TableLayout, as_sent, column},
 };
-use charter_http::dto::{Operation, Projection, RebuildRequest, SkipRequest};
+use charter_api_types::{Operation, Projection, RebuildRequest, SkipRequest};
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::{borrow::Cow, time::Duration};

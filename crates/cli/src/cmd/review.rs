@@ -13,7 +13,7 @@ use crate::{
     client::{Client, route},
     exit::{Exit, Failure, Outcome},
 };
-use charter_http::dto::EffectiveRequest;
+use charter_api_types::EffectiveRequest;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 

@@ -10,8 +10,8 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     help::example,
 };
+use charter_api_types::{Role, RoleCreate, RolePatch};
 use charter_events::{DisplayName, Pattern, RoleScope, Slug};
-use charter_http::dto::{Role, RoleCreate, RolePatch};
 use reqwest::Method;
 
 /// Where a role may be assigned.

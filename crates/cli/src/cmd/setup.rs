@@ -6,8 +6,8 @@ use crate::{
     client::Client,
     exit::{Exit, Failure, Outcome},
 };
+use charter_api_types::{Secret, SetupRequest, SetupState};
 use charter_events::{DisplayName, Slug};
-use charter_http::dto::{Secret, SetupRequest, SetupState};
 
 /// Who shall be the first administrator.
 #[derive(Debug, clap::Args)]

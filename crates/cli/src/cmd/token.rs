@@ -10,8 +10,8 @@ use crate::{
     exit::{Exit, Outcome},
     help::example,
 };
+use charter_api_types::{TokenIssued, TokenRequest};
 use charter_events::{DisplayName, Pattern, Timestamp};
-use charter_http::dto::{TokenIssued, TokenRequest};
 use reqwest::Method;
 
 /// What to do with tokens.

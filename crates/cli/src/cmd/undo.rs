@@ -5,8 +5,8 @@ use crate::{
     app::App,
     exit::{Exit, Outcome, ResultExt},
 };
+use charter_api_types::{AccessChange, Change, ChangeScope, PreviewResponse, UndoRequest, UndoResponse};
 use charter_events::Offset;
-use charter_http::dto::{AccessChange, Change, ChangeScope, PreviewResponse, UndoRequest, UndoResponse};
 use reqwest::Method;
 use serde_json::to_value;
 use std::fmt::Write;

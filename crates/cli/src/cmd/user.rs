@@ -13,8 +13,8 @@ use crate::{
     help::example,
     output::{Format, text_of},
 };
+use charter_api_types::{CredentialResetRequest, ScheduleDeletionRequest, UserCreate, UserPatch};
 use charter_events::{DisplayName, ExternalId, Slug, Timestamp, UserKind};
-use charter_http::dto::{CredentialResetRequest, ScheduleDeletionRequest, UserCreate, UserPatch};
 use reqwest::Method;
 
 /// Person or service.

@@ -4,11 +4,11 @@
 //!
 //! A page has no inline code and loads nothing from other servers. [`PAGE_CSP`] makes browsers enforce that.
 
-use crate::request_context::PublicRequest;
 use axum::{
     http::{HeaderName, HeaderValue, header},
     response::{IntoResponse, Response},
 };
+use charter_http_core::request_context::PublicRequest;
 
 /// The content security policy of a page, which may load from and talk to this server alone and may submit no form.
 const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; \
@@ -44,7 +44,7 @@ pub(crate) async fn style(_: PublicRequest) -> Response {
     static_file("text/css; charset=utf-8", include_str!("links.css"))
 }
 
-/// Returns a static file. `edge::request_middleware` adds the headers that every response has.
+/// Returns a static file. `middleware::request` adds the headers that every response has.
 fn static_file(content_type: &'static str, text: &'static str) -> Response {
     let headers: [(HeaderName, HeaderValue); 2] = [
         (header::CONTENT_TYPE, HeaderValue::from_static(content_type)),

@@ -1,14 +1,18 @@
 //! The audit history: readable entries for all changes, newest first.
 
 use crate::{
-    dto, event_stream,
+    event_stream,
+    views::{self, filters},
+};
+use charter_api_types as dto;
+use charter_control::AsOfError;
+use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Scope, UserId};
+use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
-    views::{self, filters},
+    rule::READ_HISTORY,
 };
-use charter_control::AsOfError;
-use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Scope, UserId};
 use charter_policy::Position;
 use charter_store::{
     Filter, Query,
@@ -81,15 +85,15 @@ fn int(number: u64) -> Value {
 ///
 /// Callers who may read all entries can also name a deleted object by its id.
 fn object_filter(request: &AuthenticatedRequest) -> Result<(Option<Filter>, bool), Problem> {
-    let may_read_all = request.has_core_permission(event_stream::READ_KEY, Scope::Global);
+    let may_read_all = request.has_core_permission(READ_HISTORY, Scope::Global);
     let Some(text) = request.params.text("object") else {
-        request.require(event_stream::READ_KEY, Scope::Global)?;
+        request.require(READ_HISTORY, Scope::Global)?;
         return Ok((None, may_read_all));
     };
     let filter = |id: Uuid| Some(Filter::Is("object_id", Value::Uuid(id)));
-    match request.object_ref(text, "object", &RequiredPermission::Core(event_stream::READ_KEY)) {
+    match request.object_ref(text, "object", &RequiredPermission::Core(READ_HISTORY)) {
         Ok(id) => {
-            request.require(event_stream::READ_KEY, Scope::Object(id))?;
+            request.require(READ_HISTORY, Scope::Object(id))?;
             Ok((filter(id.as_uuid()), may_read_all))
         }
         Err(problem) if may_read_all => {
@@ -221,7 +225,7 @@ async fn require_not_in_future(request: &AuthenticatedRequest, from: AsOf) -> Re
 fn text_filter(request: &AuthenticatedRequest, may_read_all: bool) -> Result<Option<Filter>, Problem> {
     let Some(text) = request.params.text("q") else { return Ok(None) };
     if !may_read_all {
-        request.require(event_stream::READ_KEY, Scope::Global).map_err(|problem| problem.with_field("q"))?;
+        request.require(READ_HISTORY, Scope::Global).map_err(|problem| problem.with_field("q"))?;
     }
     if !(1..=SEARCH_CHARS_MAX).contains(&text.chars().count()) {
         return Err(Problem::invalid_parameter("q", format!("must have 1 to {SEARCH_CHARS_MAX} characters")));

@@ -1,13 +1,14 @@
 //! The route that starts a backup. Its progress is an operation. The backup stays in the folder of the server and is
 //! never sent to a client.
 
-use crate::{
+use crate::views;
+use charter_api_types as dto;
+use charter_events::Scope;
+use charter_http_core::{
     body::NoBody,
-    dto,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_events::Scope;
 
 /// Starts a backup of the whole installation.
 ///
@@ -20,5 +21,5 @@ pub(crate) async fn create(request: AuthenticatedRequest, body: NoBody) -> ApiRe
     let meta = request.meta(body.hash).await?;
     let operation = request.app.control.start_backup(Some(request.user), meta).await?;
     let location = format!("/api/v1/operations/{}", operation.id);
-    Ok(ApiResponse::accepted(request.policy.version(), location, operation.into()))
+    Ok(ApiResponse::accepted(request.policy.version(), location, views::operation(operation)))
 }

@@ -1,14 +1,14 @@
 //! Permission checks and searches. All of them use the same evaluation of the policy.
 
-use crate::{
+use crate::views::{self, UserNames};
+use charter_api_types as dto;
+use charter_events::{ObjectType, Scope};
+use charter_http_core::{
     body::Body,
-    dto,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
-    views::{self, UserNames},
 };
-use charter_events::{ObjectType, Scope};
 
 /// The most checks in a batch.
 const BATCH_CHECKS_MAX: usize = 1_000;

@@ -1,14 +1,18 @@
 //! Compares the access of users at two versions of the policy.
 
 use crate::{
-    dto, event_stream,
+    event_stream,
+    views::{BeforeAndAfter, UserNames, require_in_catalog},
+};
+use charter_api_types as dto;
+use charter_control::HistoricalPolicy;
+use charter_events::{PermissionKey, Scope};
+use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission, core_key},
     response::{ApiResponse, ApiResult},
-    views::{BeforeAndAfter, UserNames, require_in_catalog},
+    rule::READ_HISTORY,
 };
-use charter_control::HistoricalPolicy;
-use charter_events::{PermissionKey, Scope};
 use charter_policy::{AccessControl, DiffBound, DiffFilter, DiffRow};
 use charter_store::as_of::{AsOf, InvalidAsOf};
 
@@ -31,7 +35,7 @@ const DIFF_ROWS_DEFAULT: usize = 1_000;
 #[utoipa::path(get, path = "/api/v1/history/diff", operation_id = "diff", tag = "history",
     responses((status = 200, description = "All changes", body = dto::DiffResponse)))]
 pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffResponse> {
-    request.require(event_stream::READ_KEY, Scope::Global)?;
+    request.require(READ_HISTORY, Scope::Global)?;
     let rows_max = request.params.number::<usize>("rows")?.unwrap_or(DIFF_ROWS_DEFAULT);
     if !(1..=DIFF_ROWS_MAX).contains(&rows_max) {
         return Err(Problem::invalid_parameter("rows", format!("must be 1 to {DIFF_ROWS_MAX}")));
@@ -69,7 +73,7 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffRe
 async fn require_still_allowed(request: &AuthenticatedRequest) -> Result<(), Problem> {
     let control = &request.app.control;
     let policy = control.policy();
-    policy.at(control.now()).require(&request.caller, &core_key(event_stream::READ_KEY)?, Scope::Global)?;
+    policy.at(control.now()).require(&request.caller, &core_key(READ_HISTORY)?, Scope::Global)?;
     if control.accounts().is_still_valid(&request.authenticated).await {
         Ok(())
     } else {

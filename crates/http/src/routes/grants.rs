@@ -1,15 +1,15 @@
 //! The routes for grants.
 
-use crate::{
+use crate::views::{self, GrantFilter, filters};
+use charter_api_types as dto;
+use charter_commands::{IssueGrant, RevokeGrant};
+use charter_events::{Content, GrantId, RoleId, Subject, UserId};
+use charter_http_core::{
     body::{Body, NoBody},
-    dto,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
-    views::{self, GrantFilter, filters},
 };
-use charter_commands::{IssueGrant, RevokeGrant};
-use charter_events::{Content, GrantId, RoleId, Subject, UserId};
 use charter_policy::GrantView;
 
 /// Lists the grants that the caller may see, oldest first.

@@ -1,17 +1,17 @@
 //! The routes for groups and their members.
 
 use super::roles::slug_as_name;
-use crate::{
-    body::{Body, NoBody, Patch},
-    dto,
-    problem::Problem,
-    request_context::AuthenticatedRequest,
-    response::{ApiResponse, ApiResult},
-    views::{self, UserNames},
-};
+use crate::views::{self, UserNames};
+use charter_api_types as dto;
 use charter_commands::{AddMember, CreateGroup, DeleteGroup, RemoveMember, RenameGroup};
 use charter_control::{Receipt, is_id};
 use charter_events::{GroupId, Scope, UserId};
+use charter_http_core::{
+    body::{Body, NoBody, Patch},
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+};
 use charter_policy::{GroupView, Position};
 
 /// Lists all groups.

@@ -1,17 +1,20 @@
 //! Routes for operators: health, readiness, metrics, the list of servers, and the OpenAPI document.
 
 use crate::{
-    dto,
     openmetrics::{OPENMETRICS_TYPE, to_openmetrics},
-    problem::Problem,
-    request_context::{AuthenticatedRequest, PublicRequest, accepts},
-    response::{ApiResponse, ApiResult},
+    views,
 };
 use axum::{
     http::{StatusCode, header},
     response::{IntoResponse, Response},
 };
+use charter_api_types as dto;
 use charter_events::Scope;
+use charter_http_core::{
+    problem::Problem,
+    request_context::{AuthenticatedRequest, PublicRequest, accepts},
+    response::{ApiResponse, ApiResult},
+};
 
 /// Returns whether the server process is running.
 #[utoipa::path(get, path = "/healthz", operation_id = "health", tag = "operations",
@@ -60,8 +63,7 @@ pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, P
     responses((status = 200, description = "All running servers, oldest first", body = dto::List<dto::Server>)))]
 pub(crate) async fn servers(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Server>> {
     request.require("core.projection.read", Scope::Global)?;
-    let mut items: Vec<dto::Server> =
-        request.app.control.servers().into_iter().map(dto::Server::from).collect();
+    let mut items: Vec<dto::Server> = request.app.control.servers().into_iter().map(views::server).collect();
     items.sort_by_key(|server| (server.started_at, server.id));
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
 }

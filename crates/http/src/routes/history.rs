@@ -1,18 +1,19 @@
 //! The event log: events as pages or as a stream, and the current head.
 
-use crate::{
-    dto,
-    edge::ShutdownSignal,
-    event_stream,
-    problem::Problem,
-    request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, accepts},
-    response::{ApiResponse, ApiResult, POLICY_VERSION},
-};
+use crate::event_stream;
 use axum::{
     http::{HeaderMap, header},
     response::{IntoResponse, Response},
 };
+use charter_api_types as dto;
 use charter_events::{EventJson, Hash, Offset, Scope, StoredEvent};
+use charter_http_core::{
+    problem::Problem,
+    request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, accepts},
+    response::{ApiResponse, ApiResult, POLICY_VERSION},
+    rule::READ_HISTORY,
+};
+use charter_http_server::ShutdownSignal;
 use std::sync::Arc;
 
 /// The number of events in a response if the request does not set a limit.
@@ -39,7 +40,7 @@ pub(crate) async fn events(
     request: AuthenticatedRequest,
     shutdown: ShutdownSignal,
 ) -> Result<Response, Problem> {
-    request.require(event_stream::READ_KEY, Scope::Global)?;
+    request.require(READ_HISTORY, Scope::Global)?;
     let after = request.params.number::<u64>("after")?.unwrap_or(0);
     let after =
         Offset::new(after).ok_or_else(|| Problem::invalid_parameter("after", "the offset is too large"))?;
@@ -99,7 +100,7 @@ fn to_ndjson(events: &[StoredEvent]) -> Result<Vec<u8>, Problem> {
 #[utoipa::path(get, path = "/api/v1/log", operation_id = "log", tag = "history",
     responses((status = 200, description = "The log", body = dto::LogInfo)))]
 pub(crate) async fn log(request: AuthenticatedRequest) -> ApiResult<dto::LogInfo> {
-    request.require(event_stream::READ_KEY, Scope::Global)?;
+    request.require(READ_HISTORY, Scope::Global)?;
     let head = request.app.control.head();
     let mut version = head.offset;
     let mut state_digest = None;

@@ -1,15 +1,15 @@
 //! Invitations and password resets. Both use one-time links.
 
-use crate::{
+use crate::views::{self, UserNames};
+use charter_api_types as dto;
+use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, RequestMeta, SecretText};
+use charter_events::{Hash, Profile, Scope, UserId};
+use charter_http_core::{
     body::{Body, NoBody},
-    dto,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
-    views::{self, UserNames},
 };
-use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, RequestMeta, SecretText};
-use charter_events::{Hash, Profile, Scope, UserId};
 use charter_policy::UserStatus;
 
 /// Invites a person.

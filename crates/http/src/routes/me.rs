@@ -1,19 +1,18 @@
 //! The caller's own account: profile, permissions, password, identity and sessions.
 
-use crate::{
-    body::{Body, NoBody},
-    dto,
-    edge::cookies,
-    problem::Problem,
-    request_context::{AuthenticatedRequest, prefers},
-    response::{ApiResponse, ApiResult},
-    routes::session,
-    views::UserNames,
-};
+use crate::{routes::session, views::UserNames};
 use axum::http::header;
+use charter_api_types as dto;
 use charter_commands::ConfirmIdentity;
 use charter_control::{Credential, SecretText, SignInMethod};
 use charter_events::{Pattern, Scope, SessionId};
+use charter_http_core::{
+    body::{Body, NoBody},
+    cookies,
+    problem::Problem,
+    request_context::{AuthenticatedRequest, prefers},
+    response::{ApiResponse, ApiResult},
+};
 use charter_policy::{AccessControl, EffectiveState};
 
 /// Returns the caller, with their platform-wide permissions.

@@ -2,7 +2,7 @@
 //! response.
 
 pub(crate) mod audit;
-pub(crate) mod authzen;
+
 pub(crate) mod backups;
 pub(crate) mod decisions;
 pub(crate) mod diff;

@@ -1,12 +1,12 @@
 //! The route that lists who has access to an object.
 
-use crate::{
-    dto,
+use crate::views;
+use charter_api_types as dto;
+use charter_events::Scope;
+use charter_http_core::{
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
-    views,
 };
-use charter_events::Scope;
 
 /// Lists who has access to an object.
 ///

@@ -1,18 +1,18 @@
 //! The routes for objects and folders.
 
-use crate::{
-    body::{Body, NoBody, Patch},
-    dto,
-    problem::Problem,
-    request_context::{AuthenticatedRequest, RequiredPermission},
-    response::{ApiResponse, ApiResult},
-    views::{self, UserNames},
-};
+use crate::views::{self, UserNames};
+use charter_api_types as dto;
 use charter_commands::{
     Command, CreateObject, DeleteObject, MoveObject, RenameObject, SetInheritance, TransferObject,
 };
 use charter_control::Receipt;
 use charter_events::{Hash, ObjectId, ObjectType, Scope, UserId};
+use charter_http_core::{
+    body::{Body, NoBody, Patch},
+    problem::Problem,
+    request_context::{AuthenticatedRequest, RequiredPermission},
+    response::{ApiResponse, ApiResult},
+};
 
 /// Lists the objects that the caller may read.
 ///

@@ -1,9 +1,14 @@
 //! Sign-in at an identity provider: by redirect for browsers, and by device code for clients without a browser.
 
-use crate::{
+use crate::routes::{invitations, session};
+use axum::http::Method;
+use charter_api_types as dto;
+use charter_control::{IdentityError, SecretText, SignInMethod, is_invitation_secret};
+use charter_events::{Hash, Timestamp};
+use charter_http_core::{
     body::{Body, NoBody},
-    dto,
-    edge::{cookies, digest},
+    cookies,
+    digest::digest,
     oidc::{
         BrowserFlow, DeviceFlow, InvitationFlow, OidcState, PollPermission, ReturnTo, to_identity,
         unix_seconds,
@@ -11,11 +16,7 @@ use crate::{
     problem::Problem,
     request_context::PublicRequest,
     response::{ApiResponse, ApiResult},
-    routes::{invitations, session},
 };
-use axum::http::Method;
-use charter_control::{IdentityError, SecretText, SignInMethod, is_invitation_secret};
-use charter_events::{Hash, Timestamp};
 use charter_oidc::{AuthorizationResponse, DevicePoll, Flow, OidcError, ProviderFault};
 
 /// The time a user has to complete the sign-in at the identity provider, in seconds.

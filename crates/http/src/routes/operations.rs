@@ -1,15 +1,16 @@
 //! Long-running operations. Callers who may see an operation can read its state. Callers who may start such an
 //! operation can also cancel and resume it.
 
-use crate::{
+use crate::views;
+use charter_api_types as dto;
+use charter_control::BACKUP_OPERATION;
+use charter_events::Scope;
+use charter_http_core::{
     body::NoBody,
-    dto,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_control::BACKUP_OPERATION;
-use charter_events::Scope;
 use charter_store::Operation;
 use uuid::Uuid;
 
@@ -25,7 +26,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
         request.require("core.projection.read", Scope::Global)?;
     }
     let all = request.app.control.operations().list().await?.into_iter().filter(|one| can_see(&request, one));
-    let items = all.map(dto::Operation::from).collect();
+    let items = all.map(views::operation).collect();
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
 }
 
@@ -35,7 +36,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     responses((status = 200, description = "The operation", body = dto::Operation)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Operation> {
     let operation = path_operation(&request).await?;
-    Ok(ApiResponse::ok(request.policy.version(), operation.into()))
+    Ok(ApiResponse::ok(request.policy.version(), views::operation(operation)))
 }
 
 /// Cancels an operation.
@@ -46,7 +47,10 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Operati
     responses((status = 200, description = "The cancelled operation", body = dto::Operation)))]
 pub(crate) async fn cancel(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     let id = path_operation_to_control(&request).await?;
-    Ok(ApiResponse::ok(request.policy.version(), request.app.control.operations().cancel(id).await?.into()))
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        views::operation(request.app.control.operations().cancel(id).await?),
+    ))
 }
 
 /// Resumes a cancelled operation.
@@ -55,7 +59,10 @@ pub(crate) async fn cancel(request: AuthenticatedRequest, _body: NoBody) -> ApiR
     responses((status = 200, description = "The running operation", body = dto::Operation)))]
 pub(crate) async fn resume(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     let id = path_operation_to_control(&request).await?;
-    Ok(ApiResponse::ok(request.policy.version(), request.app.control.operations().resume(id).await?.into()))
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        views::operation(request.app.control.operations().resume(id).await?),
+    ))
 }
 
 /// One operation kind for each set of permissions.

@@ -1,17 +1,17 @@
 //! The routes for the permission catalog.
 
-use crate::{
-    body::Body,
-    dto,
-    problem::Problem,
-    request_context::{AuthenticatedRequest, PageRequest},
-    response::{ApiResponse, ApiResult},
-    views::{self, filters},
-};
+use crate::views::{self, filters};
+use charter_api_types as dto;
 use charter_commands::ApplyCatalog;
 use charter_events::{
     AliasDefinition, DisplayName, Namespace, ObjectType, ObjectTypeDefinition, PermissionDefinition, Scope,
     names::ANY_TYPE,
+};
+use charter_http_core::{
+    body::Body,
+    problem::Problem,
+    request_context::{AuthenticatedRequest, PageRequest},
+    response::{ApiResponse, ApiResult},
 };
 use charter_policy::PermissionView;
 

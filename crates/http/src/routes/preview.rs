@@ -2,15 +2,7 @@
 
 use super::diff::to_access_changes;
 use crate::{
-    body::Body,
-    dto,
-    edge::{
-        PreviewRouter,
-        cookies::{PAGE_HEADER, SEC_FETCH_SITE},
-    },
-    problem::Problem,
-    request_context::AuthenticatedRequest,
-    response::{ApiResponse, ApiResult},
+    preview_router::PreviewRouter,
     views::{BeforeAndAfter, VisibleEvents},
 };
 use axum::{
@@ -20,7 +12,15 @@ use axum::{
     http::{HeaderName, Method, Uri, header},
     response::{IntoResponse, Response},
 };
+use charter_api_types as dto;
 use charter_control::{Preview, PreviewSlot};
+use charter_http_core::{
+    body::Body,
+    cookies::{PAGE_HEADER, SEC_FETCH_SITE},
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+};
 use charter_policy::{DiffFilter, DiffRow};
 use std::sync::Arc;
 

@@ -1,14 +1,15 @@
 //! The routes for projections: their state, and the commands to rebuild, switch, roll back and skip an event.
 
-use crate::{
+use crate::views;
+use charter_api_types as dto;
+use charter_control::{OnBuilt, ProjectionError};
+use charter_events::Scope;
+use charter_http_core::{
     body::{Body, NoBody},
-    dto,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_control::{OnBuilt, ProjectionError};
-use charter_events::Scope;
 use charter_store::Operation;
 
 /// Lists the projections with their status.
@@ -17,7 +18,7 @@ use charter_store::Operation;
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Projection>> {
     request.require("core.projection.read", Scope::Global)?;
     let items =
-        request.app.control.projector().projections().await?.into_iter().map(dto::Projection::from).collect();
+        request.app.control.projector().projections().await?.into_iter().map(views::projection).collect();
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
 }
 
@@ -93,7 +94,7 @@ pub(crate) async fn skip(
     let (control, name, meta) =
         (&request.app.control, request.path_param("name"), request.meta(body.hash).await?);
     let version = control.projector().skip_event(name, body.value.offset, &request.caller, meta).await?;
-    Ok(ApiResponse::ok(version, control.projector().projection(name).await?.into()))
+    Ok(ApiResponse::ok(version, views::projection(control.projector().projection(name).await?)))
 }
 
 /// Requires the permission to rebuild projections, and a credential that is still valid. These requests are no
@@ -113,5 +114,5 @@ fn accepted(
 ) -> ApiResult<dto::Operation> {
     let operation = result?;
     let location = format!("/api/v1/operations/{}", operation.id);
-    Ok(ApiResponse::accepted(request.policy.version(), location, operation.into()))
+    Ok(ApiResponse::accepted(request.policy.version(), location, views::operation(operation)))
 }

@@ -1,16 +1,16 @@
 //! The routes for roles.
 
-use crate::{
-    body::{Body, NoBody, Patch},
-    dto,
-    problem::Problem,
-    request_context::AuthenticatedRequest,
-    response::{ApiResponse, ApiResult},
-    views,
-};
+use crate::views;
+use charter_api_types as dto;
 use charter_commands::{ChangeRole, CreateRole, DeleteRole};
 use charter_control::Receipt;
 use charter_events::{DisplayName, Pattern, RoleId, RoleScope, Scope, Slug};
+use charter_http_core::{
+    body::{Body, NoBody, Patch},
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+};
 use charter_policy::RoleView;
 
 /// Lists the roles.

@@ -1,16 +1,16 @@
 //! The routes to sign in with a password and to sign out.
 
-use crate::{
-    App,
+use axum::http::{Method, StatusCode, header};
+use charter_api_types as dto;
+use charter_control::{PasswordUsers, SecretText, SignInMethod, SignedIn};
+use charter_http_core::{
+    app::App,
     body::{Body, NoBody},
-    dto,
-    edge::cookies,
+    cookies,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
 };
-use axum::http::{Method, StatusCode, header};
-use charter_control::{PasswordUsers, SecretText, SignInMethod, SignedIn};
 use std::sync::Arc;
 
 /// Signs in with a password.

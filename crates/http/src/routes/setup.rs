@@ -1,14 +1,14 @@
 //! First run: creates the first administrator with the code that the server printed.
 
-use crate::{
+use charter_api_types as dto;
+use charter_control::SecretText;
+use charter_events::{Profile, UserId};
+use charter_http_core::{
     body::Body,
-    dto,
     problem::Problem,
     request_context::PublicRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_control::SecretText;
-use charter_events::{Profile, UserId};
 
 /// Returns whether the first administrator still has to be created.
 #[utoipa::path(get, path = "/api/v1/setup", operation_id = "setup_state", tag = "first run",

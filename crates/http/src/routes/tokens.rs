@@ -1,15 +1,15 @@
 //! The routes for API tokens: the caller's own, and those of users the caller may edit, such as services.
 
-use crate::{
+use crate::views::UserNames;
+use charter_api_types as dto;
+use charter_control::{IssuedToken, NewToken, SecretText, TokenInfo};
+use charter_events::{Hash, Scope, TokenId, UserId};
+use charter_http_core::{
     body::{Body, NoBody},
-    dto,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
-    views::UserNames,
 };
-use charter_control::{IssuedToken, NewToken, SecretText, TokenInfo};
-use charter_events::{Hash, Scope, TokenId, UserId};
 
 /// Lists the caller's API tokens.
 #[utoipa::path(get, path = "/api/v1/user/me/tokens", operation_id = "tokens", tag = "me",

@@ -1,38 +1,19 @@
 //! The log's Merkle tree over HTTP: signed checkpoints, tiles and proofs in the C2SP formats. A client for `tlog-tiles`
 //! uses `/api/v1/log` as its base URL.
 
-use crate::{
-    event_stream, problem::Problem, request_context::AuthenticatedRequest, response::POLICY_VERSION,
-};
+use crate::event_stream;
 use axum::{
     http::{StatusCode, header},
     response::{IntoResponse, Response},
 };
 use charter_control::TreeError;
 use charter_events::{Offset, Scope};
+use charter_http_core::{
+    problem::Problem, request_context::AuthenticatedRequest, response::POLICY_VERSION, rule::READ_HISTORY,
+};
 use charter_store::{causes, merkle::TileId};
 
 const TEXT: &str = "text/plain; charset=utf-8";
-
-impl From<TreeError> for Problem {
-    fn from(error: TreeError) -> Self {
-        match error {
-            TreeError::NotBuilt => Self::overloaded(
-                "checkpoint_not_made",
-                "the log's tree is still being built: try again later",
-            ),
-            TreeError::Beyond { .. } => Self::not_found(),
-            TreeError::Damaged { .. } => Self::overloaded(
-                "log_damaged",
-                "the log differs from its signed checkpoints: this server has stopped writing",
-            ),
-            TreeError::Store(error) => {
-                tracing::error!(error = %causes(&error), "the log's tree can't be read");
-                Self::overloaded("unavailable", "the database can't be reached: try again later")
-            }
-        }
-    }
-}
 
 fn respond(request: &AuthenticatedRequest, kind: &'static str, body: impl IntoResponse) -> Response {
     let headers = [
@@ -51,7 +32,7 @@ fn respond(request: &AuthenticatedRequest, kind: &'static str, body: impl IntoRe
     responses((status = 200, description = "The checkpoint as a signed note",
                body = String, content_type = "text/plain")))]
 pub(crate) async fn checkpoint(request: AuthenticatedRequest) -> Result<Response, Problem> {
-    request.require(event_stream::READ_KEY, Scope::Global)?;
+    request.require(READ_HISTORY, Scope::Global)?;
     let signed = request.app.control.transparency_log().checkpoint()?;
     Ok(respond(&request, TEXT, signed.note.to_string()))
 }
@@ -67,7 +48,7 @@ pub(crate) async fn checkpoint(request: AuthenticatedRequest) -> Result<Response
             description = "The path, such as `0/x001/067` or `entries/000.p/12`, with plain slashes")),
     responses((status = 200, description = "Hashes or entries", content_type = "application/octet-stream")))]
 pub(crate) async fn tile(request: AuthenticatedRequest) -> Result<Response, Problem> {
-    request.require(event_stream::READ_KEY, Scope::Global)?;
+    request.require(READ_HISTORY, Scope::Global)?;
     let tile: TileId = request.path_param("tile").parse().map_err(|_| Problem::not_found())?;
     let bytes = request.app.control.transparency_log().tile(tile).await?;
     Ok(respond(&request, "application/octet-stream", bytes))
@@ -81,7 +62,7 @@ pub(crate) async fn tile(request: AuthenticatedRequest) -> Result<Response, Prob
 #[utoipa::path(get, path = "/api/v1/log/proof", operation_id = "log_proof", tag = "history",
     responses((status = 200, description = "The proof", body = String, content_type = "text/plain")))]
 pub(crate) async fn proof(request: AuthenticatedRequest) -> Result<Response, Problem> {
-    request.require(event_stream::READ_KEY, Scope::Global)?;
+    request.require(READ_HISTORY, Scope::Global)?;
     let offset =
         request.params.number::<u64>("offset")?.and_then(Offset::new).filter(|offset| *offset > Offset::ZERO);
     let offset =

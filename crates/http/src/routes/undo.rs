@@ -1,8 +1,9 @@
 //! The route that undoes a command.
 
-use crate::{
+use charter_api_types as dto;
+use charter_control::UndoneCommand;
+use charter_http_core::{
     body::Body,
-    dto,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
@@ -22,5 +23,15 @@ pub(crate) async fn undo(
 ) -> ApiResult<dto::UndoResponse> {
     let meta = request.meta(body.hash).await?;
     let undone = request.app.control.undo(request.caller.clone(), body.value.offset, meta).await?;
-    Ok(ApiResponse::ok(undone.receipt.last, undone.into()))
+    Ok(ApiResponse::ok(undone.receipt.last, to_response(undone)))
+}
+
+fn to_response(undone: UndoneCommand) -> dto::UndoResponse {
+    dto::UndoResponse {
+        undone_first: undone.first,
+        undone_last: undone.last,
+        command_id: undone.receipt.command_id,
+        first: undone.receipt.first,
+        last: undone.receipt.last,
+    }
 }

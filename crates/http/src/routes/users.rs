@@ -1,22 +1,19 @@
 //! The routes for users.
 
-use crate::{
-    body::{Body, NoBody, Patch},
-    dto,
-    problem::Problem,
-    request_context::AuthenticatedRequest,
-    response::{ApiResponse, ApiResult},
-    views::{self, UserNames},
-};
+use crate::views::{self, UserNames};
+use charter_api_types as dto;
 use charter_commands::{
     CancelDeletion, Command, ConfirmIdentity, ReactivateUser, ScheduleDeletion, SuspendUser,
 };
 use charter_control::{IssuedResetLink, NewUser, ProfilePatch, SecretText};
 use charter_events::{Hash, Offset, Profile, Scope, UserId, UserKind};
-
-/// The time until an account is erased if the request does not set one: 30 days, in microseconds. Until then the
-/// deletion can be cancelled.
-pub(crate) const DELETION_GRACE_MICROSECONDS: i64 = 30 * 24 * 3_600 * 1_000_000;
+use charter_http_core::{
+    body::{Body, NoBody, Patch},
+    config::DELETION_GRACE_MICROSECONDS,
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+};
 
 /// Lists all users.
 ///

@@ -1,8 +1,9 @@
 //! Converts changes of access to API responses: the decisions before and after, and only what the caller may read.
 
 use super::{UserNames, decision, object_ref};
-use crate::{dto, request_context::AuthenticatedRequest};
+use charter_api_types as dto;
 use charter_events::Scope;
+use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{DiffChange, DiffRow, DiffScope, ObjectView};
 
 /// A request on the policies before and after a change.

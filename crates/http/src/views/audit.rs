@@ -1,8 +1,9 @@
 //! Converts rows of the audit history to API responses. Names are the current ones. An erased user has no name.
 
 use super::{UserNames, external_id};
-use crate::{dto, request_context::AuthenticatedRequest};
+use charter_api_types as dto;
 use charter_events::{CommandId, GrantId, GroupId, ObjectId, Offset, RoleId, Timestamp, UserId};
+use charter_http_core::request_context::AuthenticatedRequest;
 use charter_tables::{AUDIT_HISTORY, Row, Value};
 use serde_json::{Map, Value as Json};
 use uuid::Uuid;

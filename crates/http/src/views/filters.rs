@@ -4,8 +4,9 @@
 //! callers who may not know which users, groups or roles exist, such a name looks like one without entries: the list is
 //! empty for both. The functions return `None` then.
 
-use crate::{event_stream, problem::Problem, request_context::AuthenticatedRequest};
+use crate::event_stream;
 use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, UserId};
+use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest, rule::READ_HISTORY};
 
 /// Returns the result of a search for a name. It is an error to find nothing, if the caller may know that: they may
 /// read such resources, or the whole log.
@@ -15,9 +16,8 @@ fn found_or_hidden<T>(
     read_key: &str,
     (kind, name, parameter): (&str, &str, &str),
 ) -> Result<Option<T>, Problem> {
-    let may_know = || {
-        [read_key, event_stream::READ_KEY].iter().any(|key| request.has_core_permission(key, Scope::Global))
-    };
+    let may_know =
+        || [read_key, READ_HISTORY].iter().any(|key| request.has_core_permission(key, Scope::Global));
     if found.is_none() && may_know() {
         Err(Problem::no_such(kind, name).with_field(parameter))
     } else {

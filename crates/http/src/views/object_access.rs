@@ -2,11 +2,9 @@
 //! each subject.
 
 use super::{UserNames, applies_to_type, as_user, denies, grant, object_ref, permission_state, subject_ref};
-use crate::{
-    dto,
-    request_context::{AuthenticatedRequest, PageRequest},
-};
+use charter_api_types as dto;
 use charter_events::{GroupId, PermissionKey, Scope, Subject};
+use charter_http_core::request_context::{AuthenticatedRequest, PageRequest};
 use charter_policy::{ContentView, GrantView, ObjectView};
 
 /// Returns one page of the grants that apply to an object. The nearest scope comes first, and within a scope the oldest

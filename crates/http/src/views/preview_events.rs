@@ -2,8 +2,9 @@
 //! see side effects, such as grants or memberships that end, only if they may read those or the whole log.
 
 use super::{BeforeAndAfter, can_see_grant};
-use crate::{dto, problem::Problem};
+use charter_api_types as dto;
 use charter_events::{Event, GrantId, GroupId, Scope, StoredEvent, TokenId, UserId};
+use charter_http_core::problem::Problem;
 use std::collections::BTreeSet;
 
 /// Replaces a user's encrypted profile. The profile contains keyed tags, which are equal for equal names, even of

@@ -2,12 +2,9 @@
 //! page them. Users are searched in memory, because their names are in no table.
 
 use super::filters;
-use crate::{
-    problem::Problem,
-    request_context::{AuthenticatedRequest, PageRequest},
-};
 use charter_control::{UserOrder, UserQuery};
 use charter_events::{ObjectId, UserId, UserKind};
+use charter_http_core::{problem::Problem, request_context::{AuthenticatedRequest, PageRequest, RequiredPermission}};
 use charter_policy::{AccessControl, ObjectView, Page, Policy, UserStatus, UserView};
 use charter_store::{Filter, Query};
 use charter_tables::{DIRECTORY, Row, Value};
@@ -139,8 +136,7 @@ pub(crate) async fn objects<'a>(
         None => {}
         Some("none") => filters.push(Filter::Is("parent_id", Value::Null)),
         Some(folder) => {
-            let folder =
-                request.object_ref(folder, "parent", &crate::request_context::RequiredPermission::None)?;
+            let folder = request.object_ref(folder, "parent", &RequiredPermission::None)?;
             filters.push(Filter::Is("parent_id", Value::Uuid(folder.as_uuid())));
         }
     }

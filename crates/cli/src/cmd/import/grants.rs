@@ -2,8 +2,8 @@
 
 use super::{ImportContext, ImportKind, report::LineResult};
 use crate::{cmd::grant::subject_ref, exit::Outcome};
+use charter_api_types::GrantCreate;
 use charter_events::{Affects, ChildTypes, Effect, PermissionKey, Timestamp};
-use charter_http::dto::GrantCreate;
 use serde::Deserialize;
 
 pub(super) struct Grants;

@@ -5,8 +5,8 @@ use crate::{
     client::route,
     exit::{Failure, Outcome},
 };
+use charter_api_types::{GroupCreate, GroupPatch};
 use charter_events::{DisplayName, Slug};
-use charter_http::dto::{GroupCreate, GroupPatch};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::Value;

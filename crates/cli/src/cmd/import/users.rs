@@ -2,8 +2,8 @@
 
 use super::{ImportContext, ImportKind, report::LineResult};
 use crate::{client::route, exit::Outcome};
+use charter_api_types::{UserCreate, UserPatch};
 use charter_events::{DisplayName, ExternalId, Slug, UserKind};
-use charter_http::dto::{UserCreate, UserPatch};
 use serde::Deserialize;
 use serde_json::Value;
 

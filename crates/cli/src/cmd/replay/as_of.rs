@@ -15,9 +15,9 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     output::{Format, TableLayout, as_sent, column},
 };
+use charter_api_types::{ObjectRef, ScopeRef};
 use charter_control::name_tag;
 use charter_events::{PermissionKey, Scope, UserId};
-use charter_http::dto::{ObjectRef, ScopeRef};
 use charter_policy::{Decision, DecisionReason, EffectiveState, Page, Policy, SubjectKind, Verdict};
 use charter_replay_tools::{
     Progress,

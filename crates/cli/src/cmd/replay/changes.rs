@@ -16,10 +16,10 @@ use crate::{
     exit::{Exit, Failure, Outcome, ResultExt},
     output::Format,
 };
-use charter_events::{PermissionKey, Scope, UserId};
-use charter_http::dto::{
+use charter_api_types::{
     AccessChange, Change, ChangeScope, Decision, DecisionReason, ScopeRef, SubjectKind, UserRef, Verdict,
 };
+use charter_events::{PermissionKey, Scope, UserId};
 use charter_policy::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffScope, Policy};
 use charter_replay_tools::{
     Progress, ToolError,

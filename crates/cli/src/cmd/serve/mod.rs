@@ -203,8 +203,7 @@ async fn serve(
 }
 
 fn config(app: &App, args: &Args, location: &StoreLocation) -> Outcome<Config> {
-    let mut config = Config::default();
-    config.installation_name = args.installation_name.clone();
+    let mut config = Config { installation_name: args.installation_name.clone(), ..Config::default() };
     config.engine.progress = Some(progress(app));
     config.engine.follow_every = location.is_shared().then_some(FOLLOW_EVERY);
     config.engine.stale_decisions = Duration::from_secs(args.stale_decisions);

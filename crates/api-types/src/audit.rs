@@ -1,0 +1,94 @@
+//! Entries of the audit history.
+
+use crate::common::UserRef;
+use charter_events::{CommandId, GrantId, Offset, Timestamp};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// An event of the log in readable form.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct AuditEntry {
+    /// The offset of the event.
+    #[schema(value_type = u64)]
+    pub offset: Offset,
+    /// The id of the command that the event belongs to.
+    #[schema(value_type = Uuid)]
+    pub command_id: CommandId,
+    /// The position of the event within its command, from 0.
+    pub command_index: u32,
+    /// When the event was recorded.
+    #[schema(value_type = String, format = DateTime)]
+    pub recorded_at: Timestamp,
+    /// The type of the event.
+    #[serde(rename = "type")]
+    #[schema(example = "grant.issued")]
+    pub type_name: String,
+    /// Who made the change.
+    pub actor: AuditActor,
+    /// Where the command came from: `api`, `cli`, `module`, `import` or `system`.
+    pub via: String,
+    /// The id of the request that sent the command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request_id: Option<String>,
+    /// The reason that was sent with the command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The affected user, such as the subject of a grant, a group member or an owner.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<UserRef>,
+    /// The affected group, or the group that is the subject of a grant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<AuditResource>,
+    /// The affected role, or the role of a grant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<AuditResource>,
+    /// The affected object, or the object that a grant is on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub object: Option<AuditResource>,
+    /// The id of the affected grant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Uuid>)]
+    pub grant: Option<GrantId>,
+    /// The scope of a grant: `global` for the whole platform, or `object`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope: Option<String>,
+    /// The changed values, before the change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub old: Option<serde_json::Value>,
+    /// The changed values, after the change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub new: Option<serde_json::Value>,
+}
+
+/// Who made a change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AuditActor {
+    /// The kind of actor: `user`, `service`, `module` or `system`.
+    pub kind: String,
+    /// The user or service. An erased user has no name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<UserRef>,
+    /// The name of the module.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub module: Option<String>,
+}
+
+/// A group, role or object that an entry is about. It may no longer exist.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AuditResource {
+    /// The id of the resource.
+    pub id: Uuid,
+    /// The current display name, or the last one of a deleted resource.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// The name to use in requests: a slug, or `<type>:<id or external id>` for an object. Absent for a deleted
+    /// resource.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+    /// The display name when the event was recorded, if it was another one.
+    #[serde(default, rename = "name_then", skip_serializing_if = "Option::is_none")]
+    pub historical_name: Option<String>,
+}

@@ -1,0 +1,134 @@
+//! Changes of access between two versions, and previews of commands.
+
+use crate::{
+    common::{ObjectRef, UserRef},
+    questions::Decision,
+};
+use charter_events::{Hash, Offset, PermissionKey, Timestamp};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// Whether a user gained or lost a permission.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Change {
+    /// The permission was not allowed before, and is allowed after.
+    Gained,
+    /// The permission was allowed before, and is not allowed after.
+    Lost,
+}
+
+/// The scope on which a user gained or lost a permission.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case", tag = "kind")]
+pub enum ChangeScope {
+    /// Every scope: the user became an administrator for the permission, or is no longer one. The decisions are those
+    /// for the whole platform.
+    Everywhere,
+    /// The whole platform.
+    Global,
+    /// An object.
+    Object {
+        /// The object.
+        object: ObjectRef,
+    },
+}
+
+/// A permission that a user gained or lost.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AccessChange {
+    /// The user.
+    pub user: UserRef,
+    /// The permission key.
+    #[schema(value_type = String)]
+    pub permission: PermissionKey,
+    /// The scope of the change.
+    #[serde(rename = "place")]
+    pub scope: ChangeScope,
+    /// Whether the user gained or lost the permission.
+    pub change: Change,
+    /// The decision before the change.
+    pub before: Decision,
+    /// The decision after the change.
+    pub after: Decision,
+}
+
+/// One of the two versions that are compared.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DiffVersion {
+    /// The policy version.
+    #[schema(value_type = u64)]
+    pub policy_version: Offset,
+    /// The time at which the policy was evaluated. It decides which temporary grants apply.
+    #[schema(value_type = String, format = DateTime)]
+    pub at: Timestamp,
+    /// The hash of the last event of the version.
+    #[schema(value_type = String)]
+    pub hash: Hash,
+}
+
+/// All permissions that users gained or lost between two versions.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DiffResponse {
+    /// The earlier version.
+    pub from: DiffVersion,
+    /// The later version.
+    pub to: DiffVersion,
+    /// The changes, ordered by the users' creation, then by scope, then by permission key.
+    pub changes: Vec<AccessChange>,
+}
+
+/// A command to preview, described as the request that would send it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({"method": "POST", "path": "/api/v1/grants",
+    "body": {"subject": "group:ops", "role": "operator", "scope": "folder:eu"}}))]
+pub struct PreviewRequest {
+    /// The method of the request: `POST`, `PUT`, `PATCH` or `DELETE`.
+    pub method: String,
+    /// The path of the request, beginning with `/api/v1`.
+    pub path: String,
+    /// The body of the request, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub body: Option<serde_json::Value>,
+    /// The header `If-Match` of the request. Without it, `*` is used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub if_match: Option<String>,
+}
+
+/// An event that the command would append. The ids of new resources are placeholders: the command creates other ones.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewEvent {
+    /// The type of the event, such as `grant.issued`.
+    #[serde(rename = "type")]
+    pub type_name: String,
+    /// The version of the event's schema.
+    pub schema: u16,
+    /// The content of the event. The encrypted names of a user are replaced by `[sealed]`.
+    pub payload: serde_json::Value,
+}
+
+/// What a command would do. Nothing was changed.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewResponse {
+    /// The policy version that the command was decided at.
+    #[schema(value_type = u64)]
+    pub policy_version: Offset,
+    /// The time at which the command was decided.
+    #[schema(value_type = String, format = DateTime)]
+    pub at: Timestamp,
+    /// A placeholder for the id of the resource that the command would create.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created: Option<Uuid>,
+    /// The events that the command would append, at most 1,000. Events that the caller may not see are left out. The
+    /// list is empty if the command would change nothing.
+    pub events: Vec<PreviewEvent>,
+    /// The number of all events that the caller may see, including those beyond the first 1,000.
+    pub event_count: u64,
+    /// The permissions that users would gain or lose, at most 1,000. Changes that the caller may not read are left out.
+    pub changes: Vec<AccessChange>,
+    /// Whether `events` and `changes` hold everything that the caller may read. `false` means that there are more than
+    /// fit into a response, or that there was more to compare than a preview may.
+    pub complete: bool,
+}

@@ -1,0 +1,206 @@
+//! Types that several areas use: lists, references, problems and secrets, and the deserialization of optional members.
+
+use charter_events::{GroupId, ObjectId, ObjectType, Offset, RoleId, UserId};
+use serde::{Deserialize, Deserializer, Serialize};
+use utoipa::ToSchema;
+
+/// One page of a list. Each page shows the newest policy version, which the header `Policy-Version` contains.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct List<T> {
+    /// The items of this page.
+    pub items: Vec<T>,
+    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
+
+/// An error (RFC 9457).
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(example = json!({
+    "type": "about:blank", "title": "Forbidden", "status": 403, "code": "not_held",
+    "detail": "You can't grant `minecraft.server.restart`: you don't have it.", "missing": ["minecraft.server.restart"]
+}))]
+pub struct ProblemBody {
+    /// Always `about:blank`. The kind of error is in `code`.
+    #[serde(rename = "type")]
+    pub kind: String,
+    /// The name of the HTTP status.
+    pub title: String,
+    /// The HTTP status code.
+    pub status: u16,
+    /// The error code. It is stable, so programs can rely on it.
+    pub code: String,
+    /// What went wrong, as text for people. It may change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub detail: Option<String>,
+    /// The member, parameter or header that the error is about.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub field: Option<String>,
+    /// The permissions that the caller lacks: the first 20, in byte order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing: Vec<String>,
+    /// Whether the caller lacks more permissions than `missing` lists.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub more: bool,
+    /// For `owns_objects`: the ids of the first 20 objects that the caller may read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub objects: Vec<String>,
+    /// For `not_undoable`: the first 20 events that prevent the undo.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<super::UndoBlocker>,
+}
+
+pub(crate) fn is_false(value: &bool) -> bool {
+    !*value
+}
+
+/// A user, with their names.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct UserRef {
+    /// The id of the user.
+    #[schema(value_type = Uuid)]
+    pub id: UserId,
+    /// The username. Absent for an erased user, and for callers who may not read it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub username: Option<String>,
+    /// The display name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub display_name: Option<String>,
+}
+
+/// A group, with its names.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct GroupRef {
+    /// The id of the group.
+    #[schema(value_type = Uuid)]
+    pub id: GroupId,
+    /// The unique name of the group.
+    pub slug: String,
+    /// The display name.
+    pub name: String,
+}
+
+/// A role, with its names.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RoleRef {
+    /// The id of the role.
+    #[schema(value_type = Uuid)]
+    pub id: RoleId,
+    /// The unique name of the role.
+    pub slug: String,
+    /// The display name.
+    pub name: String,
+}
+
+/// An object, with its names.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ObjectRef {
+    /// The id of the object.
+    #[schema(value_type = Uuid)]
+    pub id: ObjectId,
+    /// The type of the object.
+    #[serde(rename = "type")]
+    #[schema(value_type = String, example = "server")]
+    pub object_type: ObjectType,
+    /// The id of the object in another system. Without one, this is the object's own id.
+    pub external_id: String,
+    /// The display name.
+    pub name: String,
+}
+
+/// The subject of a grant: a user or a group. Exactly one of the members is present.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SubjectRef {
+    /// The user, if the subject is a user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<UserRef>,
+    /// The group, if the subject is a group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<GroupRef>,
+}
+
+/// A scope: the whole platform, or an object and what lies below it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case", tag = "kind")]
+pub enum ScopeRef {
+    /// The whole platform.
+    Global,
+    /// An object.
+    Object {
+        /// The object.
+        object: ObjectRef,
+    },
+    /// An object that the caller can't see.
+    Hidden,
+}
+
+/// The result of a change without a resource to return.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Done {
+    /// The policy version that includes the change. A request with this `Policy-Version-Min` sees it on every server.
+    #[schema(value_type = u64)]
+    pub policy_version: Offset,
+}
+
+/// A secret text, which is never logged.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(transparent)]
+#[schema(value_type = String, format = Password)]
+pub struct Secret(String);
+
+impl Secret {
+    /// Wraps a secret text.
+    pub fn new(text: impl Into<String>) -> Self {
+        Self(text.into())
+    }
+
+    /// Returns the text. Callers must not log or print it.
+    pub fn expose(&self) -> &str {
+        &self.0
+    }
+
+    /// Returns the text as an owned string, which is no longer erased from memory when it is dropped.
+    pub fn into_inner(mut self) -> String {
+        std::mem::take(&mut self.0)
+    }
+}
+
+impl Drop for Secret {
+    fn drop(&mut self) {
+        zeroize::Zeroize::zeroize(&mut self.0);
+    }
+}
+
+impl std::fmt::Debug for Secret {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Secret(…)")
+    }
+}
+
+/// Reads a member of a merge patch that can be cleared: absent keeps the value, null clears it.
+pub(crate) fn clearable<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
+where
+    T: Deserialize<'de>,
+    D: Deserializer<'de>,
+{
+    Option::<T>::deserialize(deserializer).map(Some)
+}
+
+/// Reads a member of a merge patch that can't be cleared: absent keeps the value, null is an error.
+pub fn required<'de, T, D>(deserializer: D) -> Result<Option<T>, D::Error>
+where
+    T: Deserialize<'de>,
+    D: Deserializer<'de>,
+{
+    T::deserialize(deserializer).map(Some)
+}
+
+/// The health of a server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Health {
+    /// `ok` if the server is running, `ready` if it can answer requests.
+    pub status: String,
+    /// Faults that don't prevent the server from answering requests, as text for people.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub degraded: Vec<String>,
+}

@@ -1,0 +1,99 @@
+//! Grants.
+
+use crate::{
+    common::{RoleRef, ScopeRef, SubjectRef},
+    schema::{AffectsSchema, ChildTypesSchema, EffectSchema},
+};
+use charter_events::{Actor, Affects, ChildTypes, Effect, GrantId, Offset, PermissionKey, Timestamp};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A grant: it allows or denies permissions to a subject on a scope.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Grant {
+    /// The id of the grant.
+    #[schema(value_type = Uuid)]
+    pub id: GrantId,
+    /// The user or group that the grant is for.
+    pub subject: SubjectRef,
+    /// The role that the grant gives. A grant has either `role` or `permissions`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<RoleRef>,
+    /// The permission keys that the grant allows or denies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<String>>)]
+    pub permissions: Option<Vec<PermissionKey>>,
+    /// The scope that the grant applies to.
+    pub scope: ScopeRef,
+    /// Whether the grant allows or denies.
+    #[schema(value_type = EffectSchema)]
+    pub effect: Effect,
+    /// The time from which the grant applies. Absent if it applied from the beginning.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub not_before: Option<Timestamp>,
+    /// The time at which the grant expires. Absent if it never expires.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub expires_at: Option<Timestamp>,
+    /// The levels of a folder that the grant applies to.
+    #[schema(value_type = AffectsSchema)]
+    pub affects: Affects,
+    /// The kinds of objects below a folder that the grant applies to.
+    #[schema(value_type = ChildTypesSchema)]
+    pub child_types: ChildTypes,
+    /// Whether the grant applies now: it has begun and has not expired.
+    #[serde(rename = "live")]
+    pub active: bool,
+    /// Whether this is the grant of the object's owner. It can't be revoked, and moves when the object is transferred.
+    pub owner_grant: bool,
+    /// When the grant was issued.
+    #[schema(value_type = String, format = DateTime)]
+    pub issued_at: Timestamp,
+    /// Who issued the grant, such as `{"kind": "user", "id": …}`.
+    #[schema(value_type = Object)]
+    pub issued_by: Actor,
+    /// The policy version of the last change. It is also the `ETag`.
+    #[schema(value_type = u64)]
+    pub changed_at: Offset,
+}
+
+/// A grant to issue. It takes either `role` or `permissions`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({"subject": "user:alice", "role": "server-operator", "scope": "server:s1"}))]
+pub struct GrantCreate {
+    /// The subject: `user:<id, username or external id>` or `group:<id or slug>`.
+    #[schema(example = "user:alice")]
+    pub subject: String,
+    /// The id or slug of the role to grant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// The permission keys to allow or deny, at most 100, without wildcards. A deny takes no role.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<String>>, max_items = 100)]
+    pub permissions: Option<Vec<PermissionKey>>,
+    /// The scope: `global` for the whole platform, or an object as `<type>:<id or external id>`.
+    #[schema(example = "server:s1")]
+    pub scope: String,
+    /// Whether the grant allows or denies. The default is `allow`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<EffectSchema>)]
+    pub effect: Option<Effect>,
+    /// The time from which the grant applies. Without it, the grant applies at once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub not_before: Option<Timestamp>,
+    /// The time at which the grant expires. Without it, the grant never expires.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub expires_at: Option<Timestamp>,
+    /// The levels of a folder that the grant applies to. Only for a grant on a folder.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<AffectsSchema>)]
+    pub affects: Option<Affects>,
+    /// The kinds of objects below a folder that the grant applies to. Only for a grant on a folder.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<ChildTypesSchema>)]
+    pub child_types: Option<ChildTypes>,
+}

@@ -1,0 +1,50 @@
+//! Groups and their members.
+
+use crate::common::required;
+use charter_events::{DisplayName, GroupId, Offset, Slug};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A group of users.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Group {
+    /// The id of the group.
+    #[schema(value_type = Uuid)]
+    pub id: GroupId,
+    /// The unique name of the group. It never changes.
+    pub slug: String,
+    /// The display name.
+    pub name: String,
+    /// The id of the group in another system, if an identity provider set one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub external_id: Option<String>,
+    /// The number of users in the group.
+    pub members: u64,
+    /// The policy version of the last change. It is also the `ETag`.
+    #[schema(value_type = u64)]
+    pub changed_at: Offset,
+}
+
+/// A group to create.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GroupCreate {
+    /// The unique name of the group. It can't be changed later.
+    #[schema(value_type = String, pattern = "^[a-z0-9][a-z0-9_.-]{0,127}$", example = "ops")]
+    pub slug: Slug,
+    /// The display name. Without it, the slug is shown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub name: Option<DisplayName>,
+}
+
+/// Changes to a group. Absent members stay as they are.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GroupPatch {
+    /// The display name.
+    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub name: Option<DisplayName>,
+}

@@ -1,0 +1,100 @@
+//! Objects and folders.
+
+use crate::common::{ObjectRef, UserRef, clearable, required};
+use charter_events::{DisplayName, ExternalId, ObjectId, ObjectType, Offset};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// An object, with the permissions that the caller has on it.
+// The type is not called `Object`, because `utoipa` reads that name as any JSON object.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = Object)]
+pub struct ObjectRow {
+    /// The id of the object.
+    #[schema(value_type = Uuid)]
+    pub id: ObjectId,
+    /// The type of the object.
+    #[serde(rename = "type")]
+    #[schema(value_type = String, example = "server")]
+    pub object_type: ObjectType,
+    /// The id of the object in another system. Without one, this is the object's own id.
+    pub external_id: String,
+    /// The display name.
+    pub name: String,
+    /// The folder that contains the object. Null if the object is at the top level, or if the caller can't see the
+    /// folder.
+    pub parent: Option<ObjectRef>,
+    /// The owner of the object.
+    pub owner: Option<UserRef>,
+    /// Whether the object takes the grants of the folders above it.
+    pub inherits: bool,
+    /// The permissions that the caller has on the object, in byte order. A user interface can hide actions by it; the
+    /// server checks every request again.
+    pub permissions: Vec<String>,
+    /// The policy version of the last change. It is also the `ETag`.
+    #[schema(value_type = u64)]
+    pub changed_at: Offset,
+}
+
+/// An object to create. The caller becomes its owner.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ObjectCreate {
+    /// The type of the object.
+    #[serde(rename = "type")]
+    #[schema(value_type = String, example = "server")]
+    pub object_type: ObjectType,
+    /// The display name.
+    #[schema(value_type = String, max_length = 128, example = "Survival")]
+    pub name: DisplayName,
+    /// The id of the object in another system. To set it, the caller needs the type's create permission platform-wide.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 256, example = "s1")]
+    pub external_id: Option<ExternalId>,
+    /// The folder to create the object in, as `folder:<id or external id>`. Without it, the object is created at the
+    /// top level.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "folder:eu")]
+    pub parent: Option<String>,
+}
+
+/// Changes to an object. Absent members stay as they are; null removes a value.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ObjectPatch {
+    /// The display name.
+    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub name: Option<DisplayName>,
+    /// The id of the object in another system. Null removes it.
+    #[serde(default, deserialize_with = "clearable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 256)]
+    pub external_id: Option<Option<ExternalId>>,
+}
+
+/// The new owner of an object.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TransferRequest {
+    /// The id, username or external id of the new owner.
+    #[schema(example = "bob")]
+    pub owner: String,
+}
+
+/// The new folder of an object.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MoveRequest {
+    /// The folder, as `folder:<id or external id>`, or null for the top level. It must be given.
+    #[serde(deserialize_with = "Option::deserialize")]
+    #[schema(required = true, example = "folder:eu")]
+    pub parent: Option<String>,
+}
+
+/// Whether an object inherits grants.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InheritanceRequest {
+    /// Whether the object takes the grants of the folders above it.
+    pub inherits: bool,
+}

@@ -1,0 +1,337 @@
+//! Permission checks and searches. Every decision comes from the same evaluation and contains its reason.
+
+use crate::{
+    common::{GroupRef, ObjectRef, ScopeRef, UserRef},
+    grants::Grant,
+};
+use charter_events::{GrantId, Offset, PermissionKey, Timestamp, UserId};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A check of whether a user has a permission on a scope.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({"user": "alice", "permission": "minecraft.server.restart", "object": "server:s1"}))]
+pub struct CheckRequest {
+    /// The id, username or external id of the user. Without it, the request is about the caller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+    /// The permission key.
+    #[schema(value_type = String)]
+    pub permission: PermissionKey,
+    /// The object, as `<type>:<id or external id>`. Without it, the request is about the whole platform.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub object: Option<String>,
+}
+
+/// Several checks for one user, all evaluated at the same policy version.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CheckBatchRequest {
+    /// The id, username or external id of the user. Without it, the request is about the caller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+    /// The checks, at most 1,000.
+    #[schema(max_items = 1000)]
+    pub checks: Vec<CheckItem>,
+}
+
+/// A check in a batch.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CheckItem {
+    /// The permission key.
+    #[schema(value_type = String)]
+    pub permission: PermissionKey,
+    /// The object, as `<type>:<id or external id>`. Without it, the request is about the whole platform.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub object: Option<String>,
+}
+
+/// The result of a check.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    /// The permission is allowed.
+    Allow,
+    /// The permission is denied or not set.
+    Deny,
+}
+
+/// The reason for a decision.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum DecisionReason {
+    /// The user has the permission on every scope, through a pattern in a role that is granted platform-wide.
+    Administrator,
+    /// Grants on the nearest scope that has any for this permission.
+    Grant,
+    /// No grant allows or denies the permission.
+    NotSet,
+    /// The user is not active, or does not exist.
+    InactiveSubject,
+    /// The permission is not in the catalog.
+    UnknownPermission,
+    /// The caller has the permission, but the token of this request does not allow it.
+    TokenTooNarrow,
+}
+
+/// The kind of subject that the deciding grants are for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum SubjectKind {
+    /// The user themselves.
+    User,
+    /// One or more groups that the user is a member of.
+    Group,
+}
+
+/// A decision: whether a user has a permission on a scope, and why.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Decision {
+    /// Whether the user has the permission.
+    pub allowed: bool,
+    /// The same as a word: `allow` or `deny`.
+    pub verdict: Verdict,
+    /// The reason for the decision.
+    #[serde(rename = "because")]
+    pub reason_code: DecisionReason,
+    /// The scope of the deciding grants.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope: Option<ScopeRef>,
+    /// Whether the deciding grants are for the user or for a group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<SubjectKind>,
+    /// The ids of the grants that decide.
+    #[schema(value_type = Vec<Uuid>)]
+    pub grants: Vec<GrantId>,
+    /// The policy version that was evaluated.
+    #[schema(value_type = u64)]
+    pub policy_version: Offset,
+    /// The time at which the policy was evaluated.
+    #[schema(value_type = String, format = DateTime)]
+    pub at: Timestamp,
+}
+
+/// The decisions of a batch.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CheckBatchResponse {
+    /// The decisions, in the order of the checks.
+    pub results: Vec<Decision>,
+    /// The policy version that all checks were evaluated at.
+    #[schema(value_type = u64)]
+    pub policy_version: Offset,
+}
+
+/// A decision with the names and grants that explain it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Explanation {
+    /// The user. Absent if the caller may not read users.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<UserRef>,
+    /// The permission key.
+    #[schema(value_type = String)]
+    pub permission: PermissionKey,
+    /// The object. Absent for the whole platform.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub object: Option<ObjectRef>,
+    /// The decision.
+    pub decision: Decision,
+    /// The deciding grants that the caller may see. `decision` has the ids of all of them.
+    pub grants: Vec<Grant>,
+    /// The decision as a sentence.
+    pub summary: String,
+    /// Whether the token of this request allows the permission. Present if callers ask about themselves with a token
+    /// that is limited to some permissions.
+    #[serde(default, rename = "token_reaches", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub token_allows: Option<bool>,
+    /// The decision without the limits of the token. Present if only the token denies the permission; `grants` then
+    /// explains this decision.
+    #[serde(default, rename = "without_token", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub decision_without_token: Option<Decision>,
+}
+
+/// A search for the users who have a permission on a scope.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct WhoCanRequest {
+    /// The permission key.
+    #[schema(value_type = String)]
+    pub permission: PermissionKey,
+    /// The object, as `<type>:<id or external id>`. Without it, the request is about the whole platform.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub object: Option<String>,
+    /// The most users on a page: 1 to 500. The default is 100.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 500)]
+    pub limit: Option<u16>,
+    /// The value of `next` from the previous page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<String>,
+}
+
+/// A user who has a permission, and how they have it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct UserAccess {
+    /// The user.
+    pub user: UserRef,
+    /// Why the user has the permission.
+    #[serde(rename = "because")]
+    pub reason_code: DecisionReason,
+    /// The kind of subject that the deciding grants are for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<SubjectKind>,
+    /// The groups through which the user has the permission.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub through: Vec<GroupRef>,
+    /// The ids of the grants that decide.
+    #[schema(value_type = Vec<Uuid>)]
+    pub grants: Vec<GrantId>,
+    /// `false` for the caller, if the token of this request does not allow the permission. Otherwise absent.
+    #[serde(default, rename = "token_reaches", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub token_allows: Option<bool>,
+}
+
+/// One page of the users who have a permission.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct WhoCanResponse {
+    /// The users on this page.
+    pub users: Vec<UserAccess>,
+    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+    /// The policy version that this page was evaluated at.
+    #[schema(value_type = u64)]
+    pub policy_version: Offset,
+}
+
+/// A search for the objects of a type on which a user has a permission.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AllowedObjectsRequest {
+    /// The id, username or external id of the user. Without it, the request is about the caller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+    /// The permission key.
+    #[schema(value_type = String)]
+    pub permission: PermissionKey,
+    /// The type of the objects.
+    #[serde(rename = "type")]
+    #[schema(example = "server")]
+    pub object_type: String,
+    /// The most objects on a page: 1 to 500. The default is 100.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 500)]
+    pub limit: Option<u16>,
+    /// The value of `next` from the previous page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<String>,
+}
+
+/// One page of the objects on which a user has a permission.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AllowedObjectsResponse {
+    /// Whether the user has the permission on every object of the type, also on later ones.
+    pub all: bool,
+    /// The objects on this page. For another user, only objects on which the caller may read decisions. Empty if
+    /// callers ask about themselves with a token that does not allow the permission.
+    pub objects: Vec<ObjectRef>,
+    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+    /// The policy version that this page was evaluated at.
+    #[schema(value_type = u64)]
+    pub policy_version: Offset,
+}
+
+/// A request for all permissions of a user on a scope.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EffectiveRequest {
+    /// The id, username or external id of the user. Without it, the request is about the caller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+    /// The object, as `<type>:<id or external id>`. Without it, the request is about the whole platform.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub object: Option<String>,
+}
+
+/// The state of a permission.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum PermissionState {
+    /// The user has the permission.
+    Allowed,
+    /// A deny decides: the user does not have the permission.
+    Denied,
+    /// No grant decides, or the caller's token does not allow the permission: the user does not have it.
+    NotSet,
+}
+
+/// The state of a permission, and the reason for it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct EffectivePermission {
+    /// The permission key.
+    #[schema(value_type = String)]
+    pub permission: PermissionKey,
+    /// Whether the permission is allowed, denied, or not set.
+    pub state: PermissionState,
+    /// The reason for the decision.
+    #[serde(rename = "because")]
+    pub reason_code: DecisionReason,
+    /// The scope of the deciding grants.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope: Option<ScopeRef>,
+    /// Whether the deciding grants are for the user or for a group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<SubjectKind>,
+    /// The ids of the grants that decide.
+    #[schema(value_type = Vec<Uuid>)]
+    pub grants: Vec<GrantId>,
+}
+
+/// All permissions of the catalog, each with its state for one user on one scope.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct EffectiveResponse {
+    /// The id of the user. Absent if the caller may not read users.
+    #[schema(value_type = Option<Uuid>)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<UserId>,
+    /// The permissions, in byte order of their keys.
+    pub permissions: Vec<EffectivePermission>,
+    /// The policy version that was evaluated.
+    #[schema(value_type = u64)]
+    pub policy_version: Offset,
+    /// The time at which the policy was evaluated.
+    #[schema(value_type = String, format = DateTime)]
+    pub at: Timestamp,
+}
+
+/// The id and the head of the log.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LogInfo {
+    /// The id of the log.
+    #[schema(value_type = Uuid)]
+    pub log_id: charter_events::LogId,
+    /// The offset of the last event.
+    #[schema(value_type = u64)]
+    pub head: Offset,
+    /// The hash of the last event. A copy that is kept elsewhere shows later whether the log was rewritten.
+    #[schema(value_type = String)]
+    pub head_hash: charter_events::Hash,
+    /// When the last event was recorded.
+    #[schema(value_type = String, format = DateTime)]
+    pub recorded_at: Timestamp,
+    /// The public key that verifies the checkpoints of the log, as `<name>+<id>+<base64>`. Keep a copy elsewhere,
+    /// together with a checkpoint.
+    #[serde(default)]
+    pub verifier_key: String,
+    /// A digest of the policy at the version in the header `Policy-Version`. Servers and followers at the same version
+    /// have the same digest. Present with `digest=true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub state_digest: Option<charter_events::Hash>,
+}

@@ -1,0 +1,207 @@
+//! Users.
+
+use crate::{
+    common::{GroupRef, Secret, UserRef, clearable, required},
+    schema::UserKindSchema,
+};
+use charter_events::{
+    DisplayName, ExternalId, IssuedSubject, Issuer, Offset, Slug, Timestamp, UserId, UserKind,
+};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The status of an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum UserStatus {
+    /// The user can sign in.
+    Active,
+    /// The user was invited and has not accepted yet.
+    Invited,
+    /// The account is suspended. It can be reactivated with all its grants.
+    Suspended,
+    /// The account is suspended and will be erased.
+    AwaitingDeletion,
+    /// The account and its names are erased. Only the id remains.
+    Erased,
+}
+
+/// A user. Callers who may not read users only see `id`, `kind`, `status` and `changed_at`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct User {
+    /// The id of the user.
+    #[schema(value_type = Uuid)]
+    pub id: UserId,
+    /// Whether the account belongs to a person or to a service.
+    #[schema(value_type = UserKindSchema)]
+    pub kind: UserKind,
+    /// The status of the account.
+    pub status: UserStatus,
+    /// The username. Absent for an erased user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub username: Option<String>,
+    /// The display name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub display_name: Option<String>,
+    /// The e-mail address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub email: Option<String>,
+    /// Another name for signing in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login_name: Option<String>,
+    /// The id of the user in another system.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_id: Option<String>,
+    /// The user's identity at the identity provider, with which they can sign in. Absent if none is linked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub identity: Option<Identity>,
+    /// Whether the user has a password.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub has_password: Option<bool>,
+    /// Whether the user is an administrator now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub administrator: Option<bool>,
+    /// When the account was created.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime, nullable = false)]
+    pub created_at: Option<Timestamp>,
+    /// The earliest time at which the account is erased. Absent if no deletion is scheduled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub erase_at: Option<Timestamp>,
+    /// The groups of the user. Absent in lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub groups: Option<Vec<GroupRef>>,
+    /// The other users who set the user's password, identity or e-mail address. Absent in lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub set_by: Option<SetBy>,
+    /// The policy version of the last change. It is also the `ETag`.
+    #[schema(value_type = u64)]
+    pub changed_at: Offset,
+}
+
+/// The other users who set a user's password, identity and e-mail address. What the user set or confirmed themselves is
+/// left out.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SetBy {
+    /// The user who set the password. It works for one sign-in, and ends as soon as its user has a permission that this
+    /// user lacks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub password: Option<UserRef>,
+    /// The user who linked the identity. It must be confirmed before the linked user can become an administrator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub identity: Option<UserRef>,
+    /// The user who set the e-mail address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub email: Option<UserRef>,
+}
+
+/// A user to create. The account is active at once.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct UserCreate {
+    /// The username.
+    #[schema(value_type = String, pattern = "^[a-z0-9][a-z0-9_.-]{0,127}$", example = "alice")]
+    pub username: Slug,
+    /// Whether the account belongs to a person or to a service. The default is `person`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<UserKindSchema>)]
+    pub kind: Option<UserKind>,
+    /// The display name. Without it, the username is shown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub display_name: Option<DisplayName>,
+    /// The e-mail address. A service has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub email: Option<String>,
+    /// Another name for signing in. It must be unique; upper and lower case are the same.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login_name: Option<String>,
+    /// The id of the user in another system.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 256)]
+    pub external_id: Option<ExternalId>,
+    /// The initial password. A service has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password: Option<Secret>,
+}
+
+/// Changes to a user. Absent members stay as they are; null removes a value.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct UserPatch {
+    /// The username.
+    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, nullable = false)]
+    pub username: Option<Slug>,
+    /// Whether the account belongs to a person or to a service.
+    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<UserKindSchema>)]
+    pub kind: Option<UserKind>,
+    /// The display name.
+    #[serde(default, deserialize_with = "clearable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub display_name: Option<Option<DisplayName>>,
+    /// The e-mail address.
+    #[serde(default, deserialize_with = "clearable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub email: Option<Option<String>>,
+    /// Another name for signing in.
+    #[serde(default, deserialize_with = "clearable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub login_name: Option<Option<String>>,
+    /// The id of the user in another system.
+    #[serde(default, deserialize_with = "clearable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 256)]
+    pub external_id: Option<Option<ExternalId>>,
+}
+
+/// When an account is erased.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ScheduleDeletionRequest {
+    /// The earliest time at which the account is erased. Without it, the account is erased after 30 days.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub erase_at: Option<Timestamp>,
+}
+
+/// An identity at an identity provider. Both members are compared byte by byte.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Identity {
+    /// The issuer URL of the provider. It begins with `https`; on a loopback address, `http` is accepted too.
+    #[schema(value_type = String, min_length = 1, max_length = 512, example = "https://id.example.org")]
+    pub issuer: Issuer,
+    /// The id of the person at the provider: the `sub` of the ID tokens, in printable ASCII. It is not the e-mail
+    /// address.
+    #[schema(value_type = String, min_length = 1, max_length = 255, pattern = "^[\\x20-\\x7e]+$", example = "248289761001")]
+    pub subject: IssuedSubject,
+}
+
+impl From<Identity> for charter_events::Identity {
+    fn from(Identity { issuer, subject }: Identity) -> Self {
+        Self { issuer, subject }
+    }
+}
+
+impl From<charter_events::Identity> for Identity {
+    fn from(charter_events::Identity { issuer, subject }: charter_events::Identity) -> Self {
+        Self { issuer, subject }
+    }
+}
+
+/// A new password for another user.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CredentialResetRequest {
+    /// The new password. All sessions of the user end.
+    pub password: Secret,
+}

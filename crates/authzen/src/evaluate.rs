@@ -1,0 +1,164 @@
+//! Evaluates one or several requests with the rules of `/check`. Where `/check` would return an error, the decision is
+//! `false`, for a single request and in a batch.
+
+use crate::{
+    dto::{
+        Decision, DecisionContext, Entity, EvaluationRequest, Evaluations, EvaluationsRequest, Item, Options,
+        Reason, Semantic,
+    },
+    names,
+};
+use charter_http_core::{
+    body::from_json_value, problem::Problem, request_context::AuthenticatedRequest, views,
+};
+use charter_policy::Decision as PolicyDecision;
+use serde_json::{Map, Value};
+
+/// The most evaluations in one request.
+const EVALUATIONS_MAX: usize = 1_000;
+/// The member of the context that requests the reason of a decision.
+const EXPLAIN: &str = "explain";
+
+/// Evaluates a request with the policy, as far as the caller may know the result.
+pub(crate) fn evaluate(request: &AuthenticatedRequest, question: &EvaluationRequest) -> Decision {
+    let explain = wants_explanation(question.context.as_ref());
+    match evaluate_question(request, question) {
+        Ok(policy_decision) => {
+            let decision = policy_decision.allowed();
+            Decision {
+                decision,
+                context: explain.then(|| Reason::Evaluated(decision_context(request, &policy_decision))),
+            }
+        }
+        Err(problem) => Decision::failed(problem, explain),
+    }
+}
+
+impl Decision {
+    /// Denies a request that can't be evaluated.
+    pub(crate) fn failed(problem: Problem, explain: bool) -> Self {
+        Self { decision: false, context: explain.then(|| Reason::Failed { error: problem.into() }) }
+    }
+}
+
+/// Returns whether the context requests the reason of the decision.
+pub(crate) fn wants_explanation(context: Option<&Map<String, Value>>) -> bool {
+    context.and_then(|context| context.get(EXPLAIN)) == Some(&Value::Bool(true))
+}
+
+fn evaluate_question(
+    request: &AuthenticatedRequest,
+    question: &EvaluationRequest,
+) -> Result<PolicyDecision, Problem> {
+    let EvaluationRequest { subject, action, resource, .. } = question;
+    if !names::is_user(&request.app.config, &subject.kind) {
+        return Err(Problem::no_such("subject type", &subject.kind).with_field("subject"));
+    }
+    let key = names::permission(&request.policy, &resource.kind, &action.name).ok_or_else(unknown_action)?;
+    views::require_in_catalog(request, &key, "action")?;
+    let found = request.app.control.resolve_object_of(&request.policy, &resource.kind, &resource.id);
+    let name = || format!("{}:{}", resource.kind, resource.id);
+    let object = found.ok_or_else(|| Problem::no_such("object", &name()).with_field("resource"))?;
+    views::evaluate_on_object(request, Some(&subject.id), &key, object, "resource")
+        .map_err(|problem| problem.naming("resource", "object", &name()))
+        .map(|(_, policy_decision)| policy_decision)
+}
+
+fn unknown_action() -> Problem {
+    let detail = "the catalog has no such permission, and the resource's type has no such alias";
+    Problem::invalid_member("unknown_permission", "action", detail)
+}
+
+fn decision_context(request: &AuthenticatedRequest, policy_decision: &PolicyDecision) -> DecisionContext {
+    let decision = views::decision(request, policy_decision);
+    DecisionContext {
+        because: decision.reason_code,
+        scope: decision.scope,
+        subject: decision.subject,
+        grants: decision.grants,
+        policy_version: decision.policy_version,
+        at: decision.at,
+    }
+}
+
+/// Evaluates several requests in order. The requested semantic can end the evaluation at the first permit or deny.
+///
+/// # Errors
+/// 400 if there are too many, or if a request without `evaluations` is incomplete.
+pub(crate) fn evaluate_all(
+    evaluate: &impl Fn(&EvaluationRequest) -> Decision,
+    request: EvaluationsRequest,
+) -> Result<Evaluations, Problem> {
+    let EvaluationsRequest { subject, action, resource, context, evaluations, options } = request;
+    let defaults = Item { subject, action, resource, context };
+    let items = evaluations.unwrap_or_default();
+    if items.is_empty() {
+        return Ok(Evaluations::One(evaluate(&defaults.into_request()?)));
+    }
+    if items.len() > EVALUATIONS_MAX {
+        let detail = format!("one request can have at most {EVALUATIONS_MAX} evaluations");
+        return Err(Problem::invalid_member("limit_exceeded", "evaluations", detail).into_bad_request());
+    }
+    let Options { evaluations_semantic: semantic } = options.unwrap_or_default();
+    let mut decisions = Vec::with_capacity(items.len());
+    for item in items {
+        let decision = evaluate_item(evaluate, &defaults, item);
+        let is_final = match semantic {
+            Semantic::ExecuteAll => false,
+            Semantic::DenyOnFirstDeny => !decision.decision,
+            Semantic::PermitOnFirstPermit => decision.decision,
+        };
+        decisions.push(decision);
+        if is_final {
+            break;
+        }
+    }
+    Ok(Evaluations::Several { evaluations: decisions })
+}
+
+/// Evaluates one item of a batch. An invalid or incomplete item is denied.
+fn evaluate_item(
+    evaluate: &impl Fn(&EvaluationRequest) -> Decision,
+    defaults: &Item,
+    item: Map<String, Value>,
+) -> Decision {
+    let context = item.get("context").filter(|context| !context.is_null());
+    let explain = match context {
+        Some(context) => wants_explanation(context.as_object()),
+        None => wants_explanation(defaults.context.as_ref()),
+    };
+    let parsed = from_json_value::<Item>(Value::Object(item))
+        .and_then(|item| item.with_defaults(defaults).into_request());
+    match parsed {
+        Ok(question) => evaluate(&question),
+        Err(problem) => Decision::failed(problem, explain),
+    }
+}
+
+impl Item {
+    /// Fills absent members from the members beside `evaluations`.
+    fn with_defaults(self, defaults: &Self) -> Self {
+        Self {
+            subject: self.subject.or_else(|| defaults.subject.clone()),
+            action: self.action.or_else(|| defaults.action.clone()),
+            resource: self.resource.or_else(|| defaults.resource.clone()),
+            context: self.context.or_else(|| defaults.context.clone()),
+        }
+    }
+
+    /// Converts a complete item to a request.
+    ///
+    /// # Errors
+    /// 400 with the name of a missing member.
+    fn into_request(self) -> Result<EvaluationRequest, Problem> {
+        let missing =
+            |member: &str| Problem::invalid_member("missing_member", member, "this member is required");
+        let entity = |found: Option<Entity>, member| found.ok_or_else(|| missing(member).into_bad_request());
+        Ok(EvaluationRequest {
+            subject: entity(self.subject, "subject")?,
+            action: self.action.ok_or_else(|| missing("action").into_bad_request())?,
+            resource: entity(self.resource, "resource")?,
+            context: self.context,
+        })
+    }
+}

@@ -1,0 +1,50 @@
+//! The state that every handler shares.
+
+use crate::{
+    concurrency_limit::ConcurrencyLimits, config::HttpConfig, oidc::OidcState, problem::Problem,
+    rate_limit::RateLimiters,
+};
+use charter_control::ControlPlane;
+use std::sync::Arc;
+
+/// The state that every handler shares.
+#[derive(Clone)]
+pub struct App {
+    /// The control plane that answers.
+    pub control: ControlPlane,
+    /// The configuration of the API.
+    pub config: Arc<HttpConfig>,
+    /// Limits how many requests are answered at once.
+    pub concurrency: Arc<ConcurrencyLimits>,
+    /// Limits how often a client may send requests.
+    pub rate_limiters: Arc<RateLimiters>,
+    /// `None` when no identity provider is configured.
+    pub oidc: Option<Arc<OidcState>>,
+    /// The API document, rendered once.
+    pub openapi_json: Arc<str>,
+}
+
+impl App {
+    /// Creates the state, with empty limits.
+    pub fn new(control: ControlPlane, config: HttpConfig, openapi_json: Arc<str>) -> Self {
+        // Creates the metric. It is not set to 0, because several servers in one process share it.
+        metrics::gauge!("charter_http_event_streams").increment(0.0);
+        let oidc = config.oidc.as_ref().map(|provider| OidcState::new(provider, control.cursor_key()));
+        Self {
+            control,
+            oidc: oidc.map(Arc::new),
+            concurrency: Arc::new(ConcurrencyLimits::new(&config)),
+            rate_limiters: Arc::new(RateLimiters::new(&config)),
+            config: Arc::new(config),
+            openapi_json,
+        }
+    }
+
+    /// Returns the state of sign-in at the identity provider.
+    ///
+    /// # Errors
+    /// 404, if no identity provider is configured.
+    pub fn require_oidc(&self) -> Result<&OidcState, Problem> {
+        self.oidc.as_deref().ok_or_else(Problem::oidc_not_configured)
+    }
+}

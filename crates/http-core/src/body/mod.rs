@@ -1,0 +1,262 @@
+//! Request bodies: JSON, read strictly. Owns what counts as well formed; must not know what any member means.
+//!
+//! A malformed body (no JSON, or a duplicate key) is refused with 400. A member that is unknown, missing, of another
+//! type or invalid is refused with 422, which names the field. A body above one mebibyte gets 413, another content type
+//! 415, and a body that does not arrive in time 408.
+
+mod strict;
+
+use crate::{digest::digest, problem::Problem};
+use axum::{
+    body::{Body as HttpBody, HttpBody as _},
+    extract::{FromRequest, Request},
+    http::{HeaderMap, Method, header},
+};
+use charter_events::Hash;
+use futures_util::{StreamExt, poll};
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
+use std::{borrow::Cow, pin::pin, task::Poll, time::Duration};
+
+pub use strict::{from_json_value, parse};
+
+/// The largest body, in bytes.
+pub const BODY_BYTES_MAX: usize = 1024 * 1024;
+/// How long a body may take to arrive, in seconds.
+const BODY_SECONDS_MAX: u64 = 10;
+
+/// A JSON body. An idempotency key is bound to `hash`, which covers the method, the path, and the body without its
+/// secrets.
+pub struct Body<T> {
+    /// The parsed body.
+    pub value: T,
+    /// The hash of the request, by which a repetition with an idempotency key is recognised.
+    pub hash: Hash,
+}
+
+/// The body of a request that needs none: it is empty, or `{}`.
+pub struct NoBody {
+    /// The hash of the request, by which a repetition with an idempotency key is recognised.
+    pub hash: Hash,
+}
+
+/// A merge patch (RFC 7396), sent as JSON or as `application/merge-patch+json`.
+pub struct Patch<T> {
+    /// The parsed body.
+    pub value: T,
+    /// The hash of the request, by which a repetition with an idempotency key is recognised.
+    pub hash: Hash,
+}
+
+impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        content_type(request.headers(), &["application/json"])?;
+        let (bytes, hash) = read_bytes(request).await?;
+        Ok(Self { value: parse(&bytes)?, hash })
+    }
+}
+
+impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Patch<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        content_type(request.headers(), &["application/json", "application/merge-patch+json"])?;
+        let (bytes, hash) = read_bytes(request).await?;
+        Ok(Self { value: parse(&bytes)?, hash })
+    }
+}
+
+/// A SCIM message: a JSON object, sent as `application/scim+json` or as plain JSON. Its members are not parsed here,
+/// because their names are case-insensitive.
+pub struct ScimBody {
+    /// The members of the JSON object.
+    pub members: Map<String, Value>,
+    /// The hash of the request, by which a repetition with an idempotency key is recognised.
+    pub hash: Hash,
+}
+
+impl<S: Sync> FromRequest<S> for ScimBody {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        content_type(request.headers(), &["application/scim+json", "application/json"])?;
+        let (bytes, hash) = read_bytes(request).await?;
+        Ok(Self { members: parse(&bytes)?, hash })
+    }
+}
+
+impl<S: Sync> FromRequest<S> for NoBody {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        let declared = request.headers().get(header::CONTENT_TYPE).is_some();
+        let json_type = content_type(request.headers(), &["application/json"]);
+        let (bytes, hash) = read_bytes(request).await?;
+        if bytes.is_empty() {
+            return Ok(Self { hash });
+        }
+        if declared {
+            json_type?;
+        }
+        parse::<EmptyObject>(&bytes)?;
+        Ok(Self { hash })
+    }
+}
+
+#[derive(serde::Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EmptyObject {}
+
+/// Refuses a body that is not declared as one of these types. Its charset, if given, must be UTF-8.
+fn content_type(headers: &HeaderMap, accepted: &[&str]) -> Result<(), Problem> {
+    let wrong = || Problem::unsupported_media_type(accepted);
+    let mut values = headers.get_all(header::CONTENT_TYPE).iter();
+    let (Some(value), None) = (values.next(), values.next()) else { return Err(wrong()) };
+    let text = value.to_str().map_err(|_| wrong())?.to_ascii_lowercase();
+    let mut parts = text.split(';').map(str::trim);
+    let essence = parts.next().unwrap_or_default();
+    let utf8 = parts.all(|p| p.is_empty() || p == "charset=utf-8" || p == "charset=\"utf-8\"");
+    if utf8 && accepted.contains(&essence) { Ok(()) } else { Err(wrong()) }
+}
+
+async fn read_bytes(request: Request) -> Result<(Vec<u8>, Hash), Problem> {
+    let (parts, body) = request.into_parts();
+    if parts.headers.contains_key(header::CONTENT_ENCODING) {
+        return Err(Problem::unsupported_encoding());
+    }
+    if is_too_large(&parts.headers) {
+        return Err(Problem::body_too_large(BODY_BYTES_MAX));
+    }
+    let bytes = collect(body, |_| true).await?;
+    let target = parts.uri.path_and_query().map(|p| p.as_str()).unwrap_or_default();
+    let hash = request_hash(parts.method.as_str(), target, &bytes);
+    Ok((bytes, hash))
+}
+
+/// Returns the hash by which a repeated request is recognised.
+fn request_hash(method: &str, target: &str, body: &[u8]) -> Hash {
+    Hash::new(digest(&[method.as_bytes(), target.as_bytes(), &without_secrets(body)]))
+}
+
+/// The members of bodies that hold secrets. Case does not matter, because SCIM ignores it. The hash of a request is
+/// stored, and a password could be guessed from it.
+const SECRET_MEMBERS: [&str; 7] = ["password", "current", "new", "code", "secret", "handle", "device_handle"];
+
+/// Returns the bytes by which a body is recognised: all of them or, if it holds secrets, its members with the secrets
+/// replaced.
+fn without_secrets(bytes: &[u8]) -> Cow<'_, [u8]> {
+    let Ok(Value::Object(mut members)) = serde_json::from_slice(bytes) else { return bytes.into() };
+    let mut found = false;
+    for (name, member) in &mut members {
+        if SECRET_MEMBERS.iter().any(|secret| secret.eq_ignore_ascii_case(name)) {
+            *member = Value::String("secret".to_owned());
+            found = true;
+        }
+    }
+    if found { Value::Object(members).to_string().into_bytes().into() } else { bytes.into() }
+}
+
+/// Reads the whole body of a request into memory, and returns whether it had to wait for it. A body that the request's
+/// headers rule out is not read. `has_room` is called for each part of the body with its size in bytes.
+///
+/// # Errors
+/// 408, 413 or 400, if the body does not arrive completely and in time; 503, if there is no memory for it.
+pub(crate) async fn buffer_body(
+    request: Request,
+    has_room: impl FnMut(usize) -> bool,
+) -> Result<(Request, bool), Problem> {
+    let headers = request.headers();
+    let refused = headers.contains_key(header::CONTENT_ENCODING) || is_too_large(headers);
+    let reads = [Method::GET, Method::HEAD].contains(request.method());
+    if refused || reads || request.body().is_end_stream() {
+        return Ok((request, false));
+    }
+    let (parts, body) = request.into_parts();
+    let mut collecting = pin!(collect(body, has_room));
+    let (bytes, waited) = match poll!(&mut collecting) {
+        Poll::Ready(bytes) => (bytes?, false),
+        Poll::Pending => (collecting.await?, true),
+    };
+    Ok((Request::from_parts(parts, HttpBody::from(bytes)), waited))
+}
+
+/// Whether the declared length is above the limit.
+fn is_too_large(headers: &HeaderMap) -> bool {
+    let declared = headers.get(header::CONTENT_LENGTH).and_then(|v| v.to_str().ok()?.parse::<u64>().ok());
+    declared.is_some_and(|length| length > BODY_BYTES_MAX as u64)
+}
+
+async fn collect(body: HttpBody, mut has_room: impl FnMut(usize) -> bool) -> Result<Vec<u8>, Problem> {
+    let reading = async {
+        let (mut parts, mut bytes) = (body.into_data_stream(), Vec::new());
+        while let Some(part) = parts.next().await {
+            let part = part.map_err(|_| Problem::malformed("the body is incomplete"))?;
+            if bytes.len().saturating_add(part.len()) > BODY_BYTES_MAX {
+                return Err(Problem::body_too_large(BODY_BYTES_MAX));
+            }
+            if !has_room(part.len()) {
+                return Err(Problem::overloaded("overloaded", "the server is busy: try again later"));
+            }
+            bytes.extend_from_slice(&part);
+        }
+        Ok(bytes)
+    };
+    let read = tokio::time::timeout(Duration::from_secs(BODY_SECONDS_MAX), reading).await;
+    read.unwrap_or_else(|_| Err(Problem::body_timeout()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn body_hash_ignores_only_secret_values() {
+        let a = br#"{"username": "bob", "password": "first of many"}"#;
+        let b = br#"{"username": "bob", "password": "another one"}"#;
+        let c = br#"{"username": "eve", "password": "first of many"}"#;
+        let none = br#"{"username": "bob"}"#;
+        assert_eq!(without_secrets(a), without_secrets(b));
+        assert_ne!(without_secrets(a), without_secrets(c));
+        assert_ne!(without_secrets(a), without_secrets(none));
+        assert_eq!(&*without_secrets(none), none);
+        for member in SECRET_MEMBERS.into_iter().chain(["Password", "PASSWORD"]) {
+            let body = format!("{{\"{member}\":\"first of many\"}}");
+            assert!(
+                !String::from_utf8_lossy(&without_secrets(body.as_bytes())).contains("first"),
+                "{member}"
+            );
+        }
+    }
+
+    #[test]
+    fn requests_that_differ_have_different_hashes() {
+        let bodies = [
+            "",
+            "{}",
+            "{\"a\":1}",
+            "{\"a\":1.0}",
+            "{\"a\": 1}",
+            "[\"secret\"]",
+            "{\"password\":\"secret\"}",
+            "{\"Password\":\"secret\"}",
+            "{\"password\":\"secret\",\"a\":\"secret\"}",
+            "{\"a\":{\"password\":\"x\"}}",
+            "{\"a\":{\"password\":\"y\"}}",
+            "/a{}",
+            "\0",
+            "a",
+        ];
+        let mut seen = std::collections::HashMap::new();
+        for method in ["", "P", "PO", "POST"] {
+            for target in ["", "/", "/a", "/a{}", "ST/", "OST", "\0"] {
+                for body in bodies {
+                    let known =
+                        seen.insert(request_hash(method, target, body.as_bytes()), (method, target, body));
+                    assert_eq!(known, None, "the same as {method} {target} {body}");
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! Maps errors of sign-in at an identity provider to problems. No response reveals whom it was about, or any text of
+//! the provider.
+
+use super::Problem;
+use axum::http::{HeaderValue, StatusCode, header};
+use charter_control::SignInError;
+use charter_oidc::OidcError;
+use charter_store::causes;
+
+/// How long a client should wait when the identity provider is unreachable, in seconds.
+const PROVIDER_RETRY_SECONDS: u64 = 5;
+
+impl Problem {
+    pub(crate) fn oidc_not_configured() -> Self {
+        let detail = "this installation has no sign-in with an identity provider";
+        Self::new(StatusCode::NOT_FOUND, "oidc_not_configured", detail)
+    }
+
+    /// Covers a browser that has begun no sign-in, whose sign-in has expired, or that has already returned from it.
+    pub fn not_this_sign_in() -> Self {
+        let detail = "this sign-in was not started in this browser, or has expired: start again";
+        Self::new(StatusCode::BAD_REQUEST, "not_this_sign_in", detail)
+    }
+
+    /// Covers an identity that no account is linked to and an account that is not active. The text must be the same for
+    /// both.
+    pub fn identity_unknown() -> Self {
+        let detail = "no active account is linked to this identity: ask an administrator";
+        Self::new(StatusCode::FORBIDDEN, "identity_unknown", detail)
+    }
+
+    /// The user has not entered the device code yet.
+    pub fn authorization_pending(seconds: u64) -> Self {
+        let detail = "the code has not been entered at the identity provider yet";
+        Self::new(StatusCode::CONFLICT, "authorization_pending", detail).with_retry_after(seconds)
+    }
+
+    /// The client polls more often than the provider allows.
+    pub fn slow_down(seconds: u64) -> Self {
+        let detail = "too many requests: try again after the time in the header `Retry-After`";
+        Self::new(StatusCode::TOO_MANY_REQUESTS, "slow_down", detail).with_retry_after(seconds)
+    }
+
+    /// Also covers a handle that is invalid.
+    pub fn device_expired() -> Self {
+        Self::new(StatusCode::GONE, "expired", "this sign-in has expired or has ended: start again")
+    }
+
+    /// The user declined the sign-in at the provider.
+    pub fn declined() -> Self {
+        Self::new(StatusCode::FORBIDDEN, "denied", "the sign-in was declined at the identity provider")
+    }
+
+    /// Converts an error of signing in with an identity. A refusal does not reveal its reason.
+    pub fn from_identity_sign_in(error: SignInError) -> Self {
+        match error {
+            SignInError::Refused => Self::identity_unknown(),
+            other => other.into(),
+        }
+    }
+
+    /// Adds a header that sets or clears a cookie.
+    pub fn cookie(mut self, cookie: Option<HeaderValue>) -> Self {
+        self.0.headers.extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+        self
+    }
+
+    fn with_retry_after(mut self, seconds: u64) -> Self {
+        self.0.headers.push((header::RETRY_AFTER, HeaderValue::from(seconds.max(1))));
+        self
+    }
+}
+
+impl From<OidcError> for Problem {
+    fn from(error: OidcError) -> Self {
+        let unavailable = || {
+            let detail =
+                "the identity provider can't be reached: try again later, or sign in with a password";
+            Self::new(StatusCode::SERVICE_UNAVAILABLE, "oidc_unavailable", detail)
+                .with_retry_after(PROVIDER_RETRY_SECONDS)
+        };
+        match error {
+            OidcError::Unavailable(_) => {
+                tracing::warn!(error = %causes(&error), "the identity provider can't be reached");
+                unavailable()
+            }
+            OidcError::Misconfigured(_) => {
+                tracing::error!(error = %causes(&error), "the identity provider rejects the client id or secret");
+                unavailable()
+            }
+            OidcError::Busy => {
+                Self::overloaded("overloaded", "too many users are signing in at once: try again later")
+            }
+            OidcError::NoRandomness => {
+                Self::overloaded("unavailable", "sign-in does not work now: try again later")
+            }
+            OidcError::Declined => Self::declined(),
+            OidcError::NoDeviceFlow => {
+                let detail = "the identity provider does not support sign-in with a code";
+                Self::new(StatusCode::CONFLICT, "no_device_flow", detail)
+            }
+            OidcError::Refused | OidcError::AuthorizationError(_) | OidcError::Token(_) => {
+                tracing::warn!(error = %causes(&error), "a response of the identity provider was rejected");
+                let detail = "the identity provider did not confirm this sign-in: start again";
+                Self::new(StatusCode::BAD_REQUEST, "oidc_refused", detail)
+            }
+        }
+    }
+}

@@ -1,0 +1,299 @@
+//! Rate limits. Each signed-in user has a bucket, and each of their sessions and tokens a smaller one. Each address has
+//! a bucket for requests without a valid credential. So a caller with a valid credential is not held up by invalid ones
+//! from the same address, and a program that sends requests without end leaves some to the user's other credentials.
+
+use crate::{
+    config::{HttpConfig, RateLimit},
+    problem::Problem,
+};
+use axum::http::{HeaderMap, HeaderValue};
+use charter_control::{Authenticated, Credential, client_network};
+use charter_events::UserId;
+use governor::{
+    Quota, RateLimiter,
+    clock::{Clock, DefaultClock},
+    middleware::StateInformationMiddleware,
+    state::keyed::HashMapStateStore,
+};
+use smallvec::{SmallVec, smallvec};
+use std::{
+    fmt::Write,
+    hash::Hash,
+    net::IpAddr,
+    num::NonZeroU32,
+    sync::atomic::{AtomicU32, Ordering},
+};
+
+/// If there are more buckets of one class than this, those that are full again are removed.
+const BUCKETS_MAX: usize = 50_000;
+/// How many requests there are from one removal to the next.
+const CLEANUP_REQUESTS: u32 = 1_024;
+
+type Buckets<K> = RateLimiter<K, HashMapStateStore<K>, DefaultClock, StateInformationMiddleware>;
+
+/// All rate limits of a server.
+pub struct RateLimiters {
+    callers: Option<BucketClass<UserId>>,
+    credentials: Option<BucketClass<Credential>>,
+    addresses: Option<BucketClass<IpAddr>>,
+    /// Requests that make the server contact an identity provider: at most a tenth of those of an address.
+    provider_requests: Option<BucketClass<IpAddr>>,
+}
+
+struct BucketClass<K: Hash + Eq + Clone> {
+    name: &'static str,
+    limit: RateLimit,
+    buckets: Buckets<K>,
+    taken: AtomicU32,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct BucketState {
+    name: &'static str,
+    limit: RateLimit,
+    remaining: u32,
+}
+
+/// What remains in each bucket that a request was counted in. The headers of the response report it.
+#[derive(Debug, Clone, Default)]
+pub struct RateLimitStatus(SmallVec<[BucketState; 2]>);
+
+impl RateLimiters {
+    pub(crate) fn new(config: &HttpConfig) -> Self {
+        Self {
+            callers: config.caller_rate.map(|limit| BucketClass::new("caller", limit)),
+            credentials: config.credential_rate.map(|limit| BucketClass::new("credential", limit)),
+            addresses: config.address_rate.map(|limit| BucketClass::new("address", limit)),
+            provider_requests: config.address_rate.map(|limit| BucketClass::new("provider", limit.tenth())),
+        }
+    }
+
+    /// Counts a request of a signed-in user.
+    ///
+    /// # Errors
+    /// 429, if a limit is exceeded.
+    pub fn check_caller(
+        &self,
+        authenticated: &Authenticated,
+        is_decision: bool,
+    ) -> Result<RateLimitStatus, Problem> {
+        self.check_credential_and_user(authenticated.user, authenticated.credential, is_decision)
+    }
+
+    /// A request above the limit of the credential does not count for its user.
+    fn check_credential_and_user(
+        &self,
+        user: UserId,
+        credential: Credential,
+        is_decision: bool,
+    ) -> Result<RateLimitStatus, Problem> {
+        let mut status = RateLimitStatus::default();
+        if let Some(class) = self.credentials.as_ref().filter(|class| class.applies_to(is_decision)) {
+            status.0.push(class.take(&credential)?);
+        }
+        if let Some(class) = self.callers.as_ref().filter(|class| class.applies_to(is_decision)) {
+            status.0.push(class.take(&user)?);
+        }
+        Ok(status)
+    }
+
+    /// Counts a request without a valid credential. Nothing is counted without an address, because such a request came
+    /// on no connection.
+    ///
+    /// # Errors
+    /// 429, if the address exceeds its limit.
+    pub fn check_address(&self, from: Option<IpAddr>) -> Result<RateLimitStatus, Problem> {
+        match (from, &self.addresses) {
+            (Some(from), Some(class)) => Ok(RateLimitStatus(smallvec![class.take(&client_network(from))?])),
+            _ => Ok(RateLimitStatus::default()),
+        }
+    }
+
+    /// Counts a request without a credential that makes the server contact an identity provider. The provider has to do
+    /// the work, and could block the whole installation.
+    ///
+    /// # Errors
+    /// 429, if the address exceeds its limit.
+    pub fn check_provider_request(&self, from: Option<IpAddr>) -> Result<RateLimitStatus, Problem> {
+        let mut status = self.check_address(from)?;
+        if let (Some(from), Some(class)) = (from, &self.provider_requests) {
+            status.0.push(class.take(&client_network(from))?);
+        }
+        Ok(status)
+    }
+}
+
+impl RateLimit {
+    /// Returns a tenth of the limit, and at least 1.
+    const fn tenth(self) -> Self {
+        const fn of(number: NonZeroU32) -> NonZeroU32 {
+            match NonZeroU32::new(number.get() / 10) {
+                Some(tenth) => tenth,
+                None => NonZeroU32::MIN,
+            }
+        }
+        Self { per_second: of(self.per_second), burst: of(self.burst), ..self }
+    }
+}
+
+impl<K: Hash + Eq + Clone> BucketClass<K> {
+    fn new(name: &'static str, limit: RateLimit) -> Self {
+        let quota = Quota::per_second(limit.per_second).allow_burst(limit.burst);
+        Self { name, limit, buckets: RateLimiter::hashmap(quota).with_middleware(), taken: AtomicU32::new(0) }
+    }
+
+    const fn applies_to(&self, is_decision: bool) -> bool {
+        !is_decision || self.limit.counts_decisions
+    }
+
+    fn take(&self, key: &K) -> Result<BucketState, Problem> {
+        // The removal visits all buckets, so clients must not be able to cause it with every request.
+        let count = self.taken.fetch_add(1, Ordering::Relaxed);
+        if count.is_multiple_of(CLEANUP_REQUESTS) && self.buckets.len() >= BUCKETS_MAX {
+            self.buckets.retain_recent();
+        }
+        let state_with = |remaining| BucketState { name: self.name, limit: self.limit, remaining };
+        self.buckets.check_key(key).map(|state| state_with(state.remaining_burst_capacity())).map_err(
+            |until| {
+                let wait = until.wait_time_from(DefaultClock::default().now());
+                let mut headers = HeaderMap::new();
+                RateLimitStatus(smallvec![state_with(0)]).write_headers(&mut headers);
+                Problem::rate_limited(wait.as_secs() + 1, headers)
+            },
+        )
+    }
+}
+
+impl RateLimitStatus {
+    /// Adds the headers of the IETF's draft: the buckets, how much each holds, and what remains in it.
+    pub fn write_headers(&self, headers: &mut HeaderMap) {
+        let (mut policies, mut levels) = (String::new(), String::new());
+        for BucketState { name, limit, remaining } in &self.0 {
+            let full_seconds = limit.burst.get().div_ceil(limit.per_second.get());
+            let comma = if policies.is_empty() { "" } else { ", " };
+            // Writing to a `String` can't fail.
+            let _ = write!(policies, "{comma}\"{name}\";q={};w={full_seconds}", limit.burst);
+            let _ = write!(levels, "{comma}\"{name}\";r={remaining}");
+        }
+        for (name, text) in [("ratelimit-policy", policies), ("ratelimit", levels)] {
+            if let (false, Ok(value)) = (text.is_empty(), HeaderValue::from_str(&text)) {
+                headers.insert(name, value);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn limiters(per_second: u32, burst: u32) -> RateLimiters {
+        let limit = RateLimit::new(per_second, burst);
+        RateLimiters::new(&HttpConfig { caller_rate: limit, address_rate: limit, ..HttpConfig::default() })
+    }
+
+    fn user(number: u128) -> UserId {
+        uuid::Uuid::from_u128(number).to_string().parse().unwrap()
+    }
+
+    fn token(number: u128) -> Credential {
+        Credential::Token(uuid::Uuid::from_u128(number).to_string().parse().unwrap())
+    }
+
+    fn remaining(taken: Result<RateLimitStatus, Problem>) -> Vec<u32> {
+        taken.unwrap().0.iter().map(|state| state.remaining).collect()
+    }
+
+    #[test]
+    fn each_user_has_their_own_burst() {
+        let limiters = limiters(1, 3);
+        for expected in [2, 1, 0] {
+            assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(1), false)), [expected]);
+        }
+        let refused = limiters.check_credential_and_user(user(1), token(2), false).unwrap_err();
+        assert_eq!((refused.status().as_u16(), refused.code()), (429, "rate_limited"));
+        assert!(limiters.check_credential_and_user(user(2), token(3), false).is_ok());
+    }
+
+    #[test]
+    fn busy_token_leaves_requests_to_its_user() {
+        let limiters = RateLimiters::new(&HttpConfig {
+            caller_rate: RateLimit::new(1, 5),
+            credential_rate: RateLimit::new(1, 3),
+            ..HttpConfig::default()
+        });
+        for expected in [[2, 4], [1, 3], [0, 2]] {
+            assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(1), false)), expected);
+        }
+        for _ in 0..100 {
+            assert_eq!(
+                limiters.check_credential_and_user(user(1), token(1), false).unwrap_err().code(),
+                "rate_limited"
+            );
+        }
+        // Refused requests did not count for the user. The rest is shared by their other tokens.
+        assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(2), false)), [2, 1]);
+        assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(3), false)), [2, 0]);
+        assert!(limiters.check_credential_and_user(user(1), token(2), false).is_err());
+    }
+
+    #[test]
+    fn anonymous_requests_count_by_address_or_network() {
+        let limiters = limiters(1, 1);
+        let from = |text: &str| Some(text.parse().unwrap());
+        assert!(limiters.check_address(from("192.0.2.1")).is_ok());
+        assert!(limiters.check_address(from("192.0.2.1")).is_err());
+        assert!(limiters.check_address(from("192.0.2.2")).is_ok());
+        assert!(limiters.check_address(from("2001:db8::1")).is_ok());
+        assert!(limiters.check_address(from("2001:db8::ffff:2")).is_err());
+        assert!(limiters.check_address(from("2001:db8:0:1::1")).is_ok());
+    }
+
+    #[test]
+    fn provider_requests_have_a_tenth_of_the_limit() {
+        let limiters = limiters(20, 20);
+        let from = |text: &str| Some(text.parse().unwrap());
+        let accepted = (0..5).filter(|_| limiters.check_provider_request(from("192.0.2.1")).is_ok()).count();
+        assert_eq!(accepted, 2);
+        assert!(
+            limiters.check_address(from("192.0.2.1")).is_ok()
+                && limiters.check_provider_request(from("192.0.2.2")).is_ok()
+        );
+        let least = RateLimit::new(1, 5).unwrap().tenth();
+        assert_eq!((least.per_second.get(), least.burst.get()), (1, 1));
+    }
+
+    #[test]
+    fn missing_limit_counts_nothing() {
+        let limiters = RateLimiters::new(&HttpConfig::default());
+        for _ in 0..10_000 {
+            assert!(remaining(limiters.check_credential_and_user(user(1), token(1), false)).is_empty());
+            assert!(remaining(limiters.check_address(Some(IpAddr::from([192, 0, 2, 1])))).is_empty());
+        }
+        let mut headers = HeaderMap::new();
+        RateLimitStatus::default().write_headers(&mut headers);
+        assert!(headers.is_empty());
+    }
+
+    #[test]
+    fn full_buckets_are_removed() {
+        let class = BucketClass::<u32>::new("test", RateLimit::new(1_000_000, 1).unwrap());
+        for number in 0..3 * BUCKETS_MAX as u32 {
+            let _ = class.take(&number);
+        }
+        assert!(class.buckets.len() < BUCKETS_MAX + 2 * CLEANUP_REQUESTS as usize, "{}", class.buckets.len());
+    }
+
+    #[test]
+    fn headers_report_each_bucket() {
+        let mut headers = HeaderMap::new();
+        let both = RateLimiters::new(&HttpConfig {
+            caller_rate: RateLimit::new(5, 10),
+            credential_rate: RateLimit::new(3, 6),
+            ..HttpConfig::default()
+        });
+        both.check_credential_and_user(user(1), token(1), false).unwrap().write_headers(&mut headers);
+        assert_eq!(headers["ratelimit-policy"], "\"credential\";q=6;w=2, \"caller\";q=10;w=2");
+        assert_eq!(headers["ratelimit"], "\"credential\";r=5, \"caller\";r=9");
+    }
+}

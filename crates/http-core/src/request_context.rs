@@ -1,0 +1,441 @@
+//! One request as use cases see it: the caller, one policy and one time for the whole request, the parameters, and the
+//! checks that every use case needs.
+
+use crate::{app::App, problem::Problem, query_params::Params, rule::RouteRule};
+use axum::{
+    extract::FromRequestParts,
+    http::{HeaderMap, HeaderValue, header, request::Parts},
+};
+use charter_commands::Command;
+use charter_control::{
+    Authenticated, ClientKey, HistoricalPolicy, PreviewSlot, Receipt, Request, RequestMeta, SignInMethod,
+    SignInOrigin,
+};
+use charter_events::{
+    Hash, Head, ObjectId, Offset, Pattern, PermissionKey, Scope, Timestamp, UserId, Via,
+    envelope::REASON_BYTES_MAX,
+};
+use charter_policy::{AccessControl, Caller, ObjectView, Policy};
+use charter_store::as_of::AsOf;
+use std::{
+    net::IpAddr,
+    ops::Deref,
+    sync::{Arc, atomic::AtomicUsize},
+};
+
+mod pagination;
+
+pub use pagination::PAGE_ROWS_MAX;
+pub use pagination::PageRequest;
+
+/// The longest idempotency key, in bytes.
+pub const IDEMPOTENCY_KEY_BYTES_MAX: usize = 128;
+
+/// The permission on an object that the caller's action needs. A caller who has it may also see the object.
+pub enum RequiredPermission {
+    /// The action only reads the object.
+    None,
+    /// One of core's keys is needed.
+    Core(&'static str),
+    /// This key is needed.
+    Key(PermissionKey),
+    /// The manage key of the object's type is needed.
+    Manage,
+}
+
+/// What is known about every request, whether its route is public or not.
+pub struct RequestContext {
+    /// The state that all requests share.
+    pub app: App,
+    /// The same policy is used for the whole request.
+    pub policy: Arc<Policy>,
+    /// The head of the log at the requested version, if the request is for a historical state. `policy` is the policy
+    /// of that version then. The caller may read the whole log, so nothing in it is hidden from them but what is
+    /// encrypted. Only routes that change nothing can have one.
+    pub as_of: Option<Head>,
+    /// The time at which the policy is evaluated.
+    pub now: Timestamp,
+    /// The caller whose share of the server's limits the request uses.
+    pub share: ClientKey,
+    /// `None` when the address is not known.
+    pub client_ip: Option<IpAddr>,
+    /// The rule of the route that matched.
+    pub route: &'static RouteRule,
+    /// The query parameters that the rule accepts.
+    pub params: Params,
+    /// The names and values of the path's variable segments.
+    pub path_params: Vec<(String, String)>,
+    /// The version that a change depends on. None for `*`, and without the header.
+    pub if_match: Option<Offset>,
+    /// The headers of the request.
+    pub headers: HeaderMap,
+    /// Receives the preview, if the command is only previewed.
+    pub preview: Option<PreviewSlot>,
+    /// How many credentials ended with the command, because their user would hold permissions that their maker lacks.
+    pub credentials_ended: Arc<AtomicUsize>,
+}
+
+/// A request of a signed-in user.
+#[derive(Clone)]
+pub struct AuthenticatedRequest {
+    context: Arc<RequestContext>,
+    /// The caller, with the permissions of their token.
+    pub caller: Caller,
+    /// The user who is signed in.
+    pub user: UserId,
+    /// The credential that they sent.
+    pub authenticated: Authenticated,
+}
+
+/// A request to a public route.
+#[derive(Clone)]
+pub struct PublicRequest(pub Arc<RequestContext>);
+
+impl Deref for AuthenticatedRequest {
+    type Target = RequestContext;
+
+    fn deref(&self) -> &RequestContext {
+        &self.context
+    }
+}
+
+impl Deref for PublicRequest {
+    type Target = RequestContext;
+
+    fn deref(&self) -> &RequestContext {
+        &self.0
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for AuthenticatedRequest {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
+        // Only `middleware::authorize` inserts it, so a handler without a gate never runs.
+        parts.extensions.get::<Self>().cloned().ok_or_else(Problem::internal)
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for PublicRequest {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
+        parts.extensions.get::<Arc<RequestContext>>().cloned().map(Self).ok_or_else(Problem::internal)
+    }
+}
+
+/// Whether a reason looks like one that an undo records. Readers of the log rely on those.
+fn claims_to_undo(reason: &str) -> bool {
+    let rest = reason.split_once(char::is_whitespace).filter(|(word, _)| word.eq_ignore_ascii_case("undoes"));
+    rest.is_some_and(|(_, rest)| rest.trim_start().starts_with(|next: char| next.is_ascii_digit()))
+}
+
+/// Returns a header that may be sent only once: it would be unclear which of two counts.
+///
+/// # Errors
+/// 400, if it is sent twice.
+pub fn single_header<'a>(headers: &'a HeaderMap, name: &str) -> Result<Option<&'a HeaderValue>, Problem> {
+    let mut values = headers.get_all(name).iter();
+    match (values.next(), values.next()) {
+        (value, None) => Ok(value),
+        (_, Some(_)) => Err(Problem::invalid_header(name, "send it only once")),
+    }
+}
+
+/// Whether the `Accept` header names this media type.
+pub fn accepts(headers: &HeaderMap, media_type: &str) -> bool {
+    let accepted = headers.get_all(header::ACCEPT).iter().filter_map(|value| value.to_str().ok());
+    accepted.flat_map(|value| value.split(',')).any(|media| {
+        let name = media.split(';').next().unwrap_or_default().trim();
+        name.eq_ignore_ascii_case(media_type)
+    })
+}
+
+/// Parses one of core's keys that is written in this crate.
+///
+/// # Errors
+/// 500, if it is misspelt.
+pub fn core_key(text: &str) -> Result<PermissionKey, Problem> {
+    text.parse().map_err(|error| {
+        tracing::error!(%error, "the access table contains an invalid permission key");
+        Problem::internal()
+    })
+}
+
+/// Whether the `Prefer` header states this preference (RFC 7240).
+pub fn prefers(headers: &HeaderMap, preference: &str) -> bool {
+    let stated = headers.get_all("prefer").iter().filter_map(|value| value.to_str().ok());
+    stated.flat_map(|value| value.split(',')).any(|one| {
+        let one = one.split(';').next().unwrap_or_default();
+        one.replace([' ', '\t', '"'], "").eq_ignore_ascii_case(preference)
+    })
+}
+
+impl RequestContext {
+    /// Returns a variable segment of the path, decoded once.
+    pub fn find_path_param(&self, name: &str) -> Option<&str> {
+        self.path_params.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Returns a variable segment that the route is known to have.
+    pub fn path_param(&self, name: &str) -> &str {
+        self.find_path_param(name).unwrap_or_default()
+    }
+
+    /// Describes how a session began with this request; the user can see that.
+    pub fn sign_in_origin(&self, method: SignInMethod) -> SignInOrigin {
+        let user_agent =
+            self.headers.get(header::USER_AGENT).map(|value| String::from_utf8_lossy(value.as_bytes()));
+        let user_agent = user_agent.map(|text| text.chars().filter(|char| !char.is_control()).collect());
+        SignInOrigin { method, address: self.client_ip, user_agent }
+    }
+
+    /// Returns what is recorded with a command: the request id, the reason, the idempotency key, and the version it
+    /// depends on.
+    ///
+    /// # Errors
+    /// 400 with the header's name, if a header is invalid.
+    pub fn meta(&self, body: Hash) -> Result<RequestMeta, Problem> {
+        let text = |name: &'static str, bytes_max: usize| match single_header(&self.headers, name)? {
+            None => Ok(None),
+            Some(value) => match std::str::from_utf8(value.as_bytes()) {
+                Ok(text) if (1..=bytes_max).contains(&text.len()) && !text.chars().any(char::is_control) => {
+                    Ok(Some(text.to_owned()))
+                }
+                _ => Err(Problem::invalid_header(
+                    name,
+                    format!("must have 1 to {bytes_max} bytes, without control characters"),
+                )),
+            },
+        };
+        let key = if self.route.method == "POST" {
+            text("idempotency-key", IDEMPOTENCY_KEY_BYTES_MAX)?
+        } else {
+            None
+        };
+        let reason = text("x-reason", REASON_BYTES_MAX)?;
+        if reason.as_deref().is_some_and(claims_to_undo) {
+            let detail = "must not start with `undoes <offset>`: only an undo records that";
+            return Err(Problem::invalid_header("X-Reason", detail));
+        }
+        Ok(RequestMeta {
+            request_id: text("x-request-id", charter_events::envelope::REQUEST_ID_BYTES_MAX)?,
+            reason,
+            idempotency: key.map(|key| (key, body)),
+            if_match: self.if_match,
+            preview: self.preview.clone(),
+            ended_credentials: Some(Arc::clone(&self.credentials_ended)),
+            ..RequestMeta::new(Via::Api)
+        })
+    }
+}
+
+impl AuthenticatedRequest {
+    /// Adds the caller to a request.
+    pub fn new(context: Arc<RequestContext>, authenticated: Authenticated) -> Self {
+        Self { context, caller: authenticated.caller.clone(), user: authenticated.user, authenticated }
+    }
+
+    /// Returns the same request with another current policy: the one that a preview started from, or resulted in.
+    pub fn with_policy(&self, policy: Arc<Policy>, now: Timestamp) -> Self {
+        self.with_state(policy, None, now)
+    }
+
+    /// Returns the same request for a historical state.
+    pub fn with_historical_policy(&self, historical: HistoricalPolicy) -> Self {
+        self.with_state(historical.policy, Some(historical.head), historical.now)
+    }
+
+    fn with_state(&self, policy: Arc<Policy>, as_of: Option<Head>, now: Timestamp) -> Self {
+        let context = RequestContext {
+            app: self.app.clone(),
+            policy,
+            as_of,
+            now,
+            share: self.share,
+            client_ip: self.client_ip,
+            route: self.route,
+            params: self.params.clone(),
+            path_params: self.path_params.clone(),
+            if_match: None,
+            headers: HeaderMap::new(),
+            preview: None,
+            credentials_ended: Arc::default(),
+        };
+        Self { context: Arc::new(context), ..self.clone() }
+    }
+
+    /// Refuses unless the caller has one of core's keys at the scope. A request for a historical state passes, because
+    /// the caller was checked against the current policy before that state was loaded.
+    pub fn require(&self, key: &str, scope: Scope) -> Result<(), Problem> {
+        if self.as_of.is_some() {
+            return Ok(());
+        }
+        Ok(self.policy.at(self.now).require(&self.caller, &core_key(key)?, scope)?)
+    }
+
+    /// Refuses a token that is limited to some permissions: it must not learn what else its user has.
+    pub fn require_unlimited_token(&self) -> Result<(), Problem> {
+        match self.caller.token_permissions() {
+            Some(permissions) if !permissions.contains(&Pattern::all()) => {
+                Err(Problem::token_too_narrow("*"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether the caller has a permission at the scope. A token is also limited by its own permissions.
+    pub(crate) fn has_permission(&self, key: &PermissionKey, scope: Scope) -> bool {
+        self.as_of.is_some()
+            || self
+                .policy
+                .at(self.now)
+                .is_allowed(&self.caller, key, scope)
+                .is_ok_and(|decision| decision.allowed())
+    }
+
+    /// Whether the caller has one of core's keys at the scope.
+    pub fn has_core_permission(&self, key: &str, scope: Scope) -> bool {
+        core_key(key).is_ok_and(|key| self.has_permission(&key, scope))
+    }
+
+    /// Whether the caller has one of core's keys platform-wide in the current policy, even if the request is for a
+    /// historical state. This protects what the log itself does not show, such as the names of users.
+    pub fn has_core_permission_now(&self, key: &str) -> bool {
+        let (policy, now) = match self.as_of {
+            None => (Arc::clone(&self.policy), self.now),
+            Some(_) => (self.app.control.policy(), self.app.control.now()),
+        };
+        core_key(key).is_ok_and(|key| {
+            let decision = policy.at(now).is_allowed(&self.caller, &key, Scope::Global);
+            decision.is_ok_and(|decision| decision.allowed())
+        })
+    }
+
+    /// Whether the caller may know that an object exists: they have its read key, or may query decisions about others
+    /// there.
+    pub fn can_see(&self, object: &ObjectView<'_>) -> bool {
+        let scope = Scope::Object(object.id);
+        let read = self
+            .policy
+            .object_type(object.object_type.as_str())
+            .map(|object_type| &object_type.definition.read);
+        read.is_some_and(|key| self.has_permission(key, scope))
+            || self.has_core_permission("core.decision.read", scope)
+    }
+
+    /// Finds an object by its type and its id or external id, if the caller may see it. The permission that the action
+    /// needs also lets them see it.
+    ///
+    /// # Errors
+    /// 404, which is the same for an object that does not exist and for one that the caller may not see.
+    pub fn object(
+        &self,
+        object_type: &str,
+        name: &str,
+        key: &RequiredPermission,
+    ) -> Result<ObjectView<'_>, Problem> {
+        self.app
+            .control
+            .resolve_object_of(&self.policy, object_type, name)
+            .and_then(|id| self.policy.object(id))
+            .filter(|object| self.can_see(object) || self.has_required_permission(object, key))
+            .ok_or_else(|| Problem::no_such("object", &format!("{object_type}:{name}")))
+    }
+
+    fn has_required_permission(&self, object: &ObjectView<'_>, needs: &RequiredPermission) -> bool {
+        let scope = Scope::Object(object.id);
+        match needs {
+            RequiredPermission::None => false,
+            RequiredPermission::Core(key) => self.has_core_permission(key, scope),
+            RequiredPermission::Key(key) => self.has_permission(key, scope),
+            RequiredPermission::Manage => {
+                let object_type = self.policy.object_type(object.object_type.as_str());
+                object_type
+                    .is_some_and(|object_type| self.has_permission(&object_type.definition.manage, scope))
+            }
+        }
+    }
+
+    /// Finds a user by id, username or external id.
+    pub fn find_user(&self, text: &str) -> Option<UserId> {
+        let control = &self.app.control;
+        match self.as_of {
+            None => control.accounts().resolve_user(&self.policy, text),
+            Some(_) => control.accounts().resolve_historical_user(&self.policy, text),
+        }
+    }
+
+    /// Finds the object that the path names.
+    pub fn path_object(&self, needs: &RequiredPermission) -> Result<ObjectView<'_>, Problem> {
+        self.object(self.path_param("type"), self.path_param("id"), needs)
+    }
+
+    /// Finds an object that a body or a parameter names, as `type:id` or `type:external_id`.
+    pub fn object_ref(
+        &self,
+        text: &str,
+        field: &str,
+        needs: &RequiredPermission,
+    ) -> Result<ObjectId, Problem> {
+        let Some((object_type, name)) = text.split_once(':') else {
+            return Err(Problem::invalid_member(
+                "invalid_reference",
+                field,
+                "must have the form `<type>:<id or external id>`, such as `folder:eu`",
+            ));
+        };
+        self.object(object_type, name, needs)
+            .map(|object| object.id)
+            .map_err(|problem| problem.with_field(field))
+    }
+
+    /// Finds the scope that a body or a parameter names: `global`, or an object.
+    pub fn scope_ref(&self, text: &str, field: &str, needs: &RequiredPermission) -> Result<Scope, Problem> {
+        if text == "global" {
+            Ok(Scope::Global)
+        } else {
+            self.object_ref(text, field, needs).map(Scope::Object)
+        }
+    }
+
+    /// Sends a command to the writer. A client that disconnects does not cancel it.
+    pub async fn submit(&self, command: impl Into<Command>, body: Hash) -> Result<Receipt, Problem> {
+        let request = Request::new(self.caller.clone(), command.into(), self.meta(body).await?);
+        Ok(self.app.control.submit(request).await?)
+    }
+
+    /// Returns what is recorded with a command. Every command of a signed-in user calls this last, after its body was
+    /// read. That may take long, so a credential that was revoked in the meantime is refused here.
+    ///
+    /// # Errors
+    /// 401, if the credential is no longer valid; 400 with the header's name, if a header is invalid.
+    pub async fn meta(&self, body: Hash) -> Result<RequestMeta, Problem> {
+        if !self.app.control.accounts().is_still_valid(&self.authenticated).await {
+            return Err(Problem::invalid_token());
+        }
+        Ok(self.context.meta(body)?.with_credential_check(&self.authenticated))
+    }
+
+    /// Returns the same request with a policy that includes this version.
+    pub async fn after_version(&self, version: Offset) -> Result<Self, Problem> {
+        let policy = self.app.control.wait_for_version(version).await?;
+        Ok(self.with_policy(policy, self.app.control.now()))
+    }
+
+    /// Returns the same request with a policy that shows what a command created or changed. If another command has
+    /// deleted that since, this is the policy right after the first command. A repeated request gets the current
+    /// policy.
+    pub async fn after_command(
+        &self,
+        receipt: &Receipt,
+        exists: impl FnOnce(&Policy) -> bool,
+    ) -> Result<Self, Problem> {
+        let after = self.after_version(receipt.last).await?;
+        if receipt.repeated || exists(&after.policy) {
+            return Ok(after);
+        }
+        let historical = self.app.control.as_of_for(self.share, AsOf::Offset(receipt.last)).await?;
+        Ok(self.with_policy(historical.policy, historical.now))
+    }
+}

@@ -1,0 +1,117 @@
+//! Successful responses: their status, body, and headers such as `Policy-Version` and `ETag`.
+
+use crate::{problem::Problem, renamed::WithBothNames};
+use axum::{
+    http::{HeaderValue, StatusCode, header},
+    response::{IntoResponse, Response},
+};
+use charter_events::Offset;
+use serde::Serialize;
+
+/// The header with the policy version that a response was made at.
+pub const POLICY_VERSION: &str = "policy-version";
+
+/// What a handler returns: a response, or the problem that prevented it.
+pub type ApiResult<T> = Result<ApiResponse<T>, Problem>;
+
+/// A successful response; `T` becomes its JSON body.
+pub struct ApiResponse<T> {
+    status: StatusCode,
+    body: Option<T>,
+    version: Offset,
+    etag: Option<Offset>,
+    location: Option<String>,
+    cookies: Vec<HeaderValue>,
+}
+
+impl<T> ApiResponse<T> {
+    /// Responds with status 200.
+    pub const fn ok(version: Offset, body: T) -> Self {
+        Self {
+            status: StatusCode::OK,
+            body: Some(body),
+            version,
+            etag: None,
+            location: None,
+            cookies: Vec::new(),
+        }
+    }
+
+    /// Responds with status 201 and the location of the new resource.
+    pub fn created(version: Offset, location: String, body: T) -> Self {
+        Self { status: StatusCode::CREATED, location: Some(location), ..Self::ok(version, body) }
+    }
+
+    /// Responds with status 202 and the location of the operation, which reports its progress.
+    pub fn accepted(version: Offset, location: String, body: T) -> Self {
+        Self { status: StatusCode::ACCEPTED, location: Some(location), ..Self::ok(version, body) }
+    }
+
+    /// Responds with status 204.
+    pub const fn no_content(version: Offset) -> Self {
+        Self {
+            status: StatusCode::NO_CONTENT,
+            body: None,
+            version,
+            etag: None,
+            location: None,
+            cookies: Vec::new(),
+        }
+    }
+
+    /// Converts the body.
+    pub fn map<U>(self, to: impl FnOnce(T) -> U) -> ApiResponse<U> {
+        let Self { status, body, version, etag, location, cookies } = self;
+        ApiResponse { status, body: body.map(to), version, etag, location, cookies }
+    }
+
+    /// Adds a header that sets or clears a cookie.
+    #[must_use]
+    pub fn cookie(mut self, cookie: Option<HeaderValue>) -> Self {
+        self.cookies.extend(cookie);
+        self
+    }
+
+    /// Adds the version of the resource, which `If-Match` accepts.
+    #[must_use]
+    pub const fn etag(mut self, changed_at: Offset) -> Self {
+        self.etag = Some(changed_at);
+        self
+    }
+}
+
+impl ApiResponse<()> {
+    /// Responds with status 303, which sends a browser to `location`.
+    pub fn see_other(version: Offset, location: String) -> Self {
+        Self { status: StatusCode::SEE_OTHER, location: Some(location), ..Self::no_content(version) }
+    }
+}
+
+impl<T: Serialize> IntoResponse for ApiResponse<T> {
+    fn into_response(self) -> Response {
+        let mut response = match self.body.as_ref().map(|body| serde_json::to_vec(&WithBothNames(body))) {
+            None => self.status.into_response(),
+            Some(Ok(text)) => {
+                (self.status, [(header::CONTENT_TYPE, "application/json")], text).into_response()
+            }
+            Some(Err(error)) => {
+                tracing::error!(%error, "a response can't be written as JSON");
+                return Problem::internal().into_response();
+            }
+        };
+        let headers = response.headers_mut();
+        headers.insert(POLICY_VERSION, HeaderValue::from(self.version.get()));
+        if let Some(version) = self.etag
+            && let Ok(value) = HeaderValue::from_str(&format!("\"{version}\""))
+        {
+            headers.insert(header::ETAG, value);
+        }
+        for cookie in self.cookies {
+            headers.append(header::SET_COOKIE, cookie);
+        }
+        if let Some(value) = self.location.and_then(|path| HeaderValue::from_str(&path).ok()) {
+            headers.insert(header::LOCATION, value);
+        }
+        response
+    }
+}

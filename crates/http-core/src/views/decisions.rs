@@ -1,0 +1,127 @@
+//! Converts decisions of the policy to API responses.
+
+use super::{UserNames, group_ref, scope_ref};
+use crate::request_context::AuthenticatedRequest;
+use charter_api_types as dto;
+use charter_events::PermissionKey;
+use charter_policy::{
+    AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, SubjectKind, Verdict,
+};
+
+const fn to_reason(reason: DecisionReason) -> dto::DecisionReason {
+    match reason {
+        DecisionReason::Administrator => dto::DecisionReason::Administrator,
+        DecisionReason::Grant => dto::DecisionReason::Grant,
+        DecisionReason::NotSet => dto::DecisionReason::NotSet,
+        DecisionReason::InactiveSubject => dto::DecisionReason::InactiveSubject,
+        DecisionReason::UnknownPermission => dto::DecisionReason::UnknownPermission,
+        DecisionReason::TokenTooNarrow => dto::DecisionReason::TokenTooNarrow,
+    }
+}
+
+const fn to_subject_kind(subject: SubjectKind) -> dto::SubjectKind {
+    match subject {
+        SubjectKind::User => dto::SubjectKind::User,
+        SubjectKind::Group => dto::SubjectKind::Group,
+    }
+}
+
+/// Converts allowed, denied or not set.
+pub const fn permission_state(state: EffectiveState) -> dto::PermissionState {
+    match state {
+        EffectiveState::Allowed => dto::PermissionState::Allowed,
+        EffectiveState::Denied => dto::PermissionState::Denied,
+        EffectiveState::NotSet => dto::PermissionState::NotSet,
+    }
+}
+
+/// Converts a decision, without the scope and grants that the caller may not see.
+pub fn decision(request: &AuthenticatedRequest, decision: &Decision) -> dto::Decision {
+    dto::Decision {
+        allowed: decision.allowed(),
+        verdict: match decision.verdict {
+            Verdict::Allow => dto::Verdict::Allow,
+            Verdict::Deny => dto::Verdict::Deny,
+        },
+        reason_code: to_reason(decision.because),
+        scope: decision.scope.map(|scope| scope_ref(request, scope)),
+        subject: decision.subject.map(to_subject_kind),
+        grants: decision.grants.to_vec(),
+        policy_version: decision.version,
+        at: decision.at,
+    }
+}
+
+/// Converts the decision about one permission in a list of all.
+pub fn effective_permission(
+    request: &AuthenticatedRequest,
+    entry: &EffectiveEntry,
+) -> dto::EffectivePermission {
+    dto::EffectivePermission {
+        permission: entry.key.clone(),
+        state: permission_state(entry.state),
+        reason_code: to_reason(entry.decision.because),
+        scope: entry.decision.scope.map(|scope| scope_ref(request, scope)),
+        subject: entry.decision.subject.map(to_subject_kind),
+        grants: entry.decision.grants.to_vec(),
+    }
+}
+
+/// Converts one user in the answer to "who can".
+pub fn allowed_user(
+    request: &AuthenticatedRequest,
+    key: &PermissionKey,
+    user: &AllowedUser,
+    names: &UserNames,
+) -> dto::UserAccess {
+    let token_denies = user.user == request.user && !request.caller.token_allows(key);
+    dto::UserAccess {
+        token_allows: token_denies.then_some(false),
+        user: names.user(user.user),
+        reason_code: to_reason(user.how.because),
+        subject: user.how.subject.map(to_subject_kind),
+        through: user
+            .through
+            .iter()
+            .filter_map(|id| request.policy.group(*id))
+            .map(|g| group_ref(&g))
+            .collect(),
+        grants: user.how.grants.to_vec(),
+    }
+}
+
+/// Describes a decision in one sentence.
+pub fn summary(decision: &dto::Decision, permission: &PermissionKey) -> String {
+    let scope = match &decision.scope {
+        None => String::new(),
+        Some(dto::ScopeRef::Global) => " platform-wide".to_owned(),
+        Some(dto::ScopeRef::Hidden) => " on an object that you can't see".to_owned(),
+        Some(dto::ScopeRef::Object { object }) => {
+            format!(" on `{}:{}`", object.object_type, object.external_id)
+        }
+    };
+    let subject = match decision.subject {
+        Some(dto::SubjectKind::User) => " to the user",
+        Some(dto::SubjectKind::Group) => " to a group of the user",
+        None => "",
+    };
+    let grants = match decision.grants.len() {
+        1 => "1 grant".to_owned(),
+        many => format!("{many} grants"),
+    };
+    match decision.reason_code {
+        dto::DecisionReason::Administrator => {
+            format!("allowed: the user is an administrator for `{permission}` ({grants})")
+        }
+        dto::DecisionReason::Grant => {
+            let state = if decision.allowed { "allowed" } else { "denied" };
+            format!("{state} by {grants}{subject}{scope}")
+        }
+        dto::DecisionReason::NotSet => format!("not set: no grant allows or denies `{permission}` here"),
+        dto::DecisionReason::InactiveSubject => "not set: the user is not active".to_owned(),
+        dto::DecisionReason::UnknownPermission => {
+            format!("not set: the catalog has no permission `{permission}`")
+        }
+        dto::DecisionReason::TokenTooNarrow => format!("not set: your token does not allow `{permission}`"),
+    }
+}

@@ -1,0 +1,200 @@
+//! Evaluates permission checks: resolves the user and the object of a question as far as the caller may know them, and
+//! returns the decision as far as the caller may see it.
+//!
+//! If callers ask about themselves, the permissions of their token apply: a permission that the token does not allow is
+//! denied.
+
+use crate::{problem::Problem, request_context::AuthenticatedRequest};
+use charter_events::{ObjectId, PermissionKey, Scope, UserId};
+use charter_policy::{AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Verdict};
+use smallvec::SmallVec;
+
+/// The user that a question is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct QuestionSubject {
+    /// The user. `None` if no such user exists, and the caller may not know that.
+    pub user: Option<UserId>,
+    /// Whether callers ask about themselves.
+    pub is_caller: bool,
+    /// Whether the caller may know which users exist and whether they are active.
+    pub may_see_accounts: bool,
+}
+
+/// Resolves the user that a question is about. For another user, the caller needs `core.decision.read` at the scope.
+///
+/// # Errors
+/// 403 without that permission. 404 for an unknown user, if the caller may know which users exist.
+pub fn question_subject(
+    request: &AuthenticatedRequest,
+    user: Option<&str>,
+    scope: Scope,
+) -> Result<QuestionSubject, Problem> {
+    let found = match user {
+        None => Some(request.user),
+        Some(text) => request.find_user(text),
+    };
+    if found == Some(request.user) {
+        return Ok(QuestionSubject { user: found, is_caller: true, may_see_accounts: true });
+    }
+    request.require("core.decision.read", scope)?;
+    let may_see_accounts = request.has_core_permission("core.user.read", Scope::Global);
+    match found {
+        None if may_see_accounts => {
+            Err(Problem::no_such("user", user.unwrap_or_default()).with_field("user"))
+        }
+        user => Ok(QuestionSubject { user, is_caller: false, may_see_accounts }),
+    }
+}
+
+/// Requires that a permission key is in the catalog.
+///
+/// # Errors
+/// 422 for an unknown key.
+pub fn require_in_catalog(
+    request: &AuthenticatedRequest,
+    key: &PermissionKey,
+    field: &str,
+) -> Result<(), Problem> {
+    match request.policy.permission(key.as_str()) {
+        Some(_) => Ok(()),
+        None => Err(Problem::from(AccessError::UnknownPermission(key.clone())).with_field(field)),
+    }
+}
+
+/// Resolves the object that a question names, whether or not the caller may know it.
+///
+/// # Errors
+/// 404 if it does not exist. 422 if the text is not a reference.
+pub fn question_object(request: &AuthenticatedRequest, text: &str, field: &str) -> Result<ObjectId, Problem> {
+    if !text.contains(':') {
+        let detail = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
+        return Err(Problem::invalid_member("invalid_reference", field, detail));
+    }
+    let found = request.app.control.resolve_object(&request.policy, text);
+    found.ok_or_else(|| Problem::no_such("object", text).with_field(field))
+}
+
+/// Evaluates whether a user has a permission on an object, or platform-wide.
+///
+/// # Errors
+/// 422 for an unknown key. 404 for an object that does not exist or that the caller may not know. 403 if the caller may
+/// not read decisions about this user. Callers who ask about themselves may know an object if the decision is allow.
+pub fn evaluate(
+    request: &AuthenticatedRequest,
+    user: Option<&str>,
+    permission: &PermissionKey,
+    object: Option<&str>,
+    fields: (&str, &str),
+) -> Result<(QuestionSubject, Scope, Decision), Problem> {
+    require_in_catalog(request, permission, fields.0)?;
+    let Some(text) = object else {
+        let subject = question_subject(request, user, Scope::Global)?;
+        return Ok((subject, Scope::Global, check(request, subject, permission, Scope::Global)));
+    };
+    let id = question_object(request, text, fields.1)?;
+    let (subject, decision) = evaluate_on_object(request, user, permission, id, fields.1)
+        .map_err(|problem| problem.naming(fields.1, "object", text))?;
+    Ok((subject, Scope::Object(id), decision))
+}
+
+/// Like [`evaluate`], for a key that is in the catalog and an object that exists.
+///
+/// # Errors
+/// As [`evaluate`].
+pub fn evaluate_on_object(
+    request: &AuthenticatedRequest,
+    user: Option<&str>,
+    permission: &PermissionKey,
+    object: ObjectId,
+    field: &str,
+) -> Result<(QuestionSubject, Decision), Problem> {
+    let scope = Scope::Object(object);
+    let can_see = request.policy.object(object).is_some_and(|view| request.can_see(&view));
+    let hidden = || Problem::not_found().with_field(field);
+    match question_subject(request, user, scope) {
+        Ok(subject) => {
+            let decision = check(request, subject, permission, scope);
+            let may_know = can_see || (subject.is_caller && decision.allowed());
+            if may_know { Ok((subject, decision)) } else { Err(hidden()) }
+        }
+        Err(problem) => Err(if can_see { problem } else { hidden() }),
+    }
+}
+
+/// Evaluates the permission. If the caller may not know which users exist, the result for an unknown or inactive user
+/// is the same as for a user without grants.
+fn check(
+    request: &AuthenticatedRequest,
+    subject: QuestionSubject,
+    permission: &PermissionKey,
+    scope: Scope,
+) -> Decision {
+    let decision = subject.user.map(|user| request.policy.check(user, permission, scope, request.now));
+    match decision {
+        Some(decision) if subject.is_caller => decision.restricted_to_token(&request.caller, permission),
+        Some(decision) if subject.may_see_accounts || decision.because != DecisionReason::InactiveSubject => {
+            decision
+        }
+        _ => not_set(request),
+    }
+}
+
+/// Returns the decision without the limits of the token, if only these deny the permission.
+pub fn decision_without_token(
+    request: &AuthenticatedRequest,
+    decision: &Decision,
+    permission: &PermissionKey,
+    scope: Scope,
+) -> Option<Decision> {
+    (decision.because == DecisionReason::TokenTooNarrow)
+        .then(|| request.policy.check(request.user, permission, scope, request.now))
+}
+
+/// Returns the decision for a user without grants.
+fn not_set(request: &AuthenticatedRequest) -> Decision {
+    Decision {
+        verdict: Verdict::Deny,
+        because: DecisionReason::NotSet,
+        scope: None,
+        subject: None,
+        grants: SmallVec::new(),
+        version: request.policy.version(),
+        at: request.now,
+    }
+}
+
+/// Returns the state of each permission that a user has at a scope.
+///
+/// # Errors
+/// As [`evaluate`]. Callers who ask about themselves may know an object if they have any permission on it.
+pub fn effective(
+    request: &AuthenticatedRequest,
+    user: Option<&str>,
+    scope: Scope,
+) -> Result<(QuestionSubject, Vec<EffectiveEntry>), Problem> {
+    let can_see = match scope {
+        Scope::Global => true,
+        Scope::Object(id) => request.policy.object(id).is_some_and(|view| request.can_see(&view)),
+    };
+    let hidden = || Problem::not_found().with_field("object");
+    let subject =
+        question_subject(request, user, scope).map_err(|problem| if can_see { problem } else { hidden() })?;
+    let mut entries = request.policy.effective(subject.user.unwrap_or(UNKNOWN_USER), scope, request.now);
+    if subject.is_caller {
+        entries = entries.into_iter().map(|entry| entry.restricted_to_token(&request.caller)).collect();
+    }
+    let allowed = entries.iter().any(|entry| entry.state == EffectiveState::Allowed);
+    let may_know = can_see || (subject.is_caller && allowed);
+    if !may_know {
+        return Err(hidden());
+    }
+    for entry in &mut entries {
+        if !subject.may_see_accounts && entry.decision.because == DecisionReason::InactiveSubject {
+            entry.decision = not_set(request);
+        }
+    }
+    Ok((subject, entries))
+}
+
+/// An id that no user has.
+const UNKNOWN_USER: UserId = UserId::from_u128(0);

@@ -1,0 +1,175 @@
+//! Lists in which the caller needs a permission for each row. Rows are filtered before they are paged, so that neither
+//! the page size nor the cursor reveals rows that the caller can't see.
+
+use super::{can_see_grant_if, evaluate::QuestionSubject};
+use crate::{
+    problem::Problem,
+    request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
+};
+use charter_events::{PermissionKey, RoleId, Scope, Subject};
+use charter_policy::{AccessControl, ContentView, GrantView, ObjectView, Page, Position};
+use std::collections::HashMap;
+
+/// The most rows that are checked for one page. The next page continues after them.
+const SCANNED_ROWS_MAX: usize = 10_000;
+
+type Rows<T> = (Vec<T>, Option<String>);
+
+/// Returns the objects the caller may read, of one type or of all, in order of creation. They are found by the caller's
+/// grants.
+pub fn objects<'a>(
+    request: &'a AuthenticatedRequest,
+    type_name: Option<&str>,
+    page: &PageRequest,
+) -> Rows<ObjectView<'a>> {
+    let at = request.policy.at(request.now);
+    let request_page = Page { after: page.after(), limit: page.limit.saturating_add(1) };
+    let mut rows: Vec<ObjectView<'a>> = Vec::new();
+    for of in request.policy.object_types() {
+        let name = of.definition.name.as_str();
+        if type_name.is_some_and(|type_name| type_name != name) {
+            continue;
+        }
+        // The result is an error if the caller's token doesn't allow the read key. Such a type has no rows.
+        if let Ok(allowed) = at.allowed_objects(&request.caller, &of.definition.read, name, request_page) {
+            rows.extend(allowed.objects.into_iter().filter_map(|id| request.policy.object(id)));
+        }
+    }
+    rows.sort_unstable_by_key(|row| row.position);
+    page.take_page(rows.into_iter(), |row| row.position)
+}
+
+/// Returns whether the user has the permission on all objects of a type, and a page of the objects on which they have
+/// it. For another user, only objects are listed on which the caller may read decisions. For the caller themselves, the
+/// list is empty if their token doesn't allow the key.
+pub fn allowed_objects<'a>(
+    request: &'a AuthenticatedRequest,
+    subject: &QuestionSubject,
+    key: &PermissionKey,
+    of: &str,
+    page: &PageRequest,
+) -> (bool, Vec<ObjectView<'a>>, Option<String>) {
+    let token_allows = !subject.is_caller || request.caller.token_allows(key);
+    let Some(user) = subject.user.filter(|_| token_allows) else { return (false, Vec::new(), None) };
+    let fetch = |after| {
+        let request_page = Page { after, limit: page.limit.saturating_add(1) };
+        request.policy.allowed_objects(user, key, of, request.now, request_page)
+    };
+    let first = fetch(page.after());
+    let all = first.all;
+    let (mut first, mut last) = (Some(first), None);
+    let rows = std::iter::from_fn(|| {
+        let now = match first.take() {
+            Some(first) => first,
+            None => fetch(Some(last.take()?)),
+        };
+        last = now.next;
+        Some(now.objects)
+    });
+    let views = rows.flatten().filter_map(|id| request.policy.object(id));
+    let may_read_decisions = |view: &ObjectView<'a>| {
+        subject.is_caller || request.has_core_permission("core.decision.read", Scope::Object(view.id))
+    };
+    let (views, next) = scan(page, views, |view| view.position, may_read_decisions);
+    (all, views, next)
+}
+
+/// Returns the objects in a folder, or at the top level (`none`), that the caller may read.
+///
+/// # Errors
+/// 404 for a folder that does not exist or that the caller may not know.
+pub fn objects_in<'a>(
+    request: &'a AuthenticatedRequest,
+    parent: &str,
+    type_name: Option<&str>,
+    page: &PageRequest,
+) -> Result<Rows<ObjectView<'a>>, Problem> {
+    let folder = if parent == "none" {
+        None
+    } else {
+        Some(request.object_ref(parent, "parent", &RequiredPermission::None)?)
+    };
+    let reads = |view: &ObjectView<'a>| {
+        let name = view.object_type.as_str();
+        type_name.is_none_or(|type_name| type_name == name)
+            && request
+                .policy
+                .object_type(name)
+                .is_some_and(|of| request.has_permission(&of.definition.read, Scope::Object(view.id)))
+    };
+    Ok(scan(page, request.policy.children_after(folder, page.after()), |view| view.position, reads))
+}
+
+/// The filters of a list of grants.
+#[derive(Default)]
+pub struct GrantFilter {
+    /// Selects the grants to this user or group.
+    pub subject: Option<Subject>,
+    /// Selects the grants on this scope.
+    pub scope: Option<Scope>,
+    /// Selects the grants of this role.
+    pub role: Option<RoleId>,
+}
+
+/// Returns the grants the caller may see, in the order they were issued. The rule is the same as for a single grant.
+pub fn grants<'a>(
+    request: &'a AuthenticatedRequest,
+    filter: &GrantFilter,
+    page: &PageRequest,
+) -> Rows<GrantView<'a>> {
+    let policy = &request.policy;
+    let after = page.after();
+    let candidates: Box<dyn Iterator<Item = GrantView<'a>> + 'a> =
+        match (filter.subject, filter.role, filter.scope) {
+            (Some(subject), _, _) => Box::new(policy.grants_of_after(subject, after)),
+            (None, Some(role), _) => Box::new(policy.grants_of_role_after(role, after)),
+            (None, None, Some(scope)) => {
+                let mut here: Vec<_> = policy
+                    .grants_at(scope)
+                    .filter(|view| after.is_none_or(|after| view.position > after))
+                    .collect();
+                here.sort_unstable_by_key(|view| view.position);
+                Box::new(here.into_iter())
+            }
+            (None, None, None) => Box::new(policy.grants_after(after)),
+        };
+    let mut may_read_grants: HashMap<Scope, bool> = HashMap::new();
+    let fits = |view: &GrantView<'a>| {
+        filter.scope.is_none_or(|scope| view.scope == scope)
+            && filter.role.is_none_or(|role| view.content == ContentView::Role(role))
+            && can_see_grant_if(request, view, |scope| {
+                *may_read_grants
+                    .entry(scope)
+                    .or_insert_with(|| request.has_core_permission("core.grant.read", scope))
+            })
+    };
+    scan(page, candidates, |view| view.position, fits)
+}
+
+/// Returns a page of the rows that match. The number of rows it checks is limited. If the page is not full by then, it
+/// is returned as it is, with a cursor that continues after the last checked row.
+fn scan<T>(
+    page: &PageRequest,
+    rows: impl Iterator<Item = T>,
+    position: impl Fn(&T) -> Position,
+    mut fits: impl FnMut(&T) -> bool,
+) -> Rows<T> {
+    let mut found: Vec<T> = Vec::new();
+    let mut last = None;
+    for (scanned, row) in rows.enumerate() {
+        if scanned == SCANNED_ROWS_MAX {
+            let next = last.map(|last| page.next_cursor(last));
+            return (found, next);
+        }
+        last = Some(position(&row));
+        if !fits(&row) {
+            continue;
+        }
+        if found.len() == page.limit {
+            let next = found.last().map(|row| page.next_cursor(position(row)));
+            return (found, next);
+        }
+        found.push(row);
+    }
+    (found, None)
+}

@@ -1,0 +1,14 @@
+//! Converts views of the policy to API responses. What a caller may see is checked here, next to the conversion.
+
+mod decisions;
+mod evaluate;
+mod lists;
+mod resources;
+
+pub use decisions::{allowed_user, decision, effective_permission, permission_state, summary};
+pub use evaluate::{
+    decision_without_token, effective, evaluate, evaluate_on_object, question_object, question_subject,
+    require_in_catalog,
+};
+pub use lists::{GrantFilter, allowed_objects, grants as list_grants, objects, objects_in};
+pub use resources::*;

@@ -1,0 +1,280 @@
+//! Users, groups, roles, objects and grants in responses, as far as the caller may see them.
+
+use crate::request_context::AuthenticatedRequest;
+use charter_api_types as dto;
+use charter_events::{Effect, GrantId, ObjectType, Profile, Scope, Subject, UserId, names::ANY_TYPE};
+use charter_policy::{
+    AccessControl, ContentView, EffectiveState, GrantView, GroupView, ObjectView, PermissionView, RoleView,
+    UserStatus, UserView,
+};
+use std::collections::HashMap;
+
+/// The profiles of all users in one response, loaded at once.
+#[derive(Debug, Default)]
+pub struct UserNames(HashMap<UserId, Profile>);
+
+impl UserNames {
+    /// Decrypts the names of these users.
+    pub async fn of(request: &AuthenticatedRequest, users: impl IntoIterator<Item = UserId>) -> Self {
+        let mut ids: Vec<UserId> = users.into_iter().collect();
+        ids.sort_unstable();
+        ids.dedup();
+        Self(request.app.control.accounts().profiles(&ids).await)
+    }
+
+    /// Returns a user's names. An erased user has none.
+    pub fn profile(&self, user: UserId) -> Option<&Profile> {
+        self.0.get(&user)
+    }
+
+    /// Names a user in another resource.
+    pub fn user(&self, id: UserId) -> dto::UserRef {
+        let profile = self.profile(id);
+        dto::UserRef {
+            id,
+            username: profile.map(|p| p.username.to_string()),
+            display_name: profile.and_then(|p| p.display_name.as_ref()).map(ToString::to_string),
+        }
+    }
+}
+
+/// Returns a reference to a user that the caller changed. It has no names if the caller may not read users.
+pub async fn user_ref(request: &AuthenticatedRequest, user: UserId) -> dto::UserRef {
+    if request.has_core_permission_now("core.user.read") {
+        return UserNames::of(request, [user]).await.user(user);
+    }
+    UserNames::default().user(user)
+}
+
+/// Returns what callers see who may change a user, but may not read users.
+pub fn user_without_profile(view: &UserView<'_>) -> dto::User {
+    dto::User {
+        id: view.id,
+        kind: view.kind,
+        status: match view.status {
+            UserStatus::Active => dto::UserStatus::Active,
+            UserStatus::Invited => dto::UserStatus::Invited,
+            UserStatus::Suspended => dto::UserStatus::Suspended,
+            UserStatus::AwaitingDeletion => dto::UserStatus::AwaitingDeletion,
+            UserStatus::Erased => dto::UserStatus::Erased,
+        },
+        username: None,
+        display_name: None,
+        email: None,
+        login_name: None,
+        external_id: None,
+        identity: None,
+        has_password: None,
+        administrator: None,
+        created_at: None,
+        erase_at: None,
+        groups: None,
+        set_by: None,
+        changed_at: view.changed_at,
+    }
+}
+
+/// Converts an account together with its profile.
+pub fn user(request: &AuthenticatedRequest, view: &UserView<'_>, names: &UserNames) -> dto::User {
+    let profile = names.profile(view.id);
+    dto::User {
+        username: profile.map(|p| p.username.to_string()),
+        display_name: profile.and_then(|p| p.display_name.as_ref()).map(ToString::to_string),
+        email: profile.and_then(|p| p.email.clone()),
+        login_name: profile.and_then(|p| p.login_name.clone()),
+        external_id: profile.and_then(|p| p.external_id.as_ref()).map(ToString::to_string),
+        identity: profile.and_then(|p| p.identity.clone()).map(Into::into),
+        has_password: Some(view.has_password),
+        administrator: Some(request.policy.is_administrator(view.id, request.now)),
+        created_at: Some(view.created_at),
+        erase_at: view.erase_at,
+        ..user_without_profile(view)
+    }
+}
+
+/// Converts a group.
+pub fn group(view: &GroupView<'_>) -> dto::Group {
+    dto::Group {
+        id: view.id,
+        slug: view.slug.to_string(),
+        name: view.name.to_string(),
+        external_id: view.external_id.map(ToString::to_string),
+        members: view.member_count as u64,
+        changed_at: view.changed_at,
+    }
+}
+
+/// Names a group in another resource.
+pub fn group_ref(view: &GroupView<'_>) -> dto::GroupRef {
+    dto::GroupRef { id: view.id, slug: view.slug.to_string(), name: view.name.to_string() }
+}
+
+/// Converts a role.
+pub fn role(view: &RoleView<'_>) -> dto::Role {
+    dto::Role {
+        id: view.id,
+        slug: view.slug.to_string(),
+        name: view.name.to_string(),
+        scope: view.scope,
+        permissions: view.permissions.to_vec(),
+        seeded: view.seeded,
+        protected: view.seeded.is_some_and(charter_events::SeededRole::is_protected),
+        changed_at: view.changed_at,
+    }
+}
+
+/// Converts an entry of the catalog.
+pub fn permission(view: &PermissionView<'_>) -> dto::Permission {
+    dto::Permission {
+        key: view.key.clone(),
+        description: view.description.to_string(),
+        object_types: view.object_types.to_vec(),
+        deprecated: view.deprecated,
+    }
+}
+
+/// Returns whether a permission can be granted on objects of a type: it lists the type, or `any`. A folder can carry
+/// every permission that applies to objects.
+pub fn applies_to_type(view: &PermissionView<'_>, object_type: &ObjectType) -> bool {
+    let lists = |name: &str| view.object_types.iter().any(|t| t.as_str() == name);
+    lists(object_type.as_str())
+        || lists(ANY_TYPE)
+        || (object_type.is_folder() && !view.object_types.is_empty())
+}
+
+/// Names an object in another resource.
+pub fn object_ref(view: &ObjectView<'_>) -> dto::ObjectRef {
+    dto::ObjectRef {
+        id: view.id,
+        object_type: view.object_type.clone(),
+        external_id: external_id(view),
+        name: view.name.to_string(),
+    }
+}
+
+/// Returns the external id of an object or, without one, its id.
+pub fn external_id(view: &ObjectView<'_>) -> String {
+    view.external_id.map_or_else(|| view.id.to_string(), ToString::to_string)
+}
+
+/// Converts an object, with the permissions that the caller has on it.
+pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &UserNames) -> dto::ObjectRow {
+    let parent =
+        view.parent.and_then(|id| request.policy.object(id)).filter(|parent| request.can_see(parent));
+    let allowed =
+        request.policy.at(request.now).effective(&request.caller, Scope::Object(view.id)).unwrap_or_default();
+    let fits =
+        |key: &str| request.policy.permission(key).is_some_and(|p| applies_to_type(&p, view.object_type));
+    dto::ObjectRow {
+        id: view.id,
+        object_type: view.object_type.clone(),
+        external_id: external_id(view),
+        name: view.name.to_string(),
+        parent: parent.as_ref().map(object_ref),
+        owner: view.owner.map(|owner| names.user(owner)),
+        inherits: view.inherits,
+        permissions: allowed
+            .iter()
+            .filter(|entry| entry.state == EffectiveState::Allowed && fits(entry.key.as_str()))
+            .map(|entry| entry.key.to_string())
+            .collect(),
+        changed_at: view.changed_at,
+    }
+}
+
+/// Converts a scope. An object that the caller may not know becomes `Hidden`.
+pub fn scope_ref(request: &AuthenticatedRequest, scope: Scope) -> dto::ScopeRef {
+    scope_ref_if(request, scope, false)
+}
+
+/// Converts a scope. With `may_see`, its object is shown even if the caller may not know it otherwise.
+fn scope_ref_if(request: &AuthenticatedRequest, scope: Scope, may_see: bool) -> dto::ScopeRef {
+    match scope {
+        Scope::Global => dto::ScopeRef::Global,
+        Scope::Object(id) => {
+            match request.policy.object(id).filter(|object| may_see || request.can_see(object)) {
+                Some(object) => dto::ScopeRef::Object { object: object_ref(&object) },
+                None => dto::ScopeRef::Hidden,
+            }
+        }
+    }
+}
+
+/// Names the user or group of a grant.
+pub fn subject_ref(request: &AuthenticatedRequest, subject: Subject, names: &UserNames) -> dto::SubjectRef {
+    match subject {
+        Subject::User(id) => dto::SubjectRef { user: Some(names.user(id)), group: None },
+        Subject::Group(id) => {
+            dto::SubjectRef { user: None, group: request.policy.group(id).as_ref().map(group_ref) }
+        }
+    }
+}
+
+/// Converts a grant, without the scope if the caller may not see that.
+pub fn grant(request: &AuthenticatedRequest, view: &GrantView<'_>, names: &UserNames) -> dto::Grant {
+    let (role, permissions) = match &view.content {
+        ContentView::Role(id) => {
+            let role = request.policy.role(*id);
+            (
+                role.map(|r| dto::RoleRef { id: r.id, slug: r.slug.to_string(), name: r.name.to_string() }),
+                None,
+            )
+        }
+        ContentView::Keys(keys) => (None, Some(keys.iter().map(|key| (*key).clone()).collect())),
+    };
+    dto::Grant {
+        id: view.id,
+        subject: subject_ref(request, view.subject, names),
+        role,
+        permissions,
+        scope: scope_ref_if(request, view.scope, request.has_core_permission("core.grant.read", view.scope)),
+        effect: view.effect,
+        not_before: view.not_before,
+        expires_at: view.expires_at,
+        affects: view.reach.affects,
+        child_types: view.reach.child_types,
+        active: view.is_active(request.now),
+        owner_grant: view.is_owner_grant,
+        issued_at: view.issued_at,
+        issued_by: view.issued_by.clone(),
+        changed_at: view.changed_at,
+    }
+}
+
+/// Converts several grants, with the names of their subjects.
+pub async fn grants(request: &AuthenticatedRequest, views: &[GrantView<'_>]) -> Vec<dto::Grant> {
+    let names = UserNames::of(request, views.iter().filter_map(|view| as_user(view.subject))).await;
+    views.iter().map(|view| grant(request, view, &names)).collect()
+}
+
+/// Returns the user, unless the subject is a group.
+pub const fn as_user(subject: Subject) -> Option<UserId> {
+    match subject {
+        Subject::User(id) => Some(id),
+        Subject::Group(_) => None,
+    }
+}
+
+/// Returns whether the caller may see a grant: it is their own, or they may read grants at its scope.
+pub fn can_see_grant(request: &AuthenticatedRequest, view: &GrantView<'_>) -> bool {
+    can_see_grant_if(request, view, |scope| request.has_core_permission("core.grant.read", scope))
+}
+
+/// Like [`can_see_grant`], with a function that checks whether the caller may read grants at a scope.
+pub(super) fn can_see_grant_if(
+    request: &AuthenticatedRequest,
+    view: &GrantView<'_>,
+    may_at: impl FnOnce(Scope) -> bool,
+) -> bool {
+    view.subject == Subject::User(request.user) || may_at(view.scope)
+}
+
+/// Parses the id of a grant. Only the hyphenated form is accepted.
+pub fn parse_grant_id(text: &str) -> Option<GrantId> {
+    (text.len() == 36).then(|| text.parse().ok()).flatten()
+}
+
+/// Whether the effect is a deny.
+pub const fn denies(effect: Effect) -> bool {
+    matches!(effect, Effect::Deny)
+}

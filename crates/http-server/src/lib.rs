@@ -1,0 +1,15 @@
+//! Serves a router over HTTP/1.1 and HTTP/2, with TLS, with limits on connections and time, and with an orderly
+//! shutdown. Must not know anything else of Charter.
+
+mod client_ip;
+mod connection_limit;
+mod handshake_timeout;
+mod server;
+mod shutdown;
+mod tls;
+mod write_timeout;
+
+pub use client_ip::{Peer, client_ip};
+pub use server::{CONNECTIONS_MAX, ServerOptions, serve, serve_with};
+pub use shutdown::ShutdownSignal;
+pub use tls::{Tls, TlsError};

@@ -1,0 +1,245 @@
+//! Serves a router on a listener, with HTTP/1.1 and HTTP/2. Limits connections, headers and time, and lets running
+//! requests finish at a shutdown. Only this module knows the HTTP implementation.
+
+use crate::{
+    client_ip::{Peer, WithPeer},
+    connection_limit::ConnectionLimiter,
+    handshake_timeout::HandshakeTimeout,
+    shutdown::ShutdownSignal,
+    tls::Tls,
+    write_timeout::WriteTimeout,
+};
+use axum::{Extension, Router};
+use hyper_util::{
+    rt::{TokioExecutor, TokioIo, TokioTimer},
+    server::{
+        conn::auto,
+        graceful::{GracefulShutdown, Watcher},
+    },
+    service::TowerToHyperService,
+};
+use ipnet::IpNet;
+use std::{future::Future, net::SocketAddr, num::NonZeroUsize, sync::Arc, time::Duration};
+use tokio::{
+    io::{AsyncRead, AsyncWrite},
+    net::TcpListener,
+    sync::{Semaphore, watch},
+};
+
+/// The most connections at once.
+pub const CONNECTIONS_MAX: usize = 4_096;
+/// How long a request's head may take to arrive, in seconds.
+const HEAD_SECONDS_MAX: u64 = 10;
+/// The largest request head, in bytes.
+const HEAD_BYTES_MAX: usize = 32 * 1024;
+/// The most headers of a request.
+const HEADERS_MAX: usize = 100;
+/// The most requests at once on one HTTP/2 connection.
+const STREAMS_MAX: u32 = 128;
+/// How long a client may read nothing of what is sent to it, in seconds.
+const STALL_SECONDS_MAX: u64 = 30;
+/// How long running requests may take to finish when the server stops, in seconds.
+const DRAIN_SECONDS_MAX: u64 = 30;
+/// How long to wait after the system refused to accept a connection, in milliseconds.
+const ACCEPT_PAUSE_MILLISECONDS: u64 = 100;
+
+/// The options of a server.
+#[derive(Debug, Clone, Default)]
+pub struct ServerOptions {
+    /// The certificate and its key. Without them, connections are not encrypted.
+    pub tls: Option<Tls>,
+    /// The most connections of one address, or of one /64 network of IPv6. Further ones are closed at once.
+    pub connections_of_address_max: Option<NonZeroUsize>,
+    /// The proxies whose connections are not counted, because many clients share them.
+    pub trusted_proxies: Vec<IpNet>,
+}
+
+/// Serves until `shutdown` resolves. Then it ends the event streams and lets all other responses finish.
+///
+/// # Errors
+/// None today: if a connection can't be accepted, that is logged and the next one is tried.
+pub async fn serve(
+    listener: TcpListener,
+    router: Router,
+    shutdown: impl Future<Output = ()> + Send,
+) -> std::io::Result<()> {
+    serve_with(listener, ServerOptions::default(), router, shutdown).await
+}
+
+/// Serves like [`serve`], with options.
+///
+/// # Errors
+/// As [`serve`].
+pub async fn serve_with(
+    listener: TcpListener,
+    options: ServerOptions,
+    router: Router,
+    shutdown: impl Future<Output = ()> + Send,
+) -> std::io::Result<()> {
+    serve_with_timeout(listener, options, router, Duration::from_secs(HEAD_SECONDS_MAX), shutdown).await
+}
+
+/// Serves like [`serve_with`], with another time limit for the TLS handshake and for the detection of the protocol.
+async fn serve_with_timeout(
+    listener: TcpListener,
+    options: ServerOptions,
+    router: Router,
+    handshake_time_max: Duration,
+    shutdown: impl Future<Output = ()> + Send,
+) -> std::io::Result<()> {
+    let ServerOptions { tls, connections_of_address_max, trusted_proxies } = options;
+    let connections = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let limiter = ConnectionLimiter::new(connections_of_address_max, trusted_proxies);
+    let refused = metrics::counter!("charter_http_connections_refused_total");
+    // Creates the metric.
+    refused.increment(0);
+    let graceful = GracefulShutdown::new();
+    let (shutdown_sender, shutdown_receiver) = watch::channel(false);
+    let router = router.layer(Extension(ShutdownSignal::new(shutdown_receiver)));
+    let handler = ConnectionHandler { server: Arc::new(builder()), router, handshake_time_max };
+    tokio::pin!(shutdown);
+    loop {
+        let accepted = tokio::select! {
+            () = &mut shutdown => break,
+            accepted = accept(&listener, &connections) => accepted,
+        };
+        let (stream, address, permit) = match accepted {
+            Ok(accepted) => accepted,
+            Err(error) => {
+                tracing::warn!(%error, "a connection could not be accepted");
+                tokio::time::sleep(Duration::from_millis(ACCEPT_PAUSE_MILLISECONDS)).await;
+                continue;
+            }
+        };
+        let Some(address_permit) = limiter.acquire(address.ip()) else {
+            refused.increment(1);
+            tracing::debug!(address = %address.ip(), "a connection was refused: its address has too many");
+            continue;
+        };
+        let stream = WriteTimeout::new(stream, Duration::from_secs(STALL_SECONDS_MAX));
+        let peer = Peer { address, encrypted: tls.is_some() };
+        let (handler, watcher, tls) = (handler.clone(), graceful.watcher(), tls.clone());
+        tokio::spawn(async move {
+            match tls {
+                None => handler.serve(stream, peer, watcher).await,
+                Some(tls) => {
+                    match tokio::time::timeout(handshake_time_max, tls.acceptor().accept(stream)).await {
+                        Ok(Ok(stream)) => handler.serve(stream, peer, watcher).await,
+                        Ok(Err(error)) => tracing::debug!(%error, "a TLS handshake failed"),
+                        Err(_) => tracing::debug!("a TLS handshake took too long"),
+                    }
+                }
+            }
+            drop((address_permit, permit));
+        });
+    }
+    drop(listener);
+    shutdown_sender.send_replace(true);
+    if tokio::time::timeout(Duration::from_secs(DRAIN_SECONDS_MAX), graceful.shutdown()).await.is_err() {
+        tracing::warn!("the server stopped before all requests were finished");
+    }
+    Ok(())
+}
+
+/// Serves one connection. It is cloned for each.
+#[derive(Clone)]
+struct ConnectionHandler {
+    server: Arc<auto::Builder<TokioExecutor>>,
+    router: Router,
+    handshake_time_max: Duration,
+}
+
+impl ConnectionHandler {
+    async fn serve<S>(self, stream: S, peer: Peer, watcher: Watcher)
+    where
+        S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    {
+        let service = TowerToHyperService::new(WithPeer { inner: self.router, peer });
+        let stream = TokioIo::new(HandshakeTimeout::new(stream, self.handshake_time_max));
+        let connection = self.server.serve_connection(stream, service).into_owned();
+        if let Err(error) = watcher.watch(connection).await {
+            tracing::debug!(error = %error, "a connection was interrupted");
+        }
+    }
+}
+
+type Accepted = std::io::Result<(tokio::net::TcpStream, SocketAddr, tokio::sync::OwnedSemaphorePermit)>;
+
+/// Accepts the next connection, once fewer than [`CONNECTIONS_MAX`] are open.
+async fn accept(listener: &TcpListener, connections: &Arc<Semaphore>) -> Accepted {
+    let permit = Arc::clone(connections).acquire_owned().await.map_err(std::io::Error::other)?;
+    let (stream, address) = listener.accept().await?;
+    stream.set_nodelay(true)?;
+    Ok((stream, address, permit))
+}
+
+fn builder() -> auto::Builder<TokioExecutor> {
+    let mut server = auto::Builder::new(TokioExecutor::new());
+    server
+        .http1()
+        .timer(TokioTimer::new())
+        .header_read_timeout(Duration::from_secs(HEAD_SECONDS_MAX))
+        .max_buf_size(HEAD_BYTES_MAX)
+        .max_headers(HEADERS_MAX);
+    server
+        .http2()
+        .timer(TokioTimer::new())
+        .max_concurrent_streams(STREAMS_MAX)
+        .max_header_list_size(HEAD_BYTES_MAX as u32)
+        .keep_alive_interval(Some(Duration::from_secs(HEAD_SECONDS_MAX)))
+        .keep_alive_timeout(Duration::from_secs(HEAD_SECONDS_MAX));
+    server
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use axum::routing::get;
+    use tokio::{
+        io::{AsyncReadExt, AsyncWriteExt},
+        net::TcpStream,
+    };
+
+    const HANDSHAKE_TIME_MAX: Duration = Duration::from_millis(50);
+
+    async fn start_server() -> SocketAddr {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let at = listener.local_addr().unwrap();
+        let router = Router::new().route("/", get(|| async { "fine" }));
+        tokio::spawn(serve_with_timeout(
+            listener,
+            ServerOptions::default(),
+            router,
+            HANDSHAKE_TIME_MAX,
+            std::future::pending(),
+        ));
+        at
+    }
+
+    #[tokio::test]
+    async fn client_without_known_protocol_is_disconnected() {
+        let at = start_server().await;
+        for sent in ["", "P", "PRI * HTTP/2.0\r\n\r\n"] {
+            let mut stream = TcpStream::connect(at).await.unwrap();
+            stream.write_all(sent.as_bytes()).await.unwrap();
+            let mut received = Vec::new();
+            let reading = stream.read_to_end(&mut received);
+            let closed = tokio::time::timeout(Duration::from_secs(5), reading).await;
+            assert!(closed.is_ok(), "{sent:?} keeps its connection");
+        }
+    }
+
+    #[tokio::test]
+    async fn client_with_known_protocol_may_be_idle() {
+        let mut stream = TcpStream::connect(start_server().await).await.unwrap();
+        for _ in 0..2 {
+            stream.write_all(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
+            let mut received = Vec::new();
+            while !received.ends_with(b"fine") {
+                assert_ne!(stream.read_buf(&mut received).await.unwrap(), 0, "closed");
+            }
+            assert!(received.starts_with(b"HTTP/1.1 200 OK"));
+            tokio::time::sleep(HANDSHAKE_TIME_MAX * 3).await;
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Finds out who sent a request, from its bearer secret or its cookie, and counts it in their rate limits.
+
+use axum::http::{HeaderMap, Method, StatusCode, header};
+use charter_authzen as authzen;
+use charter_control::{Authenticated, ClientKey, SESSION_PREFIX};
+use charter_http_core::{
+    app::App,
+    cookies, oidc,
+    problem::Problem,
+    rate_limit::RateLimitStatus,
+    rule::{Gate, PROBE_PATHS, RouteRule},
+};
+use std::net::IpAddr;
+
+/// The routes that return decisions, besides those of AuthZEN.
+const DECISION_PATHS: [&str; 2] = ["/api/v1/check", "/api/v1/check/batch"];
+
+/// Authenticates the caller, unless the route is public, and counts the request in the rate limits.
+pub(super) async fn authenticate_and_limit(
+    app: &App,
+    route: &RouteRule,
+    (method, headers, client_ip): (&Method, &HeaderMap, Option<IpAddr>),
+    is_preview: bool,
+) -> Result<(Option<Authenticated>, RateLimitStatus), Problem> {
+    if route.gate == Gate::Public {
+        // Probes have no rate limit: a busy server is healthy.
+        let rate_limits = match route.path {
+            path if PROBE_PATHS.contains(&path) => RateLimitStatus::default(),
+            path if oidc::PROVIDER_ROUTES.contains(&path) => {
+                app.rate_limiters.check_provider_request(client_ip)?
+            }
+            _ => app.rate_limiters.check_address(client_ip)?,
+        };
+        return Ok((None, rate_limits));
+    }
+    let place =
+        if is_preview { None } else { Some(app.concurrency.admit_lookup(ClientKey::address(client_ip))?) };
+    let authenticated = authenticate(app, method, headers).await;
+    drop(place);
+    let authenticated = match authenticated {
+        Ok(authenticated) => authenticated,
+        // A refused credential counts against the address. Above its limit, the response is 429 instead of 401.
+        Err(problem) if problem.status() == StatusCode::UNAUTHORIZED => {
+            return Err(app.rate_limiters.check_address(client_ip).err().unwrap_or(problem));
+        }
+        Err(problem) => return Err(problem),
+    };
+    // A previewed command is counted with the request that previews it.
+    let rate_limits = if is_preview {
+        RateLimitStatus::default()
+    } else {
+        app.rate_limiters.check_caller(&authenticated, returns_decision(route))?
+    };
+    Ok((Some(authenticated), rate_limits))
+}
+
+/// Whether a route returns a decision, which gateways and services request all the time.
+fn returns_decision(route: &RouteRule) -> bool {
+    authzen::is_evaluation_route(route) || DECISION_PATHS.contains(&route.path)
+}
+
+/// Authenticates the caller. With a header `Authorization` the cookie is ignored, because browsers send cookies by
+/// themselves.
+async fn authenticate(app: &App, method: &Method, headers: &HeaderMap) -> Result<Authenticated, Problem> {
+    let mut values = headers.get_all(header::AUTHORIZATION).iter();
+    let Some(value) = values.next() else { return authenticate_by_cookie(app, method, headers).await };
+    if values.next().is_some() {
+        return Err(Problem::invalid_header("Authorization", "send it only once"));
+    }
+    let text = value.to_str().map_err(|_| Problem::invalid_token())?;
+    let Some((scheme, secret)) = text.split_once(' ') else { return Err(Problem::invalid_token()) };
+    if !scheme.eq_ignore_ascii_case("bearer") {
+        return Err(Problem::unauthenticated());
+    }
+    Ok(app.control.accounts().authenticate(secret.trim()).await?)
+}
+
+/// Authenticates the session of a browser, which must send the request from a page of this installation.
+async fn authenticate_by_cookie(
+    app: &App,
+    method: &Method,
+    headers: &HeaderMap,
+) -> Result<Authenticated, Problem> {
+    let Some(secret) = cookies::read_session(&app.config, headers)? else {
+        return Err(Problem::unauthenticated());
+    };
+    cookies::require_own_site(&app.config, method, headers)?;
+    if !secret.starts_with(SESSION_PREFIX) {
+        return Err(Problem::invalid_token());
+    }
+    Ok(app.control.accounts().authenticate(secret).await?)
+}

@@ -1,0 +1,357 @@
+//! The gate of a route: it determines the caller, the policy version and the parameters, and checks whether the caller
+//! holds the rule's key at any scope. It fails closed. Handlers get these results only from here.
+
+use super::{
+    authenticate::authenticate_and_limit,
+    request::{ClientAddress, LoggedUser},
+};
+use crate::event_stream;
+use axum::{
+    extract::{RawPathParams, Request, State},
+    http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header},
+    middleware::Next,
+    response::{IntoResponse, Response},
+};
+use charter_authzen as authzen;
+use charter_control::{Authenticated, ClientKey, Freshness, PreviewSlot, SESSION_PREFIX};
+use charter_events::{Head, Offset, PermissionKey, Scope, Timestamp, UserId};
+use charter_http_core::{
+    app::App,
+    cookies, oidc,
+    problem::Problem,
+    query_params::Params,
+    rate_limit::RateLimitStatus,
+    request_context::{AuthenticatedRequest, RequestContext, RequiredPermission, core_key, single_header},
+    response::POLICY_VERSION,
+    rule::{Gate, PROBE_PATHS, READ_HISTORY, RouteRule, TypeKey},
+};
+use charter_policy::{AccessControl, AccessError, Policy};
+use charter_scim as scim;
+use charter_store::as_of::{AsOf, InvalidAsOf};
+use std::{
+    net::IpAddr,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+};
+
+/// The query parameter that selects a historical state.
+const AS_OF: &str = "as_of";
+const AS_OF_TIME: HeaderName = HeaderName::from_static("as-of-time");
+const AS_OF_HASH: HeaderName = HeaderName::from_static("as-of-hash");
+const CREDENTIALS_ENDED: HeaderName = HeaderName::from_static("credentials-ended");
+
+type RouteState = (App, &'static RouteRule);
+
+/// Passes a request to its handler, or refuses it.
+pub(crate) async fn authorize(
+    State((app, route)): State<RouteState>,
+    segments: RawPathParams,
+    request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
+    let preview = request.extensions().get::<PreviewSlot>().cloned();
+    if preview.is_some() && !route.writes {
+        return Err(Problem::not_a_command());
+    }
+    let denies_on_error = authzen::is_evaluation_route(route);
+    if !denies_on_error {
+        require_recent_policy(&app, route)?;
+    }
+    let params = Params::parse(request.uri().query(), route.query)?;
+    let client_ip = request.extensions().get::<ClientAddress>().map(|address| address.0);
+    let identified = authenticate_and_limit(
+        &app,
+        route,
+        (request.method(), request.headers(), client_ip),
+        preview.is_some(),
+    )
+    .await;
+    let (share, identified) = match identified {
+        Ok((Some(caller), rate_limits)) => (ClientKey::User(caller.user), Ok((Some(caller), rate_limits))),
+        Err(problem) if !(denies_on_error && problem.is_unavailable()) => return Err(problem),
+        identified => (ClientKey::address(client_ip), identified),
+    };
+    let takes_places = preview.is_none() && !PROBE_PATHS.contains(&route.path);
+    let (mut request, admission) = if takes_places {
+        let (request, admission) = app.concurrency.admit(route, share, request).await?;
+        (request, Some(admission))
+    } else {
+        // A previewed command is part of the request that previews it. Probes always pass: a busy server is healthy.
+        (request, None)
+    };
+    // A decision route responds with a denial instead of an error, to callers who may use it.
+    let (caller, rate_limits) = match (identified, require_recent_policy(&app, route)) {
+        (Ok(identified), Ok(())) => identified,
+        (Err(_), _) | (_, Err(_)) if denies_on_error => return authzen::deny_all(&app, route, request).await,
+        (identified, recent) => {
+            recent?;
+            identified?
+        }
+    };
+    if let (Some(caller), true) = (&caller, admission.as_ref().is_some_and(|admission| admission.waited))
+        && !app.control.accounts().is_still_valid(caller).await
+    {
+        return Err(Problem::invalid_token());
+    }
+    let headers = request.headers().clone();
+    let context = Arc::new(RequestContext {
+        policy: policy(&app, route, &headers, caller.as_ref()).await?,
+        as_of: None,
+        now: app.control.now(),
+        share,
+        client_ip,
+        route,
+        params,
+        path_params: segments.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+        if_match: if_match(&headers, route)?,
+        headers,
+        preview,
+        credentials_ended: Arc::default(),
+        app,
+    });
+    let response = match caller {
+        Some(caller) => run_handler(AuthenticatedRequest::new(context, caller), request, next).await,
+        None => {
+            request.extensions_mut().insert(context);
+            next.run(request).await
+        }
+    };
+    Ok(with_rate_limit_headers(response, &rate_limits))
+}
+
+/// Returns the policy that a request is evaluated against.
+async fn policy(
+    app: &App,
+    route: &RouteRule,
+    headers: &HeaderMap,
+    authenticated: Option<&Authenticated>,
+) -> Result<Arc<Policy>, Problem> {
+    // Only signed-in callers may wait for a version.
+    let Some(authenticated) = authenticated else { return Ok(app.control.policy()) };
+    // The request may name what another server has just created, which must not be reported as missing.
+    if route.writes && !app.control.sync().await {
+        return Err(Problem::overloaded("unavailable", "the database can't be reached: try again later"));
+    }
+    policy_at_version(app, headers, authenticated).await
+}
+
+/// Runs the handler for a signed-in user, if the route's gate lets them pass.
+async fn run_handler(context: AuthenticatedRequest, mut request: Request, next: Next) -> Response {
+    let user = LoggedUser(context.user);
+    let admitted = match context.params.text(AS_OF) {
+        None => require_route_permission(&context).map(|()| context),
+        Some(text) => resolve_as_of(&context, text).await,
+    };
+    let mut response = match admitted {
+        Ok(context) => {
+            let as_of = context.as_of.map(|head| (head, context.now));
+            let credentials_ended = Arc::clone(&context.credentials_ended);
+            let (path_params, route) = (context.path_params.clone(), context.route);
+            request.extensions_mut().insert(context);
+            let mut response = name_missing_resource(next.run(request).await, &path_params, route);
+            add_as_of_headers(&mut response, as_of);
+            add_credentials_ended_header(&mut response, &credentials_ended);
+            response
+        }
+        Err(problem) => problem.into_response(),
+    };
+    response.extensions_mut().insert(user);
+    response
+}
+
+/// What a path names with its first variable segment. Objects are not here: their look-up names them.
+const NAMED_BY_PATH: [(&str, &str); 8] = [
+    ("/api/v1/users/{id}", "user"),
+    ("/api/v1/groups/{id}", "group"),
+    ("/api/v1/roles/{id}", "role"),
+    ("/api/v1/grants/{id}", "grant"),
+    ("/api/v1/invitations/{id}", "invited user"),
+    ("/api/v1/operations/{id}", "operation"),
+    ("/scim/v2/Users/{id}", "user"),
+    ("/scim/v2/Groups/{id}", "group"),
+];
+
+/// Repeats in a 404 response the name that the path has for the resource. It depends only on the request, so the text
+/// is the same for a resource that does not exist and one that the caller may not see.
+fn name_missing_resource(response: Response, params: &[(String, String)], route: &RouteRule) -> Response {
+    let is_unnamed = response.extensions().get::<Problem>().is_some_and(Problem::is_unnamed_not_found);
+    // The path of a token also names its user, and either may be missing.
+    if !is_unnamed || route.path.ends_with("{token}") {
+        return response;
+    }
+    let named = NAMED_BY_PATH.iter().find(|(path, _)| route.path.starts_with(path));
+    match (named, params.first()) {
+        (Some((_, kind)), Some((_, name))) => Problem::no_such(kind, name).into_response(),
+        _ => response,
+    }
+}
+
+fn with_rate_limit_headers(mut response: Response, rate_limits: &RateLimitStatus) -> Response {
+    rate_limits.write_headers(response.headers_mut());
+    response
+}
+
+/// Refuses a request when the policy is too old: later revocations are not known here. Public routes and metrics are
+/// served all the same.
+fn require_recent_policy(app: &App, route: &RouteRule) -> Result<(), Problem> {
+    let accepts_stale_policy = route.gate == Gate::Public || route.path == "/metrics";
+    match app.control.freshness() {
+        Freshness::TooStale { .. } if !accepts_stale_policy => Err(Problem::unavailable()),
+        _ => Ok(()),
+    }
+}
+
+/// Returns the policy at the version that the request requires, or the newest one. The credential is checked again
+/// after the wait, because it may have been revoked in the meantime.
+async fn policy_at_version(
+    app: &App,
+    headers: &HeaderMap,
+    authenticated: &Authenticated,
+) -> Result<Arc<Policy>, Problem> {
+    let Some(version) = parse_offset_header(headers, "policy-version-min")? else {
+        return Ok(app.control.policy());
+    };
+    let policy = app.control.wait_for_version(version).await?;
+    if app.control.accounts().is_still_valid(authenticated).await {
+        Ok(policy)
+    } else {
+        Err(Problem::invalid_token())
+    }
+}
+
+/// Returns the request for the historical state that `as_of` selects. The caller must be allowed to read the whole log
+/// now, from which they could compute that state themselves. They could not decrypt what is encrypted in the log, so a
+/// user's profile needs a current permission (`users::get`). Loading the state may take long, so the caller is checked
+/// again afterwards.
+async fn resolve_as_of(request: &AuthenticatedRequest, text: &str) -> Result<AuthenticatedRequest, Problem> {
+    let as_of: AsOf =
+        text.parse().map_err(|error: InvalidAsOf| Problem::invalid_parameter(AS_OF, error.to_string()))?;
+    let control = &request.app.control;
+    let check_access = |policy: &Policy| {
+        policy.at(control.now()).require(&request.caller, &core_key(READ_HISTORY)?, Scope::Global)?;
+        Ok::<_, Problem>(())
+    };
+    check_access(&request.policy)?;
+    let historical = control.as_of_for(request.share, as_of).await?;
+    check_access(&control.policy())?;
+    if control.accounts().is_still_valid(&request.authenticated).await {
+        Ok(request.with_historical_policy(historical))
+    } else {
+        Err(Problem::invalid_token())
+    }
+}
+
+/// Adds the time that a historical state was evaluated at, and the hash of its last event.
+fn add_as_of_headers(response: &mut Response, as_of: Option<(Head, Timestamp)>) {
+    let Some((head, now)) = as_of else { return };
+    let headers = response.headers_mut();
+    headers.insert(POLICY_VERSION, HeaderValue::from(head.offset.get()));
+    for (name, text) in [(AS_OF_TIME, now.to_string()), (AS_OF_HASH, head.hash.to_string())] {
+        if let Ok(value) = HeaderValue::from_str(&text) {
+            headers.insert(name, value);
+        }
+    }
+}
+
+/// Reports how many tokens and passwords ended with the command, for callers who granted a permission without a
+/// preview.
+fn add_credentials_ended_header(response: &mut Response, credentials_ended: &AtomicUsize) {
+    let ended = credentials_ended.load(Ordering::Relaxed);
+    if ended > 0 && response.status().is_success() {
+        response.headers_mut().insert(CREDENTIALS_ENDED, HeaderValue::from(ended));
+    }
+}
+
+/// Refuses unless the caller holds the rule's key at some scope.
+fn require_route_permission(request: &AuthenticatedRequest) -> Result<(), Problem> {
+    match request.route.gate {
+        Gate::Public | Gate::SignedIn => Ok(()),
+        Gate::Key(key) => require_anywhere(request, &core_key(key)?),
+        Gate::TypeKey(which) => match request.find_path_param("type") {
+            Some(name) => match request.policy.object_type(name) {
+                Some(object_type) => match require_anywhere(request, type_key(&object_type, which)) {
+                    Ok(()) => Ok(()),
+                    // A caller who may see the object may also learn which key they lack: the use case reports it.
+                    Err(_) => request.path_object(&RequiredPermission::None).map(drop),
+                },
+                None => request.path_object(&RequiredPermission::None).map(drop),
+            },
+            None => require_for_any_type(request, which),
+        },
+    }
+}
+
+fn type_key<'a>(object_type: &charter_policy::ObjectTypeView<'a>, which: TypeKey) -> &'a PermissionKey {
+    match which {
+        TypeKey::Read => &object_type.definition.read,
+        TypeKey::Create => &object_type.definition.create,
+        TypeKey::Manage => &object_type.definition.manage,
+    }
+}
+
+fn require_for_any_type(request: &AuthenticatedRequest, which: TypeKey) -> Result<(), Problem> {
+    let policy: &Policy = &request.policy;
+    let mut missing = None;
+    for object_type in policy.object_types() {
+        match require_anywhere(request, type_key(&object_type, which)) {
+            Ok(()) => return Ok(()),
+            // The refusal names the key of core's folders. Other types are not revealed to callers without access.
+            Err(problem) if object_type.namespace.is_core() => {
+                let action = match which {
+                    TypeKey::Read => "see",
+                    TypeKey::Create => "create",
+                    TypeKey::Manage => "manage",
+                };
+                missing = Some(problem.for_any_type(action));
+            }
+            Err(_) => {}
+        }
+    }
+    Err(missing.unwrap_or_else(Problem::not_found))
+}
+
+fn require_anywhere(request: &AuthenticatedRequest, key: &PermissionKey) -> Result<(), Problem> {
+    if !request.caller.token_allows(key) {
+        return Err(AccessError::TokenTooNarrow { permission: key.clone() }.into());
+    }
+    if request.policy.allows_anywhere(request.user, key, request.now) {
+        Ok(())
+    } else {
+        Err(Problem::forbidden(key.as_str()))
+    }
+}
+
+/// Parses a header that holds an offset.
+fn parse_offset_header(headers: &HeaderMap, name: &'static str) -> Result<Option<Offset>, Problem> {
+    let Some(value) = single_header(headers, name)? else { return Ok(None) };
+    let number = value.to_str().ok().filter(|text| text.bytes().all(|b| b.is_ascii_digit()));
+    match number.and_then(|text| text.parse().ok()).and_then(Offset::new) {
+        Some(offset) => Ok(Some(offset)),
+        None => Err(Problem::invalid_header(name, "must be the offset of an event, such as `42`")),
+    }
+}
+
+/// Returns the version that a change depends on: an `ETag` of this API, or none for `*`.
+fn if_match(headers: &HeaderMap, route: &RouteRule) -> Result<Option<Offset>, Problem> {
+    let mut values = headers.get_all(header::IF_MATCH).iter();
+    let Some(value) = values.next() else {
+        return if route.if_match { Err(Problem::precondition_required()) } else { Ok(None) };
+    };
+    let wrong = || Problem::invalid_header("If-Match", "must be one `ETag` of this API, in quotes, or `*`");
+    let text = value.to_str().map_err(|_| wrong())?.trim();
+    if values.next().is_some() {
+        return Err(wrong());
+    }
+    if text == "*" {
+        return Ok(None);
+    }
+    let text = if scim::is_path(route.path) { scim::comparable_etag(text) } else { text.to_owned() };
+    let number = text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).ok_or_else(wrong)?;
+    if number.is_empty() || !number.bytes().all(|b| b.is_ascii_digit()) {
+        return Err(wrong());
+    }
+    // An `ETag` that is too large was never issued, so it differs from the current one.
+    Ok(Some(number.parse().ok().and_then(Offset::new).unwrap_or(Offset::MAX)))
+}

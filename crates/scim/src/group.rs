@@ -1,0 +1,269 @@
+//! Groups as SCIM resources: their JSON, the values that filters see, and the changes that a message requests.
+
+use crate::{
+    attribute_selection::AttributeSelection,
+    error::{ErrorType, bad_request},
+    filter::{Field, Filter, ListAttribute},
+    filter_eval::{AttributeValue, Filterable, matches},
+    json_object::{self, JsonObject},
+    response, user,
+    user_update::{self, PatchOp},
+};
+use charter_control::{GroupChange, MemberChange, NewGroup, is_in_directory};
+use charter_events::{DisplayName, UserId};
+use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
+use charter_policy::{GroupView, Policy};
+use serde_json::{Map, Value, json};
+use std::collections::BTreeSet;
+
+/// The schema of the SCIM group.
+pub(crate) const SCHEMA: &str = "urn:ietf:params:scim:schemas:core:2.0:Group";
+/// The type of every member. Groups do not nest.
+const USER: &str = "User";
+/// Attributes that only the server sets.
+const READ_ONLY: [&str; 2] = ["id", "meta"];
+
+/// A group, with the policy that its members come from.
+pub(crate) struct GroupResource<'a> {
+    pub(crate) view: GroupView<'a>,
+    pub(crate) policy: &'a Policy,
+}
+
+pub(crate) fn location(id: impl std::fmt::Display) -> String {
+    format!("{}/Groups/{id}", super::ROOT)
+}
+
+impl<'a> GroupResource<'a> {
+    /// Returns the members that SCIM shows: active, invited and suspended persons.
+    fn visible_members(&self) -> impl Iterator<Item = UserId> + use<'a> {
+        let policy = self.policy;
+        policy
+            .members(self.view.id)
+            .filter(move |user| policy.user(*user).is_some_and(|user| is_in_directory(&user)))
+    }
+
+    pub(crate) fn etag(&self) -> String {
+        response::etag(self.view.changed_at, None)
+    }
+
+    /// Returns the selected attributes as JSON. The members are only collected if they are selected.
+    pub(crate) fn to_json(&self, attributes: &AttributeSelection) -> Value {
+        let mut group = Map::new();
+        let id = self.view.id.to_string();
+        group.insert("schemas".to_owned(), json!([SCHEMA]));
+        group.insert("id".to_owned(), id.clone().into());
+        group.insert("displayName".to_owned(), self.view.name.to_string().into());
+        if let Some(external) = self.view.external_id {
+            group.insert("externalId".to_owned(), external.to_string().into());
+        }
+        if attributes.includes("members") {
+            let member = |user: UserId| {
+                let user = user.to_string();
+                json!({"value": user, "$ref": user::location(&user), "type": USER})
+            };
+            let members: Vec<Value> = self.visible_members().map(member).collect();
+            if !members.is_empty() {
+                group.insert("members".to_owned(), members.into());
+            }
+        }
+        let meta = json!({"resourceType": "Group", "location": location(&id), "version": self.etag()});
+        group.insert("meta".to_owned(), meta);
+        attributes.apply(Value::Object(group))
+    }
+}
+
+impl Filterable for GroupResource<'_> {
+    fn values(&self, field: Field) -> Vec<AttributeValue<'_>> {
+        match field {
+            Field::Id => vec![AttributeValue::text(self.view.id.to_string())],
+            Field::DisplayName => vec![AttributeValue::text(self.view.name.as_str())],
+            Field::ExternalId => {
+                self.view.external_id.map(|id| AttributeValue::text(id.as_str())).into_iter().collect()
+            }
+            Field::ResourceType => vec![AttributeValue::text("Group")],
+            Field::Members => {
+                self.visible_members().map(|user| AttributeValue::text(user.to_string())).collect()
+            }
+            Field::MembersType => {
+                self.visible_members().take(1).map(|_| AttributeValue::text(USER)).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn has_element(&self, elements: ListAttribute, of: &Filter) -> bool {
+        elements == ListAttribute::Members && self.visible_members().any(|user| matches(of, &Member(user)))
+    }
+}
+
+/// A member of a group, as an element of `members`.
+struct Member(UserId);
+
+impl Filterable for Member {
+    fn values(&self, field: Field) -> Vec<AttributeValue<'_>> {
+        match field {
+            Field::Members => vec![AttributeValue::text(self.0.to_string())],
+            Field::MembersType => vec![AttributeValue::text(USER)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn has_element(&self, _: ListAttribute, _: &Filter) -> bool {
+        false
+    }
+}
+
+/// The changes to a group that a message requests.
+#[derive(Debug, Default)]
+pub(crate) struct GroupUpdate {
+    display_name: Option<String>,
+    external_id: Option<Option<String>>,
+    members: MemberChange,
+}
+
+impl GroupUpdate {
+    /// Reads the whole group from a message. Without `members` they stay as they are; an empty list removes all.
+    ///
+    /// # Errors
+    /// `invalidSyntax` for an unknown attribute, `invalidValue` for an invalid value.
+    pub(crate) fn from_message(
+        request: &AuthenticatedRequest,
+        mut message: JsonObject,
+    ) -> Result<Self, Problem> {
+        json_object::require_schema(&mut message, SCHEMA)?;
+        let mut update = Self { external_id: Some(None), ..Self::default() };
+        for (name, value) in message.into_rest() {
+            let ignored =
+                READ_ONLY.contains(&name.as_str()) || name.starts_with(user_update::EXTENSION_PREFIX);
+            if !ignored && !update.apply(request, None, &name, (None, None), PatchOp::Replace(value))? {
+                let detail = format!("unknown attribute `{}`", json_object::printable(&name));
+                return Err(bad_request(ErrorType::Syntax, detail));
+            }
+        }
+        if update.display_name.is_none() {
+            return Err(bad_request(ErrorType::Value, "`displayName` is required"));
+        }
+        Ok(update)
+    }
+
+    /// Applies an operation to an attribute. Returns `false` if the attribute is unknown. `resource` is the current
+    /// group, if it exists.
+    pub(crate) fn apply(
+        &mut self,
+        request: &AuthenticatedRequest,
+        resource: Option<&GroupResource<'_>>,
+        name: &str,
+        (filter, part): (Option<&Filter>, Option<&str>),
+        op: PatchOp,
+    ) -> Result<bool, Problem> {
+        if READ_ONLY.contains(&name) {
+            return Err(bad_request(ErrorType::Mutability, format!("`{name}` can't be changed")));
+        }
+        match (name, part) {
+            ("displayname", None) => {
+                let name = json_object::string("displayName", op.into_value())?;
+                let required = || bad_request(ErrorType::Mutability, "`displayName` can't be removed");
+                self.display_name = Some(name.ok_or_else(required)?);
+            }
+            ("externalid", None) => {
+                self.external_id = Some(json_object::string("externalId", op.into_value())?)
+            }
+            ("members", None) => self.set_members(request, resource, filter, op)?,
+            ("members", Some(part)) => return Err(user_update::unknown_sub_attribute("members", part)),
+            (name, _) => return Ok(name == "schemas"),
+        }
+        Ok(true)
+    }
+
+    fn set_members(
+        &mut self,
+        request: &AuthenticatedRequest,
+        resource: Option<&GroupResource<'_>>,
+        filter: Option<&Filter>,
+        op: PatchOp,
+    ) -> Result<(), Problem> {
+        match (filter, op) {
+            (None, PatchOp::Add(value)) => self.members.add(member_ids(request, value)?),
+            (None, PatchOp::Replace(value)) => {
+                self.members = MemberChange::Replace(member_ids(request, value)?)
+            }
+            (None, PatchOp::Remove) => self.members = MemberChange::Replace(BTreeSet::new()),
+            (None, PatchOp::RemoveValues(value)) => self.members.remove(parse_ids(value)?),
+            (Some(filter), PatchOp::Remove | PatchOp::RemoveValues(_)) => {
+                let mut matching: BTreeSet<UserId> = resource
+                    .into_iter()
+                    .flat_map(GroupResource::visible_members)
+                    .filter(|user| matches(filter, &Member(*user)))
+                    .collect();
+                // Users that an earlier operation of this patch added are members too.
+                matching.extend(self.members.added().filter(|user| matches(filter, &Member(*user))));
+                self.members.remove(matching);
+            }
+            (Some(_), PatchOp::Add(_) | PatchOp::Replace(_)) => {
+                return Err(bad_request(ErrorType::Path, "members can be added and removed, not changed"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the group to create.
+    ///
+    /// # Errors
+    /// `invalidValue`.
+    pub(crate) fn into_group(self) -> Result<NewGroup, Problem> {
+        let name = json_object::parse("displayName", self.display_name.as_deref())?;
+        Ok(NewGroup {
+            name: name.ok_or_else(|| bad_request(ErrorType::Value, "`displayName` is required"))?,
+            external_id: json_object::parse("externalId", self.external_id.flatten().as_deref())?,
+            members: self.members.added().collect(),
+        })
+    }
+
+    /// Returns the change to an existing group.
+    ///
+    /// # Errors
+    /// `invalidValue`.
+    pub(crate) fn into_change(self) -> Result<GroupChange, Problem> {
+        let external_id = self.external_id.map(|id| json_object::parse("externalId", id.as_deref()));
+        Ok(GroupChange {
+            name: json_object::parse::<DisplayName>("displayName", self.display_name.as_deref())?,
+            external_id: external_id.transpose()?,
+            members: self.members,
+            expected_version: None,
+        })
+    }
+}
+
+/// Returns the ids of the members that a message names. All of them must be visible to SCIM.
+fn member_ids(request: &AuthenticatedRequest, value: Value) -> Result<BTreeSet<UserId>, Problem> {
+    let ids = parse_ids(value)?;
+    let known = |user: &UserId| request.policy.user(*user).is_some_and(|user| is_in_directory(&user));
+    match ids.iter().find(|user| !known(user)) {
+        None => Ok(ids),
+        Some(user) => Err(bad_request(ErrorType::Value, format!("there is no user {user}"))),
+    }
+}
+
+fn parse_ids(value: Value) -> Result<BTreeSet<UserId>, Problem> {
+    let id = |value| {
+        let mut entry = json_object::object("members", value)?;
+        let kind =
+            entry.take("type").map(|value| json_object::string("members.type", value)).transpose()?.flatten();
+        if kind.is_some_and(|kind| !kind.eq_ignore_ascii_case(USER)) {
+            return Err(bad_request(ErrorType::Value, "members must be users: a group can't contain groups"));
+        }
+        let id = entry
+            .take("value")
+            .map(|value| json_object::string("members.value", value))
+            .transpose()?
+            .flatten();
+        let id = id.and_then(|text| exact_id(&text)).map(UserId::new);
+        id.ok_or_else(|| bad_request(ErrorType::Value, "a member's `value` must be the id of a user"))
+    };
+    json_object::into_list(value).into_iter().map(id).collect()
+}
+
+/// Parses an id. Only the form that the server itself writes is accepted, because SCIM compares ids exactly.
+pub(crate) fn exact_id(text: &str) -> Option<uuid::Uuid> {
+    uuid::Uuid::try_parse(text).ok().filter(|id| id.to_string() == text)
+}

@@ -1,0 +1,177 @@
+//! The handlers of `/Groups`.
+
+use crate::{
+    attribute_selection::AttributeSelection,
+    error::{ErrorType, bad_request},
+    filter::ResourceType,
+    group::{self, GroupResource, GroupUpdate, exact_id},
+    json_object::JsonObject,
+    list,
+    list_request::ListRequest,
+    patch,
+    response::{ScimResponse, ScimResult},
+    users::require_unchanged,
+};
+use charter_api_types as dto;
+use charter_commands::DeleteGroup;
+use charter_control::GroupChange;
+use charter_events::{GroupId, Hash, Scope};
+use charter_http_core::{
+    body::{NoBody, ScimBody},
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+};
+use charter_policy::GroupView;
+
+const READ: &str = "core.group.read";
+
+/// Lists groups.
+///
+/// Without `sortBy`, the oldest group comes first.
+#[utoipa::path(get, path = "/scim/v2/Groups", operation_id = "scim_list_groups", tag = "scim",
+    responses((status = 200, description = "One page of groups", body = dto::ScimList,
+        content_type = "application/scim+json")))]
+pub async fn list(request: AuthenticatedRequest) -> ScimResult {
+    request.require(READ, Scope::Global)?;
+    list::respond(&request, &[ResourceType::Group], &ListRequest::from_query(&request)?).await
+}
+
+/// Searches for groups, with the parameters in the body.
+#[utoipa::path(post, path = "/scim/v2/Groups/.search", operation_id = "scim_search_groups", tag = "scim",
+    request_body(content = dto::ScimSearch, content_type = "application/scim+json"),
+    responses((status = 200, description = "One page of groups", body = dto::ScimList,
+        content_type = "application/scim+json")))]
+pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
+    request.require(READ, Scope::Global)?;
+    list::respond(
+        &request,
+        &[ResourceType::Group],
+        &ListRequest::from_body(JsonObject::new(message.members)?)?,
+    )
+    .await
+}
+
+/// Creates a group with its members.
+///
+/// If one part fails, nothing is changed.
+#[utoipa::path(post, path = "/scim/v2/Groups", operation_id = "scim_create_group", tag = "scim",
+    request_body(content = dto::ScimGroup, content_type = "application/scim+json"),
+    responses((status = 201, description = "The new group", body = dto::ScimGroup,
+        content_type = "application/scim+json")))]
+pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
+    request.require("core.group.create", Scope::Global)?;
+    request.require(READ, Scope::Global)?;
+    let attributes = attributes(&request)?;
+    let new = GroupUpdate::from_message(&request, JsonObject::new(message.members)?)?.into_group()?;
+    let meta = request.meta(message.hash).await?;
+    let receipt = request.app.control.accounts().provision_group(request.caller.clone(), new, meta).await?;
+    let id = GroupId::new(receipt.created.ok_or_else(Problem::internal)?);
+    let response = group_response(&request.after_version(receipt.last).await?, id, &attributes)?;
+    Ok(response.created(group::location(id)))
+}
+
+/// Returns a group.
+#[utoipa::path(get, path = "/scim/v2/Groups/{id}", operation_id = "scim_get_group", tag = "scim",
+    params(("id" = String, Path, description = "The group's id")),
+    responses((status = 200, description = "The group", body = dto::ScimGroup,
+        content_type = "application/scim+json"),
+        (status = 304, description = "The group has not changed since the version in `If-None-Match`")))]
+pub async fn get(request: AuthenticatedRequest) -> ScimResult {
+    let view = path_group(&request, READ)?;
+    Ok(group_response(&request, view.id, &attributes(&request)?)?.or_not_modified(&request.headers))
+}
+
+/// Replaces a group.
+///
+/// If `members` is absent, the members stay; an empty list removes them all. If one part fails, nothing is changed.
+#[utoipa::path(put, path = "/scim/v2/Groups/{id}", operation_id = "scim_replace_group", tag = "scim",
+    params(("id" = String, Path, description = "The group's id")),
+    request_body(content = dto::ScimGroup, content_type = "application/scim+json"),
+    responses((status = 200, description = "The changed group", body = dto::ScimGroup,
+        content_type = "application/scim+json")))]
+pub async fn replace(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
+    let view = editable(&request)?;
+    let update = GroupUpdate::from_message(&request, JsonObject::new(message.members)?)?;
+    change(&request, &view, update.into_change()?, message.hash).await
+}
+
+/// Changes a group and its members.
+///
+/// If one operation fails, nothing is changed.
+#[utoipa::path(patch, path = "/scim/v2/Groups/{id}", operation_id = "scim_patch_group", tag = "scim",
+    params(("id" = String, Path, description = "The group's id")),
+    request_body(content = dto::ScimPatch, content_type = "application/scim+json"),
+    responses((status = 200, description = "The changed group", body = dto::ScimGroup,
+        content_type = "application/scim+json")))]
+pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
+    let view = editable(&request)?;
+    let resource = GroupResource { view, policy: &request.policy };
+    let mut update = GroupUpdate::default();
+    for operation in patch::operations(ResourceType::Group, JsonObject::new(message.members)?)? {
+        let which = (operation.filter.as_ref(), operation.part.as_deref());
+        if !update.apply(&request, Some(&resource), &operation.name, which, operation.op)? {
+            let detail = format!("unknown attribute `{}`", super::json_object::printable(&operation.name));
+            return Err(bad_request(ErrorType::Path, detail));
+        }
+    }
+    change(&request, &view, update.into_change()?, message.hash).await
+}
+
+/// Deletes a group, with its memberships and grants.
+#[utoipa::path(delete, path = "/scim/v2/Groups/{id}", operation_id = "scim_delete_group", tag = "scim",
+    params(("id" = String, Path, description = "The group's id")),
+    responses((status = 204, description = "The group was deleted")))]
+pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {
+    let group = path_group(&request, "core.group.delete")?.id;
+    let receipt = request.submit(DeleteGroup { group }, body.hash).await?;
+    Ok(ScimResponse::done(receipt.last))
+}
+
+fn attributes(request: &AuthenticatedRequest) -> Result<AttributeSelection, Problem> {
+    AttributeSelection::new(request.params.text("attributes"), request.params.text("excludedAttributes"))
+}
+
+/// Returns the group of the path. Without the permission the result is 403, whether or not the group exists.
+fn path_group<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<GroupView<'a>, Problem> {
+    request.require(key, Scope::Global)?;
+    let id = exact_id(request.path_param("id")).map(GroupId::new);
+    id.and_then(|id| request.policy.group(id)).ok_or_else(Problem::not_found)
+}
+
+/// Returns the group of the path for a change. The response contains the group, so reading it must be allowed too.
+fn editable(request: &AuthenticatedRequest) -> Result<GroupView<'_>, Problem> {
+    request.require("core.group.manage", Scope::Global)?;
+    path_group(request, READ)
+}
+
+async fn change(
+    request: &AuthenticatedRequest,
+    view: &GroupView<'_>,
+    change: GroupChange,
+    body: Hash,
+) -> ScimResult {
+    let attributes = attributes(request)?;
+    let group = view.id;
+    let mut meta = request.meta(body).await?;
+    // The expected version applies to the change as a whole, not to each of its commands.
+    meta.if_match = None;
+    let change = GroupChange { expected_version: request.if_match, ..change };
+    match request.app.control.accounts().change_group(request.caller.clone(), group, change, meta).await? {
+        Some(receipt) => group_response(&request.after_version(receipt.last).await?, group, &attributes),
+        None => {
+            require_unchanged(request, view.changed_at)?;
+            group_response(request, group, &attributes)
+        }
+    }
+}
+
+/// Responds with a group as it is at the request's policy version.
+fn group_response(
+    request: &AuthenticatedRequest,
+    id: GroupId,
+    attributes: &AttributeSelection,
+) -> ScimResult {
+    let view = request.policy.group(id).ok_or_else(Problem::not_found)?;
+    let resource = GroupResource { view, policy: &request.policy };
+    Ok(ScimResponse::ok(request.policy.version(), resource.to_json(attributes)).with_etag(resource.etag()))
+}

@@ -1,0 +1,153 @@
+//! Parses patches (RFC 7644, 3.5.2) into a list of operations, each on one attribute. The resource types apply them
+//! (`UserUpdate`, `GroupUpdate`), and all operations together result in one change.
+
+use crate::{
+    error::{ErrorType, bad_request},
+    filter::{Filter, Parser, ResourceType},
+    json_object::{self, JsonObject},
+    user_update::{self, EXTENSION_PREFIX, PatchOp},
+};
+use charter_http_core::problem::Problem;
+use serde_json::Value;
+
+/// The schema of a patch message.
+const SCHEMA: &str = "urn:ietf:params:scim:api:messages:2.0:PatchOp";
+/// The most operations of one patch.
+const OPERATIONS_MAX: usize = 1_000;
+
+/// One operation of a patch.
+#[derive(Debug)]
+pub(crate) struct Operation {
+    /// The name of the attribute, in lower case.
+    pub(crate) name: String,
+    /// Selects values of a multi-valued attribute.
+    pub(crate) filter: Option<Filter>,
+    /// The name of the sub-attribute, in lower case.
+    pub(crate) part: Option<String>,
+    pub(crate) op: PatchOp,
+}
+
+/// Parses the operations of a message. Operations on schema extensions are ignored, because no extension is stored.
+///
+/// # Errors
+/// `invalidSyntax`, `invalidPath`, `invalidValue`, `noTarget`.
+pub(crate) fn operations(kind: ResourceType, mut message: JsonObject) -> Result<Vec<Operation>, Problem> {
+    json_object::require_schema(&mut message, SCHEMA)?;
+    let sent = match message.take("operations") {
+        Some(Value::Array(sent)) if !sent.is_empty() && sent.len() <= OPERATIONS_MAX => sent,
+        _ => {
+            let detail = format!("`Operations` must be a list of 1 to {OPERATIONS_MAX} operations");
+            return Err(bad_request(ErrorType::Syntax, detail));
+        }
+    };
+    if let Some((name, _)) = message.into_rest().first() {
+        return Err(bad_request(
+            ErrorType::Syntax,
+            format!("unknown member `{}`", json_object::printable(name)),
+        ));
+    }
+    let mut operations = Vec::with_capacity(sent.len());
+    for one in sent {
+        let Value::Object(one) = one else {
+            return Err(bad_request(ErrorType::Syntax, "an operation must be an object"));
+        };
+        read_operation(kind, JsonObject::new(one)?, &mut operations)?;
+    }
+    Ok(operations)
+}
+
+fn read_operation(kind: ResourceType, mut one: JsonObject, into: &mut Vec<Operation>) -> Result<(), Problem> {
+    let op = one.take("op").map(|value| json_object::string("op", value)).transpose()?.flatten();
+    let path = one.take("path").map(|value| json_object::string("path", value)).transpose()?.flatten();
+    let value = one.take("value");
+    if let Some((name, _)) = one.into_rest().first() {
+        return Err(bad_request(
+            ErrorType::Syntax,
+            format!("unknown member `{}`", json_object::printable(name)),
+        ));
+    }
+    let op = op.unwrap_or_default().to_ascii_lowercase();
+    let to_op: fn(Value) -> PatchOp = match op.as_str() {
+        "add" => PatchOp::Add,
+        "replace" => PatchOp::Replace,
+        "remove" => {
+            let path = path.ok_or_else(|| bad_request(ErrorType::NoTarget, "`remove` needs a `path`"))?;
+            // Some providers send the list elements to remove in `value`.
+            let op = value.filter(|value| !value.is_null()).map_or(PatchOp::Remove, PatchOp::RemoveValues);
+            return read_path(kind, &path, op, into);
+        }
+        _ => return Err(bad_request(ErrorType::Syntax, "`op` must be `add`, `remove` or `replace`")),
+    };
+    let value = value.ok_or_else(|| bad_request(ErrorType::Value, format!("`{op}` needs a `value`")))?;
+    match path {
+        Some(path) => read_path(kind, &path, to_op(value), into),
+        None => read_attributes(kind, value, to_op, into),
+    }
+}
+
+/// Reads an operation without a path: each member of the value is an attribute.
+fn read_attributes(
+    kind: ResourceType,
+    value: Value,
+    to_op: fn(Value) -> PatchOp,
+    into: &mut Vec<Operation>,
+) -> Result<(), Problem> {
+    let Value::Object(value) = value else {
+        return Err(bad_request(ErrorType::Value, "without a `path` the value must be an object"));
+    };
+    for (path, value) in value {
+        read_path(kind, &path, to_op(value), into)?;
+    }
+    Ok(())
+}
+
+fn read_path(kind: ResourceType, path: &str, op: PatchOp, into: &mut Vec<Operation>) -> Result<(), Problem> {
+    let mut parser = Parser::for_path(kind, path)?;
+    let word = parser.word().to_ascii_lowercase();
+    let name = match word.strip_prefix(kind.schema_lowercase()) {
+        // The path is only the schema: the members of the value are its attributes.
+        Some("") => {
+            parser.end()?;
+            return match op {
+                PatchOp::Add(value) => read_attributes(kind, value, PatchOp::Add, into),
+                PatchOp::Replace(value) => read_attributes(kind, value, PatchOp::Replace, into),
+                PatchOp::Remove | PatchOp::RemoveValues(_) => {
+                    Err(bad_request(ErrorType::NoTarget, "a schema can't be removed"))
+                }
+            };
+        }
+        Some(rest) => rest.strip_prefix(':').unwrap_or_default(),
+        None if word.starts_with(EXTENSION_PREFIX) => return Ok(()),
+        None => &word,
+    };
+    let (name, mut part) = match name.split_once('.') {
+        Some((name, part)) => (name, Some(part.to_owned())),
+        None => (name, None),
+    };
+    let list = match name {
+        "emails" => Some("emails"),
+        "members" => Some("members"),
+        _ => None,
+    };
+    let mut filter = None;
+    if part.is_none() && parser.take_char('[') {
+        let unknown = || {
+            bad_request(ErrorType::Path, format!("`{}` has no list of values", json_object::printable(name)))
+        };
+        match list {
+            Some(list) => filter = Some(parser.bracketed(list)?),
+            // The attribute is not stored, so a filter on its values has no effect either.
+            None if user_update::IGNORED_ATTRIBUTES.contains(&name) => return Ok(()),
+            None => return Err(unknown()),
+        }
+        if parser.take_char('.') {
+            part = Some(parser.word().to_ascii_lowercase());
+        }
+    }
+    parser.end()?;
+    if name.is_empty() || part.as_deref() == Some("") {
+        return Err(bad_request(ErrorType::Path, "the path contains no attribute"));
+    }
+    into.push(Operation { name: name.to_owned(), filter, part, op });
+    Ok(())
+}

@@ -1,0 +1,211 @@
+//! The handlers of `/Users`.
+
+use crate::{
+    attribute_selection::AttributeSelection,
+    error::{ErrorType, bad_request},
+    filter::ResourceType,
+    group::exact_id,
+    json_object::JsonObject,
+    list,
+    list_request::ListRequest,
+    patch,
+    response::{ScimResponse, ScimResult},
+    user::{self, UserResource},
+    user_update::UserUpdate,
+};
+use charter_api_types as dto;
+use charter_commands::ScheduleDeletion;
+use charter_control::{AccountChange, Precondition, Request, is_in_directory};
+use charter_events::{Hash, Offset, Profile, Scope, UserId};
+use charter_http_core::{
+    body::{NoBody, ScimBody},
+    config::DELETION_GRACE_MICROSECONDS,
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+};
+use charter_policy::UserView;
+
+const READ: &str = "core.user.read";
+
+/// Lists users.
+///
+/// Without `sortBy`, the oldest account comes first.
+#[utoipa::path(get, path = "/scim/v2/Users", operation_id = "scim_list_users", tag = "scim",
+    responses((status = 200, description = "One page of users", body = dto::ScimList,
+        content_type = "application/scim+json")))]
+pub async fn list(request: AuthenticatedRequest) -> ScimResult {
+    request.require(READ, Scope::Global)?;
+    list::respond(&request, &[ResourceType::User], &ListRequest::from_query(&request)?).await
+}
+
+/// Searches for users, with the parameters in the body.
+///
+/// Personal data in a filter then does not appear in a URL.
+#[utoipa::path(post, path = "/scim/v2/Users/.search", operation_id = "scim_search_users", tag = "scim",
+    request_body(content = dto::ScimSearch, content_type = "application/scim+json"),
+    responses((status = 200, description = "One page of users", body = dto::ScimList,
+        content_type = "application/scim+json")))]
+pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
+    request.require(READ, Scope::Global)?;
+    list::respond(
+        &request,
+        &[ResourceType::User],
+        &ListRequest::from_body(JsonObject::new(message.members)?)?,
+    )
+    .await
+}
+
+/// Creates the account of a person.
+#[utoipa::path(post, path = "/scim/v2/Users", operation_id = "scim_create_user", tag = "scim",
+    request_body(content = dto::ScimUser, content_type = "application/scim+json"),
+    responses((status = 201, description = "The new user", body = dto::ScimUser,
+        content_type = "application/scim+json")))]
+pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
+    request.require("core.user.create", Scope::Global)?;
+    request.require(READ, Scope::Global)?;
+    let attributes = attributes(&request)?;
+    let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account()?;
+    let meta = request.meta(message.hash).await?;
+    let receipt = request.app.control.accounts().provision_user(request.caller.clone(), new, meta).await?;
+    let id = UserId::new(receipt.created.ok_or_else(Problem::internal)?);
+    let response = user_response(&request.after_version(receipt.last).await?, id, &attributes).await?;
+    Ok(response.created(user::location(id)))
+}
+
+/// Returns a user.
+#[utoipa::path(get, path = "/scim/v2/Users/{id}", operation_id = "scim_get_user", tag = "scim",
+    params(("id" = String, Path, description = "The user's id")),
+    responses((status = 200, description = "The user", body = dto::ScimUser,
+        content_type = "application/scim+json"),
+        (status = 304, description = "The user has not changed since the version in `If-None-Match`")))]
+pub async fn get(request: AuthenticatedRequest) -> ScimResult {
+    let view = path_user(&request, READ)?;
+    let response = user_response(&request, view.id, &attributes(&request)?).await?;
+    Ok(response.or_not_modified(&request.headers))
+}
+
+/// Replaces a user.
+///
+/// Attributes that the message leaves out are removed, except for `active`.
+#[utoipa::path(put, path = "/scim/v2/Users/{id}", operation_id = "scim_replace_user", tag = "scim",
+    params(("id" = String, Path, description = "The user's id")),
+    request_body(content = dto::ScimUser, content_type = "application/scim+json"),
+    responses((status = 200, description = "The changed user", body = dto::ScimUser,
+        content_type = "application/scim+json")))]
+pub async fn replace(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
+    let (view, profile) = editable(&request).await?;
+    let update = UserUpdate::from_message(JsonObject::new(message.members)?)?;
+    change(&request, &view, update.into_change(&view, &profile)?, message.hash).await
+}
+
+/// Changes a user.
+///
+/// If one operation fails, nothing is changed.
+#[utoipa::path(patch, path = "/scim/v2/Users/{id}", operation_id = "scim_patch_user", tag = "scim",
+    params(("id" = String, Path, description = "The user's id")),
+    request_body(content = dto::ScimPatch, content_type = "application/scim+json"),
+    responses((status = 200, description = "The changed user", body = dto::ScimUser,
+        content_type = "application/scim+json")))]
+pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
+    let (view, profile) = editable(&request).await?;
+    let mut update = UserUpdate::of_user(&view, &profile);
+    for operation in patch::operations(ResourceType::User, JsonObject::new(message.members)?)? {
+        if !update.apply(
+            &operation.name,
+            operation.filter.as_ref(),
+            operation.part.as_deref(),
+            operation.op,
+        )? {
+            let detail = format!("unknown attribute `{}`", super::json_object::printable(&operation.name));
+            return Err(bad_request(ErrorType::Path, detail));
+        }
+    }
+    change(&request, &view, update.into_change(&view, &profile)?, message.hash).await
+}
+
+/// Suspends an account and schedules its deletion.
+///
+/// SCIM no longer shows the user. Until the account is erased, it can be restored with `POST
+/// /api/v1/users/{id}/restore`.
+#[utoipa::path(delete, path = "/scim/v2/Users/{id}", operation_id = "scim_delete_user", tag = "scim",
+    params(("id" = String, Path, description = "The user's id")),
+    responses((status = 204, description = "The deletion is scheduled")))]
+pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {
+    let user = path_user(&request, "core.user.delete")?.id;
+    let erase_at = request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS);
+    let precondition = request.if_match.map(|changed_at| Precondition::Account { user, changed_at });
+    let command = ScheduleDeletion { user, erase_at }.into();
+    let submission = Request::new(request.caller.clone(), command, request.meta(body.hash).await?);
+    let receipt = request.app.control.submit(Request { precondition, ..submission }).await?;
+    Ok(ScimResponse::done(receipt.last))
+}
+
+fn attributes(request: &AuthenticatedRequest) -> Result<AttributeSelection, Problem> {
+    AttributeSelection::new(request.params.text("attributes"), request.params.text("excludedAttributes"))
+}
+
+/// Returns the user of the path. Without the permission the result is 403, whether or not the user exists.
+fn path_user<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<UserView<'a>, Problem> {
+    request.require(key, Scope::Global)?;
+    let id = exact_id(request.path_param("id")).map(UserId::new);
+    let view = id.and_then(|id| request.policy.user(id)).filter(is_in_directory);
+    view.ok_or_else(Problem::not_found)
+}
+
+/// Returns the user of the path and their profile for a change. The response contains the user, so reading users must
+/// be allowed too.
+async fn editable(request: &AuthenticatedRequest) -> Result<(UserView<'_>, Profile), Problem> {
+    request.require("core.user.edit", Scope::Global)?;
+    let view = path_user(request, READ)?;
+    let profile = request.app.control.accounts().profile(view.id).await;
+    Ok((
+        view,
+        profile.ok_or_else(|| {
+            Problem::overloaded("unavailable", "the user's names can't be read now: try again later")
+        })?,
+    ))
+}
+
+async fn change(
+    request: &AuthenticatedRequest,
+    view: &UserView<'_>,
+    change: Option<AccountChange>,
+    body: Hash,
+) -> ScimResult {
+    let attributes = attributes(request)?;
+    let user = view.id;
+    let Some(change) = change else {
+        require_unchanged(request, view.changed_at)?;
+        return user_response(request, user, &attributes).await;
+    };
+    let meta = request.meta(body).await?;
+    let change = AccountChange { expected_version: request.if_match, ..change };
+    let receipt =
+        request.app.control.accounts().change_account(request.caller.clone(), user, change, meta).await?;
+    user_response(&request.after_version(receipt.last).await?, user, &attributes).await
+}
+
+/// Checks `If-Match` for a request that changes nothing, and therefore runs no command that would check it.
+pub(crate) fn require_unchanged(request: &AuthenticatedRequest, changed_at: Offset) -> Result<(), Problem> {
+    match request.if_match {
+        Some(expected) if expected != changed_at => {
+            let detail = format!(
+                "it has changed since version {expected}, and is now at version {changed_at}: read it again first"
+            );
+            Err(Problem::new(axum::http::StatusCode::PRECONDITION_FAILED, "stale", detail))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Responds with a user as they are at the request's policy version.
+async fn user_response(
+    request: &AuthenticatedRequest,
+    id: UserId,
+    attributes: &AttributeSelection,
+) -> ScimResult {
+    let view = request.policy.user(id).filter(is_in_directory).ok_or_else(Problem::not_found)?;
+    let profile = request.app.control.accounts().profile(id).await;
+    let resource = UserResource::new(&request.policy, view, profile.as_ref(), user::sees_groups(request));
+    Ok(ScimResponse::ok(request.policy.version(), resource.to_json(attributes)?).with_etag(resource.etag()))
+}
