@@ -23,6 +23,8 @@ FLAGS := --locked $(if $(JOBS),-j$(JOBS))
 TOOLS := tests/tools
 SPECTRAL := $(TOOLS)/node_modules/.bin/spectral
 PRODUCT := --workspace --exclude charter-bench
+# with `mutants`, a test takes each guard out once: some case has to fail without it
+TESTED := $(PRODUCT) --features charter-commands/mutants
 # PostgreSQL and NATS on loopback, around a command or by themselves
 SERVICES := $(CARGO) run --quiet $(FLAGS) --bin charter-services --
 # where `make run` keeps the data of those it starts
@@ -67,12 +69,11 @@ services: need-cargo need-cc need-postgres need-nats ## start a throw-away Postg
 test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-provider ## everything CI runs
 	$(CARGO) fmt --all --check
 	$(CARGO) clippy $(FLAGS) --workspace --all-targets -- -D warnings
-	$(CARGO) build $(FLAGS) $(PRODUCT) --bins
-	@# each guard taken out once: some case has to fail without it
-	$(CARGO) nextest run $(FLAGS) --package charter-commands --features mutants --profile $(PROFILE) removed
+	@# programs and tests in one build: apart, they would have other features, and everything would compile twice
+	$(CARGO) build $(FLAGS) $(TESTED) --bins --tests
 	@# some tests open two thousand connections
-	ulimit -Sn 4096 2>/dev/null; $(SERVICES) run -- $(CARGO) nextest run $(FLAGS) $(PRODUCT) --profile $(PROFILE)
-	$(CARGO) test $(FLAGS) $(PRODUCT) --doc --quiet
+	ulimit -Sn 4096 2>/dev/null; $(SERVICES) run -- $(CARGO) nextest run $(FLAGS) $(TESTED) --profile $(PROFILE)
+	$(CARGO) test $(FLAGS) $(TESTED) --doc --quiet
 	@$(MAKE) --no-print-directory lint-api
 
 # the build whose programs every later server serves

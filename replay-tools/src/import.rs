@@ -65,7 +65,7 @@ pub async fn import<F: Read + Seek + Send + ?Sized>(
     let mut input = BufReader::new(&mut *file);
     let mut reading = FileReader::begin(&mut input)?;
     if reading.end != (checked.head.offset, checked.head.hash) {
-        return Err(reading.lines.wrong("the file is another one than was checked"));
+        return Err(reading.lines.wrong("the file differs from the one that was checked"));
     }
     write_log(log, &mut reading, progress).await
 }
@@ -248,7 +248,7 @@ impl Lines<'_> {
             if error.is_eof() && !self.text.ends_with('\n') {
                 return self.wrong("the file was cut within this line");
             }
-            self.wrong(format!("it is no event: {error}"))
+            self.wrong(format!("it is not an event: {error}"))
         })?;
         Ok(Some(line.into_event()))
     }

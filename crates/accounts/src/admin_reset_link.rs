@@ -3,9 +3,9 @@
 
 use crate::{
     accounts::Accounts,
-    email_templates,
+    email_templates::{self, LinkMessage},
     error::IdentityError,
-    mailer::Email,
+    mail_port::Email,
     one_time_links::{Delivery, LinkPurpose, NewLink},
     secret::OneTimeLink,
 };
@@ -62,13 +62,13 @@ impl Accounts {
             }
             Delivery::ByEmail(slot, to) => {
                 let (policy, server) = (self.engine.policy(), self.config.public_url.as_deref());
-                let (subject, text) = email_templates::admin_password_reset(
-                    policy.installation(),
+                let (subject, text) = email_templates::admin_password_reset(LinkMessage {
+                    installation: policy.installation(),
                     server,
-                    &link,
-                    names.as_ref(),
+                    link: &link,
+                    names: names.as_ref(),
                     expires_at,
-                );
+                });
                 self.mail.enqueue(slot, user, Some(row), Email { to, subject, text });
                 (expires_at, None)
             }

@@ -1,6 +1,6 @@
 //! The configuration of sign-in, sessions, one-time links and e-mail.
 
-use crate::mailer::Mailer;
+use crate::mail_port::Mailer;
 use charter_events::{InvalidName, Issuer, Slug};
 use std::{str::FromStr, sync::Arc, time::Duration};
 

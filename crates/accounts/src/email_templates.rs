@@ -9,6 +9,15 @@ use charter_events::{DisplayName, Profile, Timestamp};
 /// The subject and the text of an e-mail.
 type SubjectAndText = (String, SecretText);
 
+/// What every e-mail with a one-time link says.
+pub(crate) struct LinkMessage<'a> {
+    pub(crate) installation: Option<&'a DisplayName>,
+    pub(crate) server: Option<&'a str>,
+    pub(crate) link: &'a OneTimeLink,
+    pub(crate) names: Option<&'a Profile>,
+    pub(crate) expires_at: Timestamp,
+}
+
 fn installation_name(installation: Option<&DisplayName>) -> &str {
     installation.map_or("Charter", DisplayName::as_str)
 }
@@ -57,13 +66,8 @@ fn link_instructions(link: &OneTimeLink, server: Option<&str>, verb: &str) -> St
 
 /// The e-mail to an invited user. Where not all users may have a password, the invitation is accepted at the identity
 /// provider, in a browser.
-pub(crate) fn invitation(
-    installation: Option<&DisplayName>,
-    server: Option<&str>,
-    (link, by_password): (&OneTimeLink, bool),
-    names: Option<&Profile>,
-    expires_at: Timestamp,
-) -> SubjectAndText {
+pub(crate) fn invitation(message: LinkMessage<'_>, by_password: bool) -> SubjectAndText {
+    let LinkMessage { installation, server, link, names, expires_at } = message;
     let name = installation_name(installation);
     let username = names.map(|names| format!("\nYour username is {}.\n", names.username)).unwrap_or_default();
     let how = if by_password {
@@ -84,13 +88,8 @@ pub(crate) fn invitation(
 }
 
 /// The e-mail to a user who requested a password reset.
-pub(crate) fn password_reset(
-    installation: Option<&DisplayName>,
-    server: Option<&str>,
-    link: &OneTimeLink,
-    names: Option<&Profile>,
-    expires_at: Timestamp,
-) -> SubjectAndText {
+pub(crate) fn password_reset(message: LinkMessage<'_>) -> SubjectAndText {
+    let LinkMessage { installation, server, link, names, expires_at } = message;
     let name = installation_name(installation);
     let text = format!(
         "{}\n\nWe received a request to reset the password of your account at {name}. To choose a new password, open \
@@ -104,13 +103,8 @@ pub(crate) fn password_reset(
 }
 
 /// The e-mail to a user for whom an administrator created a password reset link.
-pub(crate) fn admin_password_reset(
-    installation: Option<&DisplayName>,
-    server: Option<&str>,
-    link: &OneTimeLink,
-    names: Option<&Profile>,
-    expires_at: Timestamp,
-) -> SubjectAndText {
+pub(crate) fn admin_password_reset(message: LinkMessage<'_>) -> SubjectAndText {
+    let LinkMessage { installation, server, link, names, expires_at } = message;
     let name = installation_name(installation);
     let text = format!(
         "{}\n\nAn administrator of {name} asks you to choose a new password. Open this link:\n\n{}\n\

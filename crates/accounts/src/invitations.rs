@@ -3,9 +3,9 @@
 use crate::{
     accounts::Accounts,
     config::PasswordUsers,
-    email_templates,
+    email_templates::{self, LinkMessage},
     error::IdentityError,
-    mailer::Email,
+    mail_port::Email,
     one_time_links::{Delivery, LinkPurpose, NewLink, into_link_error},
     secret::{OneTimeLink, SecretText},
     users::PreparedUser,
@@ -120,11 +120,14 @@ impl Accounts {
                 let (policy, server) = (self.engine.policy(), self.config.public_url.as_deref());
                 let by_password = *self.password_users() == PasswordUsers::All;
                 let (subject, text) = email_templates::invitation(
-                    policy.installation(),
-                    server,
-                    (&link, by_password),
-                    names.as_ref(),
-                    expires_at,
+                    LinkMessage {
+                        installation: policy.installation(),
+                        server,
+                        link: &link,
+                        names: names.as_ref(),
+                        expires_at,
+                    },
+                    by_password,
                 );
                 self.mail.enqueue(slot, user, Some(row), Email { to, subject, text });
                 (expires_at, None)

@@ -3,10 +3,10 @@
 use crate::{
     accounts::Accounts,
     email_templates,
+    mail_port::Email,
     mail_queue::log_dropped_notice,
-    mailer::Email,
-    own_change_limit::limit_own_changes,
     security_notices::{self, SecurityNotice},
+    self_service_rate_limit::limit_own_changes,
 };
 use charter_engine::{AfterCommit, ClientKey, CommandError, Listener, Request};
 use charter_events::{Event, Timestamp, UserId};

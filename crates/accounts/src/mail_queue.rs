@@ -7,11 +7,11 @@
 
 use crate::{
     config::AccountsConfig,
-    mailer::{Email, MailError, Mailer},
+    mail_port::{Email, MailError, Mailer},
 };
 use charter_engine::{ClientKey, Engine, PermitPool, Permits};
 use charter_events::{Timestamp, UserId};
-use charter_store::{SecretWrite, causes};
+use charter_store::{LinkDelivery, SecretWrite, causes};
 use std::{
     collections::HashSet,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -199,13 +199,11 @@ impl MailQueue {
         tokio::time::sleep(self.config.mail_drain).await;
     }
 
-    /// Records that the e-mail with a link was sent. If that fails, the e-mail is reported as not sent, and users may send
-    /// it again.
+    /// Records that the e-mail with a link was sent. If that fails, the e-mail is reported as not sent, and users may
+    /// send it again.
     async fn record_sent(&self, link: Option<LinkRef>) {
         let Some(LinkRef { id, created_at }) = link else { return };
-        // The time must be later than the creation of the link: an equal one marks a link that was returned instead of
-        // sent.
-        let at = self.engine.time().max(created_at.saturating_add_micros(1));
+        let Some(at) = LinkDelivery::Sent(self.engine.time()).to_last_used(created_at) else { return };
         let sent = [SecretWrite::TouchCredential { id, at }];
         if let Err(error) = self.engine.store().write_secrets(&sent).await {
             tracing::warn!(error = %causes(&error), "the status of a sent e-mail can't be stored");

@@ -15,7 +15,7 @@ use charter_commands::link_exceeds_issuer;
 use charter_engine::{ClientKey, CommandError, NewCredential, Precondition};
 use charter_events::{NameTag, Offset, Profile, Sealed, Timestamp, UserId};
 use charter_policy::{Caller, Policy, UserView};
-use charter_store::{CredentialKind, CredentialRow, SecretHash, SecretWrite, StoreError};
+use charter_store::{CredentialKind, CredentialRow, LinkDelivery, SecretHash, SecretWrite, StoreError};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -180,7 +180,7 @@ impl Accounts {
             created_at: now,
             expires_at: Some(expires_at),
             created_at_version: self.engine.policy().version(),
-            last_used: shown.then_some(now),
+            last_used: if shown { LinkDelivery::Shown } else { LinkDelivery::Unsent }.to_last_used(now),
             origin: None,
             recipient_tag: names.map(|names| self.address_tag(names)),
         };
@@ -228,11 +228,13 @@ impl Accounts {
             self.engine.servers().len() > 1
                 && row.created_at.saturating_add_micros(max_delivery_micros) > self.engine.now()
         };
-        match row.last_used {
-            Some(_) if was_shown(row) => None,
-            Some(_) => Some(EmailStatus::Sent),
-            None if self.mail.is_in_flight(row.id) || elsewhere() => Some(EmailStatus::Waiting),
-            None => Some(EmailStatus::Failed),
+        match LinkDelivery::of(row) {
+            LinkDelivery::Shown => None,
+            LinkDelivery::Sent(_) => Some(EmailStatus::Sent),
+            LinkDelivery::Unsent if self.mail.is_in_flight(row.id) || elsewhere() => {
+                Some(EmailStatus::Waiting)
+            }
+            LinkDelivery::Unsent => Some(EmailStatus::Failed),
         }
     }
 
@@ -284,7 +286,7 @@ impl Accounts {
 
 /// Whether a link was returned to the user who created it, instead of being sent.
 fn was_shown(row: &CredentialRow) -> bool {
-    row.last_used == Some(row.created_at)
+    LinkDelivery::of(row) == LinkDelivery::Shown
 }
 
 /// Replaces the error of a command whose link became invalid or was used meanwhile.

@@ -6,10 +6,10 @@
 use crate::{
     accounts::Accounts,
     config::PasswordUsers,
-    email_templates,
+    email_templates::{self, LinkMessage},
     error::IdentityError,
+    mail_port::Email,
     mail_queue::QueueSlot,
-    mailer::Email,
     one_time_links::{LinkPurpose, NewLink, into_link_error},
     secret::SecretText,
 };
@@ -79,13 +79,13 @@ impl Accounts {
             let link = self.link_with_secret(LinkPurpose::Reset, &secret);
             (
                 Some(row),
-                email_templates::password_reset(
-                    policy.installation(),
+                email_templates::password_reset(LinkMessage {
+                    installation: policy.installation(),
                     server,
-                    &link,
-                    names.as_ref(),
+                    link: &link,
+                    names: names.as_ref(),
                     expires_at,
-                ),
+                }),
             )
         };
         self.mail.enqueue(slot, user, row, Email { to, subject, text });

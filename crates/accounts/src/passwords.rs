@@ -230,14 +230,14 @@ mod tests {
     #[test]
     fn password_equal_to_name_of_user_is_refused() {
         let profile = Profile {
-            username: "somebody".parse().unwrap(),
+            username: "some-user".parse().unwrap(),
             display_name: None,
             email: Some("some@body.example".to_owned()),
             login_name: Some("Some.Body".to_owned()),
             external_id: None,
             identity: None,
         };
-        for text in ["somebody", "SomeBody", "some@body.example", "some.body"] {
+        for text in ["some-user", "Some-User", "some@body.example", "some.body"] {
             let error = validate(&SecretText::new(text), Some(&profile)).unwrap_err();
             assert_eq!(error.code(), "password_is_name");
         }

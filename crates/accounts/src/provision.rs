@@ -7,8 +7,8 @@ use crate::{
     users::{EDIT_ATTEMPTS_MAX, NewUser, PreparedUser, ProfilePatch, identity_at},
 };
 use charter_commands::{
-    AddMember, Code, Command, CommandBatch, CreateGroup, GROUP_CREATED_IN_BATCH, ReactivateUser,
-    RegisterUser, RemoveMember, RenameGroup, SetGroupExternalId, SuspendUser,
+    AddMember, Code, Command, CommandBatch, CreateGroup, ReactivateUser, RegisterUser, RemoveMember,
+    RenameGroup, SetGroupExternalId, SuspendUser,
 };
 use charter_engine::{CommandError, Precondition, Receipt, Request, RequestMeta};
 use charter_events::{DisplayName, ExternalId, GroupId, Issuer, Offset, Profile, Slug, UserId, UserKind};
@@ -190,7 +190,7 @@ impl Accounts {
         let register = RegisterUser { user, kind: UserKind::Person, profile, has_password: false };
         let commands = vec![register.into(), SuspendUser { user }.into()];
         let request =
-            Request { secrets: vec![key], ..Request::new(caller, CommandBatch { commands }.into(), meta) };
+            Request { secrets: vec![key], ..Request::new(caller, CommandBatch::of(commands).into(), meta) };
         Ok(self.engine.submit(request).await?)
     }
 
@@ -282,13 +282,8 @@ impl Accounts {
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
         let create = CreateGroup { slug, name: new.name.clone() };
-        let group = GROUP_CREATED_IN_BATCH;
-        let external_id =
-            new.external_id.clone().map(|id| SetGroupExternalId { group, external_id: Some(id) });
-        let join = new.members.iter().map(|user| AddMember { group, user: *user }.into());
-        let commands = [Command::from(create)].into_iter();
-        let commands = commands.chain(external_id.map(Command::from)).chain(join).collect();
-        Ok(self.engine.submit(Request::new(caller, into_batch(commands), meta)).await?)
+        let command = CommandBatch::create_group(create, new.external_id.clone(), &new.members);
+        Ok(self.engine.submit(Request::new(caller, command, meta)).await?)
     }
 
     /// Changes a group's name, its id in the directory and its members in one command. Members are added before others
@@ -363,7 +358,7 @@ impl Accounts {
 fn into_batch(commands: Vec<Command>) -> Command {
     match <[Command; 1]>::try_from(commands) {
         Ok([command]) => command,
-        Err(commands) => CommandBatch { commands }.into(),
+        Err(commands) => CommandBatch::of(commands).into(),
     }
 }
 

@@ -11,7 +11,6 @@ use charter_engine::{CommandError, Receipt, Request, RequestMeta, StartError};
 use charter_events::{NameTag, Profile, Sealed, SealedProfile, UserId};
 use charter_policy::Caller;
 use charter_store::{CredentialKind, SecretHash, SecretWrite};
-use uuid::Uuid;
 
 /// 26 characters of five bits: 130 random bits.
 const CODE_CHARS: usize = 26;
@@ -39,8 +38,8 @@ pub struct RecoveredAdministrator {
 }
 
 impl Accounts {
-    /// Creates a new setup code while there never was an administrator. The previous one becomes invalid, whichever server
-    /// showed it.
+    /// Creates a new setup code while there never was an administrator. The previous one becomes invalid, whichever
+    /// server showed it.
     pub async fn renew_setup_code(&self) -> Result<Option<SecretText>, StartError> {
         if !self.setup_is_open() {
             self.store.write_secrets(&[SecretWrite::ClearSetupCode]).await?;
@@ -60,7 +59,7 @@ impl Accounts {
             external_id: None,
             identity: None,
         };
-        let command = Setup { user: UserId::new(Uuid::nil()), profile, has_password: true };
+        let command = Setup { user: UserId::UNKNOWN, profile, has_password: true };
         let request = Request::by_system(command);
         // Evaluates the rule of the command itself, so that there is only one.
         match self.engine.dry_run(&request) {

@@ -120,7 +120,7 @@ impl Accounts {
         let policy = self.engine.policy();
         let user = self.user_by_login(&policy, name);
         // The store is read for unknown names too, so that it takes the same time.
-        let hash = self.store.password(user.unwrap_or(UserId::new(Uuid::nil()))).await?;
+        let hash = self.store.password(user.unwrap_or(UserId::UNKNOWN)).await?;
         let hash = hash.filter(|_| user.is_some());
         let matches = self.passwords.matches(from, &password, hash.clone()).await;
         // A password that was not compared does not count as an attempt.

@@ -7,6 +7,7 @@ mod preview;
 use crate::exit::{Exit, Failure, Outcome, ResultExt, error_chain};
 use charter_api_types::{Secret, SetupState, UndoBlocker};
 use notices::Notices;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Method, Response, StatusCode, header};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -377,15 +378,10 @@ fn query_string(query: &[(&str, String)]) -> String {
     text
 }
 
+/// Percent-encodes everything but the unreserved characters of RFC 3986.
 fn encode(text: &str, into: &mut String) {
-    for byte in text.bytes() {
-        match byte {
-            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'~' | b'.' => {
-                into.push(char::from(byte))
-            }
-            other => into.push_str(&format!("%{other:02X}")),
-        }
-    }
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'~').remove(b'.');
+    into.extend(utf8_percent_encode(text, RESERVED));
 }
 
 #[cfg(test)]

@@ -9,10 +9,11 @@ use crate::{
     AddMember, Command, CommandEvents, Context, SetGroupExternalId,
     command::Decide,
     decide::require_event_limit,
+    groups::CreateGroup,
     last_administrator::apply_events,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, GroupId, Subject};
+use charter_events::{Event, ExternalId, GroupId, Subject, UserId};
 use charter_policy::Policy;
 use uuid::Uuid;
 
@@ -22,34 +23,61 @@ pub const BATCH_COMMANDS_MAX: usize = 1_000;
 /// member.
 const CHECKED_GRANTS_MAX: usize = 100_000;
 
-/// A placeholder for the group that an earlier command of the batch creates, because its id is not known yet.
-pub const GROUP_CREATED_IN_BATCH: GroupId = GroupId::new(Uuid::nil());
+/// One change of a batch.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum BatchStep {
+    /// A command on what has an id already.
+    Command(Box<Command>),
+    /// Adds a member to the group that an earlier step created.
+    JoinCreatedGroup(UserId),
+    /// Sets the external id of the group that an earlier step created.
+    IdentifyCreatedGroup(ExternalId),
+}
+
+impl BatchStep {
+    /// Creates the step for a command.
+    pub fn of(command: impl Into<Command>) -> Self {
+        Self::Command(Box::new(command.into()))
+    }
+
+    fn to_command(&self, created: Option<Uuid>) -> Result<Command, Refusal> {
+        let group = || created.map(GroupId::new).ok_or_else(|| Refusal::not_found("group"));
+        Ok(match self {
+            Self::Command(command) => (**command).clone(),
+            Self::JoinCreatedGroup(user) => AddMember { group: group()?, user: *user }.into(),
+            Self::IdentifyCreatedGroup(id) => {
+                SetGroupExternalId { group: group()?, external_id: Some(id.clone()) }.into()
+            }
+        })
+    }
+}
 
 /// Several commands that are all accepted or none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommandBatch {
-    /// The commands, in the order of their decisions.
-    pub commands: Vec<Command>,
+    /// The changes, in the order of their decisions.
+    pub steps: Vec<BatchStep>,
 }
 
 impl Decide for CommandBatch {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        if self.commands.is_empty() {
+        if self.steps.is_empty() {
             return Err(Refusal::new(Code::Empty, "the request contains no changes"));
         }
-        if self.commands.len() > BATCH_COMMANDS_MAX {
+        if self.steps.len() > BATCH_COMMANDS_MAX {
             let detail = format!("one request can make at most {BATCH_COMMANDS_MAX} changes");
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
         self.require_bounded_work(policy)?;
         let mut created = None;
         let mut staged = StagedPolicy::new(policy);
-        for command in &self.commands {
+        for step in &self.steps {
+            let command = &step.to_command(created)?;
             if matches!(command, Command::CommandBatch(_) | Command::Undo(_)) {
                 let detail = format!("`{}` can't be combined with other changes", command.name());
                 return Err(Refusal::new(Code::InvalidState, detail));
             }
-            let command = &with_created_group(command, created);
+
             let new_id =
                 staged.decide_next(command, ctx).map_err(|refusal| with_command(command, refusal))?;
             created = created.or(new_id);
@@ -59,9 +87,25 @@ impl Decide for CommandBatch {
 }
 
 impl CommandBatch {
+    /// Creates a batch of commands.
+    pub fn of(commands: impl IntoIterator<Item = Command>) -> Self {
+        Self { steps: commands.into_iter().map(BatchStep::of).collect() }
+    }
+
+    /// Returns one command that creates a group with its external id and its members.
+    pub fn create_group(create: CreateGroup, external_id: Option<ExternalId>, members: &[UserId]) -> Command {
+        if external_id.is_none() && members.is_empty() {
+            return create.into();
+        }
+        let mut steps = vec![BatchStep::of(create)];
+        steps.extend(external_id.map(BatchStep::IdentifyCreatedGroup));
+        steps.extend(members.iter().copied().map(BatchStep::JoinCreatedGroup));
+        Self { steps }.into()
+    }
+
     /// Refuses a batch that would block the writer for too long.
     fn require_bounded_work(&self, policy: &Policy) -> Result<(), Refusal> {
-        let groups = self.commands.iter().filter_map(|command| match command {
+        let groups = self.steps.iter().filter_map(|step| match step.to_command(None).ok()? {
             Command::AddMember(add) => Some(add.group),
             Command::RemoveMember(remove) => Some(remove.group),
             _ => None,
@@ -108,20 +152,6 @@ impl StagedPolicy {
         self.events.extend(decided.events);
         require_event_limit(ctx, self.events.len())?;
         Ok(decided.created)
-    }
-}
-
-/// Replaces the placeholder with the group that the batch created.
-fn with_created_group(command: &Command, new_id: Option<Uuid>) -> Command {
-    let Some(new_id) = new_id.map(GroupId::new) else { return command.clone() };
-    match command {
-        Command::AddMember(add) if add.group == GROUP_CREATED_IN_BATCH => {
-            AddMember { group: new_id, user: add.user }.into()
-        }
-        Command::SetGroupExternalId(set) if set.group == GROUP_CREATED_IN_BATCH => {
-            SetGroupExternalId { group: new_id, external_id: set.external_id.clone() }.into()
-        }
-        other => other.clone(),
     }
 }
 

@@ -29,7 +29,7 @@ mod reserved;
 pub mod roles;
 pub mod users;
 
-pub use batch::{BATCH_COMMANDS_MAX, CommandBatch, GROUP_CREATED_IN_BATCH};
+pub use batch::{BATCH_COMMANDS_MAX, BatchStep, CommandBatch};
 pub use catalog::*;
 pub use command::Command;
 pub use context::{CommandEvents, Context, Ids};

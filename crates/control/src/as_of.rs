@@ -4,7 +4,10 @@
 //! Owns the limits of such questions: how many states are cached, how many replays run at the same time, how long
 //! callers wait. Must not check the caller's permissions: other code does, with the current policy.
 
-use crate::{control::ControlPlane, replays::{self, AsOfError}};
+use crate::{
+    control::ControlPlane,
+    replays::{self, AsOfError},
+};
 use charter_engine::ClientKey;
 use charter_events::{Head, Timestamp};
 use charter_policy::Policy;

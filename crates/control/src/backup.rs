@@ -5,9 +5,15 @@
 //! must not lose a key that exists nowhere else. After a restore without keys, the file has the only copies. If a new
 //! or restored installation was given the file of another one, the file holds that one's keys.
 
-use crate::{backup_port::{BackupWatch, Backups, CompletedBackup, KeyFileStatus}, backup_result::{BACKUP_OPERATION, BackupResult}, control::ControlPlane};
+use crate::{
+    backup_port::{BackupWatch, Backups, CompletedBackup, KeyFileStatus},
+    backup_result::{BACKUP_OPERATION, BackupResult},
+    control::ControlPlane,
+};
 use charter_commands::RecordBackup;
-use charter_engine::{CommandError, OperationError, OperationHandle, Request, RequestMeta, VersionNotReached};
+use charter_engine::{
+    CommandError, OperationError, OperationHandle, Request, RequestMeta, VersionNotReached,
+};
 use charter_events::{BackupTaken, UserId};
 use charter_policy::Caller;
 use charter_store::{BoxError, Operation, StoreError, causes};

@@ -2,7 +2,10 @@
 //! credentials were last used. Decisions never wait for any of it. One server does this for all, but each stores the
 //! uses that it has seen.
 
-use crate::{backup, control::{ControlPlane, Shared}};
+use crate::{
+    backup,
+    control::{ControlPlane, Shared},
+};
 use charter_commands::{Command, EraseUser, ExpireGrants, UpsertCoreCatalog};
 use charter_engine::{CommandError, Request};
 use charter_events::{Timestamp, UserId};

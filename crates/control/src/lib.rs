@@ -14,7 +14,7 @@ mod control;
 mod diff;
 mod housekeeping;
 #[cfg(any(test, feature = "failpoints"))]
-pub mod race;
+pub mod interleaving;
 mod replays;
 mod resolve;
 mod start;

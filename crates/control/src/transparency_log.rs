@@ -10,8 +10,18 @@
 
 use charter_engine::Engine;
 use charter_events::{Head, Offset};
-use charter_store::{Fault, FaultKind, InstallationSecrets, Store, StoreError, causes, chain::{self, Verifier, write_record}, merkle::{Checkpoint, InclusionProof, Nodes, ProofError, SignedNote, Signer, TILE_WIDTH, TileId, Tree, origin, read::{self, ReadError}}};
-use std::{sync::{Arc, PoisonError, RwLock}, time::{Duration, Instant}};
+use charter_store::{
+    Fault, FaultKind, InstallationSecrets, Store, StoreError, causes,
+    chain::{self, Verifier, write_record},
+    merkle::{
+        Checkpoint, InclusionProof, Nodes, ProofError, SignedNote, Signer, TILE_WIDTH, TileId, Tree, origin,
+        read::{self, ReadError},
+    },
+};
+use std::{
+    sync::{Arc, PoisonError, RwLock},
+    time::{Duration, Instant},
+};
 
 /// How many events are read and verified at once. Other tasks get a turn between two pages.
 const PAGE_EVENTS_MAX: usize = 1_000;

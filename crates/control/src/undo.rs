@@ -4,11 +4,9 @@
 //! Must not decide whether a command can be undone. The commands do, at the head of the log like for everything else.
 
 use crate::{control::ControlPlane, replays::AsOfError};
-use charter_commands::{Code, NotUndoable, Refusal, UNDO_EVENTS_MAX, Undo};
+use charter_commands::{Code, NotUndoable, UNDO_EVENTS_MAX, Undo, Undoes};
 use charter_engine::{CommandError, Receipt, Request, RequestMeta};
-use charter_events::{
-    DecodeError, Event, Offset, PermissionKey, Scope, StoredEvent, envelope::REASON_BYTES_MAX,
-};
+use charter_events::{DecodeError, Event, Offset, PermissionKey, Scope, StoredEvent};
 use charter_policy::{AccessControl, AccessError, Caller, Policy};
 use charter_store::{READ_EVENTS_MAX, StoreError, as_of::AsOf};
 
@@ -89,7 +87,8 @@ impl ControlPlane {
     ) -> Result<UndoneCommand, UndoError> {
         self.require_undo_permission(&caller)?;
         let (first, events) = self.command_at(offset).await?;
-        let meta = RequestMeta { reason: Some(recorded_reason(first, meta.reason.as_deref())?), ..meta };
+        let reason = Undoes(first).to_reason(meta.reason.as_deref()).map_err(CommandError::from)?;
+        let meta = RequestMeta { reason: Some(reason), ..meta };
         let mut undo = Undo::of(&self.state_before(first).await?, first, &events)?;
         let mut attempts = 1;
         loop {
@@ -197,21 +196,4 @@ impl ControlPlane {
 
 fn decode(stored: &StoredEvent) -> Result<Event, UndoError> {
     stored.decode().map_err(|source| UndoError::Unreadable { offset: stored.offset, source })
-}
-
-/// Returns the reason to record. The log has no other place for which command was undone.
-///
-/// # Errors
-/// [`Code::LimitExceeded`] if the caller's reason does not fit. It is never truncated.
-fn recorded_reason(first: Offset, given: Option<&str>) -> Result<String, CommandError> {
-    let Some(why) = given else { return Ok(format!("undoes {first}")) };
-    let prefix = format!("undoes {first}: ");
-    let bytes_left = REASON_BYTES_MAX.saturating_sub(prefix.len());
-    if why.len() > bytes_left {
-        let detail = format!(
-            "at most {bytes_left} bytes: `{prefix}` is added before it, and the limit is {REASON_BYTES_MAX}"
-        );
-        return Err(CommandError::Refused(Refusal::for_field(Code::LimitExceeded, "reason", detail)));
-    }
-    Ok(prefix + why)
 }

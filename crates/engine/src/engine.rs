@@ -6,7 +6,7 @@ use crate::{
     health::{NotReady, Readiness, StreamFault},
     listener::Listener,
     log_follower,
-    published::{State, VersionNotReached},
+    published_policy::{State, VersionNotReached},
     request::{Receipt, Request},
     shared::Shared,
     snapshots,

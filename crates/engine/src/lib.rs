@@ -22,7 +22,7 @@ mod load;
 mod log_follower;
 mod operations;
 mod preview;
-mod published;
+mod published_policy;
 mod request;
 mod shared;
 mod snapshots;
@@ -46,7 +46,7 @@ pub use operations::{
     OperationCancelled, OperationError, OperationHandle, Operations, operation_state, truncated,
 };
 pub use preview::{Preview, PreviewSlot};
-pub use published::{State, VersionNotReached};
+pub use published_policy::{State, VersionNotReached};
 pub use request::{NewCredential, Precondition, Receipt, Request, RequestMeta};
 pub use store_connectivity::{Freshness, with_timeout};
 

@@ -4,7 +4,7 @@
 use crate::{
     config::{StartProgress, StartProgressFn},
     health::NotReady,
-    published::State,
+    published_policy::State,
 };
 use charter_events::{DecodeError, Event, Hash, Head, Offset, StoredEvent, Timestamp, UserId};
 use charter_policy::{CODE_VERSION, FoldError, Policy};

@@ -15,7 +15,7 @@ use crate::{
     store_connectivity::with_timeout,
 };
 use charter_events::Offset;
-use charter_store::{HeadNotifications, causes};
+use charter_store::{Backoff, HeadNotifications, causes};
 use std::{
     sync::{Arc, atomic::Ordering},
     time::Duration,
@@ -195,7 +195,7 @@ pub(crate) async fn listen(inner: Arc<Shared>) {
         return;
     }
     let task = async {
-        let mut pause = LISTEN_PAUSE_MIN;
+        let mut backoff = Backoff::new(LISTEN_PAUSE_MIN, LISTEN_PAUSE_MAX);
         loop {
             let notifications =
                 with_timeout(PAGE_TIMEOUT, "subscribing to new events", inner.store.head_notifications())
@@ -207,8 +207,10 @@ pub(crate) async fn listen(inner: Arc<Shared>) {
                     false
                 }
             };
-            pause = if received { LISTEN_PAUSE_MIN } else { (pause * 2).min(LISTEN_PAUSE_MAX) };
-            sleep(pause).await;
+            if received {
+                backoff.reset();
+            }
+            sleep(backoff.next_pause()).await;
         }
     };
     inner.stop.run_until_cancelled(task).await;

@@ -10,7 +10,7 @@ use crate::{
     leases::Servers,
     listener::Listeners,
     load::Folding,
-    published::{Published, State},
+    published_policy::{Published, State},
     store_connectivity::StoreConnectivity,
 };
 use charter_events::{Head, Timestamp};

@@ -14,7 +14,7 @@ use crate::{
     listener::Listeners,
     load::{Folded, fold_log},
     log_follower,
-    published::Published,
+    published_policy::Published,
     shared::Shared,
     snapshots,
     store_connectivity::StoreConnectivity,

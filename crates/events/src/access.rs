@@ -51,6 +51,16 @@ pub enum Effect {
     Deny,
 }
 
+impl Effect {
+    /// Returns the text that JSON and tables have for it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Allow => "allow",
+            Self::Deny => "deny",
+        }
+    }
+}
+
 /// Which levels a grant on a folder applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Default)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -69,6 +79,19 @@ pub enum Affects {
     DirectChildrenOnly,
 }
 
+impl Affects {
+    /// Returns the text that JSON and tables have for it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::All => "all",
+            Self::SelfOnly => "self_only",
+            Self::ChildrenOnly => "children_only",
+            Self::SelfAndDirectChildren => "self_and_direct_children",
+            Self::DirectChildrenOnly => "direct_children_only",
+        }
+    }
+}
+
 /// Which objects below the folder a grant applies to. It does not affect the folder itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Default)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -81,6 +104,17 @@ pub enum ChildTypes {
     Objects,
     /// Only folders.
     Containers,
+}
+
+impl ChildTypes {
+    /// Returns the text that JSON and tables have for it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::All => "all",
+            Self::Objects => "objects",
+            Self::Containers => "containers",
+        }
+    }
 }
 
 /// The reach of a grant: which objects below its folder it applies to.
@@ -130,6 +164,17 @@ pub enum RoleScope {
     Object,
     /// Both.
     Both,
+}
+
+impl RoleScope {
+    /// Returns the text that JSON and tables have for it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Global => "global",
+            Self::Object => "object",
+            Self::Both => "both",
+        }
+    }
 }
 
 impl RoleScope {

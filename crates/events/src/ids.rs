@@ -25,6 +25,10 @@ macro_rules! ids {
                 self.0
             }
 
+            /// An id that nothing has. It stands for an unknown name, so that a command checks the caller's permission
+            /// before it reveals that the name is unknown. No code may compare an id with it.
+            pub const UNKNOWN: Self = Self(Uuid::nil());
+
             /// Returns the id with this number as its bits, for tests and examples.
             pub const fn from_u128(number: u128) -> Self {
                 Self(Uuid::from_u128(number))

@@ -27,6 +27,9 @@ pub use ids::*;
 pub use json::EventJson;
 pub use key::{Pattern, PatternKind, PermissionKey};
 pub use names::{ActionAlias, DisplayName, ExternalId, InvalidName, Namespace, ObjectType, Slug};
-pub use registry::{DecodeError, EVENT_TYPES, Event, EventType};
+pub use registry::{
+    Area, CatalogEvent, CredentialEvent, DecodeError, EVENT_TYPES, Event, EventType, GrantEvent, GroupEvent,
+    InstallationEvent, ObjectEvent, OperationsEvent, RoleEvent, UserEvent,
+};
 pub use time::Timestamp;
 pub use users::{Actor, NameTag, Profile, ProfileField, Sealed, SealedProfile, UserKind, Via};

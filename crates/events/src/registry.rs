@@ -122,52 +122,103 @@ macro_rules! registry {
     };
 }
 
-registry! {
-    "installation.created" v 1 InstallationCreated;
-    "catalog.permissions_registered" v 1 PermissionsRegistered;
-    "catalog.permissions_deprecated" v 1 PermissionsDeprecated;
-    "catalog.permissions_removed" v 1 PermissionsRemoved;
-    "catalog.object_types_registered" v 1 ObjectTypesRegistered;
-    "catalog.object_types_removed" v 1 ObjectTypesRemoved;
-    "role.created" v 1 RoleCreated;
-    "role.renamed" v 1 RoleRenamed;
-    "role.permissions_changed" v 1 RolePermissionsChanged;
-    "role.deleted" v 1 RoleDeleted;
-    "group.created" v 1 GroupCreated;
-    "group.renamed" v 1 GroupRenamed;
-    "group.external_id_changed" v 1 GroupExternalIdChanged;
-    "group.member_added" v 1 GroupMemberAdded;
-    "group.member_removed" v 1 GroupMemberRemoved;
-    "group.deleted" v 1 GroupDeleted;
-    "grant.issued" v 1 GrantIssued;
-    "grant.revoked" v 1 GrantRevoked;
-    "grant.ended" v 1 GrantEnded;
-    "grant.expired" v 1 GrantExpired;
-    "grant.keys_removed" v 1 GrantKeysRemoved;
-    "object.created" v 1 ObjectCreated;
-    "object.renamed" v 1 ObjectRenamed;
-    "object.moved" v 1 ObjectMoved;
-    "object.transferred" v 1 ObjectTransferred;
-    "object.inheritance_changed" v 1 ObjectInheritanceChanged;
-    "object.deleted" v 1 ObjectDeleted;
-    "user.invited" v 1 UserInvited;
-    "user.registered" v 1 UserRegistered;
-    "user.profile_changed" v 1 UserProfileChanged;
-    "user.suspended" v 1 UserSuspended;
-    "user.reactivated" v 1 UserReactivated;
-    "user.deletion_scheduled" v 1 UserDeletionScheduled;
-    "user.deletion_cancelled" v 1 UserDeletionCancelled;
-    "user.erased" v 1 UserErased;
-    "credential.password_changed" v 1 CredentialPasswordChanged;
-    "credential.token_issued" v 1 CredentialTokenIssued;
-    "credential.token_renewed" v 1 CredentialTokenRenewed;
-    "credential.token_revoked" v 1 CredentialTokenRevoked;
-    "credential.session_ended" v 1 CredentialSessionEnded;
-    "credential.sessions_ended" v 1 CredentialSessionsEnded;
-    "operations.projection_rebuilt" v 1 ProjectionRebuilt;
-    "operations.projection_skipped" v 1 ProjectionSkipped;
-    "operations.backup_taken" v 1 BackupTaken;
-    "operations.backup_restored" v 1 BackupRestored;
+/// Defines the registry by area, and the view by which consumers match an area as a whole.
+macro_rules! areas {
+    ($($area:ident($view:ident) {
+        $($short:ident = $name:literal v $version:literal $variant:ident $(, upcast $old:tt)? ;)+
+    })+) => {
+        registry! { $($($name v $version $variant $(, upcast $old)?;)+)+ }
+
+        /// An event, by the area it belongs to. A consumer names the areas that don't concern it, and matches the
+        /// events of the others. So a new event stops only those consumers from compiling that care about its area.
+        #[derive(Debug, Clone, Copy)]
+        #[expect(missing_docs, reason = "each variant is named after its area")]
+        pub enum Area<'a> {
+            $($area($view<'a>)),+
+        }
+
+        $(
+            #[doc = concat!("An event of [`Area::", stringify!($area), "`].")]
+            #[derive(Debug, Clone, Copy)]
+            #[expect(missing_docs, reason = "each variant is documented at its payload")]
+            pub enum $view<'a> {
+                $($short(&'a $variant)),+
+            }
+        )+
+
+        impl Event {
+            /// Returns the event by its area.
+            pub const fn area(&self) -> Area<'_> {
+                match self { $($(Self::$variant(payload) => Area::$area($view::$short(payload)),)+)+ }
+            }
+        }
+    };
+}
+
+areas! {
+    Installation(InstallationEvent) {
+        Created = "installation.created" v 1 InstallationCreated;
+    }
+    Catalog(CatalogEvent) {
+        PermissionsRegistered = "catalog.permissions_registered" v 1 PermissionsRegistered;
+        PermissionsDeprecated = "catalog.permissions_deprecated" v 1 PermissionsDeprecated;
+        PermissionsRemoved = "catalog.permissions_removed" v 1 PermissionsRemoved;
+        ObjectTypesRegistered = "catalog.object_types_registered" v 1 ObjectTypesRegistered;
+        ObjectTypesRemoved = "catalog.object_types_removed" v 1 ObjectTypesRemoved;
+    }
+    Role(RoleEvent) {
+        Created = "role.created" v 1 RoleCreated;
+        Renamed = "role.renamed" v 1 RoleRenamed;
+        PermissionsChanged = "role.permissions_changed" v 1 RolePermissionsChanged;
+        Deleted = "role.deleted" v 1 RoleDeleted;
+    }
+    Group(GroupEvent) {
+        Created = "group.created" v 1 GroupCreated;
+        Renamed = "group.renamed" v 1 GroupRenamed;
+        ExternalIdChanged = "group.external_id_changed" v 1 GroupExternalIdChanged;
+        MemberAdded = "group.member_added" v 1 GroupMemberAdded;
+        MemberRemoved = "group.member_removed" v 1 GroupMemberRemoved;
+        Deleted = "group.deleted" v 1 GroupDeleted;
+    }
+    Grant(GrantEvent) {
+        Issued = "grant.issued" v 1 GrantIssued;
+        Revoked = "grant.revoked" v 1 GrantRevoked;
+        Ended = "grant.ended" v 1 GrantEnded;
+        Expired = "grant.expired" v 1 GrantExpired;
+        KeysRemoved = "grant.keys_removed" v 1 GrantKeysRemoved;
+    }
+    Object(ObjectEvent) {
+        Created = "object.created" v 1 ObjectCreated;
+        Renamed = "object.renamed" v 1 ObjectRenamed;
+        Moved = "object.moved" v 1 ObjectMoved;
+        Transferred = "object.transferred" v 1 ObjectTransferred;
+        InheritanceChanged = "object.inheritance_changed" v 1 ObjectInheritanceChanged;
+        Deleted = "object.deleted" v 1 ObjectDeleted;
+    }
+    User(UserEvent) {
+        Invited = "user.invited" v 1 UserInvited;
+        Registered = "user.registered" v 1 UserRegistered;
+        ProfileChanged = "user.profile_changed" v 1 UserProfileChanged;
+        Suspended = "user.suspended" v 1 UserSuspended;
+        Reactivated = "user.reactivated" v 1 UserReactivated;
+        DeletionScheduled = "user.deletion_scheduled" v 1 UserDeletionScheduled;
+        DeletionCancelled = "user.deletion_cancelled" v 1 UserDeletionCancelled;
+        Erased = "user.erased" v 1 UserErased;
+    }
+    Credential(CredentialEvent) {
+        PasswordChanged = "credential.password_changed" v 1 CredentialPasswordChanged;
+        TokenIssued = "credential.token_issued" v 1 CredentialTokenIssued;
+        TokenRenewed = "credential.token_renewed" v 1 CredentialTokenRenewed;
+        TokenRevoked = "credential.token_revoked" v 1 CredentialTokenRevoked;
+        SessionEnded = "credential.session_ended" v 1 CredentialSessionEnded;
+        SessionsEnded = "credential.sessions_ended" v 1 CredentialSessionsEnded;
+    }
+    Operations(OperationsEvent) {
+        ProjectionRebuilt = "operations.projection_rebuilt" v 1 ProjectionRebuilt;
+        ProjectionSkipped = "operations.projection_skipped" v 1 ProjectionSkipped;
+        BackupTaken = "operations.backup_taken" v 1 BackupTaken;
+        BackupRestored = "operations.backup_restored" v 1 BackupRestored;
+    }
 }
 
 #[cfg(test)]

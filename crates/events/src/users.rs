@@ -25,6 +25,16 @@ pub enum UserKind {
     Service,
 }
 
+impl UserKind {
+    /// Returns the text that JSON and tables have for it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Person => "person",
+            Self::Service => "service",
+        }
+    }
+}
+
 /// Who is recorded as having done something.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -36,7 +46,7 @@ pub enum Actor {
     Service(UserId),
     /// A module on its own initiative: an attribution label, not a subject.
     Module(Namespace),
-    /// The control plane itself, or whoever has the host.
+    /// The control plane itself, or an operator on its host.
     System,
 }
 
@@ -55,6 +65,19 @@ pub enum Via {
     Import,
     /// The server on its own: start, clock.
     System,
+}
+
+impl Via {
+    /// Returns the text that JSON and tables have for it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Api => "api",
+            Self::Cli => "cli",
+            Self::Module => "module",
+            Self::Import => "import",
+            Self::System => "system",
+        }
+    }
 }
 
 /// The maximum size of an encrypted profile, in bytes.
@@ -209,14 +232,14 @@ pub struct Profile {
     pub identity: Option<Identity>,
 }
 
-/// A profile as events carry it: sealed, with the tags it is looked up by. The tags of username, login name and
+/// A profile as events carry it: encrypted, with the tags it is looked up by. The tags of username, login name and
 /// external id share one key space: no two users may share any of them. Identities have a key space of their own, so
 /// that none can equal a name, and no two users may share one either.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SealedProfile {
-    /// The [`Profile`], sealed.
+    /// The [`Profile`], encrypted.
     pub sealed: Sealed,
     /// Tag of the username.
     pub username: NameTag,

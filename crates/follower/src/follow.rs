@@ -2,16 +2,15 @@
 //! only a permanent error ends it. Owns the choice of the connection. Must not know what events mean.
 
 use crate::{
-    backoff::Backoff,
     error::{FollowerError, StoppedError},
+    event_source::HttpSource,
     head_check,
     shared::Shared,
     status::Source,
 };
-use async_trait::async_trait;
-use charter_bus_nats::{Bus, Consumer, ConsumerOptions, EventSource, NatsConfig, Position, connect};
-use charter_events::{Head, Offset, StoredEvent};
-use charter_store::BoxError;
+use charter_bus_nats::{Bus, Consumer, ConsumerOptions, NatsConfig, Position, connect};
+use charter_events::Head;
+use charter_store::Backoff;
 use std::{
     pin::pin,
     sync::Arc,
@@ -58,7 +57,7 @@ async fn over_http(shared: &Arc<Shared>) -> StoppedError {
             Err(FollowerError::Stopped(stopped)) => return stopped,
             Err(error) => shared.set_error(error.to_string()),
         }
-        sleep(backoff.wait()).await;
+        sleep(backoff.next_random_pause()).await;
     }
 }
 
@@ -115,7 +114,7 @@ async fn over_nats(shared: &Arc<Shared>, nats: &NatsConfig) -> StoppedError {
                 shared.set_error(error.to_string());
             }
         }
-        (nats_timeout, pause) = (Duration::ZERO, backoff.wait());
+        (nats_timeout, pause) = (Duration::ZERO, backoff.next_random_pause());
     }
 }
 
@@ -134,13 +133,13 @@ async fn open(
                 let at = Position { log_id, offset, hash };
                 // If the stream can't be read, the server is read at once: nothing else does that meanwhile.
                 let options = ConsumerOptions { away_max: Duration::ZERO, ..ConsumerOptions::default() };
-                let source = Arc::new(HttpSource(Arc::clone(shared)));
+                let source = Arc::new(HttpSource(shared.api.clone()));
                 let consumer = Consumer::new(&bus, at, source).with_options(options);
                 return (bus, consumer);
             }
             Err(error) => shared.set_stream_error(Some(error.to_string())),
         }
-        sleep(backoff.wait()).await;
+        sleep(backoff.next_random_pause()).await;
     }
 }
 
@@ -197,14 +196,4 @@ async fn consume(
 
 fn stream_unreachable(why: &str) -> FollowerError {
     FollowerError::Unreachable { server: "the stream on NATS".to_owned(), why: why.to_owned() }
-}
-
-/// Reads events that the stream lacks from the server.
-struct HttpSource(Arc<Shared>);
-
-#[async_trait]
-impl EventSource for HttpSource {
-    async fn events_after(&self, offset: Offset, limit: usize) -> Result<Vec<StoredEvent>, BoxError> {
-        Ok(self.0.api.page(offset, limit).await?)
-    }
 }

@@ -1,12 +1,11 @@
 //! Permission checks in your own process: a policy that follows the log, over NATS or HTTP.
 //!
 //! Layer 4. A service embeds a [`Follower`] and checks permissions without a network request. The follower uses the
-//! same [`Policy`](charter_policy::Policy) and the same evaluator as the server. Owns keeping a policy up to date
+//! same [`Policy`] and the same evaluator as the server. Owns keeping a policy up to date
 //! outside the server. Must not know the server's internals.
 //!
 //! ```no_run
-//! use charter_follower::{Follower, FollowerConfig, Token};
-//! use charter_events::{PermissionKey, Scope, UserId};
+//! use charter_follower::{Follower, FollowerConfig, NatsConfig, Offset, PermissionKey, Scope, Token, UserId};
 //! use std::time::Duration;
 //!
 //! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
@@ -14,7 +13,7 @@
 //! let mut config = FollowerConfig::new("http://127.0.0.1:7400", token);
 //! config.snapshot_dir = Some("/var/lib/my-service/charter".into());
 //! if let Ok(url) = std::env::var("CHARTER_NATS_URL") {
-//!     config.nats = Some(charter_bus_nats::NatsConfig::new(url.parse()?, "my-service"));
+//!     config.nats = Some(NatsConfig::new(url.parse()?, "my-service"));
 //! }
 //! let follower = Follower::start(config).await?;
 //!
@@ -24,7 +23,7 @@
 //! println!("{} at version {}", decision.allowed(), decision.version);
 //!
 //! // The server answered a change with version 42: wait for it before the next check.
-//! let version = charter_events::Offset::new(42).ok_or("no offset")?;
+//! let version = Offset::new(42).ok_or("no offset")?;
 //! follower.wait_for_version(version, Duration::from_secs(2)).await?;
 //! let policy = follower.fresh_policy()?;
 //! assert!(policy.version() >= version);
@@ -61,9 +60,10 @@
 //! permanent stop), and the counters `charter_follower_gaps_total` and `charter_follower_stream_faults_total`.
 
 mod api;
-mod backoff;
+
 mod config;
 mod error;
+mod event_source;
 mod fold;
 mod follow;
 mod follower;
@@ -75,8 +75,13 @@ mod sse;
 mod status;
 mod wait_for_version;
 
+// What appears in signatures, so that a check needs no other dependency.
+pub use charter_bus_nats::NatsConfig;
+pub use charter_events::{ObjectId, Offset, PermissionKey, Scope, Timestamp, UserId};
+pub use charter_policy::{AccessControl, AccessError, Caller, Decision, Policy};
 pub use config::{FollowerConfig, Token};
 pub use error::{FollowerError, StaleError, StoppedError, VersionWaitError};
+pub use event_source::HttpSource;
 pub use follower::Follower;
 pub use status::{Source, Status};
 

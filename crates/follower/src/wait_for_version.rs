@@ -8,6 +8,7 @@ use crate::{
 };
 use charter_events::Offset;
 use charter_policy::Policy;
+use charter_store::Backoff;
 use std::{
     sync::Arc,
     time::{Duration, Instant},
@@ -44,12 +45,11 @@ impl Shared {
     async fn request_until_reached(&self, wanted: Offset, why: &mut Option<String>) {
         let mut versions = self.versions();
         let is_over = |version: &Offset| *version >= wanted || self.freshness.stopped().is_some();
-        let mut pause = REQUEST_PAUSE_FIRST;
+        let mut backoff = Backoff::new(REQUEST_PAUSE_FIRST, REQUEST_PAUSE_MAX);
         let requests = async {
             loop {
                 *why = self.request_version(wanted).await.err().map(|error| error.to_string());
-                tokio::time::sleep(pause).await;
-                pause = pause.saturating_mul(2).min(REQUEST_PAUSE_MAX);
+                tokio::time::sleep(backoff.next_pause()).await;
             }
         };
         tokio::select! {

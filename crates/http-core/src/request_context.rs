@@ -6,7 +6,7 @@ use axum::{
     extract::FromRequestParts,
     http::{HeaderMap, HeaderValue, header, request::Parts},
 };
-use charter_commands::Command;
+use charter_commands::{Command, Undoes};
 use charter_control::{
     Authenticated, ClientKey, HistoricalPolicy, PreviewSlot, Receipt, Request, RequestMeta, SignInMethod,
     SignInOrigin,
@@ -124,12 +124,6 @@ impl<S: Sync> FromRequestParts<S> for PublicRequest {
     }
 }
 
-/// Whether a reason looks like one that an undo records. Readers of the log rely on those.
-fn claims_to_undo(reason: &str) -> bool {
-    let rest = reason.split_once(char::is_whitespace).filter(|(word, _)| word.eq_ignore_ascii_case("undoes"));
-    rest.is_some_and(|(_, rest)| rest.trim_start().starts_with(|next: char| next.is_ascii_digit()))
-}
-
 /// Returns a header that may be sent only once: it would be unclear which of two counts.
 ///
 /// # Errors
@@ -214,7 +208,7 @@ impl RequestContext {
             None
         };
         let reason = text("x-reason", REASON_BYTES_MAX)?;
-        if reason.as_deref().is_some_and(claims_to_undo) {
+        if reason.as_deref().is_some_and(Undoes::is_claimed_by) {
             let detail = "must not start with `undoes <offset>`: only an undo records that";
             return Err(Problem::invalid_header("X-Reason", detail));
         }

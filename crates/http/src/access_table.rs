@@ -207,7 +207,7 @@ access_table! {
     read   POST   "/access/v1/search/resource", Key("core.decision.read"), [], authzen::search_resource;
     read   POST   "/access/v1/search/action", Key("core.decision.read"), [], authzen::search_action;
 
-    read   POST   "/api/v1/commands/preview", SignedIn, [], diff::preview;
+    read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview;
     read   GET    "/api/v1/history/diff", Key("core.audit.read"),
            ["from", "to", "user", "object", "permission", "every_place", "rows"], diff::diff;
 

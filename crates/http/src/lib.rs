@@ -37,8 +37,6 @@ use crate::preview_router::PreviewRouter;
 use axum::{Extension, Router, middleware::from_fn_with_state};
 use charter_control::ControlPlane;
 use charter_http_core::app::App;
-use metrics_exporter_prometheus::PrometheusHandle;
-use std::{num::NonZeroU32, sync::Arc, time::Duration};
 use utoipa::openapi::OpenApi;
 
 /// Builds the router that serves the API of a control plane.

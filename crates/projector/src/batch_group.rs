@@ -3,7 +3,7 @@
 //! the others.
 
 use crate::{
-    project::{Batch, Bounds, GenerationBatch, checkpoint, find_faulty_event, table_fault},
+    events_to_rows::{Batch, Bounds, GenerationBatch, checkpoint, find_faulty_event, table_fault},
     projector::Projector,
 };
 use charter_engine::{LoadError, State, page_limit, with_timeout};

@@ -10,7 +10,7 @@ use crate::{
 };
 use charter_engine::State;
 use charter_events::{Hash, Offset};
-use charter_store::{Checkpoint, Generation, GenerationRef, Operation, OperationState, StoreError};
+use charter_store::{Backoff, Checkpoint, Generation, GenerationRef, Operation, OperationState, StoreError};
 use charter_tables::{Projection, RowsDigest};
 use std::{
     sync::Arc,
@@ -149,7 +149,7 @@ impl ProjectionRunner {
             store.digest_rows(&targets).await
         });
         let build = self.builds.entry(context.operation.id).or_default();
-        let pause = COMPARE_PAUSE_MIN.saturating_mul(1 << build.attempts.min(6)).min(COMPARE_PAUSE_MAX);
+        let pause = Backoff::new(COMPARE_PAUSE_MIN, COMPARE_PAUSE_MAX).after_failures(build.attempts);
         build.attempts += 1;
         match tokio::time::timeout(pause, &mut task).await {
             Ok(digests) => self.handle_comparison(context, flatten(digests)).await,

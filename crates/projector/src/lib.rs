@@ -5,7 +5,7 @@
 //! is active. Two runners would be waste, never wrong. No decision needs the tables: if they stop, questions are still
 //! answered and commands accepted.
 //!
-//! - [`project`]: from events to rows. [`batch_group`]: generations at the same event advance together.
+//! - [`events_to_rows`]: from events to rows. [`batch_group`]: generations at the same event advance together.
 //! - [`runner`]: decides what to do, from the generations and operations in the store. [`scheduler`]: advances the
 //!   groups. [`history`]: the state at a generation's checkpoint, and whether that is of this log.
 //! - [`build`]: the steps of an operation. [`finish`]: its last steps. [`retry`]: what happens if it can't continue.
@@ -16,9 +16,9 @@ mod admin;
 mod batch_group;
 mod build;
 mod config;
+mod events_to_rows;
 mod finish;
 mod history;
-mod project;
 mod projector;
 mod queries;
 mod retry;

@@ -3,7 +3,7 @@
 
 use crate::{history::head_at, projector::Projector};
 use charter_events::Offset;
-use charter_store::{Query, RowPage, StoreError};
+use charter_store::{Backoff, Query, RowPage, StoreError};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
@@ -55,7 +55,7 @@ impl Projector {
         let until = Instant::now() + self.engine.config().version_wait;
         let mut moved = self.tables.moved.subscribe();
         let mut next_query = query.clone();
-        let mut pause = RETRY_PAUSE_MIN;
+        let mut backoff = Backoff::new(RETRY_PAUSE_MIN, RETRY_PAUSE_MAX);
         loop {
             moved.mark_unchanged();
             let listed = self.store.list_rows(&next_query).await?;
@@ -71,7 +71,7 @@ impl Projector {
                 Some(listed) => Some(listed.checkpoint.offset),
                 None => None,
             };
-            let retry_at = Instant::now() + pause;
+            let retry_at = Instant::now() + backoff.next_pause();
             if retry_at >= until {
                 return Err(
                     at.map_or(TablesError::NotBuilt, |at| TablesError::Behind { at, wanted: at_least })
@@ -80,7 +80,6 @@ impl Projector {
             // While the tables are behind, only their checkpoint is read.
             next_query =
                 Query { filters: Vec::new(), after: None, order_by: None, limit: 0, ..query.clone() };
-            pause = (pause * 2).min(RETRY_PAUSE_MAX);
             if timeout_at(retry_at, moved.changed()).await.is_ok_and(|result| result.is_err()) {
                 sleep_until(retry_at).await;
             }

@@ -3,7 +3,7 @@
 
 use crate::{batch_group::RunnerError, runner::ProjectionRunner};
 use charter_engine::truncated;
-use charter_store::{Operation, StoreError, causes};
+use charter_store::{Backoff, Operation, StoreError, causes};
 use std::time::{Duration, Instant};
 use uuid::Uuid;
 
@@ -21,7 +21,7 @@ impl ProjectionRunner {
     /// Delays an operation, longer each time.
     pub(crate) fn delay(&mut self, id: Uuid) {
         let build = self.builds.entry(id).or_default();
-        let pause = RETRY_PAUSE_MIN.saturating_mul(1 << build.failures.min(10)).min(RETRY_PAUSE_MAX);
+        let pause = Backoff::new(RETRY_PAUSE_MIN, RETRY_PAUSE_MAX).after_failures(build.failures);
         build.failures += 1;
         build.retry_at = Some(Instant::now() + pause);
     }

@@ -5,7 +5,7 @@ use crate::{
     runner::{Progress, ProjectionRunner},
 };
 use charter_events::Offset;
-use charter_store::causes;
+use charter_store::{Backoff, causes};
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::watch, time::sleep};
 
@@ -40,13 +40,14 @@ async fn run(projector: Arc<Projector>) {
 async fn run_rounds(projector: &Arc<Projector>) {
     let mut runner = ProjectionRunner::new(Arc::clone(projector));
     let mut versions = projector.engine.versions();
-    let mut pause = FAILED_PAUSE_MIN;
+    let mut backoff = Backoff::new(FAILED_PAUSE_MIN, FAILED_PAUSE_MAX);
     let mut failing = false;
     loop {
         match runner.run_round().await {
             Ok(Progress::Unsupported) => return tracing::info!("this database does not support projections"),
             Ok(progress) => {
-                (failing, pause) = (false, FAILED_PAUSE_MIN);
+                failing = false;
+                backoff.reset();
                 match progress {
                     Progress::More => tokio::task::yield_now().await,
                     _ => wait_for_work(projector, &mut runner, &mut versions).await,
@@ -58,8 +59,7 @@ async fn run_rounds(projector: &Arc<Projector>) {
                 }
                 failing = true;
                 runner.request_refresh();
-                sleep(pause).await;
-                pause = (pause * 2).min(FAILED_PAUSE_MAX);
+                sleep(backoff.next_pause()).await;
             }
         }
     }

@@ -75,7 +75,7 @@ impl QuestionRunner<'_> {
 
     /// Returns the id of a user. All names were checked when the scenario was built.
     fn user(&self, name: &str) -> UserId {
-        self.built.names.user(name).unwrap_or(UserId::from_u128(0))
+        self.built.names.user(name).unwrap_or(UserId::UNKNOWN)
     }
 
     fn scope(&self, on: Option<&ObjectRef>) -> Scope {

@@ -1,11 +1,11 @@
 //! Turns batches into SQL statements: one for many rows, with an array for each column.
 
 use crate::{
-    credentials, idempotency, rows,
+    credentials, idempotency,
     statement::{Statement, integer},
 };
 use charter_events::StoredEvent;
-use charter_store::{Batch, StoreError};
+use charter_store::{Batch, StoreError, event_columns::actor_columns};
 
 const INSERT_EVENTS: &str = "INSERT INTO log.events (\"offset\", event_id, command_id, command_index, command_size, \
      type, schema, recorded_at, actor_kind, actor_id, via, request_id, reason, payload, prev_hash, hash) \
@@ -56,9 +56,9 @@ fn insert(events: &[StoredEvent]) -> Result<Statement, StoreError> {
         .with(column(events, |e| e.type_name.as_str()))?
         .with(column(events, |e| i32::from(e.schema)))?
         .with(column(events, |e| e.recorded_at.as_micros()))?
-        .with(column(events, |e| rows::actor_columns(&e.command.actor).0))?
-        .with(column(events, |e| rows::actor_columns(&e.command.actor).1))?
-        .with(column(events, |e| rows::via_text(e.command.via)))?
+        .with(column(events, |e| actor_columns(&e.command.actor).0))?
+        .with(column(events, |e| actor_columns(&e.command.actor).1))?
+        .with(column(events, |e| e.command.via.as_str()))?
         .with(column(events, |e| e.command.request_id.as_ref().map(String::as_bytes)))?
         .with(column(events, |e| e.command.reason.as_ref().map(String::as_bytes)))?
         .with(column(events, |e| e.payload.as_slice()))?

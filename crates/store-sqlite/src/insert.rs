@@ -1,9 +1,9 @@
 //! Turns batches into SQL statements. Their text is static: a statement inserts 64, 8 or 1 rows, because each statement
 //! costs a hand-over to the connection's thread, whatever it contains.
 
-use crate::{credentials, rows};
+use crate::credentials;
 use charter_events::StoredEvent;
-use charter_store::{Batch, IdempotencyRecord, StoreError};
+use charter_store::{Batch, IdempotencyRecord, StoreError, event_columns::actor_columns};
 use sqlx::{
     Arguments, AssertSqlSafe, SqlSafeStr, SqlStr, SqliteConnection,
     sqlite::{Sqlite, SqliteArguments, SqliteRow},
@@ -129,7 +129,7 @@ pub(crate) fn events(
 }
 
 fn add_event(statement: &mut Statement, event: &StoredEvent) -> Result<(), StoreError> {
-    let (actor_kind, actor_id) = rows::actor_columns(&event.command.actor);
+    let (actor_kind, actor_id) = actor_columns(&event.command.actor);
     statement.add(integer(event.offset.get())?)?;
     statement.add(event.event_id.as_uuid().as_bytes().as_slice())?;
     statement.add(event.command.command_id.as_uuid().as_bytes().as_slice())?;
@@ -140,7 +140,7 @@ fn add_event(statement: &mut Statement, event: &StoredEvent) -> Result<(), Store
     statement.add(event.recorded_at.as_micros())?;
     statement.add(actor_kind)?;
     statement.add(actor_id)?;
-    statement.add(rows::via_text(event.command.via))?;
+    statement.add(event.command.via.as_str())?;
     statement.add(event.command.request_id.as_deref())?;
     statement.add(event.command.reason.as_deref())?;
     statement.add(event.payload.as_slice())?;

@@ -1,10 +1,11 @@
 //! Converts events to rows and back. A value that no event can have makes the row unreadable at its offset; whether the
 //! values are correct is checked by the hash chain.
 
-use charter_events::{
-    Actor, CommandId, CommandMeta, EventId, Hash, Offset, StoredEvent, Timestamp, UserId, Via,
+use charter_events::{CommandId, CommandMeta, EventId, Offset, StoredEvent, Timestamp};
+use charter_store::{
+    Fault, FaultKind,
+    event_columns::{actor, hash, via},
 };
-use charter_store::{Fault, FaultKind};
 use sqlx::{Decode, Row, Sqlite, sqlite::SqliteRow, types::Type};
 use uuid::Uuid;
 
@@ -12,26 +13,6 @@ use uuid::Uuid;
 pub(crate) const SELECT_EVENTS: &str = "SELECT \"offset\", event_id, command_id, command_index, command_size, \
      type, schema, recorded_at, actor_kind, actor_id, via, request_id, reason, payload, prev_hash, hash \
      FROM events WHERE \"offset\" > ? ORDER BY \"offset\" LIMIT ?";
-
-pub(crate) const fn via_text(via: Via) -> &'static str {
-    match via {
-        Via::Api => "api",
-        Via::Cli => "cli",
-        Via::Module => "module",
-        Via::Import => "import",
-        Via::System => "system",
-    }
-}
-
-/// Returns the actor's kind and id as they are stored.
-pub(crate) fn actor_columns(actor: &Actor) -> (&'static str, Option<Vec<u8>>) {
-    match actor {
-        Actor::User(user) => ("user", Some(user.as_uuid().as_bytes().to_vec())),
-        Actor::Service(user) => ("service", Some(user.as_uuid().as_bytes().to_vec())),
-        Actor::Module(namespace) => ("module", Some(namespace.as_str().as_bytes().to_vec())),
-        Actor::System => ("system", None),
-    }
-}
 
 /// Decodes one row.
 ///
@@ -79,29 +60,4 @@ fn small<T: TryFrom<i64>>(value: i64, what: &str) -> Result<T, String> {
 
 fn uuid(bytes: &[u8], what: &str) -> Result<Uuid, String> {
     Uuid::from_slice(bytes).map_err(|_| format!("its {what} is not 16 bytes"))
-}
-
-fn hash(bytes: &[u8]) -> Result<Hash, String> {
-    bytes.try_into().map(Hash::new).map_err(|_| "a hash of it is not 32 bytes".to_owned())
-}
-
-fn actor(kind: &str, id: Option<&[u8]>) -> Result<Actor, String> {
-    let unknown = || "its actor is of an unknown kind".to_owned();
-    let user = |id| uuid(id, "actor id").map(UserId::new);
-    match (kind, id) {
-        ("user", Some(id)) => user(id).map(Actor::User),
-        ("service", Some(id)) => user(id).map(Actor::Service),
-        ("module", Some(id)) => std::str::from_utf8(id)
-            .ok()
-            .and_then(|name| name.parse().ok())
-            .map(Actor::Module)
-            .ok_or_else(unknown),
-        ("system", None) => Ok(Actor::System),
-        _ => Err(unknown()),
-    }
-}
-
-fn via(text: &str) -> Result<Via, String> {
-    let known = [Via::Api, Via::Cli, Via::Module, Via::Import, Via::System];
-    known.into_iter().find(|via| via_text(*via) == text).ok_or_else(|| "its source is unknown".to_owned())
 }

@@ -7,9 +7,11 @@
 //! mean, or who the caller is. Nothing here reads a clock or generates an id.
 
 pub mod as_of;
+mod backoff;
 pub mod chain;
 pub mod conformance;
 mod error;
+pub mod event_columns;
 mod limits;
 mod log;
 pub mod memory;
@@ -26,6 +28,7 @@ pub mod tables_sql;
 pub mod verify;
 
 pub use as_of::AsOf;
+pub use backoff::Backoff;
 pub use chain::{Chain, ChainError};
 pub use error::{BoxError, Fault, FaultKind, StoreError, causes};
 pub use limits::*;
@@ -34,8 +37,8 @@ pub use memory::{CommitFault, Hooks, MemoryStore, PauseHandle, PausePoint};
 pub use prefetch::Pages;
 pub use secret_export::{EXPORT_ROWS_MAX, SecretExport};
 pub use secrets::{
-    CredentialKind, CredentialRef, CredentialRow, InstallationSecrets, Key32, PasswordHash, SecretHash,
-    SecretStore, SecretWrite, SignInMethod, SignInOrigin, UserKey, check_writes,
+    CredentialKind, CredentialRef, CredentialRow, InstallationSecrets, Key32, LinkDelivery, PasswordHash,
+    SecretHash, SecretStore, SecretWrite, SignInMethod, SignInOrigin, UserKey, check_writes,
 };
 pub use servers::{
     BUILD_BYTES_MAX, EVENT_TYPES_BYTES_MAX, HeadNotifications, Leadership, Lease, SERVERS_MAX, ServerStore,

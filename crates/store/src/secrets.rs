@@ -186,8 +186,7 @@ pub struct CredentialRow {
     pub expires_at: Option<Timestamp>,
     /// The policy version at which the credential was created. Only later events can end it.
     pub created_at_version: Offset,
-    /// When the credential was last used. It is written in batches, so it may lag. For a link: when its e-mail was
-    /// sent, or when the link was made if it was displayed instead.
+    /// When the credential was last used. It is written in batches, so it may lag. For a link: [`LinkDelivery`].
     pub last_used: Option<Timestamp>,
     /// How the session was started; only for sessions. `None` if an earlier build started it.
     pub origin: Option<SignInOrigin>,
@@ -393,4 +392,37 @@ pub fn check_writes(writes: &[SecretWrite]) -> Result<(), StoreError> {
         return Err(StoreError::Refused(format!("a user agent over {USER_AGENT_BYTES_MAX} bytes")));
     }
     Ok(())
+}
+
+/// How a one-time link reached its user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LinkDelivery {
+    /// The link goes by e-mail, which is not sent yet.
+    Unsent,
+    /// The mail server accepted its e-mail at this time.
+    Sent(Timestamp),
+    /// The link was returned to the caller who created it.
+    Shown,
+}
+
+/// Stores, backups and servers of earlier builds have the delivery in the column `last_used`, which a link does not
+/// need otherwise. Only these two functions know how.
+impl LinkDelivery {
+    /// Reads the delivery of a stored link.
+    pub fn of(link: &CredentialRow) -> Self {
+        match link.last_used {
+            None => Self::Unsent,
+            Some(at) if at == link.created_at => Self::Shown,
+            Some(at) => Self::Sent(at),
+        }
+    }
+
+    /// Returns what to store for a link that was created at this time.
+    pub fn to_last_used(self, created_at: Timestamp) -> Option<Timestamp> {
+        match self {
+            Self::Unsent => None,
+            Self::Sent(at) => Some(at.max(created_at.saturating_add_micros(1))),
+            Self::Shown => Some(created_at),
+        }
+    }
 }

@@ -2,7 +2,11 @@
 //!
 //! The table here is the one that counts; ARCHITECTURE.md shows it and is compared with it.
 
-use crate::{metadata::{Member, Workspace}, tree::Tree, module_cycles};
+use crate::{
+    metadata::{Member, Workspace},
+    module_cycles,
+    tree::Tree,
+};
 use std::fmt::Write;
 
 /// A crate of the workspace, and what it may depend on.
@@ -135,7 +139,7 @@ const CRATES: &[CrateRule] = &[
 /// What the tests of any crate may use in addition.
 const FOR_TESTS: &[&str] = &["testkit", "scenarios", "policy", "store-sqlite", "services"];
 /// What the tests of a single crate may use in addition: a follower is tested with a real server.
-const FOR_TESTS_OF: &[(&str, &[&str])] = &[("follower", &["control", "http"])];
+const FOR_TESTS_OF: &[(&str, &[&str])] = &[("follower", &["control", "http"]), ("control", &["tables"])];
 /// Crates that no other crate may depend on.
 const NEVER_BELOW: &[&str] = &["bench", "xtask", "tests"];
 /// Packages that a pure crate must not depend on.

@@ -12,7 +12,7 @@ use crate::{
         Row, Spec, TableSpec, Value,
     },
 };
-use charter_events::{Event, GrantId, GrantKeysRemoved};
+use charter_events::{Area, GrantEvent, GrantId, GrantKeysRemoved};
 use charter_policy::Policy;
 
 /// The projection of all access by scope.
@@ -59,57 +59,25 @@ impl Projection for AccessIndex {
         recorded: RecordedEvent<'_>,
         out: &mut Changes,
     ) -> Result<(), ApplyError> {
-        match recorded.event {
-            Event::GrantIssued(e) => {
+        match recorded.event.area() {
+            Area::Grant(GrantEvent::Issued(e)) => {
                 rows(&GrantDetails::issued(e)).into_iter().for_each(|row| out.put(0, 3, row));
                 Ok(())
             }
-            Event::GrantRevoked(e) => grant_removed(before, e.grant, out),
-            Event::GrantEnded(e) => grant_removed(before, e.grant, out),
-            Event::GrantExpired(e) => grant_removed(before, e.grant, out),
-            Event::GrantKeysRemoved(e) => keys_removed(before, e, out),
+            Area::Grant(GrantEvent::Revoked(e)) => grant_removed(before, e.grant, out),
+            Area::Grant(GrantEvent::Ended(e)) => grant_removed(before, e.grant, out),
+            Area::Grant(GrantEvent::Expired(e)) => grant_removed(before, e.grant, out),
+            Area::Grant(GrantEvent::KeysRemoved(e)) => keys_removed(before, e, out),
             // The permissions of roles and the members of groups are joined from other tables, so these events change
             // nothing here.
-            Event::InstallationCreated(_)
-            | Event::PermissionsRegistered(_)
-            | Event::PermissionsDeprecated(_)
-            | Event::PermissionsRemoved(_)
-            | Event::ObjectTypesRegistered(_)
-            | Event::ObjectTypesRemoved(_)
-            | Event::RoleCreated(_)
-            | Event::RoleRenamed(_)
-            | Event::RolePermissionsChanged(_)
-            | Event::RoleDeleted(_)
-            | Event::GroupCreated(_)
-            | Event::GroupRenamed(_)
-            | Event::GroupExternalIdChanged(_)
-            | Event::GroupMemberAdded(_)
-            | Event::GroupMemberRemoved(_)
-            | Event::GroupDeleted(_)
-            | Event::ObjectCreated(_)
-            | Event::ObjectRenamed(_)
-            | Event::ObjectMoved(_)
-            | Event::ObjectTransferred(_)
-            | Event::ObjectInheritanceChanged(_)
-            | Event::ObjectDeleted(_)
-            | Event::UserInvited(_)
-            | Event::UserRegistered(_)
-            | Event::UserProfileChanged(_)
-            | Event::UserSuspended(_)
-            | Event::UserReactivated(_)
-            | Event::UserDeletionScheduled(_)
-            | Event::UserDeletionCancelled(_)
-            | Event::UserErased(_)
-            | Event::CredentialPasswordChanged(_)
-            | Event::CredentialTokenIssued(_)
-            | Event::CredentialTokenRenewed(_)
-            | Event::CredentialTokenRevoked(_)
-            | Event::CredentialSessionEnded(_)
-            | Event::CredentialSessionsEnded(_)
-            | Event::ProjectionRebuilt(_)
-            | Event::ProjectionSkipped(_)
-            | Event::BackupTaken(_)
-            | Event::BackupRestored(_) => Ok(()),
+            Area::Installation(_)
+            | Area::Catalog(_)
+            | Area::Role(_)
+            | Area::Group(_)
+            | Area::Object(_)
+            | Area::User(_)
+            | Area::Credential(_)
+            | Area::Operations(_) => Ok(()),
         }
     }
 }

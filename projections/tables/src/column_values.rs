@@ -1,11 +1,8 @@
-//! Converts values to columns: ids, times, offsets, and the text for each enum value. These texts are part of the
+//! Converts values to columns: ids, times, offsets, subjects and actors. These texts are part of the
 //! tables' interface, and are the same as in the API.
 
 use crate::{projection::ApplyError, rows::Value};
-use charter_events::{
-    Actor, Affects, ChildTypes, Effect, Offset, RoleScope, Scope, SeededRole, Subject, Timestamp, UserKind,
-    Via,
-};
+use charter_events::{Actor, Offset, Scope, Subject, Timestamp};
 use uuid::Uuid;
 
 /// The id of the whole platform in a column that holds an object's id.
@@ -69,65 +66,6 @@ pub(crate) fn actor(actor: &Actor) -> [Value; 3] {
     ]
 }
 
-pub(crate) const fn via(via: Via) -> &'static str {
-    match via {
-        Via::Api => "api",
-        Via::Cli => "cli",
-        Via::Module => "module",
-        Via::Import => "import",
-        Via::System => "system",
-    }
-}
-
-pub(crate) const fn user_kind(kind: UserKind) -> &'static str {
-    match kind {
-        UserKind::Person => "person",
-        UserKind::Service => "service",
-    }
-}
-
-pub(crate) const fn role_scope(scope: RoleScope) -> &'static str {
-    match scope {
-        RoleScope::Global => "global",
-        RoleScope::Object => "object",
-        RoleScope::Both => "both",
-    }
-}
-
-pub(crate) const fn seeded(seeded: SeededRole) -> &'static str {
-    match seeded {
-        SeededRole::Administrator => "administrator",
-        SeededRole::Owner => "owner",
-        SeededRole::Viewer => "viewer",
-        SeededRole::Operator => "operator",
-    }
-}
-
-pub(crate) const fn effect(effect: Effect) -> &'static str {
-    match effect {
-        Effect::Allow => "allow",
-        Effect::Deny => "deny",
-    }
-}
-
-pub(crate) const fn affects(affects: Affects) -> &'static str {
-    match affects {
-        Affects::All => "all",
-        Affects::SelfOnly => "self_only",
-        Affects::ChildrenOnly => "children_only",
-        Affects::SelfAndDirectChildren => "self_and_direct_children",
-        Affects::DirectChildrenOnly => "direct_children_only",
-    }
-}
-
-pub(crate) const fn child_types(types: ChildTypes) -> &'static str {
-    match types {
-        ChildTypes::All => "all",
-        ChildTypes::Objects => "objects",
-        ChildTypes::Containers => "containers",
-    }
-}
-
 /// The error for an event about something that does not exist.
 pub(crate) fn missing(kind: &str, id: impl std::fmt::Display) -> ApplyError {
     ApplyError { why: format!("{kind} `{id}` does not exist") }
@@ -135,7 +73,8 @@ pub(crate) fn missing(kind: &str, id: impl std::fmt::Display) -> ApplyError {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+
+    use charter_events::{Affects, ChildTypes, Effect, RoleScope, SeededRole, UserKind, Via};
     use serde_json::json;
 
     /// Returns the text that serde writes, which is the one in the API.
@@ -146,19 +85,19 @@ mod tests {
     #[test]
     fn column_values_match_the_api() {
         for one in [Via::Api, Via::Cli, Via::Module, Via::Import, Via::System] {
-            assert_eq!(via(one), written(&json!(one)));
+            assert_eq!(one.as_str(), written(&json!(one)));
         }
         for one in [UserKind::Person, UserKind::Service] {
-            assert_eq!(user_kind(one), written(&json!(one)));
+            assert_eq!(one.as_str(), written(&json!(one)));
         }
         for one in [RoleScope::Global, RoleScope::Object, RoleScope::Both] {
-            assert_eq!(role_scope(one), written(&json!(one)));
+            assert_eq!(one.as_str(), written(&json!(one)));
         }
         for one in [SeededRole::Administrator, SeededRole::Owner, SeededRole::Viewer, SeededRole::Operator] {
-            assert_eq!(seeded(one), written(&json!(one)));
+            assert_eq!(one.as_str(), written(&json!(one)));
         }
         for one in [Effect::Allow, Effect::Deny] {
-            assert_eq!(effect(one), written(&json!(one)));
+            assert_eq!(one.as_str(), written(&json!(one)));
         }
         for one in [
             Affects::All,
@@ -167,10 +106,10 @@ mod tests {
             Affects::SelfAndDirectChildren,
             Affects::DirectChildrenOnly,
         ] {
-            assert_eq!(affects(one), written(&json!(one)));
+            assert_eq!(one.as_str(), written(&json!(one)));
         }
         for one in [ChildTypes::All, ChildTypes::Objects, ChildTypes::Containers] {
-            assert_eq!(child_types(one), written(&json!(one)));
+            assert_eq!(one.as_str(), written(&json!(one)));
         }
     }
 }

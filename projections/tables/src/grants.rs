@@ -81,11 +81,11 @@ impl GrantDetails {
     /// Returns the values of [`GRANT_COLUMNS`].
     pub(crate) fn values(&self) -> [Value; 5] {
         [
-            Value::text(column_values::effect(self.effect)),
+            Value::text(self.effect.as_str()),
             Value::maybe(self.not_before, column_values::timestamp),
             Value::maybe(self.expires_at, column_values::timestamp),
-            Value::text(column_values::affects(self.reach.affects)),
-            Value::text(column_values::child_types(self.reach.child_types)),
+            Value::text(self.reach.affects.as_str()),
+            Value::text(self.reach.child_types.as_str()),
         ]
     }
 }

@@ -130,7 +130,7 @@ impl<'a> LineReader<'a> {
         self.rows = self.rows.saturating_add(1);
         self.read()?;
         let event: Result<EventJson<'_>, _> = serde_json::from_slice(&self.text);
-        event.map(EventJson::into_event).map_err(|error| self.wrong(format!("it is no event: {error}")))
+        event.map(EventJson::into_event).map_err(|error| self.wrong(format!("it is not an event: {error}")))
     }
 
     /// Checks the last line, which was just read, and that nothing follows it.
@@ -138,10 +138,10 @@ impl<'a> LineReader<'a> {
         // The last line itself is not counted.
         self.rows = self.rows.saturating_sub(1);
         if self.rows != rows {
-            return Err(self.wrong(format!("{} rows stand before it, not {rows}", self.rows)));
+            return Err(self.wrong(format!("{} rows precede it, not {rows}", self.rows)));
         }
         if Hash::new(self.digest.clone().finalize().into()) != sha256 {
-            return Err(self.wrong("what stands before it was changed: its SHA-256 differs"));
+            return Err(self.wrong("the lines before it were changed: their SHA-256 differs"));
         }
         // The last line must match byte for byte, because no digest in the file covers it.
         let mut written = serde_json::to_vec(&Row::End { rows, sha256 }).map_err(std::io::Error::from)?;
@@ -171,7 +171,7 @@ impl<'a> LineReader<'a> {
     fn next<T: DeserializeOwned>(&mut self) -> Result<T, BackupError> {
         self.read()?;
         // An error of serde may quote a secret.
-        serde_json::from_slice(&self.text).map_err(|_| self.wrong("it is not what should stand there"))
+        serde_json::from_slice(&self.text).map_err(|_| self.wrong("it is not what belongs there"))
     }
 
     fn read(&mut self) -> Result<(), BackupError> {

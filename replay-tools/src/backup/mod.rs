@@ -60,7 +60,7 @@ pub enum BackupError {
         why: String,
     },
     /// A line of the key file is invalid.
-    #[error("the file of keys `{path}` is damaged at line {line}: {why}")]
+    #[error("the key file `{path}` is damaged at line {line}: {why}")]
     Keys {
         /// The file's path.
         path: PathBuf,
@@ -70,7 +70,7 @@ pub enum BackupError {
         why: String,
     },
     /// The key file belongs to another history than the store. Replacing it could destroy the only copy of keys.
-    #[error("the file of keys `{path}` is not this installation's: {why}")]
+    #[error("the key file `{path}` is not this installation's: {why}")]
     ForeignKeys {
         /// The file's path.
         path: PathBuf,

@@ -275,7 +275,7 @@ fn record(data: &RestoreData<'_>) -> Result<StoredEvent, BackupError> {
     };
     let events = Chain::new(head).extend(&meta, &decided.events, now, &mut Uuid::now_v7);
     let events = events.map_err(|error| refused(error.to_string()))?;
-    events.into_iter().next().ok_or_else(|| refused("it became no event".to_owned()))
+    events.into_iter().next().ok_or_else(|| refused("it produced no event".to_owned()))
 }
 
 fn count(rows: usize) -> u64 {

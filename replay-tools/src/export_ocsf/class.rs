@@ -8,7 +8,9 @@ use super::{
     entities::{entity, group, new_user, object, privileges, privileges_of, resource, role, user},
 };
 use charter_events::{
-    Actor, Effect, Event, GrantId, GrantIssued, LogId, PermissionKey, Scope, Subject, TokenId, UserId,
+    Actor, Area, CatalogEvent, CredentialEvent, Effect, Event, GrantEvent, GrantId, GrantIssued, GroupEvent,
+    InstallationEvent, LogId, ObjectEvent, OperationsEvent, PermissionKey, RoleEvent, Scope, Subject,
+    TokenId, UserEvent, UserId,
 };
 use charter_policy::Policy;
 use serde_json::{Value, json};
@@ -75,56 +77,47 @@ fn of_group(activity: Activity, group: Value) -> ClassifiedEvent {
 
 /// Returns the class of an event, given the policy before it.
 pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Event) -> ClassifiedEvent {
-    match event {
-        Event::InstallationCreated(e) => {
+    match event.area() {
+        Area::Installation(InstallationEvent::Created(e)) => {
             managed(CREATE, entity("installation", log_id, Some(e.name.as_str())))
         }
-        Event::PermissionsRegistered(e) => catalog(&e.namespace),
-        Event::PermissionsDeprecated(e) => catalog(&e.namespace),
-        Event::PermissionsRemoved(e) => catalog(&e.namespace),
-        Event::ObjectTypesRegistered(e) => catalog(&e.namespace),
-        Event::ObjectTypesRemoved(e) => catalog(&e.namespace),
-        Event::RoleCreated(e) => managed(CREATE, entity("role", e.role, Some(e.slug.as_str()))),
-        Event::RoleRenamed(e) => managed(UPDATE, role(before, e.role)),
-        Event::RolePermissionsChanged(e) => managed(UPDATE, role(before, e.role)),
-        Event::RoleDeleted(e) => managed(DELETE, role(before, e.role)),
-        Event::GroupCreated(_)
-        | Event::GroupRenamed(_)
-        | Event::GroupExternalIdChanged(_)
-        | Event::GroupMemberAdded(_)
-        | Event::GroupMemberRemoved(_)
-        | Event::GroupDeleted(_) => groups(before, event),
-        Event::GrantIssued(e) => issued(before, e),
-        Event::GrantRevoked(e) => ended(before, e.grant, None),
-        Event::GrantEnded(e) => ended(before, e.grant, None),
-        Event::GrantExpired(e) => ended(before, e.grant, None),
-        Event::GrantKeysRemoved(e) => ended(before, e.grant, Some(&e.keys)),
-        Event::ObjectCreated(e) => {
+        Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => catalog(&e.namespace),
+        Area::Catalog(CatalogEvent::PermissionsDeprecated(e)) => catalog(&e.namespace),
+        Area::Catalog(CatalogEvent::PermissionsRemoved(e)) => catalog(&e.namespace),
+        Area::Catalog(CatalogEvent::ObjectTypesRegistered(e)) => catalog(&e.namespace),
+        Area::Catalog(CatalogEvent::ObjectTypesRemoved(e)) => catalog(&e.namespace),
+        Area::Role(RoleEvent::Created(e)) => managed(CREATE, entity("role", e.role, Some(e.slug.as_str()))),
+        Area::Role(RoleEvent::Renamed(e)) => managed(UPDATE, role(before, e.role)),
+        Area::Role(RoleEvent::PermissionsChanged(e)) => managed(UPDATE, role(before, e.role)),
+        Area::Role(RoleEvent::Deleted(e)) => managed(DELETE, role(before, e.role)),
+        Area::Group(event) => groups(before, event),
+        Area::Grant(GrantEvent::Issued(e)) => issued(before, e),
+        Area::Grant(GrantEvent::Revoked(e)) => ended(before, e.grant, None),
+        Area::Grant(GrantEvent::Ended(e)) => ended(before, e.grant, None),
+        Area::Grant(GrantEvent::Expired(e)) => ended(before, e.grant, None),
+        Area::Grant(GrantEvent::KeysRemoved(e)) => ended(before, e.grant, Some(&e.keys)),
+        Area::Object(ObjectEvent::Created(e)) => {
             managed(CREATE, entity(e.object_type.as_str(), e.object, Some(e.name.as_str())))
         }
-        Event::ObjectRenamed(e) => managed(UPDATE, object(before, e.object)),
-        Event::ObjectMoved(e) => managed(MOVE, object(before, e.object)),
-        Event::ObjectTransferred(e) => managed(UPDATE, object(before, e.object)),
-        Event::ObjectInheritanceChanged(e) => managed(UPDATE, object(before, e.object)),
-        Event::ObjectDeleted(e) => managed(DELETE, object(before, e.object)),
-        Event::UserInvited(_)
-        | Event::UserRegistered(_)
-        | Event::UserProfileChanged(_)
-        | Event::UserSuspended(_)
-        | Event::UserReactivated(_)
-        | Event::UserDeletionScheduled(_)
-        | Event::UserDeletionCancelled(_)
-        | Event::UserErased(_) => accounts(before, event),
-        Event::CredentialPasswordChanged(_)
-        | Event::CredentialTokenIssued(_)
-        | Event::CredentialTokenRenewed(_)
-        | Event::CredentialTokenRevoked(_)
-        | Event::CredentialSessionEnded(_)
-        | Event::CredentialSessionsEnded(_) => credentials(before, actor, event),
-        Event::ProjectionRebuilt(e) => managed(UPDATE, entity("projection", &e.projection, None)),
-        Event::ProjectionSkipped(e) => managed(UPDATE, entity("projection", &e.projection, None)),
-        Event::BackupTaken(e) => managed(CREATE, entity("backup", e.digest, None)),
-        Event::BackupRestored(e) => managed(UPDATE, entity("installation", e.digest, None)),
+        Area::Object(ObjectEvent::Renamed(e)) => managed(UPDATE, object(before, e.object)),
+        Area::Object(ObjectEvent::Moved(e)) => managed(MOVE, object(before, e.object)),
+        Area::Object(ObjectEvent::Transferred(e)) => managed(UPDATE, object(before, e.object)),
+        Area::Object(ObjectEvent::InheritanceChanged(e)) => managed(UPDATE, object(before, e.object)),
+        Area::Object(ObjectEvent::Deleted(e)) => managed(DELETE, object(before, e.object)),
+        Area::User(event) => accounts(before, event),
+        Area::Credential(event) => credentials(before, actor, event),
+        Area::Operations(OperationsEvent::ProjectionRebuilt(e)) => {
+            managed(UPDATE, entity("projection", &e.projection, None))
+        }
+        Area::Operations(OperationsEvent::ProjectionSkipped(e)) => {
+            managed(UPDATE, entity("projection", &e.projection, None))
+        }
+        Area::Operations(OperationsEvent::BackupTaken(e)) => {
+            managed(CREATE, entity("backup", e.digest, None))
+        }
+        Area::Operations(OperationsEvent::BackupRestored(e)) => {
+            managed(UPDATE, entity("installation", e.digest, None))
+        }
     }
 }
 
@@ -132,47 +125,45 @@ fn catalog(namespace: &charter_events::Namespace) -> ClassifiedEvent {
     managed(UPDATE, entity("permission catalog", namespace, Some(namespace.as_str())))
 }
 
-fn groups(before: &Policy, event: &Event) -> ClassifiedEvent {
+fn groups(before: &Policy, event: GroupEvent<'_>) -> ClassifiedEvent {
     let member = |activity, id, who: UserId| {
         let mut classed = of_group(activity, group(before, id));
         classed.entities.push(("user", user(before, who)));
         classed
     };
     match event {
-        Event::GroupCreated(e) => of_group(activity(6, "Create"), json!({"uid": e.group, "name": e.slug})),
-        Event::GroupDeleted(e) => of_group(activity(5, "Delete"), group(before, e.group)),
-        Event::GroupMemberAdded(e) => member(activity(3, "Add User"), e.group, e.user),
-        Event::GroupMemberRemoved(e) => member(activity(4, "Remove User"), e.group, e.user),
-        Event::GroupRenamed(e) => of_group(activity(OTHER, "Rename"), group(before, e.group)),
-        Event::GroupExternalIdChanged(e) => {
+        GroupEvent::Created(e) => of_group(activity(6, "Create"), json!({"uid": e.group, "name": e.slug})),
+        GroupEvent::Deleted(e) => of_group(activity(5, "Delete"), group(before, e.group)),
+        GroupEvent::MemberAdded(e) => member(activity(3, "Add User"), e.group, e.user),
+        GroupEvent::MemberRemoved(e) => member(activity(4, "Remove User"), e.group, e.user),
+        GroupEvent::Renamed(e) => of_group(activity(OTHER, "Rename"), group(before, e.group)),
+        GroupEvent::ExternalIdChanged(e) => {
             of_group(activity(OTHER, "Change external id"), group(before, e.group))
         }
-        _ => other(event),
     }
 }
 
-fn accounts(before: &Policy, event: &Event) -> ClassifiedEvent {
+fn accounts(before: &Policy, event: UserEvent<'_>) -> ClassifiedEvent {
     let known = |id| user(before, id);
     let (enable, disable) = (activity(2, "Enable"), activity(5, "Disable"));
     match event {
-        Event::UserInvited(e) => account(CREATE, new_user(e.user, e.kind)),
-        Event::UserRegistered(e) if before.user(e.user).is_some() => {
+        UserEvent::Invited(e) => account(CREATE, new_user(e.user, e.kind)),
+        UserEvent::Registered(e) if before.user(e.user).is_some() => {
             account(enable, new_user(e.user, e.kind))
         }
-        Event::UserRegistered(e) => account(CREATE, new_user(e.user, e.kind)),
-        Event::UserProfileChanged(e) => account(activity(OTHER, "Update"), new_user(e.user, e.kind)),
-        Event::UserSuspended(e) => account(disable, known(e.user)),
-        Event::UserReactivated(e) => account(enable, known(e.user)),
-        Event::UserDeletionScheduled(e) => account(disable, known(e.user)),
-        Event::UserDeletionCancelled(e) => account(activity(OTHER, "Restore"), known(e.user)),
-        Event::UserErased(e) => account(activity(6, "Delete"), known(e.user)),
-        _ => other(event),
+        UserEvent::Registered(e) => account(CREATE, new_user(e.user, e.kind)),
+        UserEvent::ProfileChanged(e) => account(activity(OTHER, "Update"), new_user(e.user, e.kind)),
+        UserEvent::Suspended(e) => account(disable, known(e.user)),
+        UserEvent::Reactivated(e) => account(enable, known(e.user)),
+        UserEvent::DeletionScheduled(e) => account(disable, known(e.user)),
+        UserEvent::DeletionCancelled(e) => account(activity(OTHER, "Restore"), known(e.user)),
+        UserEvent::Erased(e) => account(activity(6, "Delete"), known(e.user)),
     }
 }
 
-fn credentials(before: &Policy, actor: &Actor, event: &Event) -> ClassifiedEvent {
+fn credentials(before: &Policy, actor: &Actor, event: CredentialEvent<'_>) -> ClassifiedEvent {
     match event {
-        Event::CredentialPasswordChanged(e) => {
+        CredentialEvent::PasswordChanged(e) => {
             let known = user(before, e.user);
             let is_own = matches!(actor, Actor::User(id) if *id == e.user);
             match (e.has_password, is_own) {
@@ -181,16 +172,15 @@ fn credentials(before: &Policy, actor: &Actor, event: &Event) -> ClassifiedEvent
                 (true, false) => account(activity(4, "Password Reset"), known),
             }
         }
-        Event::CredentialTokenIssued(e) => {
+        CredentialEvent::TokenIssued(e) => {
             owned(CREATE, entity("API token", e.token, Some(e.name.as_str())), user(before, e.user))
         }
-        Event::CredentialTokenRenewed(e) => known_token(before, UPDATE, e.token),
-        Event::CredentialTokenRevoked(e) => known_token(before, DELETE, e.token),
-        Event::CredentialSessionEnded(e) => {
+        CredentialEvent::TokenRenewed(e) => known_token(before, UPDATE, e.token),
+        CredentialEvent::TokenRevoked(e) => known_token(before, DELETE, e.token),
+        CredentialEvent::SessionEnded(e) => {
             owned(DELETE, entity("session", e.session, None), user(before, e.user))
         }
-        Event::CredentialSessionsEnded(e) => account(activity(OTHER, "Sessions End"), user(before, e.user)),
-        _ => other(event),
+        CredentialEvent::SessionsEnded(e) => account(activity(OTHER, "Sessions End"), user(before, e.user)),
     }
 }
 
@@ -248,9 +238,4 @@ fn access(
         classed.entities.push(if is_user { ("resources", json!([on])) } else { ("resource", on) });
     }
     classed
-}
-
-/// Unreachable, because each function gets only its own events. If that ever changes, the event is still exported.
-fn other(event: &Event) -> ClassifiedEvent {
-    managed(activity(OTHER, "Other"), entity("event", event.type_name(), None))
 }

@@ -140,7 +140,7 @@ impl GenerationBuilder {
             let recorded = RecordedEvent { stored, event: &event };
             let applied = self.projection.apply(&self.policy, recorded, &mut self.current);
             let name = self.projection.spec().name;
-            applied.map_err(|error| failed(format!("the projection `{name}` can't take it: {error}")))?;
+            applied.map_err(|error| failed(format!("the projection `{name}` can't process it: {error}")))?;
         }
         self.policy.apply(&stored.meta(), &event).map_err(|error| failed(error.to_string()))?;
         if stored.ends_command() {

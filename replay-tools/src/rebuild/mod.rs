@@ -119,7 +119,7 @@ async fn follow(
         if reached.offset != at.offset || reached.hash != at.hash {
             let projection = target.spec.name;
             return Err(ToolError::OtherLog(format!(
-                "the tables of `{projection}` stand at offset {} with another hash than the log has there",
+                "the tables of `{projection}` are at offset {} with another hash than the log has there",
                 at.offset
             )));
         }

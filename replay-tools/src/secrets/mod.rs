@@ -234,7 +234,7 @@ impl SecretsReader<'_> {
             return Err(self.wrong("the file was cut: its last line is missing"));
         }
         // An error of serde may quote a secret.
-        serde_json::from_str(&self.text).map_err(|_| self.wrong("it is no row of exported secrets"))
+        serde_json::from_str(&self.text).map_err(|_| self.wrong("it is not a row of exported secrets"))
     }
 
     /// Returns whether this row is the last, and checks the number of rows in it.
@@ -242,7 +242,7 @@ impl SecretsReader<'_> {
         match row {
             Written::End { rows: expected } if *expected == rows => Ok(true),
             Written::End { rows: expected } => {
-                Err(self.wrong(format!("{rows} rows stand before it, not {expected}")))
+                Err(self.wrong(format!("{rows} rows precede it, not {expected}")))
             }
             Written::Secret(_) | Written::Record(_) => Ok(false),
         }

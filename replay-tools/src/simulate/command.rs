@@ -222,7 +222,7 @@ impl Names<'_> {
             let by_id = name.parse().ok().filter(is_of_type);
             by_id.or_else(|| self.0.object_by_external_id(object_type, name))
         });
-        found.ok_or_else(|| format!("there is no object `{text}`; it takes `<type>:<id or external id>`"))
+        found.ok_or_else(|| format!("there is no object `{text}`; use `<type>:<id or external id>`"))
     }
 
     fn parent(&self, text: Option<String>) -> Result<Option<ObjectId>, String> {
@@ -237,7 +237,8 @@ impl Names<'_> {
         match text.split_once(':') {
             Some(("user", id)) => {
                 let id: Option<UserId> = id.parse().ok().filter(|id| self.0.user(*id).is_some());
-                id.map(Subject::User).ok_or_else(|| format!("there is no user `{text}`: it takes his id"))
+                id.map(Subject::User)
+                    .ok_or_else(|| format!("there is no user `{text}`: name them by their id"))
             }
             Some(("group", name)) => self.group(name).map(Subject::Group),
             _ => Err(format!("`{text}` is neither `user:<id>` nor `group:<id or slug>`")),

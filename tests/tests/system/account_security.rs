@@ -135,7 +135,7 @@ async fn check_guesses(server: &Server) {
         assert_eq!(anonymous.post("/api/v1/invitations/accept", &link).await.unwrap().status, 401);
     }
     for number in 0..20 {
-        let wrong = json!({"username": format!("somebody-{number}"), "password": "a wrong guess"});
+        let wrong = json!({"username": format!("someone-{number}"), "password": "a wrong guess"});
         assert!(anonymous.post("/api/v1/session", &wrong).await.unwrap().status >= 400);
     }
     server.sign_in("ada", PASSWORD).await.unwrap();

@@ -8,7 +8,7 @@ use charter_commands::{
 };
 use charter_control::{
     Clock, Config, Freshness, Request, RequestMeta, SystemClock,
-    race::{Racer, interleave, orders},
+    interleaving::{Racer, interleave, orders},
 };
 use charter_events::{Subject, UserId, Via};
 use charter_policy::{Caller, Policy};

@@ -14,8 +14,7 @@ mod subscription;
 
 use crate::{Bus, BusError, message};
 use charter_events::{Head, LogId, Offset, StoredEvent, Timestamp};
-use charter_store::{BoxError, chain::Verifier};
-use options::Pause;
+use charter_store::{Backoff, BoxError, chain::Verifier};
 pub use options::{ConsumerError, ConsumerOptions, EventSource, Position};
 use std::{sync::Arc, time::Duration};
 use subscription::{StreamMessage, Subscription};
@@ -37,11 +36,11 @@ pub struct Consumer {
     /// When the source is read next, and when it was read last.
     next_source_read: Instant,
     last_source_read: Option<Instant>,
-    source_pause: Pause,
+    source_pause: Backoff,
     /// The stream is not read before this time.
     subscribe_at: Instant,
-    stream_pause: Pause,
-    distrust_pause: Pause,
+    stream_pause: Backoff,
+    distrust_pause: Backoff,
     /// The connection was lost. The stream is read as soon as it is back.
     disconnected: bool,
     /// The stream lacks the next event.
@@ -99,10 +98,10 @@ impl Consumer {
             source_read: None,
             next_source_read: now + options.silence_max,
             last_source_read: None,
-            source_pause: Pause::new(first, options.pause_max),
+            source_pause: Backoff::new(first, options.pause_max),
             subscribe_at: now,
-            stream_pause: Pause::new(first / 8, options.pause_max),
-            distrust_pause: Pause::new(first, options.distrust_max),
+            stream_pause: Backoff::new(first / 8, options.pause_max),
+            distrust_pause: Backoff::new(first, options.distrust_max),
             options: ConsumerOptions { batch_events_max, ..options },
             disconnected: false,
             missing: false,
@@ -292,7 +291,7 @@ impl Consumer {
     fn handle_disconnect(&mut self, why: &str) {
         self.warn(why);
         let since = *self.disconnected_since.get_or_insert_with(Instant::now);
-        self.subscribe_at = self.stream_pause.next_at();
+        self.subscribe_at = Instant::now() + self.stream_pause.next_pause();
         let earliest = self.last_source_read.map_or(since, |at| at + self.options.reread_every);
         self.next_source_read = self.next_source_read.min((since + self.options.away_max).max(earliest));
     }
@@ -308,7 +307,7 @@ impl Consumer {
                 self.next_source_read = Instant::now();
             }
             self.missing = true;
-            self.subscribe_at = self.stream_pause.next_at();
+            self.subscribe_at = Instant::now() + self.stream_pause.next_pause();
         }
     }
 
@@ -320,7 +319,8 @@ impl Consumer {
         self.faults = self.faults.saturating_add(1);
         self.disconnected_since.get_or_insert_with(Instant::now);
         (self.distrusted, self.confirm) = (true, true);
-        (self.subscribe_at, self.next_source_read) = (self.distrust_pause.next_at(), Instant::now());
+        (self.subscribe_at, self.next_source_read) =
+            (Instant::now() + self.distrust_pause.next_pause(), Instant::now());
     }
 
     /// Verifies an event. Returns whether it is the next one; `false` if it was already read.
@@ -347,7 +347,7 @@ impl Consumer {
             Ok(page) => page,
             Err(error) => {
                 self.warn(&format!("the source can't be read: {error}"));
-                self.next_source_read = self.source_pause.next_at();
+                self.next_source_read = Instant::now() + self.source_pause.next_pause();
                 return Vec::new();
             }
         };

@@ -4,7 +4,6 @@ use async_trait::async_trait;
 use charter_events::{Hash, LogId, Offset, StoredEvent};
 use charter_store::{BoxError, Fault};
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// The last event that was read from a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,28 +70,4 @@ pub enum ConsumerError {
     /// An event of the source was changed after it was written.
     #[error(transparent)]
     Damaged(#[from] Fault),
-}
-
-/// A pause that doubles up to a limit.
-pub(super) struct Pause {
-    first: Duration,
-    next: Duration,
-    max: Duration,
-}
-
-impl Pause {
-    pub(super) fn new(first: Duration, max: Duration) -> Self {
-        Self { first, next: first, max }
-    }
-
-    /// Returns when the next attempt is due, and doubles the pause.
-    pub(super) fn next_at(&mut self) -> Instant {
-        let pause = self.next;
-        self.next = self.next.saturating_mul(2).min(self.max);
-        Instant::now() + pause
-    }
-
-    pub(super) const fn reset(&mut self) {
-        self.next = self.first;
-    }
 }

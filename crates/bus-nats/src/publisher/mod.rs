@@ -11,7 +11,7 @@ mod status_log;
 
 use crate::{Bus, BusError, Fork};
 use charter_events::{LogId, Offset};
-use charter_store::{Leadership, Store, Task, causes};
+use charter_store::{Backoff, Leadership, Store, Task, causes};
 use session::{Session, SessionError};
 use status_log::StatusLog;
 use std::{sync::Arc, time::Duration};
@@ -153,7 +153,8 @@ impl Publisher {
 
     /// Logs an error, and returns how long to wait before the next attempt.
     fn handle_error(&self, error: SessionError, failures: u32, log: &mut StatusLog<'_>) -> Option<Duration> {
-        let pause = self.options.pause_max / 64 * 2_u32.saturating_pow(failures.min(6));
+        let pause =
+            Backoff::new(self.options.pause_max / 64, self.options.pause_max).after_failures(failures);
         match error {
             // Another publisher, or a stream that was created again or restored. The next check finds out.
             SessionError::CheckDue => return None,

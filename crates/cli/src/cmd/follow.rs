@@ -132,7 +132,7 @@ impl WatchedDecision {
     /// Evaluates the decision. No user is allowed anything on an object that does not exist.
     fn decide(&self, follower: &Follower) -> Result<Decision, StaleError> {
         let policy = follower.fresh_policy()?;
-        let missing_object = Scope::Object(ObjectId::from_u128(0));
+        let missing_object = Scope::Object(ObjectId::UNKNOWN);
         let scope = match &self.object {
             None => Scope::Global,
             Some((object_type, name)) => {

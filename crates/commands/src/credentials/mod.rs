@@ -29,7 +29,7 @@ use charter_policy::Policy;
 /// other permission, but a limited token must not extend itself.
 pub(crate) fn require_unrestricted_token(ctx: &Context<'_>) -> Result<(), Refusal> {
     ctx.guard(Guard::WithinTokenPermissions, || match ctx.caller.token_permissions() {
-        Some(ceiling) if !ceiling.contains(&Pattern::all()) => Err(token_too_narrow("*")),
+        Some(permissions) if !permissions.contains(&Pattern::all()) => Err(token_too_narrow("*")),
         _ => Ok(()),
     })
 }

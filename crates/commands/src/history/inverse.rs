@@ -1,10 +1,11 @@
 //! Reads the state before a command to find what undoing its events restores.
 
-use super::reason::NotUndoableReason;
+use super::not_undoable::NotUndoableReason;
 use crate::{CreateGroup, CreateRole, IssueGrant, issuer_limit::may_widen_access};
 use charter_events::{
-    Content, DisplayName, EndedBy, Event, ExternalId, GrantId, GrantIssued, GroupId, ObjectId, Pattern,
-    ProfileField, RoleId, Scope, SealedProfile, SeededRole, Subject, Timestamp, TokenId, UserId, UserKind,
+    Area, Content, CredentialEvent, DisplayName, EndedBy, Event, ExternalId, GrantEvent, GrantId,
+    GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, ProfileField, RoleEvent, RoleId, Scope,
+    SealedProfile, SeededRole, Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
 };
 use charter_policy::{ContentView, GrantView, Policy};
 use std::collections::BTreeSet;
@@ -189,81 +190,60 @@ fn is_owner_role(policy: &Policy, role: RoleId) -> bool {
 
 /// Returns `None` if the state before the command does not contain the target. The log refuses such events.
 fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> Option<Undoability> {
-    Some(match event {
-        Event::InstallationCreated(_) => Undoability::Impossible(NotUndoableReason::Beginning),
-        Event::PermissionsRegistered(_)
-        | Event::PermissionsDeprecated(_)
-        | Event::PermissionsRemoved(_)
-        | Event::ObjectTypesRegistered(_)
-        | Event::ObjectTypesRemoved(_)
-        | Event::GrantKeysRemoved(_) => Undoability::Impossible(NotUndoableReason::Catalog),
-        Event::RoleCreated(_)
-        | Event::RoleRenamed(_)
-        | Event::RolePermissionsChanged(_)
-        | Event::RoleDeleted(_) => Undoability::Undo(role_inverse(before, event)?),
-        Event::GroupCreated(_)
-        | Event::GroupRenamed(_)
-        | Event::GroupExternalIdChanged(_)
-        | Event::GroupMemberAdded(_)
-        | Event::GroupMemberRemoved(_)
-        | Event::GroupDeleted(_) => group_undoability(effects, before, event)?,
-        Event::GrantIssued(issued) if effects.covers(before, issued) => Undoability::WithAnother,
-        Event::GrantIssued(issued) => Undoability::Undo(Inverse::GrantIssued { grant: issued.grant }),
-        Event::GrantRevoked(revoked) => removed_grant(before, revoked.grant)?,
-        Event::GrantEnded(ended) => ended_grant(before, ended.grant, &ended.by)?,
-        Event::GrantExpired(_) => Undoability::Impossible(NotUndoableReason::Passed),
-        Event::ObjectCreated(_)
-        | Event::ObjectRenamed(_)
-        | Event::ObjectMoved(_)
-        | Event::ObjectTransferred(_)
-        | Event::ObjectInheritanceChanged(_)
-        | Event::ObjectDeleted(_) => object_undoability(before, event)?,
-        Event::UserInvited(_) | Event::UserRegistered(_) => {
-            Undoability::Impossible(NotUndoableReason::Account)
+    Some(match event.area() {
+        Area::Installation(_) => Undoability::Impossible(NotUndoableReason::Beginning),
+        Area::Catalog(_) | Area::Grant(GrantEvent::KeysRemoved(_)) => {
+            Undoability::Impossible(NotUndoableReason::Catalog)
         }
-        Event::UserErased(_) => Undoability::Impossible(NotUndoableReason::Erased),
-        Event::UserProfileChanged(_)
-        | Event::UserSuspended(_)
-        | Event::UserReactivated(_)
-        | Event::UserDeletionScheduled(_)
-        | Event::UserDeletionCancelled(_) => Undoability::Undo(user_inverse(before, event)?),
+        Area::Role(event) => Undoability::Undo(role_inverse(before, event)?),
+        Area::Group(event) => group_undoability(effects, before, event)?,
+        Area::Grant(GrantEvent::Issued(issued)) if effects.covers(before, issued) => Undoability::WithAnother,
+        Area::Grant(GrantEvent::Issued(issued)) => {
+            Undoability::Undo(Inverse::GrantIssued { grant: issued.grant })
+        }
+        Area::Grant(GrantEvent::Revoked(revoked)) => removed_grant(before, revoked.grant)?,
+        Area::Grant(GrantEvent::Ended(ended)) => ended_grant(before, ended.grant, &ended.by)?,
+        Area::Grant(GrantEvent::Expired(_)) => Undoability::Impossible(NotUndoableReason::Passed),
+        Area::Object(event) => object_undoability(before, event)?,
+        Area::User(event) => user_undoability(before, event)?,
         // Credentials that ended because a user gained permissions are not restored. The rest of the command can be
         // undone.
-        Event::CredentialPasswordChanged(_) | Event::CredentialTokenRevoked(_) if effects.widens_access => {
+        Area::Credential(CredentialEvent::PasswordChanged(_) | CredentialEvent::TokenRevoked(_))
+            if effects.widens_access =>
+        {
             Undoability::NotUndone(NotUndoableReason::Secret)
         }
-        Event::CredentialPasswordChanged(_)
-        | Event::CredentialTokenRenewed(_)
-        | Event::CredentialTokenRevoked(_) => Undoability::Impossible(NotUndoableReason::Secret),
-        Event::CredentialTokenIssued(issued) => {
+        Area::Credential(
+            CredentialEvent::PasswordChanged(_)
+            | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenRevoked(_),
+        ) => Undoability::Impossible(NotUndoableReason::Secret),
+        Area::Credential(CredentialEvent::TokenIssued(issued)) => {
             Undoability::Undo(Inverse::TokenIssued { token: issued.token })
         }
-        Event::CredentialSessionEnded(_) | Event::CredentialSessionsEnded(_) => {
+        Area::Credential(CredentialEvent::SessionEnded(_) | CredentialEvent::SessionsEnded(_)) => {
             Undoability::NotUndone(NotUndoableReason::Session)
         }
-        Event::ProjectionRebuilt(_)
-        | Event::ProjectionSkipped(_)
-        | Event::BackupTaken(_)
-        | Event::BackupRestored(_) => Undoability::Impossible(NotUndoableReason::Record),
+        Area::Operations(_) => Undoability::Impossible(NotUndoableReason::Record),
     })
 }
 
-fn role_inverse(before: &Policy, event: &Event) -> Option<Inverse> {
+fn role_inverse(before: &Policy, event: RoleEvent<'_>) -> Option<Inverse> {
     match event {
-        Event::RoleCreated(created) => Some(Inverse::RoleCreated { role: created.role }),
-        Event::RoleRenamed(renamed) => {
+        RoleEvent::Created(created) => Some(Inverse::RoleCreated { role: created.role }),
+        RoleEvent::Renamed(renamed) => {
             let name = before.role(renamed.role)?.name.clone();
             Some(Inverse::RoleRenamed {
                 role: renamed.role,
                 name: Change { before: name, after: renamed.name.clone() },
             })
         }
-        Event::RolePermissionsChanged(changed) => Some(Inverse::RoleContent {
+        RoleEvent::PermissionsChanged(changed) => Some(Inverse::RoleContent {
             role: changed.role,
             added: changed.added.clone(),
             removed: changed.removed.clone(),
         }),
-        Event::RoleDeleted(deleted) => {
+        RoleEvent::Deleted(deleted) => {
             let role = before.role(deleted.role)?;
             let create = CreateRole {
                 slug: role.slug.clone(),
@@ -273,42 +253,44 @@ fn role_inverse(before: &Policy, event: &Event) -> Option<Inverse> {
             };
             Some(Inverse::RoleDeleted { role: role.id, create })
         }
-        _ => None,
     }
 }
 
-fn group_undoability(effects: &CommandEffects, before: &Policy, event: &Event) -> Option<Undoability> {
+fn group_undoability(
+    effects: &CommandEffects,
+    before: &Policy,
+    event: GroupEvent<'_>,
+) -> Option<Undoability> {
     Some(match event {
-        Event::GroupCreated(created) => Undoability::Undo(Inverse::GroupCreated { group: created.group }),
-        Event::GroupRenamed(renamed) => {
+        GroupEvent::Created(created) => Undoability::Undo(Inverse::GroupCreated { group: created.group }),
+        GroupEvent::Renamed(renamed) => {
             let name = before.group(renamed.group)?.name.clone();
             let name = Change { before: name, after: renamed.name.clone() };
             Undoability::Undo(Inverse::GroupRenamed { group: renamed.group, name })
         }
-        Event::GroupExternalIdChanged(changed) if effects.has_created(changed.group.as_uuid()) => {
+        GroupEvent::ExternalIdChanged(changed) if effects.has_created(changed.group.as_uuid()) => {
             Undoability::WithAnother
         }
-        Event::GroupExternalIdChanged(changed) => {
+        GroupEvent::ExternalIdChanged(changed) => {
             let before = before.group(changed.group)?.external_id.cloned();
             let external_id = Change { before, after: changed.external_id.clone() };
             Undoability::Undo(Inverse::GroupExternalId { group: changed.group, external_id })
         }
-        Event::GroupMemberAdded(added) if effects.has_created(added.group.as_uuid()) => {
+        GroupEvent::MemberAdded(added) if effects.has_created(added.group.as_uuid()) => {
             Undoability::WithAnother
         }
-        Event::GroupMemberAdded(added) => {
+        GroupEvent::MemberAdded(added) => {
             Undoability::Undo(Inverse::MemberAdded { group: added.group, user: added.user })
         }
-        Event::GroupMemberRemoved(removed) => {
+        GroupEvent::MemberRemoved(removed) => {
             Undoability::Undo(Inverse::MemberRemoved { group: removed.group, user: removed.user })
         }
-        Event::GroupDeleted(deleted) => {
+        GroupEvent::Deleted(deleted) => {
             let group = before.group(deleted.group)?;
             let create = CreateGroup { slug: group.slug.clone(), name: group.name.clone() };
             let external_id = group.external_id.cloned();
             Undoability::Undo(Inverse::GroupDeleted { group: group.id, create, external_id })
         }
-        _ => return None,
     })
 }
 
@@ -345,10 +327,10 @@ fn issue(grant: &GrantView<'_>) -> IssueGrant {
     }
 }
 
-fn object_undoability(before: &Policy, event: &Event) -> Option<Undoability> {
+fn object_undoability(before: &Policy, event: ObjectEvent<'_>) -> Option<Undoability> {
     Some(match event {
-        Event::ObjectCreated(created) => Undoability::Undo(Inverse::ObjectCreated { object: created.object }),
-        Event::ObjectRenamed(renamed) => {
+        ObjectEvent::Created(created) => Undoability::Undo(Inverse::ObjectCreated { object: created.object }),
+        ObjectEvent::Renamed(renamed) => {
             let object = before.object(renamed.object)?;
             Undoability::Undo(Inverse::ObjectRenamed {
                 object: object.id,
@@ -359,28 +341,31 @@ fn object_undoability(before: &Policy, event: &Event) -> Option<Undoability> {
                 },
             })
         }
-        Event::ObjectMoved(moved) => {
+        ObjectEvent::Moved(moved) => {
             let parent = Change { before: before.object(moved.object)?.parent, after: moved.parent };
             Undoability::Undo(Inverse::ObjectMoved { object: moved.object, parent })
         }
-        Event::ObjectTransferred(moved) => match before.object(moved.object)?.owner {
+        ObjectEvent::Transferred(moved) => match before.object(moved.object)?.owner {
             None => Undoability::Impossible(NotUndoableReason::NoOwner),
             Some(owner) => {
                 let owner = Change { before: owner, after: moved.owner };
                 Undoability::Undo(Inverse::ObjectTransferred { object: moved.object, owner })
             }
         },
-        Event::ObjectInheritanceChanged(changed) => {
+        ObjectEvent::InheritanceChanged(changed) => {
             Undoability::Undo(Inverse::Inheritance { object: changed.object, after: changed.inherits })
         }
-        Event::ObjectDeleted(_) => Undoability::Impossible(NotUndoableReason::Deleted),
-        _ => return None,
+        ObjectEvent::Deleted(_) => Undoability::Impossible(NotUndoableReason::Deleted),
     })
 }
 
-fn user_inverse(before: &Policy, event: &Event) -> Option<Inverse> {
-    Some(match event {
-        Event::UserProfileChanged(changed) => {
+fn user_undoability(before: &Policy, event: UserEvent<'_>) -> Option<Undoability> {
+    Some(Undoability::Undo(match event {
+        UserEvent::Invited(_) | UserEvent::Registered(_) => {
+            return Some(Undoability::Impossible(NotUndoableReason::Account));
+        }
+        UserEvent::Erased(_) => return Some(Undoability::Impossible(NotUndoableReason::Erased)),
+        UserEvent::ProfileChanged(changed) => {
             let user = before.user(changed.user)?;
             Inverse::Profile {
                 user: user.id,
@@ -389,15 +374,14 @@ fn user_inverse(before: &Policy, event: &Event) -> Option<Inverse> {
                 changed: changed.changed.clone(),
             }
         }
-        Event::UserSuspended(suspended) => Inverse::Suspended { user: suspended.user },
-        Event::UserReactivated(reactivated) => Inverse::Reactivated { user: reactivated.user },
-        Event::UserDeletionScheduled(scheduled) => {
+        UserEvent::Suspended(suspended) => Inverse::Suspended { user: suspended.user },
+        UserEvent::Reactivated(reactivated) => Inverse::Reactivated { user: reactivated.user },
+        UserEvent::DeletionScheduled(scheduled) => {
             Inverse::DeletionScheduled { user: scheduled.user, erase_at: scheduled.erase_at }
         }
-        Event::UserDeletionCancelled(cancelled) => {
+        UserEvent::DeletionCancelled(cancelled) => {
             let erase_at = before.user(cancelled.user)?.erase_at?;
             Inverse::DeletionCancelled { user: cancelled.user, erase_at }
         }
-        _ => return None,
-    })
+    }))
 }

@@ -4,7 +4,10 @@
 //! must not override that later decision.
 
 use super::inverse::Inverse;
-use charter_events::{Event, GroupId, ObjectId, Pattern, RoleId, Scope, Slug, Subject, UserId};
+use charter_events::{
+    Area, Event, GrantEvent, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, RoleEvent, RoleId, Scope,
+    Slug, Subject, UserEvent, UserId,
+};
 use std::collections::BTreeSet;
 
 /// The part of the state that an event changes or an undo restores, as specific as undoing requires.
@@ -55,52 +58,39 @@ impl UndoTarget {
     /// Returns what an event decides again. Returns `None` for events that only end a resource, because its id never
     /// returns.
     pub(super) fn changed_by(event: &Event) -> Option<Self> {
-        Some(match event {
-            Event::RoleCreated(e) => Self::RoleSlug(e.slug.clone()),
-            Event::RoleRenamed(e) => Self::Role(e.role),
-            Event::RolePermissionsChanged(e) => Self::Role(e.role),
-            Event::GroupCreated(e) => Self::GroupSlug(e.slug.clone()),
-            Event::GroupRenamed(e) => Self::Group(e.group),
-            Event::GroupExternalIdChanged(e) => Self::Group(e.group),
-            Event::GroupMemberAdded(e) => Self::Member(e.group, e.user),
-            Event::GroupMemberRemoved(e) => Self::Member(e.group, e.user),
-            Event::GrantIssued(e) => Self::Grants(e.subject, e.scope),
-            Event::ObjectRenamed(e) => Self::Object(e.object),
-            Event::ObjectMoved(e) => Self::Object(e.object),
-            Event::ObjectTransferred(e) => Self::Object(e.object),
-            Event::ObjectInheritanceChanged(e) => Self::Object(e.object),
-            Event::UserProfileChanged(e) => Self::User(e.user),
-            Event::UserSuspended(e) => Self::User(e.user),
-            Event::UserReactivated(e) => Self::User(e.user),
-            Event::UserDeletionScheduled(e) => Self::User(e.user),
-            Event::UserDeletionCancelled(e) => Self::User(e.user),
-            Event::InstallationCreated(_)
-            | Event::PermissionsRegistered(_)
-            | Event::PermissionsDeprecated(_)
-            | Event::PermissionsRemoved(_)
-            | Event::ObjectTypesRegistered(_)
-            | Event::ObjectTypesRemoved(_)
-            | Event::RoleDeleted(_)
-            | Event::GroupDeleted(_)
-            | Event::GrantRevoked(_)
-            | Event::GrantEnded(_)
-            | Event::GrantExpired(_)
-            | Event::GrantKeysRemoved(_)
-            | Event::ObjectCreated(_)
-            | Event::ObjectDeleted(_)
-            | Event::UserInvited(_)
-            | Event::UserRegistered(_)
-            | Event::UserErased(_)
-            | Event::CredentialPasswordChanged(_)
-            | Event::CredentialTokenIssued(_)
-            | Event::CredentialTokenRenewed(_)
-            | Event::CredentialTokenRevoked(_)
-            | Event::CredentialSessionEnded(_)
-            | Event::CredentialSessionsEnded(_)
-            | Event::ProjectionRebuilt(_)
-            | Event::ProjectionSkipped(_)
-            | Event::BackupTaken(_)
-            | Event::BackupRestored(_) => return None,
+        Some(match event.area() {
+            Area::Role(RoleEvent::Created(e)) => Self::RoleSlug(e.slug.clone()),
+            Area::Role(RoleEvent::Renamed(e)) => Self::Role(e.role),
+            Area::Role(RoleEvent::PermissionsChanged(e)) => Self::Role(e.role),
+            Area::Group(GroupEvent::Created(e)) => Self::GroupSlug(e.slug.clone()),
+            Area::Group(GroupEvent::Renamed(e)) => Self::Group(e.group),
+            Area::Group(GroupEvent::ExternalIdChanged(e)) => Self::Group(e.group),
+            Area::Group(GroupEvent::MemberAdded(e)) => Self::Member(e.group, e.user),
+            Area::Group(GroupEvent::MemberRemoved(e)) => Self::Member(e.group, e.user),
+            Area::Grant(GrantEvent::Issued(e)) => Self::Grants(e.subject, e.scope),
+            Area::Object(ObjectEvent::Renamed(e)) => Self::Object(e.object),
+            Area::Object(ObjectEvent::Moved(e)) => Self::Object(e.object),
+            Area::Object(ObjectEvent::Transferred(e)) => Self::Object(e.object),
+            Area::Object(ObjectEvent::InheritanceChanged(e)) => Self::Object(e.object),
+            Area::User(UserEvent::ProfileChanged(e)) => Self::User(e.user),
+            Area::User(UserEvent::Suspended(e)) => Self::User(e.user),
+            Area::User(UserEvent::Reactivated(e)) => Self::User(e.user),
+            Area::User(UserEvent::DeletionScheduled(e)) => Self::User(e.user),
+            Area::User(UserEvent::DeletionCancelled(e)) => Self::User(e.user),
+            Area::Installation(_)
+            | Area::Catalog(_)
+            | Area::Role(RoleEvent::Deleted(_))
+            | Area::Group(GroupEvent::Deleted(_))
+            | Area::Grant(
+                GrantEvent::Revoked(_)
+                | GrantEvent::Ended(_)
+                | GrantEvent::Expired(_)
+                | GrantEvent::KeysRemoved(_),
+            )
+            | Area::Object(ObjectEvent::Created(_) | ObjectEvent::Deleted(_))
+            | Area::User(UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::Erased(_))
+            | Area::Credential(_)
+            | Area::Operations(_) => return None,
         })
     }
 }

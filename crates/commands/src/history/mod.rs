@@ -8,11 +8,13 @@
 
 mod inverse;
 mod later_changes;
+mod not_undoable;
 mod plan;
-mod reason;
+mod recorded_reason;
 mod undo;
 
-pub use reason::{NotUndoable, NotUndoableReason, REASONS_LISTED_MAX, UndoBlocker};
+pub use not_undoable::{NotUndoable, NotUndoableReason, REASONS_LISTED_MAX, UndoBlocker};
+pub use recorded_reason::Undoes;
 pub use undo::Undo;
 
 /// The largest number of events of a command that can be undone.

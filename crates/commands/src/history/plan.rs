@@ -7,17 +7,15 @@
 use super::{
     inverse::{Change, CommandEffects, Inverse},
     later_changes::LaterChanges,
-    reason::NotUndoableReason,
+    not_undoable::NotUndoableReason,
 };
 use crate::{
-    AddMember, CancelDeletion, ChangeRole, Command, CommandBatch, CreateGroup, DeleteGroup, DeleteObject,
-    DeleteRole, EditUser, GROUP_CREATED_IN_BATCH, IssueGrant, MoveObject, ReactivateUser, RemoveMember,
-    RenameGroup, RenameObject, RevokeGrant, RevokeToken, ScheduleDeletion, SetGroupExternalId,
-    SetInheritance, SuspendUser, TransferObject,
+    AddMember, CancelDeletion, ChangeRole, Command, CommandBatch, DeleteGroup, DeleteObject, DeleteRole,
+    EditUser, IssueGrant, MoveObject, ReactivateUser, RemoveMember, RenameGroup, RenameObject, RevokeGrant,
+    RevokeToken, ScheduleDeletion, SetGroupExternalId, SetInheritance, SuspendUser, TransferObject,
 };
 use charter_events::{
-    Content, ExternalId, GroupId, ObjectId, Offset, Pattern, RoleId, Scope, Subject, Timestamp, UserId,
-    UserKind,
+    Content, GroupId, ObjectId, Offset, Pattern, RoleId, Scope, Subject, Timestamp, UserId, UserKind,
 };
 use charter_policy::{GrantView, Policy, UserStatus};
 use std::collections::BTreeMap;
@@ -119,7 +117,11 @@ impl UndoContext<'_> {
             }
             Inverse::GroupDeleted { group, create, external_id } => {
                 let taken = self.policy.group_by_slug(create.slug.as_str()).is_some();
-                recreate(with_external_id(create, external_id.as_ref()), group.as_uuid(), taken)
+                recreate(
+                    CommandBatch::create_group(create.clone(), external_id.clone(), &[]),
+                    group.as_uuid(),
+                    taken,
+                )
             }
             Inverse::MemberAdded { group, user } if !self.policy.is_member(*group, *user) => {
                 Err(StepPlan::NotNeeded(NotUndoableReason::Already))
@@ -339,14 +341,6 @@ impl UndoContext<'_> {
             _ => Err(StepPlan::NotNeeded(NotUndoableReason::Already)),
         }
     }
-}
-
-/// Returns the command that creates a group, together with its external id.
-fn with_external_id(create: &CreateGroup, external_id: Option<&ExternalId>) -> Command {
-    let create = Command::from(create.clone());
-    let Some(external_id) = external_id.cloned() else { return create };
-    let named = SetGroupExternalId { group: GROUP_CREATED_IN_BATCH, external_id: Some(external_id) };
-    CommandBatch { commands: vec![create, named.into()] }.into()
 }
 
 /// Recreates a deleted resource under its old slug and with a new id.

@@ -10,8 +10,8 @@ use super::{
     UNDO_EVENTS_MAX,
     inverse::{CommandEffects, Inverse, Undoability},
     later_changes::{LaterChanges, UndoTarget},
+    not_undoable::{NotUndoable, NotUndoableReason, UndoBlocker},
     plan::{RecreatedIds, StepPlan, UndoContext, UndoStep},
-    reason::{NotUndoable, NotUndoableReason, UndoBlocker},
 };
 use crate::{
     Command, CommandEvents, Context,

@@ -6,8 +6,8 @@ use crate::{
     objects::{InheritedGrants, widening_grants},
 };
 use charter_events::{
-    Content, Effect, Event, GrantId, GrantIssued, GroupId, ObjectId, Pattern, Reach, Scope, Subject,
-    Timestamp, UserId,
+    Area, Content, Effect, Event, GrantId, GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern,
+    Reach, RoleEvent, Scope, Subject, Timestamp, UserId,
 };
 use charter_policy::{Caller, GrantView, Policy, RequiredDuration};
 
@@ -74,58 +74,35 @@ impl Gain {
     }
 }
 
-/// Whether an event can widen a user's access. The match has no wildcard arm, so that every new event type must be
+/// Whether an event can widen a user's access. The match has no wildcard arm, so that every new area must be
 /// considered.
 pub(crate) const fn may_widen_access(event: &Event) -> bool {
-    match event {
-        Event::RolePermissionsChanged(_)
-        | Event::GroupMemberAdded(_)
-        | Event::GroupMemberRemoved(_)
-        | Event::GrantIssued(_)
-        | Event::GrantRevoked(_)
-        | Event::GrantEnded(_)
-        | Event::GrantExpired(_)
-        | Event::GrantKeysRemoved(_)
-        | Event::ObjectMoved(_)
-        | Event::ObjectInheritanceChanged(_) => true,
+    match event.area() {
+        Area::Role(RoleEvent::PermissionsChanged(_))
+        | Area::Group(GroupEvent::MemberAdded(_) | GroupEvent::MemberRemoved(_))
+        | Area::Grant(_)
+        | Area::Object(ObjectEvent::Moved(_) | ObjectEvent::InheritanceChanged(_)) => true,
         // The issuer of the credential already holds the same wildcard, and it matches the new key as well.
-        Event::PermissionsRegistered(_)
-        | Event::PermissionsDeprecated(_)
-        | Event::PermissionsRemoved(_)
-        | Event::ObjectTypesRegistered(_)
-        | Event::ObjectTypesRemoved(_) => false,
+        Area::Catalog(_) => false,
         // The grants of these commands have separate events.
-        Event::InstallationCreated(_)
-        | Event::RoleCreated(_)
-        | Event::RoleRenamed(_)
-        | Event::RoleDeleted(_)
-        | Event::GroupCreated(_)
-        | Event::GroupRenamed(_)
-        | Event::GroupExternalIdChanged(_)
-        | Event::GroupDeleted(_)
-        | Event::ObjectCreated(_)
-        | Event::ObjectRenamed(_)
-        | Event::ObjectTransferred(_)
-        | Event::ObjectDeleted(_) => false,
+        Area::Installation(_)
+        | Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_) | RoleEvent::Deleted(_))
+        | Area::Group(
+            GroupEvent::Created(_)
+            | GroupEvent::Renamed(_)
+            | GroupEvent::ExternalIdChanged(_)
+            | GroupEvent::Deleted(_),
+        )
+        | Area::Object(
+            ObjectEvent::Created(_)
+            | ObjectEvent::Renamed(_)
+            | ObjectEvent::Transferred(_)
+            | ObjectEvent::Deleted(_),
+        ) => false,
         // The permissions of a reactivated account were already checked when its credentials were issued.
-        Event::UserInvited(_)
-        | Event::UserRegistered(_)
-        | Event::UserProfileChanged(_)
-        | Event::UserSuspended(_)
-        | Event::UserReactivated(_)
-        | Event::UserDeletionScheduled(_)
-        | Event::UserDeletionCancelled(_)
-        | Event::UserErased(_) => false,
-        Event::CredentialPasswordChanged(_)
-        | Event::CredentialTokenIssued(_)
-        | Event::CredentialTokenRenewed(_)
-        | Event::CredentialTokenRevoked(_)
-        | Event::CredentialSessionEnded(_)
-        | Event::CredentialSessionsEnded(_) => false,
-        Event::ProjectionRebuilt(_)
-        | Event::ProjectionSkipped(_)
-        | Event::BackupTaken(_)
-        | Event::BackupRestored(_) => false,
+        Area::User(_) => false,
+        Area::Credential(_) => false,
+        Area::Operations(_) => false,
     }
 }
 

@@ -14,7 +14,7 @@ fn leave(group: &str, user: &str) -> Command {
 }
 
 fn batch(commands: impl IntoIterator<Item = Command>) -> CommandBatch {
-    CommandBatch { commands: commands.into_iter().collect() }
+    CommandBatch::of(commands)
 }
 
 /// Creates a world in which `a` manages group members. The group `strong` has permissions that `a` lacks; `weak` has
@@ -61,16 +61,18 @@ fn batch_cannot_remove_the_last_administrator() {
 fn batch_can_add_members_to_the_group_it_creates() {
     let mut w = World::new();
     let make = CreateGroup { slug: parsed("new"), name: ids::shown("New") };
-    let join = AddMember { group: GROUP_CREATED_IN_BATCH, user: ids::user("c") };
-    let id = SetGroupExternalId { group: GROUP_CREATED_IN_BATCH, external_id: Some("g-1".parse().unwrap()) };
-    let result = w.ok("root", batch([make.into(), id.into(), join.clone().into()]));
+    let create = CommandBatch::create_group(make, Some("g-1".parse().unwrap()), &[ids::user("c")]);
+    let result = w.ok("root", create);
     let group = w.policy.group_by_slug("new").unwrap();
     assert_eq!(result.created, Some(group.as_uuid()));
     assert!(w.policy.is_member(group, ids::user("c")));
     assert_eq!(w.policy.group(group).unwrap().external_id.unwrap().as_str(), "g-1");
-    // Without a created group, the placeholder refers to nothing.
-    w.refused("root", batch([join.clone().into()]), Code::NotFound);
-    w.refused("root", join, Code::NotFound);
+    // Without a created group, the step refers to nothing.
+    w.refused(
+        "root",
+        CommandBatch { steps: vec![BatchStep::JoinCreatedGroup(ids::user("c"))] },
+        Code::NotFound,
+    );
 }
 
 #[test]

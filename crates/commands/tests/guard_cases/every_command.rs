@@ -140,7 +140,7 @@ impl CommandGenerator {
             kind @ (9 | 12 | 13) => self.role_or_group_command(kind),
             _ => self.user_command(27),
         });
-        CommandBatch { commands: commands.collect() }.into()
+        CommandBatch::of(commands).into()
     }
 
     fn undo(&mut self, log: &[LoggedCommand]) -> Option<Command> {

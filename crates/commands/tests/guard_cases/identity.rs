@@ -46,7 +46,7 @@ cases! {
             w.accepts("root", change.clone());
             w.refused("a", change.clone(), Code::NotHeld);
             w.refused("hour", change.clone(), Code::OutlivesHolder);
-            w.refused("a", CommandBatch { commands: vec![change.into()] }, Code::NotHeld);
+            w.refused("a", CommandBatch::of([change.into()]), Code::NotHeld);
         }
         for change in all("root") {
             w.refused("a", change, Code::NotHeld);
@@ -62,7 +62,7 @@ cases! {
         });
         for change in [link("a", Some("new")), link("a", None)] {
             w.refused("a", change.clone(), Code::NotHeld);
-            w.refused("a", CommandBatch { commands: vec![change.clone().into()] }, Code::NotHeld);
+            w.refused("a", CommandBatch::of([change.clone().into()]), Code::NotHeld);
             w.accepts("root", change);
         }
         let shown = EditUser { changed: vec![ProfileField::DisplayName], ..link("a", Some("a at home")) };
@@ -194,7 +194,7 @@ cases! {
         assert_eq!(w.policy.permanent_administrators(at(NOW)), [user("root")]);
         w.accepts("root", link("root", Some("work")));
         w.refused("root", link("root", None), Code::LastAdministrator);
-        w.refused("root", CommandBatch { commands: vec![link("root", None).into()] }, Code::LastAdministrator);
+        w.refused("root", CommandBatch::of([link("root", None).into()]), Code::LastAdministrator);
         let service = EditUser { kind: Some(UserKind::Service), ..link("root", None) };
         w.refused("root", service, Code::LastAdministrator);
         // Once another administrator can sign in, in either way, this identity can be removed.

@@ -1,7 +1,10 @@
 //! Stores that fail, commits with an unknown outcome, servers that stop between two steps.
 
 use super::fixture::{Fixture, code, group, request, request_with_key};
-use crate::{NotReady, failpoints::{Hooks, Outcome, Point}};
+use crate::{
+    NotReady,
+    failpoints::{Hooks, Outcome, Point},
+};
 use async_trait::async_trait;
 use charter_commands::UpsertCoreCatalog;
 use charter_policy::Caller;

@@ -1,6 +1,9 @@
 //! One client can't use up what others need: password attempts, e-mails, and the queue of the writer.
 
-use super::{fixture::{Fixture, group, meta, quiet_config, request, start}, identity::{PASSWORD, create_user, secret, set_own_password, set_up, sign_in}};
+use super::{
+    fixture::{Fixture, group, meta, quiet_config, request, start},
+    identity::{PASSWORD, create_user, secret, set_own_password, set_up, sign_in},
+};
 use crate::{ClientKey, ControlPlane, InvitationAcceptance, SignInError, SignInMethod, SignInOrigin};
 use charter_policy::Caller;
 use charter_store::{MemoryStore, PausePoint};
@@ -59,7 +62,7 @@ async fn guesses_from_one_address_do_not_lock_out_others() {
     let mut refused = 0;
     for second in 0..10_u8 {
         for number in 0..45 {
-            let error = guess(&fixture.control, from(1), &format!("somebody-{second}-{number}")).await;
+            let error = guess(&fixture.control, from(1), &format!("someone-{second}-{number}")).await;
             refused += usize::from(error != SignInError::Refused);
         }
         for name in ["root", "alice"] {
@@ -96,9 +99,9 @@ async fn one_address_can_not_use_up_reset_emails() {
             .accounts()
             .request_password_reset_from(ClientKey::address(Some([192, 0, 2, address].into())), &name)
     };
-    let accepted = (0..200).filter(|number| request_reset(1, format!("somebody-{number}")).is_ok()).count();
+    let accepted = (0..200).filter(|number| request_reset(1, format!("someone-{number}")).is_ok()).count();
     assert_eq!(accepted, 20);
-    request_reset(2, "somebody-else".to_owned()).unwrap();
+    request_reset(2, "someone-else".to_owned()).unwrap();
 }
 
 #[tokio::test]

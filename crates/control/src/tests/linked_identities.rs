@@ -1,9 +1,20 @@
 //! Accounts that are linked to an identity at a provider, and which user an identity signs in as.
 
-use super::{fixture::{Fixture, meta, quiet_config, start}, fleet::passive_server, identity::{PASSWORD, create_user, secret, set_own_password, set_up, sign_in, test_profile}};
-use crate::{AccountChange, AuthError, ControlPlane, IdentityError, InvitationAcceptance, NewAccount, NewUser, ProfilePatch, SecretText, SignInError, SignInLimits};
-use charter_commands::{CancelDeletion, Code, EraseUser, IssueGrant, ReactivateUser, ScheduleDeletion, SuspendUser};
-use charter_events::{Affects, ChildTypes, Content, Effect, Identity, IssuedSubject, Issuer, Scope, Subject, UserId, UserKind};
+use super::{
+    fixture::{Fixture, meta, quiet_config, start},
+    fleet::passive_server,
+    identity::{PASSWORD, create_user, secret, set_own_password, set_up, sign_in, test_profile},
+};
+use crate::{
+    AccountChange, AuthError, ControlPlane, IdentityError, InvitationAcceptance, NewAccount, NewUser,
+    ProfilePatch, SecretText, SignInError, SignInLimits,
+};
+use charter_commands::{
+    CancelDeletion, Code, EraseUser, IssueGrant, ReactivateUser, ScheduleDeletion, SuspendUser,
+};
+use charter_events::{
+    Affects, ChildTypes, Content, Effect, Identity, IssuedSubject, Issuer, Scope, Subject, UserId, UserKind,
+};
 use charter_policy::Caller;
 use charter_testkit::{at, history::parsed};
 use std::collections::BTreeSet;
@@ -144,7 +155,7 @@ async fn password_guessing_does_not_limit_identity_sign_in() {
         fixture.control.accounts().sign_in(name, SecretText::new("a guess")).await.unwrap_err()
     };
     let mut guesses = 0;
-    while guess(&format!("somebody{guesses}")).await == SignInError::Refused {
+    while guess(&format!("someone{guesses}")).await == SignInError::Refused {
         guesses += 1;
         assert!(guesses <= SignInLimits::default().overall_burst, "attempts are never limited");
     }

@@ -1,9 +1,16 @@
 //! Loading the log: restarts, snapshots, damage, events of another build. Also what housekeeping records.
 
-use super::{faulty_store::FaultyStore, fixture::{Fixture, ManualClock, code, group, quiet_config, request, start}};
+use super::{
+    faulty_store::FaultyStore,
+    fixture::{Fixture, ManualClock, code, group, quiet_config, request, start},
+};
 use crate::{LoadError, NotReady, StartError};
-use charter_commands::{AddMember, DeleteGroup, IssueGrant, Limits, RenameGroup, ScheduleDeletion, SuspendUser};
-use charter_events::{Affects, ChildTypes, CommandId, Content, Effect, Offset, Scope, StoredEvent, Subject, Timestamp, UserId};
+use charter_commands::{
+    AddMember, DeleteGroup, IssueGrant, Limits, RenameGroup, ScheduleDeletion, SuspendUser,
+};
+use charter_events::{
+    Affects, ChildTypes, CommandId, Content, Effect, Offset, Scope, StoredEvent, Subject, Timestamp, UserId,
+};
 use charter_policy::{Caller, Policy, UserStatus};
 use charter_store::{Batch, LogStore, MemoryStore, SnapshotFilter, SnapshotStore, Store, chain};
 use charter_testkit::ids::{shown, user};

@@ -3,7 +3,7 @@
 use super::fixture::{Fixture, ManualClock, code, group, quiet_config, request};
 use crate::{
     Config,
-    race::{Racer, interleave, orders},
+    interleaving::{Racer, interleave, orders},
 };
 use charter_commands::{ChangePassword, Command, Guard, Guards, RevokeGrant, ScheduleDeletion, SuspendUser};
 use charter_events::{Subject, UserId};

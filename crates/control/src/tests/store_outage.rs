@@ -1,6 +1,11 @@
 //! A store that is unavailable, hangs or has another time, and a log that can't be followed.
 
-use super::{faulty_store::FaultyStore, fixture::{Fixture, ManualClock, code, group, quiet_config, request}, fleet::{NEVER, eventually, polling, start_server}, log::append_unknown_event};
+use super::{
+    faulty_store::FaultyStore,
+    fixture::{Fixture, ManualClock, code, group, quiet_config, request},
+    fleet::{NEVER, eventually, polling, start_server},
+    log::append_unknown_event,
+};
 use crate::{Clock, ControlPlane, Freshness, NotReady, StreamFault};
 use charter_events::{Offset, Timestamp};
 use charter_policy::Caller;

@@ -11,7 +11,7 @@ use crate::{
     listener::{AfterCommit, Listener},
     log_follower::record_head_metrics,
     preview::{Preview, PreviewSlot},
-    published::State,
+    published_policy::State,
     request::{Receipt, Request},
     shared::Shared,
 };

@@ -2,7 +2,7 @@
 
 use crate::{
     load::{LoadError, folding_if_behind, page_limit},
-    published::State,
+    published_policy::State,
     shared::Shared,
 };
 use charter_store::Append;

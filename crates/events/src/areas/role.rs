@@ -25,6 +25,18 @@ pub enum SeededRole {
 }
 
 impl SeededRole {
+    /// Returns the text that JSON and tables have for it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Administrator => "administrator",
+            Self::Owner => "owner",
+            Self::Viewer => "viewer",
+            Self::Operator => "operator",
+        }
+    }
+}
+
+impl SeededRole {
     /// Whether the role can neither be edited, renamed nor deleted.
     pub const fn is_protected(self) -> bool {
         matches!(self, Self::Administrator | Self::Owner)

@@ -189,5 +189,5 @@ async fn missing_permission_is_reported_until_it_is_restored() {
     until("the permission is named", || follower.status().last_error.is_some_and(names_it)).await;
     assert_eq!(follower.status().stopped, None);
     assert_eq!(server.post("/grants", give).await, 201);
-    until("it goes on", || follower.version() == server.control.head().offset).await;
+    until("it continues", || follower.version() == server.control.head().offset).await;
 }

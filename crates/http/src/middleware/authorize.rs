@@ -5,19 +5,17 @@ use super::{
     authenticate::authenticate_and_limit,
     request::{ClientAddress, LoggedUser},
 };
-use crate::event_stream;
 use axum::{
     extract::{RawPathParams, Request, State},
-    http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header},
+    http::{HeaderMap, HeaderName, HeaderValue, header},
     middleware::Next,
     response::{IntoResponse, Response},
 };
 use charter_authzen as authzen;
-use charter_control::{Authenticated, ClientKey, Freshness, PreviewSlot, SESSION_PREFIX};
-use charter_events::{Head, Offset, PermissionKey, Scope, Timestamp, UserId};
+use charter_control::{Authenticated, ClientKey, Freshness, PreviewSlot};
+use charter_events::{Head, Offset, PermissionKey, Scope, Timestamp};
 use charter_http_core::{
     app::App,
-    cookies, oidc,
     problem::Problem,
     query_params::Params,
     rate_limit::RateLimitStatus,
@@ -28,12 +26,9 @@ use charter_http_core::{
 use charter_policy::{AccessControl, AccessError, Policy};
 use charter_scim as scim;
 use charter_store::as_of::{AsOf, InvalidAsOf};
-use std::{
-    net::IpAddr,
-    sync::{
-        Arc,
-        atomic::{AtomicUsize, Ordering},
-    },
+use std::sync::{
+    Arc,
+    atomic::{AtomicUsize, Ordering},
 };
 
 /// The query parameter that selects a historical state.

@@ -1,9 +1,6 @@
 //! The audit history: readable entries for all changes, newest first.
 
-use crate::{
-    event_stream,
-    views::{self, filters},
-};
+use crate::views::{self, filters};
 use charter_api_types as dto;
 use charter_control::AsOfError;
 use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Scope, UserId};

@@ -1,9 +1,6 @@
 //! Compares the access of users at two versions of the policy.
 
-use crate::{
-    event_stream,
-    views::{BeforeAndAfter, UserNames, require_in_catalog},
-};
+use crate::views::{BeforeAndAfter, UserNames, require_in_catalog};
 use charter_api_types as dto;
 use charter_control::HistoricalPolicy;
 use charter_events::{PermissionKey, Scope};
@@ -15,8 +12,6 @@ use charter_http_core::{
 };
 use charter_policy::{AccessControl, DiffBound, DiffFilter, DiffRow};
 use charter_store::as_of::{AsOf, InvalidAsOf};
-
-pub(crate) use super::preview::*;
 
 /// The most rows of a comparison.
 pub(crate) const DIFF_ROWS_MAX: usize = 10_000;

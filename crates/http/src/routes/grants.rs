@@ -28,11 +28,6 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
 }
 
-// An unknown name is passed to the command as an id that nothing has. The command first checks whether the caller may
-// grant at all, and only then reports that the subject or role does not exist.
-const UNKNOWN_SUBJECT: Subject = Subject::User(UserId::from_u128(0));
-const UNKNOWN_ROLE: RoleId = RoleId::from_u128(0);
-
 /// Issues a grant.
 ///
 /// A grant allows or denies a role or permission keys, platform-wide or on an object.
@@ -46,7 +41,7 @@ pub(crate) async fn issue(
     let Body { value: new, hash } = body;
     let command = IssueGrant {
         scope: request.scope_ref(&new.scope, "scope", &RequiredPermission::Core("core.grant.manage"))?,
-        subject: resolve_subject(&request, &new.subject)?.unwrap_or(UNKNOWN_SUBJECT),
+        subject: resolve_subject(&request, &new.subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),
         content: content(&request, &new)?,
         effect: new.effect.unwrap_or_default(),
         not_before: new.not_before,
@@ -127,9 +122,9 @@ fn resolve_subject(request: &AuthenticatedRequest, text: &str) -> Result<Option<
 
 fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<Content, Problem> {
     match (&new.role, &new.permissions) {
-        (Some(role), None) => {
-            Ok(Content::Role(request.app.control.resolve_role(&request.policy, role).unwrap_or(UNKNOWN_ROLE)))
-        }
+        (Some(role), None) => Ok(Content::Role(
+            request.app.control.resolve_role(&request.policy, role).unwrap_or(RoleId::UNKNOWN),
+        )),
         (None, Some(keys)) => Ok(Content::Keys(keys.clone())),
         (None, None) => {
             Err(Problem::invalid_member("missing_member", "role", "a grant needs a `role` or `permissions`"))

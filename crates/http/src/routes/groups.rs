@@ -117,7 +117,7 @@ pub(crate) async fn members(request: AuthenticatedRequest) -> ApiResult<dto::Lis
 pub(crate) async fn add_member(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let group = path_group(&request, "core.group.manage")?.id;
     // The command first checks whether the caller may add members, and only then reports an unknown user.
-    let user = path_member(&request)?.unwrap_or(UNKNOWN_USER);
+    let user = path_member(&request)?.unwrap_or(UserId::UNKNOWN);
     let receipt = request
         .submit(AddMember { group, user }, body.hash)
         .await
@@ -142,13 +142,10 @@ pub(crate) async fn remove_member(request: AuthenticatedRequest, body: NoBody) -
         request.require("core.group.manage", Scope::Global)?;
     }
     let group = group.ok_or_else(Problem::not_found)?;
-    let user = path_member(&request)?.unwrap_or(UNKNOWN_USER);
+    let user = path_member(&request)?.unwrap_or(UserId::UNKNOWN);
     let receipt = request.submit(RemoveMember { group, user }, body.hash).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
-
-/// An id that no user has.
-const UNKNOWN_USER: UserId = UserId::from_u128(0);
 
 /// Returns the user of the path, if they exist. Callers who may not read users can name others only by id. By name,
 /// they could find out which users exist.

@@ -121,7 +121,7 @@ pub(crate) async fn transfer(
         .control
         .accounts()
         .resolve_user(&request.policy, &body.value.owner)
-        .unwrap_or(UserId::from_u128(0));
+        .unwrap_or(UserId::UNKNOWN);
     submit_change(&request, object, TransferObject { object, owner }, body.hash)
         .await
         .map_err(|problem| problem.naming("owner", "user", &body.value.owner))

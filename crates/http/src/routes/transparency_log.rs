@@ -1,7 +1,6 @@
 //! The log's Merkle tree over HTTP: signed checkpoints, tiles and proofs in the C2SP formats. A client for `tlog-tiles`
 //! uses `/api/v1/log` as its base URL.
 
-use crate::event_stream;
 use axum::{
     http::{StatusCode, header},
     response::{IntoResponse, Response},
@@ -11,7 +10,7 @@ use charter_events::{Offset, Scope};
 use charter_http_core::{
     problem::Problem, request_context::AuthenticatedRequest, response::POLICY_VERSION, rule::READ_HISTORY,
 };
-use charter_store::{causes, merkle::TileId};
+use charter_store::merkle::TileId;
 
 const TEXT: &str = "text/plain; charset=utf-8";
 

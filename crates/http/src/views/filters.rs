@@ -4,7 +4,6 @@
 //! callers who may not know which users, groups or roles exist, such a name looks like one without entries: the list is
 //! empty for both. The functions return `None` then.
 
-use crate::event_stream;
 use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, UserId};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest, rule::READ_HISTORY};
 

@@ -3,7 +3,10 @@
 
 use super::{BeforeAndAfter, can_see_grant};
 use charter_api_types as dto;
-use charter_events::{Event, GrantId, GroupId, Scope, StoredEvent, TokenId, UserId};
+use charter_events::{
+    Area, CredentialEvent, Event, GrantEvent, GrantId, GroupEvent, GroupId, Scope, StoredEvent, TokenId,
+    UserEvent, UserId,
+};
 use charter_http_core::problem::Problem;
 use std::collections::BTreeSet;
 
@@ -99,55 +102,46 @@ impl<'s> Reader<'s> {
         }
     }
 
-    /// Returns the visibility of an event. The match has no wildcard, so each new event type must be added here.
+    /// Returns the visibility of an event. The match has no wildcard, so each new area must be added here.
     fn visibility(&self, event: &Event) -> Visibility {
-        match event {
-            Event::UserInvited(_) | Event::UserRegistered(_) | Event::UserProfileChanged(_) => {
+        match event.area() {
+            Area::User(UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::ProfileChanged(_)) => {
                 Visibility::WithoutNames
             }
-            Event::GrantRevoked(e) => self.grant(e.grant),
-            Event::GrantEnded(e) => self.grant(e.grant),
-            Event::GrantExpired(e) => self.grant(e.grant),
-            Event::GrantKeysRemoved(e) => self.grant(e.grant),
-            Event::GroupMemberRemoved(e) => self.member(e.group, e.user),
-            Event::CredentialTokenRenewed(e) => self.token(e.token),
-            Event::CredentialTokenRevoked(e) => self.token(e.token),
+            Area::Grant(GrantEvent::Revoked(e)) => self.grant(e.grant),
+            Area::Grant(GrantEvent::Ended(e)) => self.grant(e.grant),
+            Area::Grant(GrantEvent::Expired(e)) => self.grant(e.grant),
+            Area::Grant(GrantEvent::KeysRemoved(e)) => self.grant(e.grant),
+            Area::Group(GroupEvent::MemberRemoved(e)) => self.member(e.group, e.user),
+            Area::Credential(CredentialEvent::TokenRenewed(e)) => self.token(e.token),
+            Area::Credential(CredentialEvent::TokenRevoked(e)) => self.token(e.token),
             // Effects that the request itself names.
-            Event::InstallationCreated(_)
-            | Event::PermissionsRegistered(_)
-            | Event::PermissionsDeprecated(_)
-            | Event::PermissionsRemoved(_)
-            | Event::ObjectTypesRegistered(_)
-            | Event::ObjectTypesRemoved(_)
-            | Event::RoleCreated(_)
-            | Event::RoleRenamed(_)
-            | Event::RolePermissionsChanged(_)
-            | Event::RoleDeleted(_)
-            | Event::GroupCreated(_)
-            | Event::GroupRenamed(_)
-            | Event::GroupExternalIdChanged(_)
-            | Event::GroupMemberAdded(_)
-            | Event::GroupDeleted(_)
-            | Event::GrantIssued(_)
-            | Event::ObjectCreated(_)
-            | Event::ObjectRenamed(_)
-            | Event::ObjectMoved(_)
-            | Event::ObjectTransferred(_)
-            | Event::ObjectInheritanceChanged(_)
-            | Event::ObjectDeleted(_)
-            | Event::UserSuspended(_)
-            | Event::UserReactivated(_)
-            | Event::UserDeletionScheduled(_)
-            | Event::UserDeletionCancelled(_)
-            | Event::UserErased(_)
-            | Event::CredentialPasswordChanged(_)
-            | Event::CredentialTokenIssued(_)
-            | Event::CredentialSessionEnded(_)
-            | Event::CredentialSessionsEnded(_)
-            | Event::ProjectionRebuilt(_)
-            | Event::ProjectionSkipped(_)
-            | Event::BackupTaken(_)
-            | Event::BackupRestored(_) => Visibility::All,
+            Area::Installation(_)
+            | Area::Catalog(_)
+            | Area::Role(_)
+            | Area::Group(
+                GroupEvent::Created(_)
+                | GroupEvent::Renamed(_)
+                | GroupEvent::ExternalIdChanged(_)
+                | GroupEvent::MemberAdded(_)
+                | GroupEvent::Deleted(_),
+            )
+            | Area::Grant(GrantEvent::Issued(_))
+            | Area::Object(_)
+            | Area::User(
+                UserEvent::Suspended(_)
+                | UserEvent::Reactivated(_)
+                | UserEvent::DeletionScheduled(_)
+                | UserEvent::DeletionCancelled(_)
+                | UserEvent::Erased(_),
+            )
+            | Area::Credential(
+                CredentialEvent::PasswordChanged(_)
+                | CredentialEvent::TokenIssued(_)
+                | CredentialEvent::SessionEnded(_)
+                | CredentialEvent::SessionsEnded(_),
+            )
+            | Area::Operations(_) => Visibility::All,
         }
     }
 

@@ -4,7 +4,10 @@
 use super::filters;
 use charter_control::{UserOrder, UserQuery};
 use charter_events::{ObjectId, UserId, UserKind};
-use charter_http_core::{problem::Problem, request_context::{AuthenticatedRequest, PageRequest, RequiredPermission}};
+use charter_http_core::{
+    problem::Problem,
+    request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
+};
 use charter_policy::{AccessControl, ObjectView, Page, Policy, UserStatus, UserView};
 use charter_store::{Filter, Query};
 use charter_tables::{DIRECTORY, Row, Value};

@@ -1,8 +1,15 @@
 //! `/log/checkpoint`, `/log/tile`, `/log/proof`: read by an independent client library.
 
 use crate::support::Api;
-use axum::{body::{Body, to_bytes}, http::Request};
-use charter_store::{chain::write_record, merkle::{Checkpoint, InclusionProof, SignedNote, VerifierKey}};
+use axum::{
+    body::{Body, to_bytes},
+    http::Request,
+};
+use base64::{Engine, engine::general_purpose::STANDARD};
+use charter_store::{
+    chain::write_record,
+    merkle::{Checkpoint, InclusionProof, SignedNote, VerifierKey},
+};
 use serde_json::{Value, json};
 use signed_note::{Note, StandardVerifier, VerifierList};
 use std::{cell::RefCell, collections::BTreeMap, time::Duration};

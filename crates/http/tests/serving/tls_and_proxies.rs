@@ -5,8 +5,24 @@
 use charter_control::{Config, ControlPlane};
 use charter_http::{HttpConfig, RateLimit, ServerOptions, Tls, router, serve_with};
 use charter_store::MemoryStore;
-use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::{Duration, Instant}};
-use tokio::{io::{AsyncRead, AsyncReadExt, AsyncWriteExt}, net::{TcpListener, TcpStream}, sync::oneshot, task::JoinHandle};
+use rustls::{
+    ClientConfig, RootCertStore,
+    crypto::aws_lc_rs,
+    pki_types::{CertificateDer, ServerName, pem::PemObject},
+};
+use std::{
+    net::SocketAddr,
+    path::PathBuf,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::{
+    io::{AsyncRead, AsyncReadExt, AsyncWriteExt},
+    net::{TcpListener, TcpStream},
+    sync::oneshot,
+    task::JoinHandle,
+};
+use tokio_rustls::{TlsConnector, client::TlsStream};
 
 /// The files of a certificate for `localhost` and its key.
 struct CertificateFiles {

@@ -4,16 +4,16 @@
 //! for how a pattern covers a key and how far a grant reaches. If the two disagree, one of them is wrong.
 
 mod answer_matrix;
+mod delegation;
 mod diff;
 mod evaluator;
 mod fold;
-mod holding;
 mod mutation;
 
 pub use answer_matrix::{AnswerMatrix, Columns, KeySet};
+pub use delegation::Missing;
 pub use diff::Difference;
 pub use evaluator::{Answer, Reason, State, Target};
-pub use holding::Missing;
 pub use mutation::Mutation;
 
 use charter_events::{

@@ -6,10 +6,16 @@ use charter_commands::REFUSALS;
 use charter_testkit::Surface;
 
 /// The folders whose source contains error codes.
-const FOLDERS: [&str; 6] = [
+const FOLDERS: &[&str] = &[
     "crates/commands/src/",
     "crates/control/src/",
     "crates/http/src/",
+    "crates/http-core/src/",
+    "crates/scim/src/",
+    "crates/authzen/src/",
+    "crates/engine/src/",
+    "crates/accounts/src/",
+    "crates/projector/src/",
     "crates/oidc/src/",
     "crates/store/src/",
     "projections/policy/src/",

@@ -31,9 +31,9 @@ impl DiffRows<'_> {
     /// Adds the rows of one scope in order of their keys. Returns an error if there are more than the maximum.
     fn add(&mut self, mut of_scope: Vec<DiffRow>) -> Compared {
         of_scope.sort_unstable_by(|one, two| one.key.as_str().cmp(two.key.as_str()));
-        let room = self.rows_max.saturating_sub(self.rows.len());
-        let more = of_scope.len() > room;
-        self.rows.extend(of_scope.into_iter().take(room));
+        let rows_left = self.rows_max.saturating_sub(self.rows.len());
+        let more = of_scope.len() > rows_left;
+        self.rows.extend(of_scope.into_iter().take(rows_left));
         if more { Err(DiffBound::Rows) } else { Ok(()) }
     }
 }

@@ -2,13 +2,13 @@
 
 use super::entry::Entry;
 use crate::{
-    column_values::{self, missing},
+    column_values::missing,
     grants::{GrantContent, GrantDetails},
     projection::ApplyError,
 };
 use charter_events::{
     Affects, ChildTypes, EndedBy, GrantId, GrantIssued, GrantKeysRemoved, Pattern, PermissionKey,
-    PermissionsRegistered, RoleCreated, RoleId, RolePermissionsChanged, RoleRenamed, Subject,
+    PermissionsRegistered, RoleCreated, RoleId, RolePermissionsChanged, RoleRenamed, SeededRole, Subject,
 };
 
 impl Entry<'_> {
@@ -26,8 +26,8 @@ impl Entry<'_> {
         self.named_role(e.role, e.slug.as_str(), e.name.as_str())
             .new_value("slug", e.slug.as_str())
             .new_value("name", e.name.as_str())
-            .new_value("scope", column_values::role_scope(e.scope))
-            .optional_new_value("seeded", e.seeded.map(column_values::seeded))
+            .new_value("scope", e.scope.as_str())
+            .optional_new_value("seeded", e.seeded.map(SeededRole::as_str))
             .new_list("permissions", e.permissions.iter().map(Pattern::as_str))
     }
 
@@ -55,13 +55,13 @@ impl Entry<'_> {
             .role(id)
             .old_value("slug", view.slug.as_str())
             .old_value("name", view.name.as_str())
-            .old_value("scope", column_values::role_scope(view.scope))
+            .old_value("scope", view.scope.as_str())
             .old_list("permissions", view.permissions.iter().map(Pattern::as_str)))
     }
 
     pub(super) fn grant_issued(self, e: &GrantIssued) -> Self {
         let grant = GrantDetails::issued(e);
-        let mut entry = self.about_grant(&grant).new_value("effect", column_values::effect(grant.effect));
+        let mut entry = self.about_grant(&grant).new_value("effect", grant.effect.as_str());
         if let GrantContent::Keys(keys) = &grant.content {
             entry = entry.new_list("permissions", keys.iter().map(PermissionKey::as_str));
         }
@@ -70,7 +70,7 @@ impl Entry<'_> {
 
     pub(super) fn grant_removed(self, id: GrantId) -> Result<Self, ApplyError> {
         let grant = GrantDetails::existing(self.before, id)?;
-        let mut entry = self.about_grant(&grant).old_value("effect", column_values::effect(grant.effect));
+        let mut entry = self.about_grant(&grant).old_value("effect", grant.effect.as_str());
         if let GrantContent::Keys(keys) = &grant.content {
             entry = entry.old_list("permissions", keys.iter().map(PermissionKey::as_str));
         }
@@ -115,10 +115,10 @@ fn optional_terms(grant: &GrantDetails) -> Vec<(&'static str, String)> {
     terms.extend(grant.not_before.map(|time| ("not_before", time.to_string())));
     terms.extend(grant.expires_at.map(|time| ("expires_at", time.to_string())));
     if grant.reach.affects != Affects::All {
-        terms.push(("affects", column_values::affects(grant.reach.affects).to_owned()));
+        terms.push(("affects", grant.reach.affects.as_str().to_owned()));
     }
     if grant.reach.child_types != ChildTypes::All {
-        terms.push(("child_types", column_values::child_types(grant.reach.child_types).to_owned()));
+        terms.push(("child_types", grant.reach.child_types.as_str().to_owned()));
     }
     terms
 }

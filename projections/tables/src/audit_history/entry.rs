@@ -182,7 +182,7 @@ impl<'a> Entry<'a> {
         row.extend(column_values::actor(&command.actor));
         row.extend([
             id(self.asked_by.or_else(|| acting_user(&command.actor)).map(UserId::as_uuid)),
-            Value::text(column_values::via(command.via)),
+            Value::text(command.via.as_str()),
             Value::maybe(command.request_id.as_ref(), Value::text),
             Value::maybe(command.reason.as_ref(), Value::text),
             id(self.user.map(UserId::as_uuid)),

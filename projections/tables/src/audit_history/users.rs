@@ -1,10 +1,7 @@
 //! Audit entries for users, groups and credentials. For a profile they list which members changed, never their values.
 
 use super::entry::Entry;
-use crate::{
-    column_values::{self, missing},
-    projection::ApplyError,
-};
+use crate::{column_values::missing, projection::ApplyError};
 use charter_events::{
     CredentialPasswordChanged, CredentialTokenIssued, CredentialTokenRevoked, ExternalId, GroupCreated,
     GroupExternalIdChanged, GroupId, GroupRenamed, Pattern, ProfileField, TokenId, UserDeletionScheduled,
@@ -18,16 +15,14 @@ impl<'a> Entry<'a> {
     }
 
     pub(super) fn user_invited(self, e: &UserInvited) -> Self {
-        self.user(e.user)
-            .new_value("kind", column_values::user_kind(e.kind))
-            .new_value("status", UserStatus::Invited.as_str())
+        self.user(e.user).new_value("kind", e.kind.as_str()).new_value("status", UserStatus::Invited.as_str())
     }
 
     pub(super) fn user_registered(self, e: &UserRegistered) -> Self {
         let before = self.before.user(e.user).map(|view| view.status.as_str());
         self.user(e.user)
             .optional_old_value("status", before)
-            .new_value("kind", column_values::user_kind(e.kind))
+            .new_value("kind", e.kind.as_str())
             .new_value("status", UserStatus::Active.as_str())
     }
 
@@ -37,9 +32,7 @@ impl<'a> Entry<'a> {
         Ok(if kind == e.kind {
             entry
         } else {
-            entry
-                .old_value("kind", column_values::user_kind(kind))
-                .new_value("kind", column_values::user_kind(e.kind))
+            entry.old_value("kind", kind.as_str()).new_value("kind", e.kind.as_str())
         })
     }
 

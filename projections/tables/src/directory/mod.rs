@@ -10,7 +10,7 @@ use crate::{
     projection::{ApplyError, Projection, RecordedEvent},
     rows::{Changes, Row, Spec, Value},
 };
-use charter_events::Event;
+use charter_events::{Area, CredentialEvent, GroupEvent, ObjectEvent, RoleEvent, UserEvent};
 use charter_policy::Policy;
 
 /// The projection of all users, groups, roles and objects.
@@ -37,57 +37,48 @@ impl Projection for Directory {
         out: &mut Changes,
     ) -> Result<(), ApplyError> {
         let mut rows = Rows { before, recorded, out };
-        match recorded.event {
-            Event::RoleCreated(e) => rows.role_created(e),
-            Event::RoleRenamed(e) => rows.role_renamed(e),
-            Event::RolePermissionsChanged(e) => rows.role_permissions_changed(e),
-            Event::RoleDeleted(e) => rows.role_deleted(e.role),
-            Event::GroupCreated(e) => rows.group_created(e),
-            Event::GroupRenamed(e) => rows.group_renamed(e),
-            Event::GroupExternalIdChanged(e) => rows.update_group(e.group, None, |count| count),
-            Event::GroupMemberAdded(e) => rows.member_added(e),
-            Event::GroupMemberRemoved(e) => rows.member_removed(e),
-            Event::GroupDeleted(e) => rows.group_deleted(e.group),
-            Event::ObjectCreated(e) => rows.object_created(e),
-            Event::ObjectRenamed(e) => rows.object_renamed(e),
-            Event::ObjectMoved(e) => rows.object_moved(e),
-            Event::ObjectTransferred(e) => rows.object_transferred(e),
-            Event::ObjectInheritanceChanged(e) => rows.object_inheritance_changed(e),
-            Event::ObjectDeleted(e) => rows.object_deleted(e.object),
-            Event::UserInvited(e) => rows.user_invited(e),
-            Event::UserRegistered(e) => rows.user_registered(e),
-            Event::UserProfileChanged(e) => {
+        match recorded.event.area() {
+            Area::Role(RoleEvent::Created(e)) => rows.role_created(e),
+            Area::Role(RoleEvent::Renamed(e)) => rows.role_renamed(e),
+            Area::Role(RoleEvent::PermissionsChanged(e)) => rows.role_permissions_changed(e),
+            Area::Role(RoleEvent::Deleted(e)) => rows.role_deleted(e.role),
+            Area::Group(GroupEvent::Created(e)) => rows.group_created(e),
+            Area::Group(GroupEvent::Renamed(e)) => rows.group_renamed(e),
+            Area::Group(GroupEvent::ExternalIdChanged(e)) => rows.update_group(e.group, None, |count| count),
+            Area::Group(GroupEvent::MemberAdded(e)) => rows.member_added(e),
+            Area::Group(GroupEvent::MemberRemoved(e)) => rows.member_removed(e),
+            Area::Group(GroupEvent::Deleted(e)) => rows.group_deleted(e.group),
+            Area::Object(ObjectEvent::Created(e)) => rows.object_created(e),
+            Area::Object(ObjectEvent::Renamed(e)) => rows.object_renamed(e),
+            Area::Object(ObjectEvent::Moved(e)) => rows.object_moved(e),
+            Area::Object(ObjectEvent::Transferred(e)) => rows.object_transferred(e),
+            Area::Object(ObjectEvent::InheritanceChanged(e)) => rows.object_inheritance_changed(e),
+            Area::Object(ObjectEvent::Deleted(e)) => rows.object_deleted(e.object),
+            Area::User(UserEvent::Invited(e)) => rows.user_invited(e),
+            Area::User(UserEvent::Registered(e)) => rows.user_registered(e),
+            Area::User(UserEvent::ProfileChanged(e)) => {
                 rows.user_changed(e.user, |row| row.set_profile(e.kind, &e.profile))
             }
-            Event::UserSuspended(e) => rows.user_suspended(e.user),
-            Event::UserReactivated(e) => rows.user_reactivated(e.user),
-            Event::UserDeletionScheduled(e) => rows.user_deletion_scheduled(e),
-            Event::UserDeletionCancelled(e) => rows.user_deletion_cancelled(e.user),
-            Event::UserErased(e) => rows.user_erased(e.user),
-            Event::CredentialPasswordChanged(e) => {
+            Area::User(UserEvent::Suspended(e)) => rows.user_suspended(e.user),
+            Area::User(UserEvent::Reactivated(e)) => rows.user_reactivated(e.user),
+            Area::User(UserEvent::DeletionScheduled(e)) => rows.user_deletion_scheduled(e),
+            Area::User(UserEvent::DeletionCancelled(e)) => rows.user_deletion_cancelled(e.user),
+            Area::User(UserEvent::Erased(e)) => rows.user_erased(e.user),
+            Area::Credential(CredentialEvent::PasswordChanged(e)) => {
                 rows.user_changed(e.user, |row| row.has_password = e.has_password)
             }
             // Permissions, grants, tokens and operations are in other tables or in none.
-            Event::InstallationCreated(_)
-            | Event::PermissionsRegistered(_)
-            | Event::PermissionsDeprecated(_)
-            | Event::PermissionsRemoved(_)
-            | Event::ObjectTypesRegistered(_)
-            | Event::ObjectTypesRemoved(_)
-            | Event::GrantIssued(_)
-            | Event::GrantRevoked(_)
-            | Event::GrantEnded(_)
-            | Event::GrantExpired(_)
-            | Event::GrantKeysRemoved(_)
-            | Event::CredentialTokenIssued(_)
-            | Event::CredentialTokenRenewed(_)
-            | Event::CredentialTokenRevoked(_)
-            | Event::CredentialSessionEnded(_)
-            | Event::CredentialSessionsEnded(_)
-            | Event::ProjectionRebuilt(_)
-            | Event::ProjectionSkipped(_)
-            | Event::BackupTaken(_)
-            | Event::BackupRestored(_) => Ok(()),
+            Area::Installation(_)
+            | Area::Catalog(_)
+            | Area::Grant(_)
+            | Area::Credential(
+                CredentialEvent::TokenIssued(_)
+                | CredentialEvent::TokenRenewed(_)
+                | CredentialEvent::TokenRevoked(_)
+                | CredentialEvent::SessionEnded(_)
+                | CredentialEvent::SessionsEnded(_),
+            )
+            | Area::Operations(_) => Ok(()),
         }
     }
 }

@@ -31,8 +31,8 @@ impl Role<'_> {
             Value::text(self.name),
             Value::text(lowercase(self.name)),
             search_text([self.slug, self.name]),
-            Value::text(column_values::role_scope(self.scope)),
-            Value::maybe(self.seeded, |seeded| Value::text(column_values::seeded(seeded))),
+            Value::text(self.scope.as_str()),
+            Value::maybe(self.seeded, |seeded| Value::text(seeded.as_str())),
             column_values::offset(self.changed_at),
             column_values::count(self.position),
         ]

@@ -37,7 +37,7 @@ impl User {
     fn row(&self) -> Row {
         vec![
             Value::Uuid(self.id.as_uuid()),
-            Value::text(column_values::user_kind(self.kind)),
+            Value::text(self.kind.as_str()),
             Value::text(self.status.as_str()),
             Value::Bool(self.has_password),
             Value::Bool(self.has_identity),

@@ -58,7 +58,7 @@ async fn changed_row_is_reported() {
     let column = table.column("status").unwrap();
     let mut changes = Changes::default();
     let mut changed = rows[0].clone();
-    changed[column] = Value::text("somebody else's");
+    changed[column] = Value::text("someone else's");
     changes.put(index, table.key, changed);
     changes.delete(index, rows[1][..table.key].to_vec());
     store.change_rows(target, at, at, &changes).await.unwrap();

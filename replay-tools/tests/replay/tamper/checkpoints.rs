@@ -18,7 +18,7 @@ async fn forged(events: &[StoredEvent]) -> MemoryStore {
 /// Changes one event, and computes all later hashes again.
 fn rewritten(events: &[StoredEvent], at: usize) -> Vec<StoredEvent> {
     let mut events = events.to_vec();
-    events[at - 1].command.reason = Some("somebody else's".to_owned());
+    events[at - 1].command.reason = Some("someone else's".to_owned());
     let mut before = if at == 1 { charter_events::Hash::ZERO } else { events[at - 2].hash };
     for event in &mut events[at - 1..] {
         event.prev_hash = before;

@@ -5,9 +5,9 @@ mod accounts;
 mod banner;
 mod listening;
 mod logs;
-mod mail;
 mod metrics;
 mod oidc;
+mod smtp_mailer;
 mod stream;
 mod traces;
 
@@ -34,8 +34,8 @@ use charter_http::{HttpConfig, IdentityProvider, SubjectType, Tls};
 use charter_store::Lease;
 use listening::ListeningArgs;
 use logs::{LogFormat, start_logs};
-use mail::MailArgs;
 use oidc::OidcArgs;
+use smtp_mailer::MailArgs;
 use std::{
     net::SocketAddr,
     sync::{Arc, Mutex, PoisonError},

@@ -1,14 +1,26 @@
 //! A stress test: commands at full rate while tables are rebuilt, cancelled, resumed, switched and rolled back, and
 //! their server is stopped, at random times. Readers never see a mixture of versions, nor an older version than before.
 
-use super::{rebuild::{create_group, with_groups}, test_projections::{Quirk, active_generation, as_store, config_with, digests, first_page, projection_state, slugs, test_projection, wait_until}};
+use super::{
+    rebuild::{create_group, with_groups},
+    test_projections::{
+        Quirk, active_generation, as_store, config_with, digests, first_page, projection_state, slugs,
+        test_projection, wait_until,
+    },
+};
 use crate::{ControlPlane, OnBuilt, tests::fleet::start_server};
 use charter_events::{Event, Offset};
 use charter_policy::Caller;
 use charter_store::{MemoryStore, OperationState, RowPage};
 use charter_tables::{Projection, Value};
 use charter_testkit::Rng;
-use std::{collections::BTreeMap, sync::{Arc, atomic::{AtomicBool, Ordering}}};
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
 
 /// Reads pages until it is stopped. Returns them in the order they were read.
 async fn reader(

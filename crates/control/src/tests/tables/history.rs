@@ -1,9 +1,21 @@
 //! Tables that were made from another history, as after a restore: they are not read, and are rebuilt.
 
-use super::{rebuild::{create_group, with_groups}, test_projections::{Quirk, active_generation, as_store, config_with, first_page, server, slugs, test_projection, wait_until, wait_until_done, wait_until_idle}};
-use crate::{OnBuilt, TablesError, tests::{faulty_store::FaultyStore, fleet::start_server}};
+use super::{
+    rebuild::{create_group, with_groups},
+    test_projections::{
+        Quirk, active_generation, as_store, config_with, first_page, server, slugs, test_projection,
+        wait_until, wait_until_done, wait_until_idle,
+    },
+};
+use crate::{
+    OnBuilt, TablesError,
+    tests::{faulty_store::FaultyStore, fleet::start_server},
+};
 use charter_events::{Hash, Offset, Timestamp};
-use charter_store::{Checkpoint, GenerationRef, LogStore, MemoryStore, OperationState, Query, ServerStore, Store, TableFault, TableStore};
+use charter_store::{
+    Checkpoint, GenerationRef, LogStore, MemoryStore, OperationState, Query, ServerStore, Store, TableFault,
+    TableStore,
+};
 use charter_tables::{Changes, Projection, Value};
 use uuid::Uuid;
 

@@ -1,7 +1,13 @@
 //! Events that a projection can't process: it stops there and reports that, and the others continue. It continues once
 //! an administrator skips the event.
 
-use super::{rebuild::{create_group, with_groups}, test_projections::{Quirk, active_generation, config_with, projection_state, server, slugs, test_projection, unprivileged_user, wait_until, wait_until_done, wait_until_ended, with_reason}};
+use super::{
+    rebuild::{create_group, with_groups},
+    test_projections::{
+        Quirk, active_generation, config_with, projection_state, server, slugs, test_projection,
+        unprivileged_user, wait_until, wait_until_done, wait_until_ended, with_reason,
+    },
+};
 use crate::{ControlPlane, OnBuilt, ProjectionStatus, tests::fleet::start_server};
 use charter_events::Offset;
 use charter_policy::Caller;

@@ -1,7 +1,17 @@
 //! Following the log, rebuilds, switches, rollbacks, and continuing after a crash.
 
-use super::test_projections::{Quirk, active_generation, as_store, config_with, digests, first_page, projection_state, server, slugs, test_projection, unprivileged_user, wait_until, wait_until_done, wait_until_ended, wait_until_idle};
-use crate::{ControlPlane, OnBuilt, ProjectionError, ProjectionStatus, tests::{faulty_store::FaultyStore, fixture::{Fixture, group, group_id, request}, fleet::start_server}};
+use super::test_projections::{
+    Quirk, active_generation, as_store, config_with, digests, first_page, projection_state, server, slugs,
+    test_projection, unprivileged_user, wait_until, wait_until_done, wait_until_ended, wait_until_idle,
+};
+use crate::{
+    ControlPlane, OnBuilt, ProjectionError, ProjectionStatus,
+    tests::{
+        faulty_store::FaultyStore,
+        fixture::{Fixture, group, group_id, request},
+        fleet::start_server,
+    },
+};
 use charter_commands::DeleteGroup;
 use charter_events::{Event, Offset, ProjectionRebuilt};
 use charter_policy::Caller;

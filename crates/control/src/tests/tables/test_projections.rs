@@ -50,7 +50,7 @@ const COLUMNS: &[Column] = &[
     Column::new("group_id", Kind::Uuid, "The group."),
     Column::new("slug", Kind::Text, "Its slug."),
     Column::new("made_at", Kind::Int, "The event it was made by."),
-    Column::new("told", Kind::Int, "The value that changes."),
+    Column::new("value", Kind::Int, "The value that changes."),
 ];
 
 pub(super) fn test_projection(name: &str, version: u32, quirk: Quirk) -> &'static dyn Projection {

@@ -222,6 +222,6 @@ fn check_limit_matches_the_documented_formula() {
             .check(ids::user("bob"), &"m.s.x".parse().unwrap(), Target::Global, at("2026-01-01T00:00:00Z"))
             .allowed
     );
-    // The chain is the folder and the global scope, for bob and his group; `g` is on the folder, `a` is global.
+    // The chain is the folder and the global scope, for bob and their group; `g` is on the folder, `a` is global.
     assert_eq!(check_limit(&policy, &world, ids::user("bob"), Scope::Object(ids::folder("f"))), 2 * 2 + 2);
 }
