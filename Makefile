@@ -32,11 +32,15 @@ SERVICES_FOLDER := target/services
 PYTHON := .venv/bin/python3
 PIP := .venv/bin/pip install --quiet --disable-pip-version-check --requirement
 NATS := .venv/bin/nats-server
+OLDEST_NATS := .venv/oldest-nats/bin/nats-server
+CARGO_DEB := target/tools/bin/cargo-deb
+BUILT := $(or $(CARGO_TARGET_DIR),target)
 # says that what the tests check the API with is there
 CHECKS := .venv/checks
 CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services test compat check fmt schemas bench lint-api \
+  package test-package need-oldest-nats \
   need-cargo need-nextest need-cc need-npm need-postgres need-nats need-checks need-provider need-none need-sqlite
 
 help: ## what there is
@@ -66,6 +70,7 @@ run-with-services:
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
 	@$(SERVICES)
 
+test: need-oldest-nats
 test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-provider ## everything CI runs
 	$(CARGO) fmt --all --check
 	$(CARGO) clippy $(FLAGS) --workspace --all-targets -- -D warnings
@@ -75,6 +80,23 @@ test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-p
 	ulimit -Sn 4096 2>/dev/null; $(SERVICES) run -- $(CARGO) nextest run $(FLAGS) $(TESTED) --profile $(PROFILE)
 	$(CARGO) test $(FLAGS) $(TESTED) --doc --quiet
 	@$(MAKE) --no-print-directory lint-api
+	@if command -v dpkg >/dev/null; then $(MAKE) --no-print-directory test-package; \
+	  else echo "NOT TESTED: the package, because this system has no dpkg"; fi
+
+package: need-cargo need-cc $(CARGO_DEB) ## build a Debian package and an archive, in target/packages
+	$(CARGO) build $(FLAGS) --profile dist --package charter-cli
+	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
+
+# packs the program that `test` has built
+test-package: $(CARGO_DEB)
+	@hash systemd-analyze shellcheck fakeroot openssl dpkg-shlibdeps 2>/dev/null || \
+	  $(call debian,systemd shellcheck fakeroot openssl dpkg-dev)
+	shellcheck .ci/run tests/package.sh crates/cli/deploy/package.sh crates/cli/deploy/debian/* \
+	  crates/cli/tests/cli/transcripts/company.sh
+	tests/package.sh $(BUILT)/debug/charter
+
+$(CARGO_DEB):
+	$(CARGO) install --quiet $(FLAGS) --debug --root target/tools cargo-deb@3.8.0
 
 # the build whose programs every later server serves
 EARLIER := 90bed61
@@ -154,6 +176,12 @@ $(NATS): $(TOOLS)/requirements.txt | $(PYTHON)
 	$(PIP) $<
 	@touch $@
 
+need-oldest-nats: $(OLDEST_NATS)
+
+$(OLDEST_NATS): $(TOOLS)/oldest-nats.txt | $(PYTHON)
+	$(PIP) $< --upgrade --target .venv/oldest-nats
+	@touch $@
+
 $(CHECKS): $(TOOLS)/checks.txt | $(PYTHON)
 	$(PIP) $<
 	@touch $@
@@ -165,7 +193,7 @@ $(PYTHON):
 # Debian packages are installed by themselves only where CI runs as root; others see the command to run.
 define debian
 { if [ "$${CI:-}" = true ] && [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
-    apt-get update -q && apt-get install -qy --no-install-recommends $(1); \
+    apt-get update -q && apt-get install -qy --no-install-recommends --no-upgrade $(1); \
   else \
     echo "$(1) is missing: install it with 'sudo apt-get install $(1)', then try again" >&2; exit 1; \
   fi; }

@@ -312,6 +312,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/group.renamed.v1'
+  group.slug_changed:
+    address: charter.{log}.group.slug_changed
+    title: group.slug_changed
+    description: "A group got another slug. The former one is free again."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/group.slug_changed.v1'
   installation.created:
     address: charter.{log}.installation.created
     title: installation.created
@@ -765,6 +777,14 @@ operations:
       $ref: '#/channels/group.renamed'
     messages:
       - $ref: '#/channels/group.renamed/messages/v1'
+  group.slug_changed:
+    action: send
+    summary: Charter publishes each `group.slug_changed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/group.slug_changed'
+    messages:
+      - $ref: '#/channels/group.slug_changed/messages/v1'
   installation.created:
     action: send
     summary: Charter publishes each `installation.created`.
@@ -1809,6 +1829,45 @@ components:
             charter-hash: "85287d1ff1282f2c87137fdbd753bf5db9c22ac26d3386ced6c623aabc1c9690"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"group.renamed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"group":"01935f3a-7c00-7000-8020-a11ce0000020","name":"Builders of the north"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"85287d1ff1282f2c87137fdbd753bf5db9c22ac26d3386ced6c623aabc1c9690"}
+    group.slug_changed.v1:
+      name: group.slug_changed.v1
+      title: group.slug_changed, version 1
+      summary: "A group got another slug. The former one is free again."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.group.slug_changed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: group.slug_changed
+              schema:
+                const: 1
+              payload:
+                $ref: './group.slug_changed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.group.slug_changed.v1"
+            charter-hash: "40281548611cdfc344e1592346bd629de15010213aa323f3a80bd85b00acae6b"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"group.slug_changed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"group":"01935f3a-7c00-7000-8020-a11ce0000020","slug":"builders-north"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"40281548611cdfc344e1592346bd629de15010213aa323f3a80bd85b00acae6b"}
     installation.created.v1:
       name: installation.created.v1
       title: installation.created, version 1

@@ -1,7 +1,10 @@
 //! Finds a user by id or by one of their names. Names are compared by their tags, so nothing is decrypted.
 
 use crate::accounts::Accounts;
-use charter_events::{Identity, UserId};
+use charter_events::{
+    Identity, NameTag, SealedProfile, UserId,
+    unicode::{composed, decomposed},
+};
 use charter_policy::Policy;
 use uuid::Uuid;
 
@@ -25,9 +28,8 @@ impl Accounts {
         if text.len() > REFERENCE_BYTES_MAX {
             return None;
         }
-        if let Some(id) = parse_id(text) {
-            let id = UserId::new(id);
-            return policy.user(id).map(|_| id);
+        if let Some(user) = parse_id(text).and_then(|id| policy.user(UserId::new(id))) {
+            return Some(user.id);
         }
         let tag = self.profile_cipher.tag(text);
         let id = policy.user_by_tag(&tag)?;
@@ -44,10 +46,24 @@ impl Accounts {
 
     /// Finds a user by the name they sign in with, in any case: their login name or, without one, their username.
     pub fn user_by_login_name(&self, policy: &Policy, name: &str) -> Option<UserId> {
-        let tag = self.profile_cipher.login_name_tag(name);
-        let id = policy.user_by_tag(&tag)?;
-        let profile = policy.user(id)?.profile?;
-        (profile.login_name.unwrap_or(profile.username) == tag).then_some(id)
+        self.users_by_spelling(policy, name)
+            .find(|(_, names, tag)| names.login_name.unwrap_or(names.username) == *tag)
+            .map(|(id, ..)| id)
+    }
+
+    /// Finds the users who have a name in any case and Unicode form, each with the tag that matched. New login names
+    /// are stored composed, but earlier builds stored them as they came.
+    pub(crate) fn users_by_spelling<'a>(
+        &self,
+        policy: &'a Policy,
+        name: &str,
+    ) -> impl Iterator<Item = (UserId, &'a SealedProfile, NameTag)> + use<'a> {
+        let tags =
+            [name, &composed(name), &decomposed(name)].map(|form| self.profile_cipher.login_name_tag(form));
+        tags.into_iter().filter_map(|tag| {
+            let user = policy.user(policy.user_by_tag(&tag)?)?;
+            Some((user.id, user.profile?, tag))
+        })
     }
 
     /// Finds a user by external id only.

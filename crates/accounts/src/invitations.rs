@@ -59,6 +59,8 @@ impl Accounts {
         profile: Profile,
         meta: RequestMeta,
     ) -> Result<IssuedInvitation, IdentityError> {
+        // The link is bound to the login name as it is stored.
+        let profile = self.with_valid_names(profile, None)?;
         let delivery = self.delivery_to(&caller, profile.email.as_deref())?;
         let PreparedUser { user, profile: encrypted, key } = self.prepare_user(&profile)?;
         let shown = matches!(delivery, Delivery::Shown);

@@ -20,6 +20,7 @@ mod listener;
 mod mail_port;
 mod mail_queue;
 mod name_index;
+mod new_names;
 mod one_time_links;
 mod password_reset;
 mod password_users;
@@ -35,6 +36,7 @@ mod self_service_rate_limit;
 mod sessions;
 mod setup;
 mod sign_in;
+mod slugs;
 #[cfg(feature = "test-support")]
 mod test_support;
 mod tokens;

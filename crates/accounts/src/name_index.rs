@@ -4,7 +4,7 @@
 //!
 //! The index is never written to disk.
 
-use charter_events::{Profile, Sealed, UserId};
+use charter_events::{Profile, Sealed, UserId, unicode::search_key};
 use charter_policy::Policy;
 use std::{
     collections::HashMap,
@@ -33,8 +33,8 @@ impl IndexedUser {
         let lines: Vec<&str> = std::iter::once(username.as_str())
             .chain(rest.into_iter().flatten().map(String::as_str))
             .collect();
-        let name = display_name.as_deref().unwrap_or(&username).to_lowercase();
-        Self { text: lines.join("\n").to_lowercase(), name, profile: Arc::new(profile.clone()) }
+        let name = search_key(display_name.as_deref().unwrap_or(&username));
+        Self { text: search_key(&lines.join("\n")), name, profile: Arc::new(profile.clone()) }
     }
 }
 

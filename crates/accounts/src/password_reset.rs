@@ -15,7 +15,7 @@ use crate::{
 };
 use charter_commands::ChangePassword;
 use charter_engine::{ClientKey, CommandError, Receipt, Request, RequestMeta};
-use charter_events::UserId;
+use charter_events::{UserId, unicode::comparable};
 use charter_policy::{Caller, Policy, UserView};
 use charter_store::causes;
 use std::sync::Arc;
@@ -46,7 +46,7 @@ impl Accounts {
         if !self.sends_mail() {
             return Err(IdentityError::NoMail);
         }
-        let tag = self.profile_cipher.purpose_tag("forgotten", &name.to_lowercase());
+        let tag = self.profile_cipher.purpose_tag("forgotten", &comparable(name));
         let attempt = self.reset_email_limiter.attempt(tag.as_bytes(), from, self.engine.time());
         attempt.map_err(|retry_after_seconds| IdentityError::TooManyAttempts { retry_after_seconds })?;
         let slot = self.mail.reserve(from).map_err(|_| IdentityError::MailQueueFull)?;

@@ -140,13 +140,7 @@ pub(crate) fn check_profile(profile: &Profile) -> Result<(), IdentityError> {
     if is_uuid(profile.username.as_str()) {
         return invalid("username", "reserved_name", "the username looks like an id: choose another");
     }
-    if profile.external_id.as_ref().is_some_and(|id| is_uuid(id.as_str())) {
-        return invalid(
-            "external_id",
-            "reserved_name",
-            "the external id looks like an id of Charter: choose another",
-        );
-    }
+
     if let Some(name) = &profile.login_name {
         let chars = name.chars().count();
         if !(1..=LOGIN_NAME_CHARS_MAX).contains(&chars)

@@ -4,22 +4,17 @@
 use crate::{
     accounts::Accounts,
     error::IdentityError,
+    slugs::{slug_candidates, unique_slug},
     users::{EDIT_ATTEMPTS_MAX, NewUser, PreparedUser, ProfilePatch, identity_at},
 };
 use charter_commands::{
-    AddMember, Code, Command, CommandBatch, CreateGroup, ReactivateUser, RegisterUser, RemoveMember,
-    RenameGroup, SetGroupExternalId, SuspendUser,
+    AddMember, CancelDeletion, Class, Code, Command, CommandBatch, CreateGroup, ReactivateUser, RegisterUser,
+    RemoveMember, RenameGroup, SetGroupExternalId, SuspendUser,
 };
 use charter_engine::{CommandError, Precondition, Receipt, Request, RequestMeta};
 use charter_events::{DisplayName, ExternalId, GroupId, Issuer, Offset, Profile, Slug, UserId, UserKind};
 use charter_policy::{Caller, Policy, UserStatus, UserView};
 use std::{collections::BTreeSet, sync::Arc};
-use uuid::Uuid;
-
-/// How many numbered endings a generated slug is tried with before it gets a unique one.
-const SLUG_ENDINGS_MAX: usize = 20;
-/// How many bytes of a name a generated slug contains, so that there is space for an ending.
-const SLUG_BASE_BYTES_MAX: usize = 80;
 
 /// An account of a person, as a directory creates it.
 #[derive(Clone)]
@@ -146,7 +141,7 @@ pub fn is_in_directory(user: &UserView<'_>) -> bool {
 
 impl Accounts {
     /// Creates an account of a person, with a username generated from the login name. An account that is not active is
-    /// created and suspended in one command.
+    /// created and suspended in one command. If the same person has an account that awaits deletion, that is restored.
     ///
     /// # Errors
     /// [`IdentityError`].
@@ -156,6 +151,14 @@ impl Accounts {
         new: NewAccount,
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
+        if let Some(user) = self.deleted_account_of(&new) {
+            match self.restore_account(caller.clone(), user, new.clone(), meta.clone()).await {
+                // A caller who may not restore the account is told below that its name is taken.
+                Err(IdentityError::Command(CommandError::Refused(refusal)))
+                    if refusal.code.class() == Class::Forbidden => {}
+                restored => return restored,
+            }
+        }
         let username = match self.free_username(&self.engine.policy(), &new.login_name) {
             Some(username) => username,
             None => unique_slug(&new.login_name, "user")?,
@@ -168,6 +171,39 @@ impl Accounts {
             }
             result => result,
         }
+    }
+
+    /// Finds the account of a person who comes back. With another external id, the same name is another person, who
+    /// must not inherit the access.
+    fn deleted_account_of(&self, new: &NewAccount) -> Option<UserId> {
+        let policy = self.engine.policy();
+        let by_id = new.external_id.as_ref().and_then(|id| self.user_by_external_id(&policy, id.as_str()));
+        let user = policy.user(by_id.or_else(|| self.user_by_login_name(&policy, &new.login_name))?)?;
+        let is_same_person = by_id.is_some()
+            || user.profile.is_some_and(|names| names.external_id.is_none() && names.login_name.is_some());
+        (is_same_person && user.kind == UserKind::Person && user.status == UserStatus::AwaitingDeletion)
+            .then_some(user.id)
+    }
+
+    async fn restore_account(
+        &self,
+        caller: Caller,
+        user: UserId,
+        new: NewAccount,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let NewAccount { login_name, display_name, email, external_id, active } = new;
+        let names = ProfilePatch {
+            login_name: Some(Some(login_name)),
+            display_name: Some(display_name),
+            email: Some(email),
+            external_id: Some(external_id),
+            ..ProfilePatch::default()
+        };
+        let (edit, precondition) = self.edit(user, names, self.directory_issuer()).await?;
+        let status = if active { ReactivateUser { user }.into() } else { SuspendUser { user }.into() };
+        let batch = CommandBatch::of([CancelDeletion { user }.into(), edit.into(), status]);
+        Ok(self.engine.submit(Request { precondition, ..Request::new(caller, batch.into(), meta) }).await?)
     }
 
     async fn register_account(
@@ -362,39 +398,6 @@ fn into_batch(commands: Vec<Command>) -> Command {
     }
 }
 
-/// Slugs like a name, each with a different ending. None has the form of an id.
-fn slug_candidates(name: &str, otherwise: &str) -> impl Iterator<Item = Slug> {
-    let base = slug_base(name, otherwise);
-    let endings = (2..SLUG_ENDINGS_MAX).map({
-        let base = base.clone();
-        move |number| format!("{base}-{number}")
-    });
-    let all = std::iter::once(base).chain(endings).filter(|text| Uuid::try_parse(text).is_err());
-    all.filter_map(|text| text.parse().ok())
-}
-
-/// The part of a name that a slug may contain, in lower case. Other characters become hyphens.
-fn slug_base(name: &str, otherwise: &str) -> String {
-    let allowed = |c: char| match c.to_ascii_lowercase() {
-        c @ ('a'..='z' | '0'..='9' | '_' | '.' | '-') => c,
-        _ => '-',
-    };
-    let base: String = name.chars().map(allowed).take(SLUG_BASE_BYTES_MAX).collect();
-    let base = base.trim_start_matches(['_', '.', '-']).trim_end_matches('-');
-    if base.is_empty() { otherwise.to_owned() } else { base.to_owned() }
-}
-
-/// A slug like a name, with a unique ending.
-fn unique_slug(name: &str, otherwise: &str) -> Result<Slug, IdentityError> {
-    let slug = format!("{}-{}", slug_base(name, otherwise), Uuid::now_v7().simple());
-    let invalid = |_| IdentityError::Invalid {
-        field: "name",
-        code: "invalid_name",
-        detail: "no slug can be made from this name: choose another",
-    };
-    slug.parse().map_err(invalid)
-}
-
 /// Whether a command was refused because a generated name is taken.
 fn is_taken(error: &IdentityError, field: &str) -> bool {
     let IdentityError::Command(CommandError::Refused(refusal)) = error else { return false };
@@ -404,26 +407,6 @@ fn is_taken(error: &IdentityError, field: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn generated_slug_resembles_name() {
-        for (name, base) in [
-            ("Alice.Smith@Example.com", "alice.smith-example.com"),
-            ("bob", "bob"),
-            ("..bob--", "bob"),
-            ("\u{430}dmin", "dmin"),
-            ("\u{65e5}\u{672c}", "user"),
-            ("___", "user"),
-            (&"x".repeat(128), &"x".repeat(SLUG_BASE_BYTES_MAX)),
-        ] {
-            assert_eq!(slug_base(name, "user"), base, "{name}");
-            let unique = unique_slug(name, "user").unwrap();
-            assert!(unique.as_str().starts_with(base) && unique.as_str() != base, "{unique}");
-            assert!(slug_candidates(name, "user").count() >= SLUG_ENDINGS_MAX - 2, "{name}");
-        }
-        let id = "0190e9a0-0000-7000-8000-000000000001";
-        assert_eq!(slug_candidates(id, "user").next().unwrap().as_str(), format!("{id}-2"));
-    }
 
     #[test]
     fn last_change_of_member_wins() {

@@ -9,8 +9,8 @@ use crate::{
 };
 use charter_commands::EndSession;
 use charter_engine::{ClientKey, RequestMeta};
-use charter_events::{Identity, SessionId, Timestamp, UserId, Via};
-use charter_policy::{Caller, Policy, UserView};
+use charter_events::{Identity, SessionId, Timestamp, UserId, Via, unicode::comparable};
+use charter_policy::{Caller, Policy};
 use charter_store::{
     CredentialKind, CredentialRow, PasswordHash, SecretWrite, SignInOrigin, StoreError, USER_AGENT_BYTES_MAX,
     causes,
@@ -107,7 +107,7 @@ impl Accounts {
         }
         let limiter = &self.sign_in_limiter;
         let from = ClientKey::address(origin.as_ref().and_then(|origin| origin.address));
-        let name_tag = self.profile_cipher.purpose_tag("sign-in", &name.to_lowercase());
+        let name_tag = self.profile_cipher.purpose_tag("sign-in", &comparable(name));
         let attempt = limiter
             .attempt(name_tag.as_bytes(), from, self.engine.time())
             .map_err(|retry_after_seconds| SignInError::TooManyAttempts { retry_after_seconds })?;
@@ -170,22 +170,13 @@ impl Accounts {
         self.begin_session(&policy, user, None, origin).await
     }
 
-    /// Finds an active user by username or login name who has a password and may use it.
+    /// Finds an active user by username or login name, in any case, who has a password and may use it.
     pub(crate) fn user_by_login(&self, policy: &Policy, name: &str) -> Option<UserId> {
-        let (exact, folded) = (self.profile_cipher.tag(name), self.profile_cipher.login_name_tag(name));
-        let can_sign_in = |user: &UserView<'_>| {
-            user.is_active() && user.has_password && self.may_use_password(policy, user)
-        };
-        let user = |id: UserId| policy.user(id).filter(can_sign_in);
-        let by_username = policy
-            .user_by_tag(&exact)
-            .and_then(user)
-            .filter(|user| user.profile.is_some_and(|profile| profile.username == exact));
-        let by_login_name = policy
-            .user_by_tag(&folded)
-            .and_then(user)
-            .filter(|user| user.profile.is_some_and(|profile| profile.login_name == Some(folded)));
-        by_username.or(by_login_name).map(|user| user.id)
+        let (user, ..) = self
+            .users_by_spelling(policy, name)
+            .find(|(_, names, tag)| names.username == *tag || names.login_name == Some(*tag))?;
+        let user = policy.user(user)?;
+        (user.is_active() && user.has_password && self.may_use_password(policy, &user)).then_some(user.id)
     }
 
     /// Begins a session. `temporary` is the stored hash of the temporary password that it uses up.

@@ -58,6 +58,8 @@ pub struct TokenInfo {
     /// The other user who created the token, if any. The token ends when its user gets permissions that this one does
     /// not have.
     pub made_by: Option<UserId>,
+    /// Whether the store lacks the token's secret, as after a restore. Such a token does not work.
+    pub secret_lost: bool,
 }
 
 impl TokenInfo {
@@ -71,6 +73,7 @@ impl TokenInfo {
             permissions: token.mask.map(|mask| mask.to_vec()),
             last_used,
             made_by: token.made_by,
+            secret_lost: false,
         }
     }
 }
@@ -154,13 +157,15 @@ impl Accounts {
     /// # Errors
     /// When the store can't be read.
     pub async fn tokens(&self, user: UserId) -> Result<Vec<TokenInfo>, StoreError> {
+        // Read before the store, so that a token that is issued meanwhile does not look lost.
+        let policy = self.engine.policy();
         let rows = self.store.credentials_of(user, CredentialKind::Token).await?;
         let last_used: HashMap<Uuid, Option<Timestamp>> =
             rows.into_iter().map(|row| (row.id, row.last_used)).collect();
-        let policy = self.engine.policy();
-        let tokens = policy
-            .tokens_of(user)
-            .map(|token| TokenInfo::new(&token, last_used.get(&token.id.as_uuid()).copied().flatten()));
+        let tokens = policy.tokens_of(user).map(|token| TokenInfo {
+            secret_lost: !last_used.contains_key(&token.id.as_uuid()),
+            ..TokenInfo::new(&token, last_used.get(&token.id.as_uuid()).copied().flatten())
+        });
         Ok(tokens.collect())
     }
 }

@@ -4,7 +4,7 @@ use crate::{
     accounts::Accounts,
     name_index::{IndexedUser, encrypted_profile_of},
 };
-use charter_events::{Profile, UserId, UserKind};
+use charter_events::{Profile, UserId, UserKind, unicode::search_key};
 use charter_policy::{Policy, UserStatus, UserView};
 use charter_store::{SECRET_WRITES_MAX, StoreError, UserKey};
 use std::{collections::HashMap, sync::Arc};
@@ -73,7 +73,7 @@ impl Accounts {
     ) -> Result<Vec<UserId>, NameSearchError> {
         let named = query.search.is_some() || query.order == UserOrder::Name;
         let names = if named { self.indexed_users(policy).await? } else { HashMap::new() };
-        let search = query.search.map(str::to_lowercase);
+        let search = query.search.map(search_key);
         let UserQuery { kind, status, order, descending, .. } = query;
         let policy = Arc::clone(policy);
         let found = move || {
@@ -103,6 +103,38 @@ impl Accounts {
             found.iter().map(|user| user.id).collect()
         };
         spawn_blocking(found).await
+    }
+
+    /// Finds users who can be given access, by their username or display name. Addresses and ids are not searched, so
+    /// that a caller can't find out what the result does not show. An equal username comes first.
+    ///
+    /// # Errors
+    /// [`NameSearchError`].
+    pub async fn suggest_users(
+        self: &Arc<Self>,
+        policy: &Arc<Policy>,
+        text: &str,
+        users_max: usize,
+    ) -> Result<Vec<UserId>, NameSearchError> {
+        let (names, text, policy) = (self.indexed_users(policy).await?, search_key(text), Arc::clone(policy));
+        spawn_blocking(move || {
+            let present =
+                policy.users().filter(|user| matches!(user.status, UserStatus::Active | UserStatus::Invited));
+            let mut found: Vec<_> = present
+                .filter_map(|user| {
+                    let entry = names.get(&user.id)?;
+                    let username = entry.profile.username.as_str();
+                    (entry.name.contains(&text) || username.contains(&text)).then_some((
+                        username != text,
+                        &entry.name,
+                        user.id,
+                    ))
+                })
+                .collect();
+            found.sort_unstable();
+            found.into_iter().take(users_max).map(|(.., user)| user).collect()
+        })
+        .await
     }
 
     /// The current profiles of all users in a policy. Erased users have none.

@@ -5,7 +5,7 @@ use crate::{
     authenticate::Authenticated,
     error::{IdentityError, no_randomness},
     passwords,
-    profile_encryption::{self, EncryptError},
+    profile_encryption::EncryptError,
     secret::{SESSION_PREFIX, SecretText, new_secret, random_bytes},
     sign_in::SignedIn,
 };
@@ -75,13 +75,9 @@ impl ProfilePatch {
             || self.identity.is_some()
     }
 
-    /// The changed profile, and the changed fields, sorted. Where a directory's external ids are an issuer's subjects,
+    /// The changed profile. Where a directory's external ids are an issuer's subjects,
     /// setting one links the user to that identity, and removing it unlinks them.
-    fn apply(
-        self,
-        profile: &Profile,
-        directory: Option<&Issuer>,
-    ) -> Result<(Profile, Vec<ProfileField>), IdentityError> {
+    fn apply(self, profile: &Profile, directory: Option<&Issuer>) -> Result<Profile, IdentityError> {
         let mut new = profile.clone();
         if let Some(username) = self.username {
             new.username = username;
@@ -108,17 +104,21 @@ impl ProfilePatch {
         if let Some(identity) = self.identity {
             new.identity = identity;
         }
-        let differs = [
-            (ProfileField::Username, new.username != profile.username),
-            (ProfileField::DisplayName, new.display_name != profile.display_name),
-            (ProfileField::Email, new.email != profile.email),
-            (ProfileField::LoginName, new.login_name != profile.login_name),
-            (ProfileField::ExternalId, new.external_id != profile.external_id),
-            (ProfileField::Identity, new.identity != profile.identity),
-        ];
-        let changed = differs.into_iter().filter(|(_, differs)| *differs).map(|(field, _)| field).collect();
-        Ok((new, changed))
+        Ok(new)
     }
+}
+
+/// The fields in which two profiles differ, sorted.
+fn changed_fields(profile: &Profile, new: &Profile) -> Vec<ProfileField> {
+    let differs = [
+        (ProfileField::Username, new.username != profile.username),
+        (ProfileField::DisplayName, new.display_name != profile.display_name),
+        (ProfileField::Email, new.email != profile.email),
+        (ProfileField::LoginName, new.login_name != profile.login_name),
+        (ProfileField::ExternalId, new.external_id != profile.external_id),
+        (ProfileField::Identity, new.identity != profile.identity),
+    ];
+    differs.into_iter().filter(|(_, differs)| *differs).map(|(field, _)| field).collect()
 }
 
 /// The identity that an external id stands for, at the issuer whose subjects a directory's external ids are.
@@ -152,7 +152,7 @@ pub(crate) struct PreparedUser {
 impl Accounts {
     /// Validates and encrypts the profile of a new account.
     pub(crate) fn prepare_user(&self, profile: &Profile) -> Result<PreparedUser, IdentityError> {
-        profile_encryption::check_profile(profile)?;
+        let profile = &self.with_valid_names(profile.clone(), None)?;
         let user = UserId::new(Uuid::now_v7());
         let key = UserKey::new(random_bytes().ok_or_else(no_randomness)?);
         let encrypted = self.profile_cipher.encrypt(user, &key, profile)?;
@@ -292,8 +292,8 @@ impl Accounts {
         let Some((before, key, precondition)) = self.profile_to_edit(user, &patch).await? else {
             return Ok((EditUser { user, kind, profile: None, changed: Vec::new() }, None));
         };
-        let (after, changed) = patch.apply(&before, directory)?;
-        profile_encryption::check_profile(&after)?;
+        let after = self.with_valid_names(patch.apply(&before, directory)?, Some(&before))?;
+        let changed = changed_fields(&before, &after);
         let has_changes = !changed.is_empty();
         let profile = has_changes.then(|| self.profile_cipher.encrypt(user, &key, &after)).transpose()?;
         Ok((EditUser { user, kind, profile, changed }, Some(precondition)))

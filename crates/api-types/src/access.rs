@@ -1,9 +1,11 @@
 //! Who has access to an object.
 
 use crate::{
-    common::{ObjectRef, SubjectRef},
+    catalog::Permission,
+    common::{GroupRef, ObjectRef, SubjectRef, UserRef},
     grants::Grant,
     questions::PermissionState,
+    roles::Role,
 };
 use charter_events::PermissionKey;
 use serde::{Deserialize, Serialize};
@@ -26,6 +28,9 @@ pub struct ObjectAccess {
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
+    /// How many inherited grants are left out, over all pages.
+    #[serde(default)]
+    pub hidden_grants: u64,
 }
 
 /// The permissions of one subject on an object.
@@ -46,4 +51,19 @@ pub struct PermissionEntry {
     pub permission: PermissionKey,
     /// Whether the permission is allowed, denied, or not set.
     pub state: PermissionState,
+}
+
+/// What the caller can grant on an object, and to whom.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SharingOptions {
+    /// The roles that give something on the object, and whose permissions the caller has there: at most 500.
+    pub roles: Vec<Role>,
+    /// The permissions that apply to the object, and that the caller has there.
+    pub permissions: Vec<Permission>,
+    /// At most 20 users with `q` in their username or display name. Empty without `q`.
+    pub users: Vec<UserRef>,
+    /// At most 20 groups with `q` in their slug or display name. Empty without `q`.
+    pub groups: Vec<GroupRef>,
+    /// Whether more roles, users or groups match than are listed.
+    pub more: bool,
 }

@@ -52,6 +52,10 @@ pub struct AccessChange {
     pub before: Decision,
     /// The decision after the change.
     pub after: Decision,
+    /// Present if the catalog does not list the permission for this type of object. A wildcard may match it all the
+    /// same, but that means nothing.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub does_not_apply: bool,
 }
 
 /// One of the two versions that are compared.

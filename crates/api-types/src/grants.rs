@@ -42,7 +42,7 @@ pub struct Grant {
     /// The kinds of objects below a folder that the grant applies to.
     #[schema(value_type = ChildTypesSchema)]
     pub child_types: ChildTypes,
-    /// Whether the grant applies now: it has begun and has not expired.
+    /// Whether the grant applies now: it has begun, has not expired, and its user is active.
     #[serde(rename = "live")]
     pub active: bool,
     /// Whether this is the grant of the object's owner. It can't be revoked, and moves when the object is transferred.
@@ -56,6 +56,9 @@ pub struct Grant {
     /// The policy version of the last change. It is also the `ETag`.
     #[schema(value_type = u64)]
     pub changed_at: Offset,
+    /// Why the change may not do what the caller expects, as text for people. Only in the response to a change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A grant to issue. It takes either `role` or `permissions`.

@@ -11,7 +11,7 @@ pub struct Group {
     /// The id of the group.
     #[schema(value_type = Uuid)]
     pub id: GroupId,
-    /// The unique name of the group. It never changes.
+    /// The unique name of the group.
     pub slug: String,
     /// The display name.
     pub name: String,
@@ -30,7 +30,7 @@ pub struct Group {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GroupCreate {
-    /// The unique name of the group. It can't be changed later.
+    /// The unique name of the group. Only administrators can change it.
     #[schema(value_type = String, pattern = "^[a-z0-9][a-z0-9_.-]{0,127}$", example = "ops")]
     pub slug: Slug,
     /// The display name. Without it, the slug is shown.
@@ -43,6 +43,10 @@ pub struct GroupCreate {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GroupPatch {
+    /// The unique name. Only administrators can change it, because scripts and files name the group by it.
+    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, pattern = "^[a-z0-9][a-z0-9_.-]{0,127}$")]
+    pub slug: Option<Slug>,
     /// The display name.
     #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 128)]

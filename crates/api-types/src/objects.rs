@@ -34,6 +34,9 @@ pub struct ObjectRow {
     /// The policy version of the last change. It is also the `ETag`.
     #[schema(value_type = u64)]
     pub changed_at: Offset,
+    /// Present if the object is in a folder that the caller may not see.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub parent_hidden: bool,
 }
 
 /// An object to create. The caller becomes its owner.

@@ -111,6 +111,10 @@ pub struct Decision {
     /// The time at which the policy was evaluated.
     #[schema(value_type = String, format = DateTime)]
     pub at: Timestamp,
+    /// Present if the catalog does not list the permission for this type of object. A wildcard may match it all the
+    /// same, but that means nothing.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub does_not_apply: bool,
 }
 
 /// The decisions of a batch.
@@ -193,6 +197,9 @@ pub struct UserAccess {
     #[serde(default, rename = "token_reaches", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub token_allows: Option<bool>,
+    /// Present if a wildcard in a platform-wide role gives the permission to a user who is not an administrator.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub by_wildcard: bool,
 }
 
 /// One page of the users who have a permission.
@@ -206,6 +213,10 @@ pub struct WhoCanResponse {
     /// The policy version that this page was evaluated at.
     #[schema(value_type = u64)]
     pub policy_version: Offset,
+    /// Present if the catalog does not list the permission for this type of object. A wildcard may match it all the
+    /// same, but that means nothing.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub does_not_apply: bool,
 }
 
 /// A search for the objects of a type on which a user has a permission.
@@ -245,6 +256,10 @@ pub struct AllowedObjectsResponse {
     /// The policy version that this page was evaluated at.
     #[schema(value_type = u64)]
     pub policy_version: Offset,
+    /// Present if the catalog does not list the permission for this type of object. A wildcard may match it all the
+    /// same, but that means nothing.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub does_not_apply: bool,
 }
 
 /// A request for all permissions of a user on a scope.
@@ -291,6 +306,10 @@ pub struct EffectivePermission {
     /// The ids of the grants that decide.
     #[schema(value_type = Vec<Uuid>)]
     pub grants: Vec<GrantId>,
+    /// Present if the catalog does not list the permission for this type of object. A wildcard may match it all the
+    /// same, but that means nothing.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub does_not_apply: bool,
 }
 
 /// All permissions of the catalog, each with its state for one user on one scope.

@@ -33,6 +33,9 @@ pub struct Role {
     /// The policy version of the last change. It is also the `ETag`.
     #[schema(value_type = u64)]
     pub changed_at: Offset,
+    /// Why the change may not do what the caller expects, as text for people. Only in the response to a change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A role to create.

@@ -207,6 +207,9 @@ pub struct Token {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub made_by: Option<UserRef>,
+    /// Present if the token does not work, because its secret is not stored: a backup does not contain it.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub secret_lost: bool,
 }
 
 /// A new API token, with its secret.

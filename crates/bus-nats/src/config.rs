@@ -30,19 +30,18 @@ impl NatsConfig {
 
     /// Returns the client's options, without the servers.
     pub(crate) async fn options(&self) -> Result<ConnectOptions, BusError> {
-        // TLS is also required for servers that the client learns of from another server.
-        let options = ConnectOptions::new().name(&self.name).require_tls(self.url.requires_tls);
-        if let Some(path) = &self.credentials_file {
-            let options = options.credentials_file(path).await;
-            return options.map_err(|source| BusError::CredentialsFile { path: path.clone(), source });
-        }
-        Ok(match &self.url.secret {
-            Secret::None => options,
-            Secret::Password { user, password } => {
-                options.user_and_password(user.to_owned(), password.to_owned())
+        let options = match (&self.credentials_file, &self.url.secret) {
+            (Some(path), _) => crate::credentials_file::options(path)
+                .await
+                .map_err(|source| BusError::CredentialsFile { path: path.clone(), source })?,
+            (None, Secret::None) => ConnectOptions::new(),
+            (None, Secret::Password { user, password }) => {
+                ConnectOptions::with_user_and_password(user.to_owned(), password.to_owned())
             }
-            Secret::Token(token) => options.token(token.to_owned()),
-        })
+            (None, Secret::Token(token)) => ConnectOptions::with_token(token.to_owned()),
+        };
+        // TLS is also required for servers that the client learns of from another server.
+        Ok(options.name(&self.name).require_tls(self.url.requires_tls))
     }
 }
 

@@ -33,6 +33,7 @@ mod asyncapi;
 mod bus;
 mod config;
 mod consumer;
+mod credentials_file;
 mod error;
 mod message;
 mod publisher;

@@ -17,7 +17,7 @@ use async_nats::jetstream::{
 };
 use charter_events::{Hash, LogId, Offset};
 use serde::Deserialize;
-use std::time::Duration;
+use std::{num::NonZeroU64, time::Duration};
 
 /// The stream and the log hold different events: two histories have the same name. Nothing is published until an
 /// operator has removed or renamed the wrong one. Then the stream is published again.
@@ -44,6 +44,7 @@ pub(crate) struct LogStream {
     name: String,
     log_id: LogId,
     duplicate_window: Duration,
+    bytes_max: Option<NonZeroU64>,
 }
 
 #[derive(Deserialize)]
@@ -53,7 +54,11 @@ struct MessageResponse {
 
 impl LogStream {
     pub(crate) fn new(bus: Bus, log_id: LogId, duplicate_window: Duration) -> Self {
-        Self { bus, name: stream_name(log_id), log_id, duplicate_window }
+        Self { bus, name: stream_name(log_id), log_id, duplicate_window, bytes_max: None }
+    }
+
+    pub(crate) fn with_bytes_max(self, bytes_max: Option<NonZeroU64>) -> Self {
+        Self { bytes_max, ..self }
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -72,10 +77,29 @@ impl LogStream {
     /// Creates the stream if it does not exist, and resets changed settings.
     pub(crate) async fn ensure(&self) -> Result<Info, BusError> {
         let Some(info) = self.info().await? else { return self.create().await };
-        let required = self.corrected(&info.config);
+        let required = self.corrected(&info.config, info.state.bytes);
         let info = if required == info.config { info } else { self.correct(info.config, &required).await? };
         self.check_fixed_settings(&info.config)?;
         Ok(info)
+    }
+
+    /// Raises the number of replicas to the configured one. It is never lowered: a server with the default of one must
+    /// not take away what an operator has set. Publishing continues if the cluster refuses.
+    pub(crate) async fn add_replicas(&self, found: &Config) -> Result<(), BusError> {
+        let (stream, replicas) = (self.name.as_str(), self.bus.replicas());
+        if replicas > found.num_replicas {
+            let raised = Config { num_replicas: replicas, ..found.clone() };
+            match self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{stream}"), &raised).await? {
+                Ok(_) => tracing::info!(stream, replicas, "the stream has more replicas now"),
+                Err(error) => tracing::warn!(stream, %error, "the stream has fewer replicas than configured"),
+            }
+        } else if replicas > 1 && replicas < found.num_replicas {
+            tracing::warn!(
+                stream,
+                "the stream has more replicas than configured: `nats stream edit` removes some"
+            );
+        }
+        Ok(())
     }
 
     /// Returns the message at a sequence, or `None` if there is none.
@@ -113,6 +137,9 @@ impl LogStream {
                     subjects(self.log_id)
                 )))
             }
+            Err(error) if error.error_code() == ErrorCode::STREAM_MAX_BYTES_REQUIRED => {
+                Err(self.limit_required())
+            }
             Err(error) => Err(self.refused("to make", &error)),
         }
     }
@@ -125,10 +152,14 @@ impl LogStream {
                 tracing::warn!(
                     stream = self.name,
                     changed,
-                    "the configuration of the stream was changed, and has been restored"
+                    "the stream had other settings than Charter needs: they were corrected"
                 );
                 Ok(info)
             }
+            Err(error) if error.error_code() == ErrorCode::STREAM_MAX_BYTES_REQUIRED => {
+                Err(self.limit_required())
+            }
+            Err(error) if changed == "max_bytes" => Err(self.refused("the size limit of", &error)),
             Err(error) => Err(self.stream_error(format!(
                 "its {changed} can't be restored ({error}): delete the stream, and it is created again"
             ))),
@@ -144,22 +175,27 @@ impl LogStream {
             retention: RetentionPolicy::Limits,
             first_sequence: Some(1),
             num_replicas: self.bus.replicas(),
-            ..self.corrected(&config)
+            ..self.corrected(&config, 0)
         }
     }
 
     /// Returns the configuration with all changeable settings at their required values. Replicas, placement,
     /// compression and other settings that don't affect messages are left to the operator.
-    fn corrected(&self, found: &Config) -> Config {
+    fn corrected(&self, found: &Config, stored_bytes: u64) -> Config {
+        let bytes_max = match self.bytes_max {
+            // With a limit below what is stored, the server would delete the oldest events.
+            Some(limit) => Some(i64::try_from(limit.get().max(stored_bytes)).unwrap_or(i64::MAX)),
+            None => (found.max_bytes > 0 && found.discard == DiscardPolicy::New).then_some(found.max_bytes),
+        };
         Config {
             subjects: vec![subjects(self.log_id)],
-            max_bytes: -1,
+            max_bytes: bytes_max.unwrap_or(-1),
             max_messages: -1,
             max_messages_per_subject: -1,
             max_message_size: -1,
             max_consumers: -1,
             max_age: Duration::ZERO,
-            discard: DiscardPolicy::Old,
+            discard: if bytes_max.is_some() { DiscardPolicy::New } else { DiscardPolicy::Old },
             discard_new_per_subject: false,
             no_ack: false,
             duplicate_window: self.duplicate_window,
@@ -191,6 +227,10 @@ impl LogStream {
             return Ok(());
         };
         Err(self.stream_error(format!("{fault}{again}")))
+    }
+
+    fn limit_required(&self) -> BusError {
+        self.stream_error("the NATS account requires a size limit: set CHARTER_NATS_MAX_BYTES".to_owned())
     }
 
     fn stream_error(&self, why: String) -> BusError {

@@ -4,7 +4,8 @@ use crate::{
     client::Client,
     contexts::{self, Contexts, DEFAULT_SERVER},
     exit::{Failure, Outcome, ResultExt},
-    output::{Format, Out, TableLayout},
+    output::{Format, Out, TableLayout, text_of},
+    text_file,
 };
 use charter_api_types::Secret;
 use clap::builder::TypedValueParser;
@@ -168,9 +169,11 @@ impl App {
     pub(crate) fn report(&self, text: &str, shape: &TableLayout, value: &serde_json::Value) -> Outcome<()> {
         if self.out.format() == Format::Table {
             self.out.note(text);
-            return Ok(());
+        } else {
+            self.out.one(shape, value)?;
         }
-        self.out.one(shape, value)
+        warnings_of(value).for_each(|warning| self.out.warn(&format!("warning: {warning}")));
+        Ok(())
     }
 
     /// Requires the user to type the name of what will be destroyed, unless `--yes` is given. Fails without a terminal.
@@ -229,10 +232,10 @@ pub(crate) fn path_or_empty() -> impl TypedValueParser<Value = PathBuf> {
 
 fn secret_from_file(path: &std::path::Path) -> Outcome<Secret> {
     let what = format!("read `{}`", path.display());
-    let mut text = String::new();
+    let mut bytes = Vec::new();
     let file = std::fs::File::open(path).context(&what)?;
-    file.take(SECRET_BYTES_MAX).read_to_string(&mut text).context(&what)?;
-    Ok(Secret::new(text.trim()))
+    file.take(SECRET_BYTES_MAX).read_to_end(&mut bytes).context(&what)?;
+    Ok(Secret::new(text_file::decode(path, &bytes)?.trim()))
 }
 
 /// Reads one line from stdin, without its line break.
@@ -240,4 +243,9 @@ pub(crate) fn line_from_stdin() -> Outcome<String> {
     let mut line = String::new();
     io::stdin().lock().take(SECRET_BYTES_MAX).read_line(&mut line).context("read stdin")?;
     Ok(line.trim_end_matches(['\r', '\n']).to_owned())
+}
+
+/// Returns the warnings in the response to a change.
+pub(crate) fn warnings_of(response: &serde_json::Value) -> impl Iterator<Item = String> {
+    response.get("warnings").and_then(serde_json::Value::as_array).into_iter().flatten().map(text_of)
 }

@@ -76,6 +76,9 @@ pub(crate) enum Verb {
     /// Import many users, groups or grants from a file
     #[command(subcommand, display_order = MANAGE)]
     Import(cmd::import::Verb),
+    /// Export users, groups or grants, as `import` reads them
+    #[command(subcommand, display_order = MANAGE)]
+    Export(cmd::import::export::Verb),
 
     /// Show who changed what, when and why
     #[command(display_order = HISTORY)]
@@ -133,6 +136,9 @@ pub(crate) enum Verb {
     /// Print a completion script for your shell
     #[command(display_order = SET_UP)]
     Completions(cmd::completions::Args),
+    /// Write the manual pages to a folder
+    #[command(display_order = SET_UP)]
+    ManPages(cmd::man_pages::Args),
     /// Print the version
     #[command(display_order = SET_UP)]
     Version,
@@ -247,6 +253,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Token(verb) => cmd::token::run(app, verb).await,
         Verb::Session(verb) => cmd::session::run(app, verb).await,
         Verb::Import(verb) => cmd::import::run(app, verb).await,
+        Verb::Export(verb) => cmd::import::export::run(app, verb).await,
         Verb::Diff(args) => cmd::changes::run(app, args).await,
         Verb::Undo(args) => cmd::undo::run(app, args).await,
         Verb::Audit(args) => cmd::audit::run(app, args).await,
@@ -261,6 +268,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Doctor(args) => cmd::doctor::run(app, args).await,
         Verb::Verify(args) => cmd::verify::run(app, args).await,
         Verb::Completions(args) => cmd::completions::run(app, args),
+        Verb::ManPages(args) => cmd::man_pages::run(&args),
         Verb::Version => cmd::version::run(app),
     }
 }

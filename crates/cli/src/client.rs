@@ -338,6 +338,9 @@ fn failure_of(status: StatusCode, problem: &Value) -> Failure {
         (StatusCode::FORBIDDEN, Some("token_too_narrow")) => {
             failure.hint("use another token, or sign in with `charter login`")
         }
+        (StatusCode::NOT_FOUND, _) if failure.message.starts_with("no object `") => {
+            failure.hint("`charter object ls --search NAME` finds an object by its name")
+        }
         (StatusCode::PRECONDITION_FAILED, _) => {
             failure.hint("another change came first: run the command again")
         }

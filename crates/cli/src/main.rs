@@ -12,6 +12,7 @@ mod exit;
 mod help;
 mod output;
 mod settings;
+mod text_file;
 
 use exit::{Exit, Failure};
 use std::{process::ExitCode, time::Duration};

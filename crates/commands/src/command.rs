@@ -62,6 +62,7 @@ commands! {
     "role.delete" DeleteRole;
     "group.create" CreateGroup;
     "group.rename" RenameGroup;
+    "group.change_slug" ChangeGroupSlug;
     "group.set_external_id" SetGroupExternalId;
     "group.delete" DeleteGroup;
     "group.add_member" AddMember;

@@ -226,6 +226,12 @@ pub(crate) fn folding_if_behind(state: &State, head: &Head) -> Result<Option<Fol
         return Err(LoadError::Damaged(Fault::new(state.head.offset, FaultKind::HeadMismatch)));
     }
     if head.offset < state.head.offset {
+        tracing::error!(
+            stored = %head.offset,
+            seen = %state.head.offset,
+            "the database has lost events, as after a restore or a failover to an asynchronous standby: \
+             see \"Failover\" in docs/operations.md"
+        );
         let missing = head.offset.plus(1).unwrap_or(Offset::MAX);
         return Err(LoadError::Damaged(Fault::new(missing, FaultKind::Missing)));
     }

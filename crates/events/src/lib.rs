@@ -14,6 +14,7 @@ pub mod names;
 pub mod registry;
 mod text;
 pub mod time;
+pub mod unicode;
 pub mod users;
 
 pub use access::{Affects, ChildTypes, Content, Effect, Reach, RoleScope, Scope, Subject};

@@ -175,6 +175,7 @@ areas! {
     Group(GroupEvent) {
         Created = "group.created" v 1 GroupCreated;
         Renamed = "group.renamed" v 1 GroupRenamed;
+        SlugChanged = "group.slug_changed" v 1 GroupSlugChanged;
         ExternalIdChanged = "group.external_id_changed" v 1 GroupExternalIdChanged;
         MemberAdded = "group.member_added" v 1 GroupMemberAdded;
         MemberRemoved = "group.member_removed" v 1 GroupMemberRemoved;

@@ -200,18 +200,8 @@ impl Problem {
         self
     }
 
-    /// Explains that the caller has the permission for no object type. The key is that of folders.
-    pub fn for_any_type(mut self, action: &str) -> Self {
-        if let ("forbidden", [key]) = (self.0.code, self.0.missing.as_slice()) {
-            let detail = format!(
-                "you can't {action} objects of any type; for folders you need the permission `{key}`"
-            );
-            self.0.detail = Some(detail);
-        }
-        self
-    }
-
-    pub(crate) fn token_too_narrow(key: &str) -> Self {
+    /// The caller's token does not allow this permission.
+    pub fn token_too_narrow(key: &str) -> Self {
         let detail = format!("this token is limited to permissions that do not include `{key}`");
         let mut problem = Self::new(StatusCode::FORBIDDEN, "token_too_narrow", detail);
         problem.0.missing.push(key.to_owned());

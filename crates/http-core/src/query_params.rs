@@ -31,7 +31,11 @@ impl Params {
                 return Err(Problem::credential_in_query(&escaped(&name)));
             }
             if !accepted.contains(&name.as_str()) || name == OTHER_PARAMETERS {
-                if accepted.contains(&OTHER_PARAMETERS) {
+                // A known name in another case is a mistake: ignoring `Filter` would return everything.
+                if accepted.contains(&OTHER_PARAMETERS)
+                    && (name == OTHER_PARAMETERS
+                        || !accepted.iter().any(|known| known.eq_ignore_ascii_case(&name)))
+                {
                     continue;
                 }
                 return Err(Problem::unsupported_parameter(&escaped(&name)));

@@ -15,7 +15,7 @@ use charter_events::{
     Hash, Head, ObjectId, Offset, Pattern, PermissionKey, Scope, Timestamp, UserId, Via,
     envelope::REASON_BYTES_MAX,
 };
-use charter_policy::{AccessControl, Caller, ObjectView, Policy};
+use charter_policy::{AccessControl, AccessError, Caller, ObjectView, Policy};
 use charter_store::as_of::AsOf;
 use std::{
     net::IpAddr,
@@ -266,6 +266,18 @@ impl AuthenticatedRequest {
             return Ok(());
         }
         Ok(self.policy.at(self.now).require(&self.caller, &core_key(key)?, scope)?)
+    }
+
+    /// Refuses unless the caller has a permission at some scope.
+    pub fn require_anywhere(&self, key: &PermissionKey) -> Result<(), Problem> {
+        if !self.caller.token_allows(key) {
+            return Err(AccessError::TokenTooNarrow { permission: key.clone() }.into());
+        }
+        if self.policy.allows_anywhere(self.user, key, self.now) {
+            Ok(())
+        } else {
+            Err(Problem::forbidden(key.as_str()))
+        }
     }
 
     /// Refuses a token that is limited to some permissions: it must not learn what else its user has.

@@ -15,7 +15,7 @@ pub enum Gate {
     SignedIn,
     /// The caller must hold this permission key at some scope.
     Key(&'static str),
-    /// The caller must hold this key of an object type at some scope: of the type in the path, otherwise of any type.
+    /// The caller must hold this key of the object type in the path, at some scope.
     TypeKey(TypeKey),
 }
 

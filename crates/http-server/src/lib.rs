@@ -3,7 +3,7 @@
 
 mod client_ip;
 mod connection_limit;
-mod handshake_timeout;
+mod head_timeout;
 mod server;
 mod shutdown;
 mod tls;

@@ -4,7 +4,7 @@
 use crate::{
     client_ip::{Peer, WithPeer},
     connection_limit::ConnectionLimiter,
-    handshake_timeout::HandshakeTimeout,
+    head_timeout::{HeadTimeout, RequestCounter},
     shutdown::ShutdownSignal,
     tls::Tls,
     write_timeout::WriteTimeout,
@@ -25,11 +25,15 @@ use tokio::{
     net::TcpListener,
     sync::{Semaphore, watch},
 };
+use tower::util::MapFuture;
 
 /// The most connections at once.
 pub const CONNECTIONS_MAX: usize = 4_096;
 /// How long a request's head may take to arrive, in seconds.
 const HEAD_SECONDS_MAX: u64 = 10;
+/// How long an idle HTTP/1.1 connection stays open, in seconds. Load balancers commonly reuse one for up to two
+/// minutes, and answer 502 if the server closes it first.
+const IDLE_SECONDS_MAX: u64 = 130;
 /// The largest request head, in bytes.
 const HEAD_BYTES_MAX: usize = 32 * 1024;
 /// The most headers of a request.
@@ -79,7 +83,7 @@ pub async fn serve_with(
     serve_with_timeout(listener, options, router, Duration::from_secs(HEAD_SECONDS_MAX), shutdown).await
 }
 
-/// Serves like [`serve_with`], with another time limit for the TLS handshake and for the detection of the protocol.
+/// Serves like [`serve_with`], with another time limit for the TLS handshake and for request heads.
 async fn serve_with_timeout(
     listener: TcpListener,
     options: ServerOptions,
@@ -154,8 +158,12 @@ impl ConnectionHandler {
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let service = TowerToHyperService::new(WithPeer { inner: self.router, peer });
-        let stream = TokioIo::new(HandshakeTimeout::new(stream, self.handshake_time_max));
+        let requests = RequestCounter::default();
+        let stream = TokioIo::new(HeadTimeout::new(stream, self.handshake_time_max, requests.clone()));
+        let service = WithPeer { inner: self.router, peer };
+        let service = TowerToHyperService::new(MapFuture::new(service, move |response| {
+            requests.clone().count(response)
+        }));
         let connection = self.server.serve_connection(stream, service).into_owned();
         if let Err(error) = watcher.watch(connection).await {
             tracing::debug!(error = %error, "a connection was interrupted");
@@ -178,7 +186,7 @@ fn builder() -> auto::Builder<TokioExecutor> {
     server
         .http1()
         .timer(TokioTimer::new())
-        .header_read_timeout(Duration::from_secs(HEAD_SECONDS_MAX))
+        .header_read_timeout(Duration::from_secs(IDLE_SECONDS_MAX))
         .max_buf_size(HEAD_BYTES_MAX)
         .max_headers(HEADERS_MAX);
     server
@@ -241,5 +249,33 @@ mod tests {
             assert!(received.starts_with(b"HTTP/1.1 200 OK"));
             tokio::time::sleep(HANDSHAKE_TIME_MAX * 3).await;
         }
+    }
+
+    /// Sends one request and then `more`. Returns after how many seconds of a simulated clock the connection is closed.
+    async fn seconds_until_closed(more: &str) -> u64 {
+        let (mut client, server) = tokio::io::duplex(4_096);
+        let handler = ConnectionHandler {
+            server: Arc::new(builder()),
+            router: Router::new().route("/", get(|| async { "fine" })),
+            handshake_time_max: Duration::from_secs(HEAD_SECONDS_MAX),
+        };
+        let graceful = GracefulShutdown::new();
+        let peer = Peer { address: ([127, 0, 0, 1], 1).into(), encrypted: false };
+        tokio::spawn(handler.serve(server, peer, graceful.watcher()));
+        client.write_all(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
+        let mut received = Vec::new();
+        while !received.ends_with(b"fine") {
+            assert_ne!(client.read_buf(&mut received).await.unwrap(), 0, "closed");
+        }
+        let began = tokio::time::Instant::now();
+        client.write_all(more.as_bytes()).await.unwrap();
+        client.read_to_end(&mut received).await.unwrap();
+        began.elapsed().as_secs()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn idle_connection_outlasts_a_load_balancer_but_a_begun_head_does_not() {
+        assert_eq!(seconds_until_closed("").await, 130);
+        assert_eq!(seconds_until_closed("GET / HTTP/1.1\r\n").await, 10);
     }
 }

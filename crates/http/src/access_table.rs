@@ -21,7 +21,6 @@ use utoipa::openapi::OpenApi;
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter, UtoipaMethodRouterExt};
 
 const READS: Gate = Gate::TypeKey(TypeKey::Read);
-const CREATES: Gate = Gate::TypeKey(TypeKey::Create);
 const MANAGES: Gate = Gate::TypeKey(TypeKey::Manage);
 
 macro_rules! access_table {
@@ -175,9 +174,9 @@ access_table! {
     write  PUT    "/api/v1/groups/{id}/members/{user}", Key("core.group.manage"), [], groups::add_member;
     write  DELETE "/api/v1/groups/{id}/members/{user}", SignedIn, [], groups::remove_member;
 
-    read   GET    "/api/v1/objects", READS,
+    read   GET    "/api/v1/objects", SignedIn,
            ["limit", "cursor", "q", "sort", "type", "parent", "owner"], objects::list;
-    write  POST   "/api/v1/objects", CREATES, [], objects::create;
+    write  POST   "/api/v1/objects", SignedIn, [], objects::create;
     read   GET    "/api/v1/objects/{type}/{id}", READS, ["as_of"], objects::get;
     change PATCH  "/api/v1/objects/{type}/{id}", MANAGES, [], objects::patch;
     change DELETE "/api/v1/objects/{type}/{id}", MANAGES, [], objects::delete;
@@ -186,6 +185,7 @@ access_table! {
     write  POST   "/api/v1/objects/{type}/{id}/inheritance", Key("core.grant.manage"), [], objects::set_inheritance;
     read   GET    "/api/v1/objects/{type}/{id}/access", Key("core.grant.read"),
            ["limit", "cursor", "as_of"], object_access::get;
+    read   GET    "/api/v1/objects/{type}/{id}/sharing", Key("core.grant.manage"), ["q"], sharing::options;
 
     read   GET    "/api/v1/grants", Key("core.grant.read"),
            ["limit", "cursor", "subject", "scope", "role", "as_of"], grants::list;
@@ -232,36 +232,36 @@ access_table! {
     read   POST   "/api/v1/operations/{id}/cancel", SignedIn, [], operations::cancel;
     read   POST   "/api/v1/operations/{id}/resume", SignedIn, [], operations::resume;
 
-    read   GET    "/scim/v2/ServiceProviderConfig", SignedIn, [], scim_discovery::config;
-    read   GET    "/scim/v2/ResourceTypes", SignedIn, ["filter"], scim_discovery::resource_types;
-    read   GET    "/scim/v2/ResourceTypes/{id}", SignedIn, [], scim_discovery::resource_type;
-    read   GET    "/scim/v2/Schemas", SignedIn, ["filter"], scim_discovery::schemas;
-    read   GET    "/scim/v2/Schemas/{id}", SignedIn, [], scim_discovery::schema;
-    read   POST   "/scim/v2/.search", SignedIn, [], scim_list::search;
+    read   GET    "/scim/v2/ServiceProviderConfig", SignedIn, ["*"], scim_discovery::config;
+    read   GET    "/scim/v2/ResourceTypes", SignedIn, ["filter", "*"], scim_discovery::resource_types;
+    read   GET    "/scim/v2/ResourceTypes/{id}", SignedIn, ["*"], scim_discovery::resource_type;
+    read   GET    "/scim/v2/Schemas", SignedIn, ["filter", "*"], scim_discovery::schemas;
+    read   GET    "/scim/v2/Schemas/{id}", SignedIn, ["*"], scim_discovery::schema;
+    read   POST   "/scim/v2/.search", SignedIn, ["*"], scim_list::search;
     read   GET    "/scim/v2/Users", Key("core.user.read"),
-           ["filter", "sortBy", "sortOrder", "startIndex", "count", "attributes", "excludedAttributes"],
+           ["filter", "sortBy", "sortOrder", "startIndex", "count", "attributes", "excludedAttributes", "*"],
            scim_users::list;
-    read   POST   "/scim/v2/Users/.search", Key("core.user.read"), [], scim_users::search;
-    write  POST   "/scim/v2/Users", Key("core.user.create"), ["attributes", "excludedAttributes"],
+    read   POST   "/scim/v2/Users/.search", Key("core.user.read"), ["*"], scim_users::search;
+    write  POST   "/scim/v2/Users", Key("core.user.create"), ["attributes", "excludedAttributes", "*"],
            scim_users::create;
-    read   GET    "/scim/v2/Users/{id}", Key("core.user.read"), ["attributes", "excludedAttributes"],
+    read   GET    "/scim/v2/Users/{id}", Key("core.user.read"), ["attributes", "excludedAttributes", "*"],
            scim_users::get;
-    write  PUT    "/scim/v2/Users/{id}", Key("core.user.edit"), ["attributes", "excludedAttributes"],
+    write  PUT    "/scim/v2/Users/{id}", Key("core.user.edit"), ["attributes", "excludedAttributes", "*"],
            scim_users::replace;
-    write  PATCH  "/scim/v2/Users/{id}", Key("core.user.edit"), ["attributes", "excludedAttributes"],
+    write  PATCH  "/scim/v2/Users/{id}", Key("core.user.edit"), ["attributes", "excludedAttributes", "*"],
            scim_users::patch;
-    write  DELETE "/scim/v2/Users/{id}", Key("core.user.delete"), [], scim_users::delete;
+    write  DELETE "/scim/v2/Users/{id}", Key("core.user.delete"), ["*"], scim_users::delete;
     read   GET    "/scim/v2/Groups", Key("core.group.read"),
-           ["filter", "sortBy", "sortOrder", "startIndex", "count", "attributes", "excludedAttributes"],
+           ["filter", "sortBy", "sortOrder", "startIndex", "count", "attributes", "excludedAttributes", "*"],
            scim_groups::list;
-    read   POST   "/scim/v2/Groups/.search", Key("core.group.read"), [], scim_groups::search;
-    write  POST   "/scim/v2/Groups", Key("core.group.create"), ["attributes", "excludedAttributes"],
+    read   POST   "/scim/v2/Groups/.search", Key("core.group.read"), ["*"], scim_groups::search;
+    write  POST   "/scim/v2/Groups", Key("core.group.create"), ["attributes", "excludedAttributes", "*"],
            scim_groups::create;
-    read   GET    "/scim/v2/Groups/{id}", Key("core.group.read"), ["attributes", "excludedAttributes"],
+    read   GET    "/scim/v2/Groups/{id}", Key("core.group.read"), ["attributes", "excludedAttributes", "*"],
            scim_groups::get;
-    write  PUT    "/scim/v2/Groups/{id}", Key("core.group.manage"), ["attributes", "excludedAttributes"],
+    write  PUT    "/scim/v2/Groups/{id}", Key("core.group.manage"), ["attributes", "excludedAttributes", "*"],
            scim_groups::replace;
-    write  PATCH  "/scim/v2/Groups/{id}", Key("core.group.manage"), ["attributes", "excludedAttributes"],
+    write  PATCH  "/scim/v2/Groups/{id}", Key("core.group.manage"), ["attributes", "excludedAttributes", "*"],
            scim_groups::patch;
-    write  DELETE "/scim/v2/Groups/{id}", Key("core.group.delete"), [], scim_groups::delete;
+    write  DELETE "/scim/v2/Groups/{id}", Key("core.group.delete"), ["*"], scim_groups::delete;
 }

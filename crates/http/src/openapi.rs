@@ -32,7 +32,7 @@ const COOKIE: &str = "cookie";
 const PROBLEM: &str = "Problem";
 const SCIM_ERROR: &str = "ScimError";
 /// The pattern of `If-Match`.
-const ETAG: &str = r#"^(\*|"[0-9]+")$"#;
+const ETAG: &str = r#"^(\*|(W/)?"[0-9]+")$"#;
 
 #[derive(OpenApi)]
 #[openapi()]

@@ -21,6 +21,8 @@ pub(crate) struct ProviderMetadata {
     pub(crate) device: Option<Url>,
     /// `None` if the provider offers no supported method.
     pub(crate) authentication: Option<Authentication>,
+    /// Whether the provider offers `client_secret_post`.
+    pub(crate) takes_secret_in_form: bool,
     /// Whether every callback names the issuer (RFC 9207).
     pub(crate) sends_issuer: bool,
 }
@@ -54,6 +56,11 @@ impl ProviderMetadata {
             keys: address("jwks_uri", &read.jwks_uri)?,
             device: device.map(|text| address("device_authorization_endpoint", text)).transpose()?,
             authentication: authentication(read.token_endpoint_auth_methods_supported.as_deref()),
+            takes_secret_in_form: read
+                .token_endpoint_auth_methods_supported
+                .iter()
+                .flatten()
+                .any(|method| method == "client_secret_post"),
             sends_issuer: read.authorization_response_iss_parameter_supported,
         })
     }

@@ -43,6 +43,39 @@ pub struct Client {
     pub redirect: String,
 }
 
+impl Client {
+    /// Adds the client's authentication to a form. Returns the body and the header; `None` if a secret can't be sent.
+    fn authenticate(
+        &self,
+        method: Option<Authentication>,
+        form: &[(&str, &str)],
+    ) -> Option<(String, Option<HeaderValue>)> {
+        let mut body = Serializer::new(String::new());
+        body.extend_pairs(form);
+        let Some(secret) = &self.secret else {
+            return Some((body.append_pair("client_id", &self.id).finish(), None));
+        };
+        Some(match method? {
+            Authentication::Basic => (body.finish(), Some(self.basic(secret)?)),
+            Authentication::Post => (
+                body.append_pair("client_id", &self.id)
+                    .append_pair("client_secret", secret.expose())
+                    .finish(),
+                None,
+            ),
+        })
+    }
+
+    /// Returns the header for HTTP Basic. Id and secret are form-encoded first (RFC 6749, 2.3.1).
+    fn basic(&self, secret: &Secret) -> Option<HeaderValue> {
+        let encoded = |text: &str| byte_serialize(text.as_bytes()).collect::<String>();
+        let both = Secret::new(format!("{}:{}", encoded(&self.id), encoded(secret.expose())));
+        let mut value = HeaderValue::from_str(&format!("Basic {}", STANDARD.encode(both.expose()))).ok()?;
+        value.set_sensitive(true);
+        Some(value)
+    }
+}
+
 /// A user of a provider. The pair is unique and never reassigned (OpenID Connect Core, 5.7).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subject {
@@ -99,6 +132,8 @@ pub enum DevicePoll {
 pub struct RelyingParty {
     issuer: Issuer,
     client: Client,
+    /// The client of the device flow. Most providers take the same one for both flows.
+    device_client: Client,
     http: HttpClient,
     provider: Provider,
 }
@@ -127,7 +162,13 @@ impl RelyingParty {
     /// [`OidcError::Unavailable`] if TLS is not available on this machine.
     pub fn new(issuer: Issuer, client: Client) -> Result<Self, OidcError> {
         let provider = Provider::new(issuer.clone());
-        Ok(Self { issuer, client, http: HttpClient::new()?, provider })
+        Ok(Self { issuer, device_client: client.clone(), client, http: HttpClient::new()?, provider })
+    }
+
+    /// Uses another client for the device flow, as Google requires.
+    #[must_use]
+    pub fn with_device_client(self, id: String, secret: Option<Secret>) -> Self {
+        Self { device_client: Client { id, secret, ..self.device_client }, ..self }
     }
 
     /// Returns the provider's issuer identifier.
@@ -190,11 +231,12 @@ impl RelyingParty {
                 ("redirect_uri", &self.client.redirect),
                 ("code_verifier", flow.verifier.expose()),
             ];
-            let response = self.send_form(&metadata, metadata.token.clone(), &form).await?;
+            let response =
+                self.send_form(&self.client, metadata.authentication, &metadata.token, &form).await?;
             if response.status != 200 {
                 return Err(ProviderErrorCode::parse(&response.bytes).as_exchange_error());
             }
-            self.verified_subject(&metadata, &response, Some(&flow.nonce), now).await
+            self.verified_subject(&self.client, &metadata, &response, Some(&flow.nonce), now).await
         })
         .await
     }
@@ -207,7 +249,7 @@ impl RelyingParty {
         with_timeout(async {
             let metadata = self.provider.metadata(&self.http, now).await?;
             let at = metadata.device.clone().ok_or(OidcError::NoDeviceFlow)?;
-            let response = self.send_form(&metadata, at, &[("scope", &self.client.scopes)]).await?;
+            let response = self.send_device_form(&metadata, &at, &[("scope", &self.client.scopes)]).await?;
             if response.status != 200 {
                 return Err(ProviderErrorCode::parse(&response.bytes).as_exchange_error());
             }
@@ -227,9 +269,12 @@ impl RelyingParty {
                 ("grant_type", "urn:ietf:params:oauth:grant-type:device_code"),
                 ("device_code", code.expose()),
             ];
-            let response = self.send_form(&metadata, metadata.token.clone(), &form).await?;
+            let response = self.send_device_form(&metadata, &metadata.token, &form).await?;
             if response.status == 200 {
-                return self.verified_subject(&metadata, &response, None, now).await.map(DevicePoll::Done);
+                return self
+                    .verified_subject(&self.device_client, &metadata, &response, None, now)
+                    .await
+                    .map(DevicePoll::Done);
             }
             match ProviderErrorCode::parse(&response.bytes) {
                 ProviderErrorCode::Pending => Ok(DevicePoll::Pending),
@@ -244,6 +289,7 @@ impl RelyingParty {
 
     async fn verified_subject(
         &self,
+        client: &Client,
         metadata: &ProviderMetadata,
         response: &HttpResponse,
         nonce: Option<&Secret>,
@@ -252,56 +298,45 @@ impl RelyingParty {
         let tokens: Tokens =
             serde_json::from_slice(&response.bytes).map_err(|_| ProviderFault::Unreadable("answer"))?;
         let token = Secret::new(tokens.id_token.ok_or(ProviderFault::Unreadable("answer"))?);
-        let expected = Expected { issuer: self.issuer.as_str(), client: &self.client.id, nonce, now };
+        let expected = Expected { issuer: self.issuer.as_str(), client: &client.id, nonce, now };
         let subject = self.provider.subject(&self.http, metadata, token.expose(), &expected).await?;
         Ok(Subject { issuer: self.issuer.to_string(), subject })
+    }
+
+    /// Sends a request of the device flow. Dex, Google and Microsoft read the client from the form there. A provider
+    /// that holds the client to HTTP Basic refuses that, and is asked again.
+    async fn send_device_form(
+        &self,
+        metadata: &ProviderMetadata,
+        url: &Url,
+        form: &[(&str, &str)],
+    ) -> Result<HttpResponse, OidcError> {
+        let client = &self.device_client;
+        if client.secret.is_none() || metadata.authentication != Some(Authentication::Basic) {
+            return self.send_form(client, metadata.authentication, url, form).await;
+        }
+        if metadata.takes_secret_in_form {
+            let response = self.send_form(client, Some(Authentication::Post), url, form).await?;
+            let error = ProviderErrorCode::parse(&response.bytes).as_exchange_error();
+            if error != OidcError::Misconfigured("invalid_client") {
+                return Ok(response);
+            }
+        }
+        let form = [form, &[("client_id", client.id.as_str())]].concat();
+        self.send_form(client, metadata.authentication, url, &form).await
     }
 
     /// Sends a form with the client's authentication.
     async fn send_form(
         &self,
-        metadata: &ProviderMetadata,
-        url: Url,
+        client: &Client,
+        method: Option<Authentication>,
+        url: &Url,
         form: &[(&str, &str)],
     ) -> Result<HttpResponse, OidcError> {
-        let (body, authorization) = self.with_authentication(metadata, form)?;
-        self.http.post(url, body, authorization).await
-    }
-
-    /// Adds the client's authentication to a form. Returns the body and the header.
-    fn with_authentication(
-        &self,
-        metadata: &ProviderMetadata,
-        form: &[(&str, &str)],
-    ) -> Result<(String, Option<HeaderValue>), OidcError> {
-        let mut body = Serializer::new(String::new());
-        body.extend_pairs(form);
-        let authorization = match &self.client.secret {
-            None => {
-                body.append_pair("client_id", &self.client.id);
-                None
-            }
-            Some(secret) => match metadata.authentication.ok_or(ProviderFault::NoClientAuthentication)? {
-                Authentication::Basic => {
-                    Some(self.basic(secret).ok_or(ProviderFault::NoClientAuthentication)?)
-                }
-                Authentication::Post => {
-                    body.append_pair("client_id", &self.client.id);
-                    body.append_pair("client_secret", secret.expose());
-                    None
-                }
-            },
-        };
-        Ok((body.finish(), authorization))
-    }
-
-    /// Returns the header for HTTP Basic. Id and secret are form-encoded first (RFC 6749, 2.3.1).
-    fn basic(&self, secret: &Secret) -> Option<HeaderValue> {
-        let encoded = |text: &str| byte_serialize(text.as_bytes()).collect::<String>();
-        let both = Secret::new(format!("{}:{}", encoded(&self.client.id), encoded(secret.expose())));
-        let mut value = HeaderValue::from_str(&format!("Basic {}", STANDARD.encode(both.expose()))).ok()?;
-        value.set_sensitive(true);
-        Some(value)
+        let (body, authorization) =
+            client.authenticate(method, form).ok_or(ProviderFault::NoClientAuthentication)?;
+        self.http.post(url.clone(), body, authorization).await
     }
 
     /// Parses the response to a device request; `None` if a part of it is invalid.

@@ -5,7 +5,7 @@
 //! ignored: a filter with a condition left out would match more resources than the client requested.
 
 use crate::error::{ErrorType, bad_request};
-use charter_events::Timestamp;
+use charter_events::{Timestamp, unicode::comparable};
 use charter_http_core::problem::Problem;
 
 /// The longest filter, in bytes.
@@ -175,6 +175,15 @@ pub(crate) enum Filter {
 }
 
 impl Filter {
+    /// Whether the filter looks at this field.
+    pub(crate) fn mentions(&self, wanted: Field) -> bool {
+        match self {
+            Self::And(one, other) | Self::Or(one, other) => one.mentions(wanted) || other.mentions(wanted),
+            Self::Not(inner) | Self::Has(_, inner) => inner.mentions(wanted),
+            Self::Present(field) | Self::Compare(field, ..) => *field == wanted,
+        }
+    }
+
     /// Parses a filter for one type of resource.
     ///
     /// # Errors
@@ -355,7 +364,14 @@ impl<'a> Parser<'a> {
         if self.take_char('[') {
             let (elements, list) = ListAttribute::from_path(self.kind, path)
                 .ok_or_else(|| self.error("this attribute has no list of values"))?;
-            return Ok(Filter::Has(elements, Box::new(self.bracketed(list)?)));
+            let mut filter = self.bracketed(list)?;
+            // Entra ID writes `emails[type eq "work"].value eq "…"`.
+            if self.take_char('.') {
+                self.list = Some(list);
+                filter = Filter::And(Box::new(filter), Box::new(self.term()?));
+                self.list = None;
+            }
+            return Ok(Filter::Has(elements, Box::new(filter)));
         }
         let full = self.list.map(|list| format!("{list}.{path}"));
         let field = Field::from_path(self.kind, full.as_deref().unwrap_or(path));
@@ -380,11 +396,15 @@ impl<'a> Parser<'a> {
     }
 
     fn literal(&mut self, field: Field, op: CompareOp) -> Result<Literal, Problem> {
-        if self.rest.starts_with('"') {
-            let text = self.quoted_string()?;
+        let text = if self.rest.starts_with('"') {
+            Some(self.quoted_string()?)
+        } else {
+            self.unquoted_name(field, op)
+        };
+        if let Some(text) = text {
             return match field.value_type() {
                 ValueType::CaseExact => Ok(Literal::Text(text)),
-                ValueType::CaseInsensitive => Ok(Literal::Text(text.to_lowercase())),
+                ValueType::CaseInsensitive => Ok(Literal::Text(comparable(&text))),
                 ValueType::Time if !matches!(op, CompareOp::Co | CompareOp::Sw | CompareOp::Ew) => {
                     match text.parse() {
                         Ok(time) => Ok(Literal::Time(time)),
@@ -421,6 +441,21 @@ impl<'a> Parser<'a> {
             serde_json::from_str(quoted).map_err(|_| self.error("the text is not a valid JSON string"))?;
         self.rest = rest;
         Ok(text)
+    }
+
+    /// authentik looks a resource up as `userName eq ada@example.org`, without quotes. This is accepted only as the
+    /// whole filter, where it can mean nothing else.
+    fn unquoted_name(&mut self, field: Field, op: CompareOp) -> Option<String> {
+        let is_lookup = self.terms == 1
+            && op == CompareOp::Eq
+            && matches!(field, Field::UserName | Field::DisplayName | Field::ExternalId);
+        let is_keyword = |word: &str| {
+            ["", "and", "or", "null", "true", "false"].contains(&word.to_ascii_lowercase().as_str())
+        };
+        let is_name = !self.rest.split(' ').any(is_keyword)
+            && !self.rest.contains(['"', '(', ')', '[', ']'])
+            && !self.rest.starts_with('\'');
+        (is_lookup && is_name).then(|| std::mem::take(&mut self.rest).to_owned())
     }
 }
 

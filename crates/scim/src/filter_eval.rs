@@ -4,7 +4,7 @@
 //! is equal to no value, and neither less nor greater than any.
 
 use crate::filter::{CompareOp, Field, Filter, ListAttribute, Literal, ValueType};
-use charter_events::Timestamp;
+use charter_events::{Timestamp, unicode::comparable};
 use std::{borrow::Cow, cmp::Ordering};
 
 /// One value of an attribute.
@@ -58,7 +58,7 @@ fn any_value(of: &dyn Filterable, field: Field, op: CompareOp, literal: &Literal
 /// Returns the text in the form that its field is compared in.
 fn normalized<'a>(field: Field, text: &'a str) -> Cow<'a, str> {
     match field.value_type() {
-        ValueType::CaseInsensitive => text.to_lowercase().into(),
+        ValueType::CaseInsensitive => comparable(text).into(),
         ValueType::CaseExact | ValueType::Bool | ValueType::Time => text.into(),
     }
 }

@@ -133,8 +133,7 @@ impl GroupUpdate {
         json_object::require_schema(&mut message, SCHEMA)?;
         let mut update = Self { external_id: Some(None), ..Self::default() };
         for (name, value) in message.into_rest() {
-            let ignored =
-                READ_ONLY.contains(&name.as_str()) || name.starts_with(user_update::EXTENSION_PREFIX);
+            let ignored = READ_ONLY.contains(&name.as_str()) || user_update::is_extension(&name);
             if !ignored && !update.apply(request, None, &name, (None, None), PatchOp::Replace(value))? {
                 let detail = format!("unknown attribute `{}`", json_object::printable(&name));
                 return Err(bad_request(ErrorType::Syntax, detail));

@@ -107,7 +107,9 @@ pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResu
     let view = editable(&request)?;
     let resource = GroupResource { view, policy: &request.policy };
     let mut update = GroupUpdate::default();
-    for operation in patch::operations(ResourceType::Group, JsonObject::new(message.members)?)? {
+    for operation in
+        patch::operations(ResourceType::Group, view.id.as_uuid(), JsonObject::new(message.members)?)?
+    {
         let which = (operation.filter.as_ref(), operation.part.as_deref());
         if !update.apply(&request, Some(&resource), &operation.name, which, operation.op)? {
             let detail = format!("unknown attribute `{}`", super::json_object::printable(&operation.name));

@@ -5,7 +5,7 @@ use crate::{
     error::{ErrorType, bad_request},
     filter::{Filter, Parser, ResourceType},
     json_object::{self, JsonObject},
-    user_update::{self, EXTENSION_PREFIX, PatchOp},
+    user_update::{self, PatchOp, is_extension},
 };
 use charter_http_core::problem::Problem;
 use serde_json::Value;
@@ -31,7 +31,11 @@ pub(crate) struct Operation {
 ///
 /// # Errors
 /// `invalidSyntax`, `invalidPath`, `invalidValue`, `noTarget`.
-pub(crate) fn operations(kind: ResourceType, mut message: JsonObject) -> Result<Vec<Operation>, Problem> {
+pub(crate) fn operations(
+    kind: ResourceType,
+    id: uuid::Uuid,
+    mut message: JsonObject,
+) -> Result<Vec<Operation>, Problem> {
     json_object::require_schema(&mut message, SCHEMA)?;
     let sent = match message.take("operations") {
         Some(Value::Array(sent)) if !sent.is_empty() && sent.len() <= OPERATIONS_MAX => sent,
@@ -53,6 +57,12 @@ pub(crate) fn operations(kind: ResourceType, mut message: JsonObject) -> Result<
         };
         read_operation(kind, JsonObject::new(one)?, &mut operations)?;
     }
+    // Okta repeats the id of the resource with every change.
+    let repeats_id = |one: &Operation| {
+        one.name == "id"
+            && matches!(&one.op, PatchOp::Add(value) | PatchOp::Replace(value) if *value == id.to_string())
+    };
+    operations.retain(|one| !repeats_id(one));
     Ok(operations)
 }
 
@@ -95,7 +105,10 @@ fn read_attributes(
     let Value::Object(value) = value else {
         return Err(bad_request(ErrorType::Value, "without a `path` the value must be an object"));
     };
-    for (path, value) in value {
+    // Some clients send back the resource as they read it, with what only the server sets.
+    let is_set_by_server =
+        |name: &str| ["meta", "groups"].iter().any(|known| name.eq_ignore_ascii_case(known));
+    for (path, value) in value.into_iter().filter(|(name, _)| !is_set_by_server(name)) {
         read_path(kind, &path, to_op(value), into)?;
     }
     Ok(())
@@ -117,7 +130,7 @@ fn read_path(kind: ResourceType, path: &str, op: PatchOp, into: &mut Vec<Operati
             };
         }
         Some(rest) => rest.strip_prefix(':').unwrap_or_default(),
-        None if word.starts_with(EXTENSION_PREFIX) => return Ok(()),
+        None if is_extension(&word) => return Ok(()),
         None => &word,
     };
     let (name, mut part) = match name.split_once('.') {

@@ -4,7 +4,7 @@
 
 use crate::{
     error::{ErrorType, bad_request},
-    filter::Filter,
+    filter::{Field, Filter},
     filter_eval::matches,
     json_object::{self, JsonObject},
     user::{EmailValue, SCHEMA, WORK, is_active, user_name},
@@ -15,8 +15,10 @@ use charter_http_core::problem::Problem;
 use charter_policy::UserView;
 use serde_json::Value;
 
-/// The prefix of extension schemas. Their attributes are accepted and ignored.
-pub(crate) const EXTENSION_PREFIX: &str = "urn:ietf:params:scim:schemas:extension:";
+/// Whether a name in lower case belongs to a schema extension, of any vendor. Those are accepted and ignored.
+pub(crate) fn is_extension(name: &str) -> bool {
+    name.starts_with("urn:") && !name.starts_with("urn:ietf:params:scim:schemas:core:")
+}
 /// Attributes of the standard that are accepted and ignored.
 pub(crate) const IGNORED_ATTRIBUTES: [&str; 16] = [
     "nickname",
@@ -132,7 +134,7 @@ impl UserUpdate {
         let mut update = Self::default();
         for (name, value) in message.into_rest() {
             let absent = name == "active" && value.is_null();
-            let ignored = absent || READ_ONLY.contains(&name.as_str()) || name.starts_with(EXTENSION_PREFIX);
+            let ignored = absent || READ_ONLY.contains(&name.as_str()) || is_extension(&name);
             if !ignored && !update.apply(&name, None, None, PatchOp::Replace(value))? {
                 let detail = format!("unknown attribute `{}`", json_object::printable(&name));
                 return Err(bad_request(ErrorType::Syntax, detail));
@@ -220,7 +222,12 @@ impl UserUpdate {
             && !matches_filter(filter, &self.email)
             && !matches_filter(filter, &address)
         {
-            return Err(bad_request(ErrorType::NoTarget, "no e-mail address matches the path"));
+            // Addresses of other types are not stored. An error would lose the rest of the patch, such as a suspension.
+            return if filter.mentions(Field::Email) {
+                Err(bad_request(ErrorType::NoTarget, "no e-mail address matches the path"))
+            } else {
+                Ok(())
+            };
         }
         // An added address replaces the stored one only if it is primary, of type `work`, or has no type.
         if adds && filter.is_none() && self.email.is_some() && !replaces_current {
@@ -230,9 +237,10 @@ impl UserUpdate {
         Ok(())
     }
 
-    /// Derives the display name from `name` if the message does not set `displayName`.
+    /// Derives the display name from `name` if the user has none. Entra ID repeats `name` in unrelated patches.
     fn with_derived_display_name(mut self) -> Self {
         if !self.has_explicit_display_name
+            && self.display_name.is_none()
             && let Some(name) = self.name.full_name()
         {
             self.display_name = Some(name);

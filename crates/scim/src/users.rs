@@ -56,6 +56,8 @@ pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
 }
 
 /// Creates the account of a person.
+///
+/// If the same person has an account that awaits deletion, that is restored.
 #[utoipa::path(post, path = "/scim/v2/Users", operation_id = "scim_create_user", tag = "scim",
     request_body(content = dto::ScimUser, content_type = "application/scim+json"),
     responses((status = 201, description = "The new user", body = dto::ScimUser,
@@ -66,9 +68,12 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     let attributes = attributes(&request)?;
     let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account()?;
     let meta = request.meta(message.hash).await?;
-    let receipt = request.app.control.accounts().provision_user(request.caller.clone(), new, meta).await?;
-    let id = UserId::new(receipt.created.ok_or_else(Problem::internal)?);
-    let response = user_response(&request.after_version(receipt.last).await?, id, &attributes).await?;
+    let (accounts, login_name) = (request.app.control.accounts(), new.login_name.clone());
+    let receipt = accounts.provision_user(request.caller.clone(), new, meta).await?;
+    let after = request.after_version(receipt.last).await?;
+    let restored = || accounts.user_by_login_name(&after.policy, &login_name);
+    let id = receipt.created.map(UserId::new).or_else(restored).ok_or_else(Problem::not_found)?;
+    let response = user_response(&after, id, &attributes).await?;
     Ok(response.created(user::location(id)))
 }
 
@@ -109,7 +114,9 @@ pub async fn replace(request: AuthenticatedRequest, message: ScimBody) -> ScimRe
 pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
     let (view, profile) = editable(&request).await?;
     let mut update = UserUpdate::of_user(&view, &profile);
-    for operation in patch::operations(ResourceType::User, JsonObject::new(message.members)?)? {
+    for operation in
+        patch::operations(ResourceType::User, view.id.as_uuid(), JsonObject::new(message.members)?)?
+    {
         if !update.apply(
             &operation.name,
             operation.filter.as_ref(),

@@ -29,6 +29,8 @@ pub struct NatsSettings {
     pub config: Option<String>,
     /// Starts the server without JetStream.
     pub without_jetstream: bool,
+    /// The program; by default the one that is installed.
+    pub program: Option<PathBuf>,
 }
 
 /// A running server. It is stopped on drop, and its temporary folder is removed.
@@ -70,7 +72,7 @@ impl Nats {
         let folder = Folder::open(settings.folder.as_deref(), "charter-nats-")?;
         let watchdog = Watchdog::start("TERM", folder.to_remove())?;
         let mut server = Self {
-            program: find::nats_server()?,
+            program: settings.program.clone().map_or_else(find::nats_server, Ok)?,
             name: format!("charter-{}-{number}", std::process::id()),
             port: 0,
             child: Mutex::default(),

@@ -13,7 +13,7 @@ pub(crate) const TOO_MANY_CONNECTIONS: &str = "53300";
 const RAISED: &str = "P0001";
 /// A prepared statement that no longer matches its tables, or does not exist. A new connection prepares it again.
 const STALE_STATEMENTS: [&str; 2] = ["0A000", "26000"];
-/// The server is no longer the primary; a new connection may find the one that is.
+/// The server is no longer the primary, or its provider has stopped writes. A new connection may be able to write.
 const READ_ONLY: &str = "25006";
 
 /// Maps the error of a failed statement; `what` names the action.
@@ -24,6 +24,10 @@ pub(crate) fn map(what: &'static str, error: sqlx::Error) -> StoreError {
         }
         _ => match code(&error).map(|code| (code, code.get(..2).unwrap_or_default())) {
             Some((DISK_FULL, _)) => StoreError::Full,
+            Some((READ_ONLY, _)) => StoreError::unavailable(
+                what,
+                "the database is read-only: its disk may be nearly full, or it is a standby",
+            ),
             // Data exceptions, broken constraints, limits of the program.
             Some((RAISED, _) | (_, "22" | "23" | "54")) => {
                 StoreError::Refused(format!("{what}: {}", first_line(&error)))

@@ -134,6 +134,11 @@ pub(crate) async fn connect(
 fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
     let (server, role, database) = (url.server(), url.role(), url.database());
     let message = error::first_line(&error);
+    let tls_failed = |why: &dyn std::fmt::Display| {
+        format!(
+            "TLS with `{server}` failed ({why}): check `sslmode`; `sslrootcert=FILE` names a private authority"
+        )
+    };
     let why = match &error {
         sqlx::Error::Io(io) => match io.kind() {
             io::ErrorKind::ConnectionRefused => {
@@ -141,14 +146,13 @@ fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
                     "nothing answers at `{server}`: check the host and port, and that the database is running"
                 )
             }
+            io::ErrorKind::InvalidData => tls_failed(io),
             io::ErrorKind::TimedOut => {
                 format!("`{server}` does not answer ({io}): check the host, port and firewall")
             }
             _ => format!("`{server}` can't be reached ({io}): check the host and port"),
         },
-        sqlx::Error::Tls(tls) => {
-            format!("TLS with `{server}` failed ({tls}): check `sslmode` and `sslrootcert`")
-        }
+        sqlx::Error::Tls(tls) => tls_failed(tls),
         sqlx::Error::Configuration(why) => why.to_string(),
         _ => match error::code(&error) {
             Some("28P01") => format!("the password of the role `{role}` is wrong{}", no_password(url)),

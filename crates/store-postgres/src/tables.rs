@@ -27,7 +27,7 @@ use std::{
 };
 use uuid::Uuid;
 
-const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE";
+const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED";
 /// PostgreSQL's `undefined_table`.
 const UNDEFINED_TABLE: &str = "42P01";
 /// PostgreSQL's `dependent_objects_still_exist`.

@@ -15,7 +15,7 @@ use std::time::Duration;
 /// Takes the head's lock, or fails after the time limit for locks. The head it returns is the committed one, however
 /// long it waited. This takes one round trip. Unlike an update, it leaves no dead version of the row: during a dump
 /// those can't be removed, and every read of the head has to skip them.
-const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; \
+const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; \
      SELECT log_id, head, head_hash, recorded_at FROM log.log_head WHERE one FOR NO KEY UPDATE";
 const READ_HEAD: &str = "SELECT log_id, head, head_hash, recorded_at FROM log.log_head WHERE one";
 const MOVE_HEAD: &str = "UPDATE log.log_head SET head = $1, head_hash = $2, recorded_at = $3 \

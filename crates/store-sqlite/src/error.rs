@@ -10,6 +10,8 @@ const FULL: i32 = 13;
 pub(crate) const NOT_A_DATABASE: i32 = 26;
 const READ_ONLY: i32 = 8;
 const TOO_BIG: i32 = 18;
+/// SQLite can't create its `-shm` file.
+const READ_ONLY_FOLDER: i32 = 1544;
 /// The read-only codes that mean a failed recovery, not a store that was opened for reading.
 const READ_ONLY_RECOVERY: [i32; 3] = [264, 520, 1288];
 
@@ -18,6 +20,9 @@ pub(crate) fn map(what: &'static str, error: sqlx::Error) -> StoreError {
     let Some(code) = code(&error) else { return other(what, error) };
     match code & 0xff {
         FULL => StoreError::Full,
+        READ_ONLY if code == READ_ONLY_FOLDER => {
+            StoreError::unavailable(what, "the data folder can't be written: copy it to one that can")
+        }
         CORRUPT | NOT_A_DATABASE => damaged(format!("{what}: {error}")),
         READ_ONLY if !READ_ONLY_RECOVERY.contains(&code) => StoreError::ReadOnly,
         CONSTRAINT | TOO_BIG => StoreError::Refused(format!("{what}: {error}")),

@@ -9,6 +9,7 @@ mod append;
 mod credentials;
 mod data_dir;
 mod error;
+mod file_system;
 mod insert;
 mod open;
 mod read;

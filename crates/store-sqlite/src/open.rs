@@ -1,6 +1,8 @@
 //! Opening and closing a store: the settings of its connections, and the checks before it is used.
 
-use crate::{Access, SqliteStore, data_dir::DataDir, error, read, schema, tables::Tables, writer::Writer};
+use crate::{
+    Access, SqliteStore, data_dir::DataDir, error, file_system, read, schema, tables::Tables, writer::Writer,
+};
 use charter_store::{StoreError, TAIL_EVENTS, snapshot_files::SnapshotFiles, verify};
 use sqlx::{
     ConnectOptions, SqliteConnection,
@@ -40,6 +42,8 @@ impl SqliteStore {
         // This comes first, because the files may belong to a running server.
         let lock = data_dir.lock()?;
         data_dir.make_database(&lock)?;
+        #[cfg(target_os = "linux")]
+        file_system::warn_if_on_network(&data_dir.database());
         let options = writing(data_dir);
         let mut connection = connect_first(&options, data_dir).await?;
         let found = schema::check(&mut connection, data_dir).await?;
@@ -117,12 +121,14 @@ fn writing(data_dir: &DataDir) -> SqliteConnectOptions {
     base(data_dir)
         .journal_mode(SqliteJournalMode::Wal)
         .synchronous(SqliteSynchronous::Full)
+        // On macOS, a plain `fsync` leaves the data in the cache of the disk.
+        .pragma("fullfsync", "ON")
         .pragma("secure_delete", "ON")
         .pragma("journal_size_limit", WAL_BYTES_KEPT)
 }
 
 fn reading(data_dir: &DataDir) -> SqliteConnectOptions {
-    base(data_dir).read_only(true)
+    base(data_dir).read_only(true).immutable(file_system::is_read_only_copy(&data_dir.database()))
 }
 
 fn pool(data_dir: &DataDir) -> sqlx::SqlitePool {
@@ -240,5 +246,14 @@ mod tests {
     async fn bundled_sqlite_is_new_enough() {
         let mut connection = SqliteConnectOptions::new().in_memory(true).connect().await.unwrap();
         check_version(&mut connection).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn commits_reach_the_disk_on_macos() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut connection =
+            connect(&writing(&DataDir::new(folder.path())).create_if_missing(true)).await.unwrap();
+        let is_on: bool = sqlx::query_scalar("PRAGMA fullfsync").fetch_one(&mut connection).await.unwrap();
+        assert!(is_on);
     }
 }

@@ -11,6 +11,7 @@ mod access_control;
 mod administrators;
 mod allowed_objects;
 mod ancestry;
+mod applicability;
 mod caller;
 mod check;
 mod credential_makers;

@@ -2,7 +2,7 @@
 //! tables' interface, and are the same as in the API.
 
 use crate::{projection::ApplyError, rows::Value};
-use charter_events::{Actor, Offset, Scope, Subject, Timestamp};
+use charter_events::{Actor, Offset, Scope, Subject, Timestamp, unicode::search_key};
 use uuid::Uuid;
 
 /// The id of the whole platform in a column that holds an object's id.
@@ -24,14 +24,15 @@ pub(crate) fn count(count: impl TryInto<i64>) -> Value {
     Value::Int(count.try_into().unwrap_or(i64::MAX))
 }
 
-/// Returns text in lower case, as it is searched and sorted.
-pub(crate) fn lowercase(text: &str) -> String {
-    text.to_lowercase()
+/// Returns a text as it is searched: in lower case and, if that differs, once more without accents.
+pub(crate) fn searchable(text: &str) -> String {
+    let (lower, key) = (text.to_lowercase(), search_key(text));
+    if lower == key { key } else { format!("{key}\n{lower}") }
 }
 
 /// Joins several texts into one to search in.
 pub(crate) fn search_text<'a>(texts: impl IntoIterator<Item = &'a str>) -> Value {
-    let all: Vec<_> = texts.into_iter().map(lowercase).collect();
+    let all: Vec<_> = texts.into_iter().map(searchable).collect();
     Value::text(all.join("\n"))
 }
 

@@ -136,6 +136,7 @@ fn groups(before: &Policy, event: GroupEvent<'_>) -> ClassifiedEvent {
         GroupEvent::Deleted(e) => of_group(activity(5, "Delete"), group(before, e.group)),
         GroupEvent::MemberAdded(e) => member(activity(3, "Add User"), e.group, e.user),
         GroupEvent::MemberRemoved(e) => member(activity(4, "Remove User"), e.group, e.user),
+        GroupEvent::SlugChanged(e) => of_group(activity(OTHER, "Rename"), group(before, e.group)),
         GroupEvent::Renamed(e) => of_group(activity(OTHER, "Rename"), group(before, e.group)),
         GroupEvent::ExternalIdChanged(e) => {
             of_group(activity(OTHER, "Change external id"), group(before, e.group))

@@ -238,3 +238,33 @@ async fn head_locked_by_idle_session_blocks_only_commands() {
     fleet.check_consistency(&load).await.unwrap();
     fleet.stop_and_verify().unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn failover_that_loses_events_is_named_and_a_restart_recovers() {
+    let (_postgres, installation) = separate_postgres();
+    let database = installation.database().unwrap();
+    let server = Server::start(&installation).await.unwrap();
+    let admin = server.set_up().await.unwrap();
+    database.sql("CREATE TABLE public.replicated AS TABLE log.log_head").unwrap();
+    let group = json!({"slug": "lost"});
+    assert_eq!(admin.post("/api/v1/groups", &group).await.unwrap().status, 201);
+
+    // The log as a standby has it that did not receive the last commit.
+    database
+        .sql(
+            "ALTER TABLE log.events DISABLE TRIGGER ALL; ALTER TABLE log.log_head DISABLE TRIGGER ALL; \
+             DELETE FROM log.log_head; \
+             INSERT INTO log.log_head TABLE public.replicated; \
+             DELETE FROM log.events WHERE recorded_at > (SELECT recorded_at FROM log.log_head); \
+             ALTER TABLE log.events ENABLE TRIGGER ALL; ALTER TABLE log.log_head ENABLE TRIGGER ALL",
+        )
+        .unwrap();
+
+    assert_eq!(admin.post("/api/v1/groups", &json!({"slug": "next"})).await.unwrap().status, 503);
+    server.wait_for_readiness(false, 30).await.unwrap();
+    assert!(server.output().contains("failover to an asynchronous standby"), "{}", server.output());
+    server.stop().unwrap();
+    let server = Server::start(&installation).await.unwrap();
+    let admin = server.sign_in("ada", charter_tests::PASSWORD).await.unwrap();
+    assert_eq!(admin.post("/api/v1/groups", &group).await.unwrap().status, 201);
+}

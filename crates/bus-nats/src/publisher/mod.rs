@@ -14,7 +14,7 @@ use charter_events::{LogId, Offset};
 use charter_store::{Backoff, Leadership, Store, Task, causes};
 use session::{Session, SessionError};
 use status_log::StatusLog;
-use std::{sync::Arc, time::Duration};
+use std::{num::NonZeroU64, sync::Arc, time::Duration};
 use tokio::{sync::watch, time::sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -24,8 +24,9 @@ const IN_FLIGHT_MESSAGES_MAX: usize = 256;
 /// Limits and intervals of a publisher.
 #[derive(Debug, Clone)]
 pub struct PublisherOptions {
-    /// How long the server recognises a duplicate message by its id. A publisher that returns later does no harm
-    /// either.
+    /// How long the server recognises a duplicate message by its id. The expected sequence already prevents
+    /// duplicates, so the default is the least that NATS takes: a cluster before 2.12 also remembers the id of a
+    /// message that it refused, and publishing would pause this long after a change of leader.
     pub duplicate_window: Duration,
     /// How many messages may be unacknowledged at a time, 1 to 256.
     pub in_flight_messages_max: usize,
@@ -42,7 +43,7 @@ pub struct PublisherOptions {
 impl Default for PublisherOptions {
     fn default() -> Self {
         Self {
-            duplicate_window: Duration::from_secs(120),
+            duplicate_window: Duration::from_millis(100),
             in_flight_messages_max: 128,
             lead_every: Duration::from_secs(3),
             look_every: Duration::from_secs(5),
@@ -59,6 +60,7 @@ pub struct Publisher {
     log_id: LogId,
     versions: watch::Receiver<Offset>,
     options: PublisherOptions,
+    stream_bytes_max: Option<NonZeroU64>,
 }
 
 impl std::fmt::Debug for Publisher {
@@ -70,7 +72,13 @@ impl std::fmt::Debug for Publisher {
 impl Publisher {
     /// Creates a publisher for the log in `store`. `versions` reports the log's head.
     pub fn new(bus: Bus, store: Arc<dyn Store>, log_id: LogId, versions: watch::Receiver<Offset>) -> Self {
-        Self { bus, store, log_id, versions, options: PublisherOptions::default() }
+        Self { bus, store, log_id, versions, options: PublisherOptions::default(), stream_bytes_max: None }
+    }
+
+    /// Limits the size of the stream, which some accounts require. A full stream refuses messages and deletes none.
+    #[must_use]
+    pub fn with_stream_bytes_max(self, stream_bytes_max: Option<NonZeroU64>) -> Self {
+        Self { stream_bytes_max, ..self }
     }
 
     /// Replaces the options.

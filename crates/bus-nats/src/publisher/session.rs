@@ -83,7 +83,8 @@ impl<'a> Session<'a> {
         let (bus, log_id) = (publisher.bus.clone(), publisher.log_id);
         let options = publisher.options.clone();
         Self {
-            stream: LogStream::new(bus.clone(), log_id, options.duplicate_window),
+            stream: LogStream::new(bus.clone(), log_id, options.duplicate_window)
+                .with_bytes_max(publisher.stream_bytes_max),
             bus,
             store: &*publisher.store,
             log_id,
@@ -101,9 +102,12 @@ impl<'a> Session<'a> {
     pub(super) async fn resume(&mut self) -> Result<(), SessionError> {
         if !self.checked {
             self.bus.check().await?;
-            self.checked = true;
         }
         let info = self.stream.ensure().await?;
+        if !self.checked {
+            self.stream.add_replicas(&info.config).await?;
+            self.checked = true;
+        }
         let last = info.state.last_sequence;
         let first =
             if self.unconfirmed { last.saturating_sub(COMPARED_MESSAGES).max(1) } else { last.max(1) };

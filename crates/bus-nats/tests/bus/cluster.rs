@@ -1,12 +1,13 @@
-//! A cluster of three servers that keep every message three times; one after the other is killed.
+//! A cluster of three servers that keep every message three times.
 
 use crate::support::*;
-use charter_bus_nats::{Consumer, NatsConfig, connect};
+use async_nats::jetstream::message::PublishMessage;
+use charter_bus_nats::{Consumer, NatsConfig, connect, message_id, stream_name, subject};
 use charter_services::{Nats, NatsSettings};
-use std::net::TcpListener;
+use std::{net::TcpListener, path::Path};
 
 /// Starts three servers that form a cluster.
-fn cluster() -> Vec<Nats> {
+fn cluster(program: Option<&Path>) -> Vec<Nats> {
     // The listeners are kept until all ports are chosen, so that the ports differ.
     let listeners: Vec<TcpListener> = (0..3).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
     let ports: Vec<u16> = listeners.iter().map(|listener| listener.local_addr().unwrap().port()).collect();
@@ -16,16 +17,18 @@ fn cluster() -> Vec<Nats> {
         let routes = routes.join(", ");
         format!("cluster {{ name: trio, listen: \"127.0.0.1:{port}\", routes: [{routes}] }}")
     };
-    let start = |port| NatsSettings { config: Some(config(port)), ..NatsSettings::default() };
+    let start = |port| NatsSettings {
+        config: Some(config(port)),
+        program: program.map(Path::to_owned),
+        ..NatsSettings::default()
+    };
     ports.into_iter().map(|port| Nats::start_with(start(port)).unwrap()).collect()
 }
 
 #[tokio::test]
 async fn cluster_keeps_the_whole_log_when_servers_fail() {
-    let servers = cluster();
-    let url = servers.iter().map(Nats::url).collect::<Vec<_>>().join(",");
-    let config = NatsConfig { replicas: 3, ..NatsConfig::new(url.parse().unwrap(), "test") };
-    until("the cluster has a leader", || async { connect(&config).await.is_ok() }).await;
+    let servers = cluster(None);
+    let config = three_replicas(&servers).await;
     let store = log_of(0).await;
     let bus = connect(&config).await.unwrap();
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
@@ -48,4 +51,73 @@ async fn cluster_keeps_the_whole_log_when_servers_fail() {
     assert_eq!(read, events_of(&store).await);
     assert!(running.alarms.lock().unwrap().is_empty());
     running.stop().await;
+}
+
+/// Waits until the cluster has a leader, and returns the configuration for it.
+async fn three_replicas(servers: &[Nats]) -> NatsConfig {
+    let url = servers.iter().map(Nats::url).collect::<Vec<_>>().join(",");
+    let config = NatsConfig { replicas: 3, ..config(&url) };
+    until("the cluster has a leader", || async { connect(&config).await.is_ok() }).await;
+    config
+}
+
+async fn publishing_survives_changes_of_leader(program: Option<&Path>) {
+    let servers = cluster(program);
+    let (url, store) = (servers[0].url(), log_of(1).await);
+    let bus = connect(&three_replicas(&servers).await).await.unwrap();
+    let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
+    until_last(&url, 1).await;
+    // What a change of leader causes only now and then: a message arrives before its turn, and is refused.
+    let admin = admin(&url).await;
+    let early = PublishMessage::build().message_id(message_id(LOG, offset(3))).expected_last_sequence(2);
+    admin.send_publish(subject(LOG, "group.renamed"), early).await.unwrap().await.unwrap_err();
+
+    for stored in [1, 501] {
+        running.append(&store, 500).await;
+        until("some are stored", || async { last_sequence(&url).await > stored }).await;
+        until("the leader steps down", || async {
+            let answer: Result<serde_json::Value, _> = admin
+                .request(format!("STREAM.LEADER.STEPDOWN.{}", stream_name(LOG)), &serde_json::json!({}))
+                .await;
+            answer.is_ok_and(|answer| answer["success"] == true)
+        })
+        .await;
+        until_last(&url, stored + 500).await;
+    }
+
+    running.append(&store, 1).await;
+    until_last(&url, 1_002).await;
+    assert_stream_is(&url, &store).await;
+    assert!(running.alarms.lock().unwrap().is_empty());
+    running.stop().await;
+}
+
+#[tokio::test]
+async fn publishing_survives_changes_of_leader_on_the_newest_version() {
+    publishing_survives_changes_of_leader(None).await;
+}
+
+#[tokio::test]
+async fn publishing_survives_changes_of_leader_on_the_oldest_version() {
+    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.venv/oldest-nats/bin/nats-server");
+    assert!(program.exists(), "`make need-oldest-nats` installs it");
+    publishing_survives_changes_of_leader(Some(&program)).await;
+}
+
+#[tokio::test]
+async fn replicas_of_an_existing_stream_are_raised_and_never_lowered() {
+    let servers = cluster(None);
+    let (config, url, store) = (three_replicas(&servers).await, servers[0].url(), log_of(0).await);
+    for (events, replicas, expected) in [(1, 1, 1), (2, 3, 3), (3, 1, 3)] {
+        let bus = connect(&NatsConfig { replicas, ..config.clone() }).await.unwrap();
+        let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
+        running.append(&store, 1).await;
+        until_last(&url, events).await;
+        until("it has its replicas", || async {
+            let found = admin(&url).await.get_stream(stream_name(LOG)).await;
+            found.is_ok_and(|stream| stream.cached_info().config.num_replicas == expected)
+        })
+        .await;
+        running.stop().await;
+    }
 }

@@ -8,6 +8,7 @@
     reason = "a test"
 )]
 
+mod accounts;
 mod cluster;
 mod connecting;
 mod faults;

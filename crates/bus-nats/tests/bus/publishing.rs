@@ -37,7 +37,7 @@ async fn stream_is_stored_in_files_and_denies_deletion() {
     assert_eq!(config.discard, DiscardPolicy::Old);
     assert!(config.deny_delete && config.deny_purge);
     assert_eq!((config.max_messages, config.max_bytes, config.max_age), (-1, -1, Duration::ZERO));
-    assert_eq!(config.duplicate_window, Duration::from_secs(120));
+    assert_eq!(config.duplicate_window, Duration::from_millis(100));
     assert_eq!(stream.cached_info().state.first_sequence, 1);
     assert!(stream.delete_message(2).await.is_err());
     assert!(stream.purge().await.is_err());

@@ -6,6 +6,8 @@ use super::{
 };
 use crate::{
     app::App,
+    client::Client,
+    cmd::object_names::resolve_optional,
     exit::{Exit, Outcome},
     help::example,
 };
@@ -47,6 +49,7 @@ pub(crate) struct Args {
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let client = app.client()?;
     let subject = match args.subject {
+        Some(text) if text.starts_with("group:") => Some(group_subject(&client, text).await?),
         Some(text) if text.contains(':') => Some(text),
         Some(text) => Some(format!("user:{}", user_name(&client, &text).await?)),
         None => None,
@@ -58,7 +61,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let all = [
         ("actor", actor),
         ("subject", subject),
-        ("object", args.object),
+        ("object", resolve_optional(&client, args.object).await?),
         ("type", args.kind),
         ("from", args.from.map(|from| from.to_string())),
         ("to", args.to.map(|to| to.to_string())),
@@ -67,4 +70,21 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let query: Vec<_> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     list(app, &client, "/audit", &query, (args.limit, &AUDIT)).await?;
     Ok(Exit::Done)
+}
+
+/// The API names a deleted group by its id. This finds the one that was deleted last with a slug.
+async fn group_subject(client: &Client, subject: String) -> Outcome<String> {
+    let slug = subject.trim_start_matches("group:");
+    let probe = client.get("/audit", &[("subject", subject.clone()), ("limit", "1".to_owned())]).await;
+    if !probe.is_err_and(|failure| failure.status == Some(404)) {
+        return Ok(subject);
+    }
+    let deletions = client
+        .list("/audit", &[("type", "group.deleted".to_owned()), ("q", slug.to_owned())], usize::MAX)
+        .await?
+        .rows;
+    let deleted = deletions.iter().find(|entry| entry.pointer("/old/slug").is_some_and(|old| old == slug));
+    Ok(deleted
+        .and_then(|entry| entry.pointer("/group/id")?.as_str())
+        .map_or(subject, |id| format!("group:{id}")))
 }

@@ -48,9 +48,11 @@ async fn dropped_permissions(client: &Client, document: &CatalogDocument) -> Vec
     keys.filter(|key| !document.permissions.iter().any(|kept| kept.key.as_str() == key)).collect()
 }
 
-/// Parses a document in YAML, which includes JSON.
-pub(super) fn parse(file: &Path, bytes: &[u8]) -> Outcome<CatalogDocument> {
-    let document: CatalogDocument = serde_norway::from_slice(bytes)
+/// Parses a document in YAML or JSON.
+pub(super) fn parse(file: &Path, text: &str) -> Outcome<CatalogDocument> {
+    // JSON is tried first, because the YAML parser refuses its escapes of emoji.
+    let document: CatalogDocument = serde_json::from_str(text)
+        .or_else(|_| serde_norway::from_str(text))
         .map_err(|error| Failure::usage(format!("`{}` is not a catalog: {error}", file.display())))?;
     if document.namespace.is_none() {
         return Err(Failure::usage(format!("`{}` has no `namespace`", file.display())));

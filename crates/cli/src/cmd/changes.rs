@@ -6,13 +6,16 @@ use super::{
 };
 use crate::{
     app::App,
+    client::Client,
+    cmd::object_names::resolve_optional,
     exit::{Exit, Outcome, ResultExt},
     help::example,
-    output::Format,
+    output::{Format, as_table},
 };
 use charter_api_types::{AccessChange, Change, ChangeScope, DiffResponse, PreviewResponse};
 use charter_events::PermissionKey;
 use charter_store::AsOf;
+use reqwest::Method;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -53,7 +56,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     if let Some(user) = args.user {
         query.push(("user", user_name(&client, &user).await?));
     }
-    query.extend(args.object.map(|object| ("object", object)));
+    query.extend(resolve_optional(&client, args.object).await?.map(|object| ("object", object)));
     query.extend(args.permission.map(|key| ("permission", key.to_string())));
     query.extend(args.every_place.then(|| ("every_place", "true".to_owned())));
     let answer = client.get("/history/diff", &query).await?;
@@ -61,7 +64,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         app.out.value(&answer.body, String::new)?;
         return Ok(Exit::Done);
     }
-    let diff: DiffResponse = answer.parse()?;
+    let mut diff: DiffResponse = answer.parse()?;
+    diff.changes.retain(|change| !change.does_not_apply);
     show(app, &diff.changes)?;
     app.out.note(&format!(
         "{} between version {} ({}) and version {} ({}).",
@@ -80,8 +84,9 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
         app.out.value(preview, String::new)?;
         return Ok(Exit::Done);
     }
-    let preview: PreviewResponse =
+    let mut preview: PreviewResponse =
         serde_json::from_value(preview.clone()).context("understand the server's response")?;
+    preview.changes.retain(|change| !change.does_not_apply);
     for event in &preview.events {
         app.out.line(&format!("{} {}", event.type_name, event.payload))?;
     }
@@ -151,4 +156,29 @@ fn summarize_keys(keys: &[&PermissionKey]) -> String {
     }
     let counts: Vec<String> = counts.into_iter().map(|(name, count)| format!("{count} of {name}")).collect();
     counts.join(", ")
+}
+
+/// Says who gains access by a deletion, because a deny ends with it.
+pub(crate) async fn warn_of_gains(app: &App, client: &Client, path: &str) -> Outcome<()> {
+    if client.is_preview() {
+        return Ok(());
+    }
+    let preview = match client.preview(Method::DELETE, path, None, None).await {
+        Ok(preview) => preview,
+        // A busy server must not keep a revocation from being tried.
+        Err(failure) if failure.status == Some(503) => {
+            app.out.warn(&format!("warning: it is not known whether a deny ends: {}", failure.message));
+            return Ok(());
+        }
+        Err(failure) => return Err(failure),
+    };
+    let mut changes = preview.parse::<PreviewResponse>()?.changes;
+    changes.retain(|change| change.change == Change::Gained && !change.does_not_apply);
+    if !changes.is_empty() {
+        app.out.warn(&format!(
+            "warning: a deny ends, so users gain access:\n{}",
+            as_table(&CHANGE, &lines(&changes)).trim_end()
+        ));
+    }
+    Ok(())
 }

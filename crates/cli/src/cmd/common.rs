@@ -5,8 +5,9 @@ use crate::{
     client::{Client, Rows},
     exit::{Failure, Outcome, ResultExt},
     output::TableLayout,
+    text_file,
 };
-use charter_events::{InvalidName, Slug, Timestamp};
+use charter_events::{InvalidName, Pattern, Slug, Timestamp};
 use charter_store::AsOf;
 use serde_json::Value;
 use std::{
@@ -56,7 +57,7 @@ impl AsOfArgs {
 /// What of a list, and in which order.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct SearchArgs {
-    /// Only those with this text in a name; upper and lower case are the same
+    /// Only those with this text in a name; case and accents don't matter
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
     /// Sort by `name`, `created` or `changed`; groups and roles also by `slug`, objects by `type`. `-created` reverses
@@ -137,6 +138,10 @@ pub(crate) fn parse_permission<T: FromStr<Err = InvalidName>>(text: &str) -> Res
         _ if text.contains(':') => {
             "this looks like an object; the order is USER PERMISSION OBJECT".to_owned()
         }
+        _ if text.parse::<Pattern>().is_ok() => {
+            "wildcards go into roles: create one with `charter role create`, and grant it with `--role`"
+                .to_owned()
+        }
         _ => error.to_string(),
     })
 }
@@ -212,13 +217,13 @@ fn time_from(text: &str, now: Timestamp) -> Result<Timestamp, String> {
     }
 }
 
-/// Reads a document from a file, or from stdin if the path is `-`.
-pub(crate) fn read_document(path: &Path) -> Outcome<Vec<u8>> {
-    read_bounded(path, DOCUMENT_BYTES_MAX)
+/// Reads a text from a file, or from stdin if the path is `-`.
+pub(crate) fn read_document(path: &Path) -> Outcome<String> {
+    read_text(path, DOCUMENT_BYTES_MAX)
 }
 
 /// Reads a file, or stdin if the path is `-`. It is a usage error if there are more bytes than this.
-pub(crate) fn read_bounded(path: &Path, bytes_max: u64) -> Outcome<Vec<u8>> {
+pub(crate) fn read_text(path: &Path, bytes_max: u64) -> Outcome<String> {
     let what = format!("read `{}`", path.display());
     let mut bytes = Vec::new();
     let count = if path == Path::new("-") {
@@ -229,7 +234,12 @@ pub(crate) fn read_bounded(path: &Path, bytes_max: u64) -> Outcome<Vec<u8>> {
     if count.context(&what)? as u64 > bytes_max {
         return Err(Failure::usage(format!("`{}` is larger than {bytes_max} bytes", path.display())));
     }
-    Ok(bytes)
+    text_file::decode(path, &bytes)
+}
+
+/// Whether a member of a response is present and true.
+pub(crate) fn is_true(value: &Value, member: &str) -> bool {
+    value.get(member) == Some(&Value::Bool(true))
 }
 
 #[cfg(test)]

@@ -7,8 +7,9 @@ use super::{
 };
 use crate::{
     app::App,
-    client::Client,
-    exit::{Exit, Outcome},
+    client::{ApiResponse, Client},
+    cmd::{common::is_true, object_names::resolve_optional},
+    exit::{Exit, Failure, Outcome},
     help::example,
     output::Format,
 };
@@ -21,6 +22,7 @@ use serde_json::Value;
 
 /// The number of rows requested at once.
 const PAGE_ROWS: u16 = 500;
+const DOES_NOT_APPLY: &str = "the permission is not one for this type of object";
 
 /// Whether a user may do something.
 #[derive(Debug, clap::Args)]
@@ -101,13 +103,16 @@ fn user_unless_me(user: &str) -> Option<String> {
     (user != "me").then(|| without_user_prefix(user).to_owned())
 }
 
-const fn exit_code(allowed: bool) -> Exit {
-    if allowed { Exit::Done } else { Exit::Denied }
+const fn exit_code(decision: &Decision) -> Exit {
+    if decision.allowed && !decision.does_not_apply { Exit::Done } else { Exit::Denied }
 }
 
-impl From<Check> for CheckRequest {
-    fn from(args: Check) -> Self {
-        Self { user: user_unless_me(&args.user), permission: args.permission, object: args.object }
+impl Check {
+    async fn send(self, app: &App, path: &str) -> Outcome<ApiResponse> {
+        let client = app.client()?;
+        let object = resolve_optional(&client, self.object).await?;
+        let request = CheckRequest { user: user_unless_me(&self.user), permission: self.permission, object };
+        client.post_query(path, &self.as_of.query(), &request).await
     }
 }
 
@@ -119,22 +124,22 @@ fn note_platform_wide(app: &App, is_platform_wide: bool) {
 }
 
 pub(crate) async fn check(app: &App, args: Check) -> Outcome {
-    let (as_of, is_platform_wide) = (args.as_of.query(), args.object.is_none());
-    let answer = app.client()?.post_query("/check", &as_of, &CheckRequest::from(args)).await?;
+    let is_platform_wide = args.object.is_none();
+    let answer = args.send(app, "/check").await?;
     let decision: Decision = answer.parse()?;
-    app.out.value(&answer.body, || yes_or_no(app, decision.allowed))?;
+    app.out.value(&answer.body, || yes_or_no(app, &decision))?;
     note_platform_wide(app, is_platform_wide);
-    Ok(exit_code(decision.allowed))
+    Ok(exit_code(&decision))
 }
 
 pub(crate) async fn why(app: &App, args: Check) -> Outcome {
-    let (as_of, is_platform_wide) = (args.as_of.query(), args.object.is_none());
-    let answer = app.client()?.post_query("/explain", &as_of, &CheckRequest::from(args)).await?;
+    let is_platform_wide = args.object.is_none();
+    let answer = args.send(app, "/explain").await?;
     let explanation: Explanation = answer.parse()?;
-    let decision = &explanation.decision;
-    app.out
-        .value(&answer.body, || format!("{}, {}", yes_or_no(app, decision.allowed), explanation.summary))?;
-    if app.out.format() == Format::Table {
+    let decision = explanation.decision;
+    let summary = if decision.does_not_apply { DOES_NOT_APPLY } else { &explanation.summary };
+    app.out.value(&answer.body, || format!("{}, {summary}", yes_or_no(app, &decision)))?;
+    if app.out.format() == Format::Table && !decision.does_not_apply {
         let grants = answer.body.get("grants").and_then(Value::as_array).cloned().unwrap_or_default();
         if !grants.is_empty() {
             app.out.line("")?;
@@ -146,17 +151,21 @@ pub(crate) async fn why(app: &App, args: Check) -> Outcome {
         }
     }
     note_platform_wide(app, is_platform_wide);
-    Ok(exit_code(decision.allowed))
+    Ok(exit_code(&decision))
 }
 
-fn yes_or_no(app: &App, allowed: bool) -> String {
-    app.out.mark(if allowed { "yes" } else { "no" }, allowed)
+fn yes_or_no(app: &App, decision: &Decision) -> String {
+    match (decision.does_not_apply, decision.allowed) {
+        (true, _) => app.out.mark("does not apply", false),
+        (false, true) => app.out.mark("yes", true),
+        (false, false) => app.out.mark("no", false),
+    }
 }
 
 pub(crate) async fn who(app: &App, args: Who) -> Outcome {
     let request = WhoCanRequest {
         permission: args.permission,
-        object: args.object,
+        object: resolve_optional(&app.client()?, args.object).await?,
         limit: Some(PAGE_ROWS),
         cursor: None,
     };
@@ -192,9 +201,13 @@ pub(crate) async fn what(app: &App, args: What) -> Outcome {
     if args.all {
         return super::review::run(app, &args.user, args.as_of).await;
     }
-    let request = EffectiveRequest { user: user_unless_me(&args.user), object: args.object };
+    let request = EffectiveRequest {
+        user: user_unless_me(&args.user),
+        object: resolve_optional(&app.client()?, args.object).await?,
+    };
     let answer = app.client()?.post_query("/effective", &args.as_of.query(), &request).await?;
     let rows = answer.body.get("permissions").and_then(Value::as_array).cloned().unwrap_or_default();
+    let rows: Vec<Value> = rows.into_iter().filter(|row| !is_true(row, "does_not_apply")).collect();
     let count = rows.len();
     let is_set = |row: &Value| row.get("state").and_then(Value::as_str) != Some("not_set");
     let rows: Vec<Value> = rows.into_iter().filter(|row| args.unset || is_set(row)).collect();
@@ -224,6 +237,10 @@ async fn fetch_rows<R: Serialize>(
     let mut cursor = None;
     loop {
         let mut page = client.post_query(query.path, &query.query, &request(cursor)).await?.body;
+        if is_true(&page, "does_not_apply") {
+            return Err(Failure::new(Exit::Denied, format!("does not apply: {DOES_NOT_APPLY}"))
+                .hint("`charter permission ls --type TYPE` lists those that are"));
+        }
         if let Some(Value::Array(items)) = page.get_mut(query.member).map(Value::take) {
             rows.extend(items);
         }

@@ -107,7 +107,7 @@ pub(crate) async fn run(app: &App, _: Args) -> Outcome {
     let demo: Demo = serde_norway::from_str(DEMO)
         .map_err(|error| Failure::error(format!("the example can't be read: {error}")))?;
     for (name, text) in CATALOGS {
-        catalog::apply(&client, &catalog::parse(Path::new(name), text.as_bytes())?).await?;
+        catalog::apply(&client, &catalog::parse(Path::new(name), text)?).await?;
     }
     app.out.note("Created 2 catalogs: minecraft and factorio.");
     create_users_and_groups(app, &client, demo.users, demo.groups).await?;

@@ -49,8 +49,11 @@ pub(crate) enum Verb {
         /// External id or id of the folder
         folder: String,
         /// Folder to move it into
-        #[arg(required_unless_present = "top", conflicts_with = "top", value_name = "INTO|--top")]
+        #[arg(required_unless_present_any = ["top", "parent"], conflicts_with = "top", value_name = "INTO|--top")]
         into: Option<String>,
+        /// The same as the folder without `--in`
+        #[arg(long = "in", value_name = "FOLDER", conflicts_with_all = ["top", "into"])]
+        parent: Option<String>,
         /// Move it to the top
         #[arg(long)]
         top: bool,
@@ -79,9 +82,12 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             object::create(app, &app.client()?, &object::folder_ref(&folder), name, parent).await?;
             Ok(Exit::Done)
         }
-        Verb::Mv { folder, into, top } => {
-            object::run(app, object::Verb::Mv { object: object::folder_ref(&folder), folder: into, top })
-                .await
+        Verb::Mv { folder, into, parent, top } => {
+            object::run(
+                app,
+                object::Verb::Mv { object: object::folder_ref(&folder), folder: into, parent, top },
+            )
+            .await
         }
         Verb::Rm { folder, confirm } => {
             object::run(app, object::Verb::Rm { object: object::folder_ref(&folder), confirm }).await

@@ -10,9 +10,10 @@ use super::{
 use crate::{
     app::App,
     client::{Client, route},
+    cmd::{changes::warn_of_gains, common::is_true, object_names::resolve_optional},
     exit::{Exit, Failure, Outcome},
     help::example,
-    output::text_of,
+    output::{Format, text_of},
 };
 use charter_api_types::GrantCreate;
 use charter_events::{Affects, ChildTypes, Effect, PermissionKey, Timestamp};
@@ -77,6 +78,9 @@ pub(crate) enum Verb {
         #[arg(short, long = "permission", value_name = "KEY", required = true)]
         #[arg(value_parser = parse_permission::<PermissionKey>)]
         permissions: Vec<PermissionKey>,
+        /// Refused, with the reason
+        #[arg(long, hide = true, value_parser = refuse_role)]
+        role: Option<String>,
         /// Where and for how long
         #[command(flatten)]
         conditions: ConditionArgs,
@@ -167,20 +171,28 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             if let Some(subject) = to {
                 query.push(("subject", subject_name(&client, &subject).await?));
             }
-            query.extend(on.map(|s| ("scope", s)));
+            query.extend(resolve_optional(&client, on).await?.map(|s| ("scope", s)));
             query.extend(role.map(|r| ("role", r)));
             list(app, &client, "/grants", &query, (limit, &GRANT)).await?;
+            if as_of.is_now() {
+                note_hidden_grants(app, &client).await?;
+            }
         }
         Verb::Get { grant, as_of } => {
-            app.out.one(&GRANT, &client.get(&route(&["grants", &grant])?, &as_of.query()).await?.body)?
+            let mut grant = client.get(&route(&["grants", &grant])?, &as_of.query()).await?.body;
+            if app.out.format() == Format::Table {
+                name_issuer(&client, &mut grant).await?;
+            }
+            app.out.one(&GRANT, &grant)?;
         }
         Verb::Allow { subject, role, permissions, conditions } => {
             issue(app, &client, &subject, (role, permissions), (Effect::Allow, conditions)).await?;
         }
-        Verb::Deny { subject, permissions, conditions } => {
+        Verb::Deny { subject, permissions, role: _, conditions } => {
             issue(app, &client, &subject, (None, permissions), (Effect::Deny, conditions)).await?;
         }
         Verb::Revoke { grant, confirm } => {
+            warn_of_gains(app, &client, &route(&["grants", &grant])?).await?;
             app.confirm(confirm.yes, &format!("revoke grant {grant}"), &grant)?;
             client.send(Method::DELETE, &route(&["grants", &grant])?).await?;
             app.out.note(&format!("Grant {grant} revoked."));
@@ -200,7 +212,7 @@ async fn issue(
         subject: subject_name(client, subject).await?,
         role,
         permissions: (!permissions.is_empty()).then_some(permissions),
-        scope: conditions.on.unwrap_or_else(|| "global".to_owned()),
+        scope: resolve_optional(client, conditions.on).await?.unwrap_or_else(|| "global".to_owned()),
         effect: Some(effect),
         not_before: conditions.from,
         expires_at: conditions.until,
@@ -225,7 +237,14 @@ fn issued_text(grant: &Value) -> String {
     };
     let from = text("not_before").map(|time| format!(", from {time}")).unwrap_or_default();
     let until = text("expires_at").map(|time| format!(", until {time}")).unwrap_or_default();
-    format!("Grant {} {verb} {} {} {scope}{from}{until}.", word("id"), word("to"), word("what"))
+    let display_name = ["/subject/group/name", "/subject/user/display_name"]
+        .iter()
+        .find_map(|at| grant.pointer(at)?.as_str());
+    let name = display_name
+        .filter(|name| word("to").split_once(':').is_none_or(|(_, slug)| slug != *name))
+        .map(|name| format!(" ({})", text_of(&name.into())))
+        .unwrap_or_default();
+    format!("Grant {} {verb} {}{name} {} {scope}{from}{until}.", word("id"), word("to"), word("what"))
 }
 
 /// Adds a hint if a subject without a prefix, which names a user, is the name of a group.
@@ -251,4 +270,33 @@ async fn subject_name(client: &Client, text: &str) -> Outcome<String> {
 /// Returns a subject as the API names it. A name without a prefix is a user's.
 pub(super) fn subject_ref(text: &str) -> String {
     if text.starts_with("group:") { text.to_owned() } else { format!("user:{}", without_user_prefix(text)) }
+}
+
+/// Says that a list of grants is partial, unless the caller may read all grants.
+pub(crate) async fn note_hidden_grants(app: &App, client: &Client) -> Outcome<()> {
+    let decision =
+        client.post_query("/check", &[], &serde_json::json!({"permission": "core.grant.read"})).await?;
+    if !is_true(&decision.body, "allowed") {
+        app.out.warn("Only your own grants are listed, and those on objects whose grants you may read.");
+    }
+    Ok(())
+}
+
+fn refuse_role(_: &str) -> Result<String, &'static str> {
+    Err("a deny names permissions with `-p`, never a role")
+}
+
+/// Replaces the id of the user who issued a grant by their username, if the caller may read it.
+async fn name_issuer(client: &Client, grant: &mut Value) -> Outcome<()> {
+    let Some(Value::String(issuer)) = grant.pointer_mut("/issued_by/id") else { return Ok(()) };
+    match client.get(&route(&["users", issuer])?, &[]).await {
+        Ok(user) => {
+            if let Some(name) = user.body.get("username").and_then(Value::as_str) {
+                name.clone_into(issuer);
+            }
+        }
+        Err(failure) if failure.exit == Exit::Denied || failure.code.as_deref() == Some("not_found") => {}
+        Err(failure) => return Err(failure),
+    }
+    Ok(())
 }

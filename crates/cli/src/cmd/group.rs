@@ -7,6 +7,7 @@ use super::{
 use crate::{
     app::App,
     client::{Client, route},
+    cmd::{changes::warn_of_gains, sharing::SharingArgs},
     exit::{Exit, Failure, Outcome},
     help::example,
 };
@@ -20,6 +21,9 @@ use serde_json::Value;
 pub(crate) enum Verb {
     /// List groups
     Ls {
+        /// For sharing
+        #[command(flatten)]
+        sharing: SharingArgs,
         /// What
         #[command(flatten)]
         search: SearchArgs,
@@ -48,7 +52,7 @@ pub(crate) enum Verb {
     },
     /// Create a group
     Create {
-        /// Slug of the group, by which other commands name it. It can't be changed
+        /// Slug of the group, by which other commands name it
         slug: Slug,
         /// Display name [default: the slug]
         #[arg(long)]
@@ -60,8 +64,11 @@ pub(crate) enum Verb {
         /// Slug or id of the group
         group: String,
         /// New display name
+        #[arg(long, required_unless_present = "slug")]
+        name: Option<DisplayName>,
+        /// New slug. Only administrators can change it
         #[arg(long)]
-        name: DisplayName,
+        slug: Option<Slug>,
     },
     /// Add users to a group
     #[command(after_help = example(&["charter group add ops emeka farah"]))]
@@ -69,7 +76,7 @@ pub(crate) enum Verb {
         /// Slug or id of the group
         group: String,
         /// Users to add
-        #[arg(required = true)]
+        #[arg(required = true, value_parser = member)]
         users: Vec<String>,
     },
     /// Remove users from a group
@@ -94,8 +101,8 @@ pub(crate) enum Verb {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { search, limit } => {
-            list(app, &client, "/groups", &search.query(), (limit, &GROUP)).await?;
+        Verb::Ls { sharing, search, limit } => {
+            sharing.list(app, &client, "/groups", &search.query(), (limit, &GROUP)).await?;
         }
         Verb::Get { group, as_of } => {
             app.out.one(&GROUP, &client.get(&route(&["groups", &group])?, &as_of.query()).await?.body)?
@@ -108,10 +115,10 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             let response = client.post("/groups", &GroupCreate { slug, name }).await?;
             app.report_change("Group", "created", &GROUP, &response.body)?;
         }
-        Verb::Edit { group, name } => {
+        Verb::Edit { group, name, slug } => {
             let at = route(&["groups", &group])?;
             let current = client.get(&at, &[]).await?;
-            let response = client.patch(&at, &current, &GroupPatch { name: Some(name) }).await?;
+            let response = client.patch(&at, &current, &GroupPatch { name, slug }).await?;
             app.report_change("Group", "changed", &GROUP, &response.body)?;
         }
         Verb::Add { group, users } => {
@@ -123,7 +130,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         }
         Verb::Remove { group, users } => {
             for (at, user) in users.iter().enumerate() {
-                let was_member = remove(&client, &group, user).await;
+                let was_member = remove(app, &client, &group, user).await;
                 let was_member = was_member.map_err(|failure| stopped_at(failure, &users, at, "removed"))?;
                 app.out.note(&if was_member {
                     format!("{user} is no longer in {group}.")
@@ -133,6 +140,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             }
         }
         Verb::Rm { group, confirm } => {
+            warn_of_gains(app, &client, &route(&["groups", &group])?).await?;
             app.confirm(confirm.yes, &format!("delete group {group} and end its grants"), &group)?;
             let at = route(&["groups", &group])?;
             client.send_if_unchanged(Method::DELETE, &at, &client.get(&at, &[]).await?).await?;
@@ -148,8 +156,9 @@ async fn add(client: &Client, group: &str, user: &str) -> Outcome<()> {
 }
 
 /// Removes a member. Returns false if the user was not one, which the server does not report.
-async fn remove(client: &Client, group: &str, user: &str) -> Outcome<bool> {
+async fn remove(app: &App, client: &Client, group: &str, user: &str) -> Outcome<bool> {
     let at = route(&["groups", group, "members", &user_name(client, user).await?])?;
+    warn_of_gains(app, client, &at).await?;
     let preview =
         if client.is_preview() { None } else { client.preview(Method::DELETE, &at, None, None).await.ok() };
     client.send(Method::DELETE, &at).await?;
@@ -165,4 +174,12 @@ fn stopped_at(failure: Failure, users: &[String], at: usize, done: &str) -> Fail
     };
     let failure = Failure { message, ..failure };
     if rest.is_empty() { failure } else { failure.hint(format!("not {done} either: {rest}")) }
+}
+
+fn member(text: &str) -> Result<String, &'static str> {
+    if text.starts_with("group:") {
+        Err("a group contains only users, and no other groups")
+    } else {
+        Ok(text.to_owned())
+    }
 }

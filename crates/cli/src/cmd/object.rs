@@ -2,11 +2,16 @@
 
 use super::{
     common::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, list, user_name},
+    object_names::resolve,
     table_layouts::{GRANT, OBJECT},
 };
 use crate::{
     app::App,
     client::{Client, route},
+    cmd::{
+        common::{counted, is_true},
+        object_names::{named_in, resolve_optional},
+    },
     exit::{Exit, Failure, Outcome},
     help::example,
 };
@@ -90,8 +95,11 @@ pub(crate) enum Verb {
         /// Object as `type:id`, such as server:s1
         object: String,
         /// Folder to move it into
-        #[arg(required_unless_present = "top", conflicts_with = "top", value_name = "FOLDER|--top")]
+        #[arg(required_unless_present_any = ["top", "parent"], conflicts_with = "top", value_name = "FOLDER|--top")]
         folder: Option<String>,
+        /// The same as the folder without `--in`
+        #[arg(long = "in", value_name = "FOLDER", conflicts_with_all = ["top", "folder"])]
+        parent: Option<String>,
         /// Move it to the top
         #[arg(long)]
         top: bool,
@@ -138,15 +146,17 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Ls { object_type, parent, filter, limit } => {
             ls(app, &client, (object_type, parent, filter), limit).await?;
         }
-        Verb::Get { object, as_of } => {
-            app.out.one(&OBJECT, &client.get(&object_route(&object, &[])?, &as_of.query()).await?.body)?
-        }
+        Verb::Get { object, as_of } => app.out.one(
+            &OBJECT,
+            &client.get(&object_route(&client, &object, &[]).await?, &as_of.query()).await?.body,
+        )?,
         Verb::Access { object, as_of } => access(app, &client, &object, as_of).await?,
         Verb::Create { object, name, parent } => create(app, &client, &object, name, parent).await?,
         Verb::Edit { object, name, external_id } => edit(app, &client, &object, name, external_id).await?,
-        Verb::Mv { object, folder, top: _ } => {
-            let parent = folder.map(|folder| folder_ref(&folder));
+        Verb::Mv { object, folder, parent, top: _ } => {
+            let parent = folder.or(parent).map(|folder| folder_ref(&folder));
             let target = parent.clone().unwrap_or_else(|| "the top".to_owned());
+            let parent = resolve_optional(&client, parent).await?;
             let done = format!("Moved {object} to {target}.");
             post_action(app, &client, &object, ("move", &done), &MoveRequest { parent }).await?;
         }
@@ -165,7 +175,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         }
         Verb::Rm { object, confirm } => {
             app.confirm(confirm.yes, &format!("delete {object} and end its grants"), &object)?;
-            let at = object_route(&object, &[])?;
+            let at = object_route(&client, &object, &[]).await?;
             client.send_if_unchanged(Method::DELETE, &at, &client.get(&at, &[]).await?).await?;
             app.out.note(&format!("Object {object} deleted."));
         }
@@ -185,7 +195,7 @@ pub(super) async fn ls(
         query.push(("owner", user_name(client, &owner).await?));
     }
     query.extend(object_type.map(|t| ("type", t)));
-    query.extend(parent.map(|p| ("parent", folder_ref(&p))));
+    query.extend(resolve_optional(client, parent.map(|p| folder_ref(&p))).await?.map(|p| ("parent", p)));
     list(app, client, "/objects", &query, (limit, &OBJECT)).await
 }
 
@@ -213,10 +223,39 @@ pub(super) async fn create(
         object_type: valid::<ObjectType>(object_type)?,
         name,
         external_id: external_id.map(valid::<ExternalId>).transpose()?,
-        parent: parent.map(|p| folder_ref(&p)),
+        parent: resolve_optional(client, parent.as_deref().map(folder_ref)).await?,
     };
-    let response = client.post("/objects", &body).await?;
-    app.report_change("Object", "created", &OBJECT, &response.body)
+    match (client.post("/objects", &body).await, parent) {
+        (Err(failure), Some(folder))
+            if failure.code.as_deref() == Some("not_held") && external_id.is_some() =>
+        {
+            create_by_name(app, client, body, folder.trim_start_matches("folder:")).await
+        }
+        (response, _) => app.report_change("Object", "created", &OBJECT, &response?.body),
+    }
+}
+
+/// Creates an object for a user who may create in its folder, but may not choose an id for the whole platform.
+async fn create_by_name(app: &App, client: &Client, body: ObjectCreate, folder: &str) -> Outcome<()> {
+    let path = format!("{}:{folder}/{}", body.object_type, body.name);
+    if !named_in(
+        client,
+        body.object_type.as_str(),
+        body.parent.as_deref().unwrap_or_default(),
+        body.name.as_str(),
+    )
+    .await?
+    .is_empty()
+    {
+        return Err(Failure::new(Exit::Conflict, format!("there is already an object `{path}`")));
+    }
+    let response = client.post("/objects", &ObjectCreate { external_id: None, ..body }).await?;
+    app.report(&format!("Object {path} created."), &OBJECT, &response.body)?;
+    app.out.warn(&format!(
+        "Programs know it as {}: an external id needs the permission to create platform-wide.",
+        OBJECT.name_of(&response.body)
+    ));
+    Ok(())
 }
 
 async fn edit(
@@ -232,7 +271,7 @@ async fn edit(
     if name.is_none() && external_id.is_none() {
         return Err(Failure::usage("nothing to change").hint("use `--name` or `--external-id`"));
     }
-    let at = object_route(object, &[])?;
+    let at = object_route(client, object, &[]).await?;
     let current = client.get(&at, &[]).await?;
     let response = client.patch(&at, &current, &ObjectPatch { name, external_id }).await?;
     app.report_change("Object", "changed", &OBJECT, &response.body)
@@ -245,29 +284,43 @@ async fn post_action(
     (action, done): (&str, &str),
     body: &impl Serialize,
 ) -> Outcome<()> {
-    let response = client.post(&object_route(object, &[action])?, body).await?;
+    let response = client.post(&object_route(client, object, &[action]).await?, body).await?;
     app.report(done, &OBJECT, &response.body)
 }
 
 async fn access(app: &App, client: &Client, object: &str, as_of: AsOfArgs) -> Outcome<()> {
-    let body = client.get(&object_route(object, &["access"])?, &as_of.query()).await?.body;
+    let path = object_route(client, object, &["access"]).await?;
+    let mut body = client.get(&path, &as_of.query()).await?.body;
     if app.out.format() != crate::output::Format::Table {
         return app.out.value(&body, String::new);
     }
-    let rows = |member: &str| body.get(member).and_then(Value::as_array).cloned().unwrap_or_default();
-    for (heading, member) in [("Grants on the object", "own"), ("Grants on its folders", "inherited")] {
-        let grants = rows(member);
-        app.out
-            .line(&format!("{heading}: {}", if grants.is_empty() { "none that you can see" } else { "" }))?;
-        if !grants.is_empty() {
-            app.out.rows(&GRANT, &grants)?;
+    let mut lists =
+        [("Grants on the object", "own", Vec::new()), ("Grants from above", "inherited", Vec::new())];
+    loop {
+        for (_, member, grants) in &mut lists {
+            grants.extend(body.get(*member).and_then(Value::as_array).cloned().unwrap_or_default());
         }
+        let Some(cursor) = body.get("next").and_then(Value::as_str) else { break };
+        body = client.get(&path, &[as_of.query(), vec![("cursor", cursor.to_owned())]].concat()).await?.body;
     }
-    Ok(())
+    for (heading, _, grants) in lists.iter().filter(|(.., grants)| !grants.is_empty()) {
+        app.out.line(&format!("{heading}:"))?;
+        app.out.rows(&GRANT, grants)?;
+    }
+    match body.get("hidden_grants").and_then(Value::as_u64) {
+        Some(hidden @ 1..) => {
+            app.out.line(&format!("From above: {} you can't see.", counted(hidden, "grant")))
+        }
+        _ if !is_true(&body, "inherits") => {
+            app.out.line("Inheritance is off: only wildcards in platform-wide roles apply from above.")
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Builds the route of an object that is named `type:id`.
-fn object_route(object: &str, more: &[&str]) -> Outcome<String> {
+pub(super) async fn object_route(client: &Client, object: &str, more: &[&str]) -> Outcome<String> {
+    let object = resolve(client, object).await?;
     let Some((object_type, id)) = object.split_once(':') else {
         return Err(Failure::usage(format!("`{object}` is not the name of an object"))
             .hint("write an object as `type:id`, such as `server:s1`"));

@@ -1,12 +1,13 @@
 //! `charter permission`: prints the permissions and object types of the catalog.
 
 use super::{
-    common::{LimitArgs, list},
+    common::LimitArgs,
     table_layouts::{OBJECT_TYPE, PERMISSION},
 };
 use crate::{
     app::App,
     client::Client,
+    cmd::sharing::SharingArgs,
     exit::{Exit, Failure, Outcome},
 };
 use serde_json::Value;
@@ -16,6 +17,9 @@ use serde_json::Value;
 pub(crate) enum Verb {
     /// List permissions
     Ls {
+        /// For sharing
+        #[command(flatten)]
+        sharing: SharingArgs,
         /// Only permissions of this namespace
         #[arg(long)]
         namespace: Option<String>,
@@ -36,19 +40,19 @@ pub(crate) enum Verb {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { namespace, object_type, tree, limit } => {
+        Verb::Ls { sharing, namespace, object_type, tree, limit } => {
             if let Some(name) = &namespace {
                 require_namespace(&client, name).await?;
             }
             let mut query = Vec::new();
             query.extend(namespace.map(|n| ("namespace", n)));
             query.extend(object_type.map(|t| ("object_type", t)));
-            if tree {
-                query.push(("shape", "tree".to_owned()));
+            query.extend(tree.then(|| ("shape", "tree".to_owned())));
+            if tree && sharing.on.is_none() {
                 let body = client.get("/permissions", &query).await?.body;
                 app.out.value(body.get("tree").unwrap_or(&Value::Null), || tree_text(&body))?;
             } else {
-                list(app, &client, "/permissions", &query, (limit, &PERMISSION)).await?;
+                sharing.list(app, &client, "/permissions", &query, (limit, &PERMISSION)).await?;
             }
         }
         Verb::Types => {

@@ -224,7 +224,10 @@ async fn places(
         let Some(permissions) = answer.get("permissions").and_then(Value::as_array) else { continue };
         report.versions.extend(answer.get("policy_version").and_then(Value::as_u64));
         report.at = answer.get("at").cloned().unwrap_or_default();
-        let is_set = |row: &&Value| row.get("state").and_then(Value::as_str) != Some("not_set");
+        let is_set = |row: &&Value| {
+            row.get("state").and_then(Value::as_str) != Some("not_set")
+                && row.get("does_not_apply").and_then(Value::as_bool) != Some(true)
+        };
         let permissions: Vec<Value> = permissions.iter().filter(is_set).cloned().collect();
         report.places.push(json!({"place": place, "permissions": permissions}));
     }

@@ -1,12 +1,13 @@
 //! `charter role`: manages roles.
 
 use super::{
-    common::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, list, parse_permission},
+    common::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, parse_permission},
     table_layouts::ROLE,
 };
 use crate::{
     app::App,
     client::route,
+    cmd::sharing::SharingArgs,
     exit::{Exit, Failure, Outcome},
     help::example,
 };
@@ -40,6 +41,12 @@ impl From<Scope> for RoleScope {
 pub(crate) enum Verb {
     /// List roles
     Ls {
+        /// For sharing
+        #[command(flatten)]
+        sharing: SharingArgs,
+        /// Only roles that can be granted there
+        #[arg(long, value_parser = ["global", "object"])]
+        scope: Option<String>,
         /// What
         #[command(flatten)]
         search: SearchArgs,
@@ -103,9 +110,10 @@ pub(crate) enum Verb {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { search, limit, as_of } => {
-            let query = [search.query(), as_of.query()].concat();
-            list(app, &client, "/roles", &query, (limit, &ROLE)).await?;
+        Verb::Ls { sharing, scope, search, limit, as_of } => {
+            let mut query = [search.query(), as_of.query()].concat();
+            query.extend(scope.map(|scope| ("scope", scope)));
+            sharing.list(app, &client, "/roles", &query, (limit, &ROLE)).await?;
         }
         Verb::Get { role, as_of } => {
             app.out.one(&ROLE, &client.get(&route(&["roles", &role])?, &as_of.query()).await?.body)?

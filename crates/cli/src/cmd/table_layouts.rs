@@ -1,6 +1,9 @@
 //! How each kind of resource is shown in tables, and by which name other commands take it.
 
-use crate::output::{TableLayout, as_sent, column, text_of};
+use crate::{
+    cmd::common::is_true,
+    output::{TableLayout, as_sent, column, text_of},
+};
 use serde_json::{Value, json};
 use std::borrow::Cow;
 
@@ -8,6 +11,7 @@ pub(super) const USER: TableLayout = TableLayout {
     columns: &[
         column("USERNAME", "/username /id"),
         column("NAME", "/display_name"),
+        column("LOGIN NAME", "/login_name").if_set(),
         column("KIND", "/kind"),
         column("STATUS", "/status"),
         column("ADMINISTRATOR", "/administrator"),
@@ -47,16 +51,23 @@ pub(super) const GROUP: TableLayout = TableLayout {
     view: as_sent,
 };
 
+/// References to groups.
+pub(super) const GROUP_REF: TableLayout = TableLayout {
+    columns: &[column("GROUP", "/slug"), column("NAME", "/name")],
+    name: "/slug",
+    view: as_sent,
+};
+
 pub(super) const OBJECT: TableLayout = TableLayout {
     columns: &[
         column("OBJECT", "/type+/external_id"),
         column("NAME", "/name"),
-        column("IN", "/parent/type+/parent/external_id"),
+        column("IN", "/parent/type+/parent/external_id /parent_hidden"),
         column("OWNER", "/owner/username /owner/id"),
         column("INHERITS", "/inherits"),
     ],
     name: "/type+/external_id",
-    view: as_sent,
+    view: with_hidden_parent,
 };
 
 /// References to objects.
@@ -126,6 +137,7 @@ pub(super) const TOKEN: TableLayout = TableLayout {
         column("UNTIL", "/expires_at"),
         column("PERMISSIONS", "/mask").csv("ceiling"),
         column("MADE BY", "/made_by/username"),
+        column("SECRET LOST", "/secret_lost").if_set(),
     ],
     name: "/id",
     view: as_sent,
@@ -206,6 +218,14 @@ fn set(row: &mut Value, member: &str, value: Value) {
     }
 }
 
+fn with_hidden_parent(row: &Value) -> Cow<'_, Value> {
+    let mut row = Cow::Borrowed(row);
+    if is_true(&row, "parent_hidden") {
+        set(row.to_mut(), "parent_hidden", "(not shown)".into());
+    }
+    row
+}
+
 fn with_group_names(row: &Value) -> Cow<'_, Value> {
     let Some(groups) = row.get("groups").and_then(Value::as_array) else { return Cow::Borrowed(row) };
     let slugs: Vec<Value> = groups.iter().filter_map(|g| g.get("slug").cloned()).collect();
@@ -214,7 +234,7 @@ fn with_group_names(row: &Value) -> Cow<'_, Value> {
     Cow::Owned(row)
 }
 
-pub(super) fn grant_in_words(row: &Value) -> Cow<'_, Value> {
+pub(crate) fn grant_in_words(row: &Value) -> Cow<'_, Value> {
     let text = |at: &str| row.pointer(at).filter(|v| !v.is_null()).map(text_of);
     let user = text("/subject/user/username")
         .or_else(|| text("/subject/user/id"))
@@ -239,6 +259,7 @@ pub(super) fn grant_in_words(row: &Value) -> Cow<'_, Value> {
         "on": scope_name(row.get("scope").unwrap_or(&Value::Null)),
         "reach": reach,
         "live": row.get("live"),
+        "issued_by": text("/issued_by/id").or_else(|| text("/issued_by/kind")),
     });
     for member in ["not_before", "expires_at", "owner_grant", "issued_at"] {
         set(&mut view, member, row.get(member).cloned().unwrap_or(Value::Null));
@@ -254,9 +275,10 @@ fn holder_in_words(row: &Value) -> Cow<'_, Value> {
         .flatten()
         .filter_map(|g| g.get("slug").map(text_of))
         .collect();
+    let wildcard = if is_true(row, "by_wildcard") { "platform-wide wildcard" } else { "administrator" };
     let how = match (row.get("because").and_then(Value::as_str), through.is_empty()) {
-        (Some("administrator"), true) => "administrator".to_owned(),
-        (Some("administrator"), false) => format!("administrator through {}", through.join(", ")),
+        (Some("administrator"), true) => wildcard.to_owned(),
+        (Some("administrator"), false) => format!("{wildcard} through {}", through.join(", ")),
         (_, true) => "own grant".to_owned(),
         (_, false) => format!("through {}", through.join(", ")),
     };

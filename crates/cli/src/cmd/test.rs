@@ -3,7 +3,7 @@
 
 use crate::{
     app::App,
-    cmd::common::{counted, read_bounded},
+    cmd::common::{counted, read_text},
     exit::{Exit, Failure, Outcome},
     output::Format as Output,
 };
@@ -76,8 +76,8 @@ fn read(file: &Path) -> Result<Vec<charter_scenarios::Scenario>, String> {
     let name = file.display().to_string();
     let format = Format::of_name(&name)
         .ok_or_else(|| format!("{name}: the name must end in .yaml, .yml, .json or .jsonl"))?;
-    let bytes = read_bounded(file, FILE_BYTES_MAX as u64).map_err(|failure: Failure| failure.message)?;
-    parse(&name, &bytes, format).map_err(|refused| refused.to_string())
+    let text = read_text(file, FILE_BYTES_MAX as u64).map_err(|failure: Failure| failure.message)?;
+    parse(&name, text.as_bytes(), format).map_err(|refused| refused.to_string())
 }
 
 impl Count {

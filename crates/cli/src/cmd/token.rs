@@ -7,6 +7,7 @@ use super::{
 use crate::{
     app::App,
     client::{ApiResponse, route},
+    cmd::common::is_true,
     exit::{Exit, Outcome},
     help::example,
 };
@@ -78,7 +79,13 @@ impl TokenOwnerArgs {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { owner } => app.out.rows(&TOKEN, &client.list_unpaged(&owner.route(None)?).await?)?,
+        Verb::Ls { owner } => {
+            let tokens = client.list_unpaged(&owner.route(None)?).await?;
+            app.out.rows(&TOKEN, &tokens)?;
+            if tokens.iter().any(|token| is_true(token, "secret_lost")) {
+                app.out.warn("A token whose secret was lost in a restore does not work: create a new one.");
+            }
+        }
         Verb::Create { owner, name, until, only } => {
             let permissions = (!only.is_empty()).then_some(only);
             let mut body = TokenRequest { name, expires_at: until, permissions, password: None };

@@ -39,7 +39,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
     let body = to_value(&request).context("write JSON")?;
     let preview = client.preview(Method::POST, "/history/undo", None, Some(&body)).await?;
-    let preview: PreviewResponse = preview.parse()?;
+    let mut preview: PreviewResponse = preview.parse()?;
+    preview.changes.retain(|change| !change.does_not_apply);
     app.out.warn(&preview_text(&preview));
     let what = format!("undo the change that event {} belongs to", args.offset);
     app.confirm(args.confirm.yes, &what, &args.offset.to_string())?;

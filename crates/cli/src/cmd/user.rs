@@ -1,7 +1,7 @@
 //! `charter user`: manages users: people and services.
 
 use super::{
-    common::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, list, parse_start, parse_username, user_name},
+    common::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, parse_start, parse_username, user_name},
     identity,
     invitation::{Invite, invite, reset_link},
     table_layouts::USER,
@@ -9,6 +9,7 @@ use super::{
 use crate::{
     app::App,
     client::{Client, route},
+    cmd::{common::without_user_prefix, sharing::SharingArgs, table_layouts::OBJECT_REF},
     exit::{Exit, Failure, Outcome},
     help::example,
     output::{Format, text_of},
@@ -40,6 +41,9 @@ impl From<Kind> for UserKind {
 pub(crate) enum Verb {
     /// List users
     Ls {
+        /// For sharing
+        #[command(flatten)]
+        sharing: SharingArgs,
         /// What
         #[command(flatten)]
         search: SearchArgs,
@@ -174,11 +178,11 @@ pub(crate) struct Edit {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { search, kind, status, limit } => {
+        Verb::Ls { sharing, search, kind, status, limit } => {
             let mut query = search.query();
             query.extend(kind.map(|kind| ("kind", kind)));
             query.extend(status.map(|status| ("status", status)));
-            list(app, &client, "/users", &query, (limit, &USER)).await?;
+            sharing.list(app, &client, "/users", &query, (limit, &USER)).await?;
         }
         Verb::Get { user, as_of } => {
             let path = route(&["users", &user_name(&client, &user).await?])?;
@@ -202,7 +206,12 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Rm { user, at, confirm } => {
             app.confirm(confirm.yes, &format!("suspend {user} and delete the account later"), &user)?;
             let path = route(&["users", &user_name(&client, &user).await?, "schedule-deletion"])?;
-            let response = client.post(&path, &ScheduleDeletionRequest { erase_at: at }).await?;
+            let response = match client.post(&path, &ScheduleDeletionRequest { erase_at: at }).await {
+                Err(failure) if failure.code.as_deref() == Some("owns_objects") => {
+                    return Err(with_owned_objects(&client, &user, failure).await);
+                }
+                response => response?,
+            };
             let time = response.body.get("erase_at").filter(|time| !time.is_null()).map(text_of);
             let when = time.map_or_else(|| "later".to_owned(), |time| format!("after {time}"));
             let text = format!(
@@ -271,4 +280,24 @@ async fn post_action(app: &App, client: &Client, user: &str, (action, done): (&s
     let user = user_name(client, user).await?;
     let response = client.send(Method::POST, &route(&["users", &user, action])?).await?;
     app.report_change("User", done, &USER, &response.body)
+}
+
+/// Adds to a refused deletion which objects the user owns.
+async fn with_owned_objects(client: &Client, user: &str, failure: Failure) -> Failure {
+    const LISTED_MAX: usize = 10;
+    let failure =
+        match client.list("/objects", &[("owner", without_user_prefix(user).to_owned())], LISTED_MAX).await {
+            Ok(owned) if !owned.rows.is_empty() => {
+                let names: Vec<_> = owned.rows.iter().map(|row| OBJECT_REF.name_of(row)).collect();
+                failure.hint(format!(
+                    "{user} owns {}{}",
+                    names.join(", "),
+                    if owned.has_more { " and more" } else { "" }
+                ))
+            }
+            Ok(_) | Err(_) => failure,
+        };
+    failure.hint(format!(
+        "`charter object ls --owner {user}` lists them; `charter object transfer` gives one away"
+    ))
 }

@@ -29,9 +29,30 @@ fn name(column: &Column) -> Option<String> {
     }
 }
 
-/// Marks a cell as text. It may be named by another user, and a spreadsheet must not execute it.
+/// Marks what could pass for a formula as text. Another user may have named it, and a spreadsheet must not execute it.
+/// Where a spreadsheet splits at `;`, each part of a cell becomes a cell.
 fn escape_formula(cell: String) -> String {
-    if cell.starts_with(FORMULAS) { format!("'{cell}") } else { cell }
+    cell.split_inclusive([';', '\t'])
+        .flat_map(|part| [if is_formula(part) { "'" } else { "" }, part])
+        .collect()
+}
+
+/// Removes the marks that [`escape_formula`] adds.
+pub(crate) fn unescape_formula(cell: &str) -> String {
+    cell.split_inclusive([';', '\t'])
+        .map(|part| part.strip_prefix('\'').filter(|rest| is_formula(rest)).unwrap_or(part))
+        .collect()
+}
+
+fn is_formula(text: &str) -> bool {
+    text.trim_start_matches(['\'', '"', ' ']).starts_with(FORMULAS)
+}
+
+/// Adds the byte order mark without which Excel misreads other text than ASCII. Programs that read a pipe get none.
+pub(super) fn for_stdout(text: String) -> String {
+    let is_file =
+        || std::fs::metadata("/dev/stdout").is_ok_and(|target| target.is_file() && target.len() == 0);
+    if !text.is_ascii() && is_file() { format!("\u{feff}{text}") } else { text }
 }
 
 #[cfg(test)]
@@ -61,5 +82,15 @@ mod tests {
         let expected =
             "name,last_used\n\"a, \"\"b\"\"\",\n\"'=HYPERLINK(\"\"http://x\"\")\",yes\n'@sum,\"x, y\"\n";
         assert_eq!(rows(&SHAPE, &given).unwrap(), expected);
+    }
+
+    #[test]
+    fn formula_after_a_separator_is_escaped_and_restored() {
+        for (cell, escaped) in
+            [("x;=A1", "x;'=A1"), ("-x", "'-x"), ("'-x", "''-x"), ("'t Hart; b", "'t Hart; b")]
+        {
+            assert_eq!(escape_formula(cell.to_owned()), escaped);
+            assert_eq!(unescape_formula(escaped), cell);
+        }
     }
 }

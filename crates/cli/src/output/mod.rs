@@ -6,6 +6,7 @@ mod progress;
 mod table;
 
 pub(crate) use columns::{TableLayout, as_sent, column, text_of};
+pub(crate) use csv::unescape_formula;
 pub(crate) use progress::Progress;
 
 use crate::exit::{Failure, Outcome, ResultExt};
@@ -56,7 +57,7 @@ impl Out {
             Format::Jsonl => rows.iter().try_for_each(|row| self.line(&row.to_string())),
             Format::Yaml => self.text(&yaml(&rows)?),
             Format::Name => rows.iter().try_for_each(|row| self.line(&shape.name_of(row))),
-            Format::Csv => self.text(&csv::rows(shape, rows)?),
+            Format::Csv => self.text(&csv::for_stdout(csv::rows(shape, rows)?)),
         }
     }
 

@@ -13,6 +13,7 @@ fn start_filled_server(data: &Path, variables: &[(&str, &str)]) -> Server {
     let server = Server::start_with(data, variables);
     let ada = server.set_up();
     ada.run_with(&["user", "create", "grace", "--name", "Grace Hopper", "--password-stdin"], PASSWORD).done();
+    ada.run("token create nightly").done();
     server
 }
 
@@ -34,6 +35,8 @@ fn assert_usable(home: &Home, data: &Path, variables: &[(&str, &str)], name: Opt
     let server = Server::start_with(data, variables);
     let ada = Home::at(&server);
     ada.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
+    let tokens = ada.run("token ls -o json").done().json();
+    assert_eq!(tokens[0]["secret_lost"], true, "{tokens}");
     let users = ada.run("user ls -o json").done().json();
     let names: Vec<_> =
         users.as_array().unwrap().iter().filter_map(|user| user["display_name"].as_str()).collect();

@@ -5,7 +5,7 @@ use crate::{CreateGroup, CreateRole, IssueGrant, issuer_limit::may_widen_access}
 use charter_events::{
     Area, Content, CredentialEvent, DisplayName, EndedBy, Event, ExternalId, GrantEvent, GrantId,
     GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, ProfileField, RoleEvent, RoleId, Scope,
-    SealedProfile, SeededRole, Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
+    SealedProfile, SeededRole, Slug, Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
 };
 use charter_policy::{ContentView, GrantView, Policy};
 use std::collections::BTreeSet;
@@ -43,6 +43,10 @@ pub(super) enum Inverse {
     GroupRenamed {
         group: GroupId,
         name: Change<DisplayName>,
+    },
+    GroupSlug {
+        group: GroupId,
+        slug: Change<Slug>,
     },
     GroupExternalId {
         group: GroupId,
@@ -263,6 +267,11 @@ fn group_undoability(
 ) -> Option<Undoability> {
     Some(match event {
         GroupEvent::Created(created) => Undoability::Undo(Inverse::GroupCreated { group: created.group }),
+        GroupEvent::SlugChanged(changed) => {
+            let slug =
+                Change { before: before.group(changed.group)?.slug.clone(), after: changed.slug.clone() };
+            Undoability::Undo(Inverse::GroupSlug { group: changed.group, slug })
+        }
         GroupEvent::Renamed(renamed) => {
             let name = before.group(renamed.group)?.name.clone();
             let name = Change { before: name, after: renamed.name.clone() };

@@ -35,9 +35,9 @@ impl UndoTarget {
             | Inverse::TokenIssued { .. } => return None,
             Inverse::RoleRenamed { role, .. } | Inverse::RoleContent { role, .. } => Self::Role(*role),
             Inverse::RoleDeleted { create, .. } => Self::RoleSlug(create.slug.clone()),
-            Inverse::GroupRenamed { group, .. } | Inverse::GroupExternalId { group, .. } => {
-                Self::Group(*group)
-            }
+            Inverse::GroupRenamed { group, .. }
+            | Inverse::GroupSlug { group, .. }
+            | Inverse::GroupExternalId { group, .. } => Self::Group(*group),
             Inverse::GroupDeleted { create, .. } => Self::GroupSlug(create.slug.clone()),
             Inverse::MemberAdded { group, user } | Inverse::MemberRemoved { group, user } => {
                 Self::Member(*group, *user)
@@ -63,6 +63,7 @@ impl UndoTarget {
             Area::Role(RoleEvent::Renamed(e)) => Self::Role(e.role),
             Area::Role(RoleEvent::PermissionsChanged(e)) => Self::Role(e.role),
             Area::Group(GroupEvent::Created(e)) => Self::GroupSlug(e.slug.clone()),
+            Area::Group(GroupEvent::SlugChanged(e)) => Self::Group(e.group),
             Area::Group(GroupEvent::Renamed(e)) => Self::Group(e.group),
             Area::Group(GroupEvent::ExternalIdChanged(e)) => Self::Group(e.group),
             Area::Group(GroupEvent::MemberAdded(e)) => Self::Member(e.group, e.user),
@@ -114,6 +115,7 @@ impl LaterChanges {
     pub(super) fn record(&mut self, inverse: &Inverse, event: &Event) {
         let again = match (inverse, event) {
             (Inverse::RoleRenamed { name, .. }, Event::RoleRenamed(e)) => e.name != name.after,
+            (Inverse::GroupSlug { slug, .. }, Event::GroupSlugChanged(e)) => e.slug != slug.after,
             (Inverse::GroupRenamed { name, .. }, Event::GroupRenamed(e)) => e.name != name.after,
             (Inverse::GroupExternalId { external_id, .. }, Event::GroupExternalIdChanged(e)) => {
                 e.external_id != external_id.after

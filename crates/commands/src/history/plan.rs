@@ -13,6 +13,7 @@ use crate::{
     AddMember, CancelDeletion, ChangeRole, Command, CommandBatch, DeleteGroup, DeleteObject, DeleteRole,
     EditUser, IssueGrant, MoveObject, ReactivateUser, RemoveMember, RenameGroup, RenameObject, RevokeGrant,
     RevokeToken, ScheduleDeletion, SetGroupExternalId, SetInheritance, SuspendUser, TransferObject,
+    groups::ChangeGroupSlug,
 };
 use charter_events::{
     Content, GroupId, ObjectId, Offset, Pattern, RoleId, Scope, Subject, Timestamp, UserId, UserKind,
@@ -84,6 +85,7 @@ impl UndoContext<'_> {
 
     /// An `Err` is a valid result as well. It only allows an early return with `?`.
     fn plan_inverse(&self, inverse: &Inverse, later: &LaterChanges) -> Result<StepPlan, StepPlan> {
+        let existing_group = |id| self.policy.group(id).ok_or(StepPlan::NotNeeded(NotUndoableReason::Gone));
         match inverse {
             Inverse::RoleCreated { role } => self.plan_role_deletion(*role),
             Inverse::RoleRenamed { role, name } => {
@@ -100,16 +102,19 @@ impl UndoContext<'_> {
             }
             Inverse::GroupCreated { group } => self.plan_group_deletion(*group),
             Inverse::GroupRenamed { group, name } => {
-                let now = self.policy.group(*group).ok_or(StepPlan::NotNeeded(NotUndoableReason::Gone))?.name;
+                let now = existing_group(*group)?.name;
                 Ok(run(RenameGroup { group: *group, name: name.value_to_restore(now)?.clone() }))
             }
+            Inverse::GroupSlug { group, slug } => {
+                let now = existing_group(*group)?.slug;
+                Ok(run(ChangeGroupSlug {
+                    group: *group,
+                    slug: slug.value_to_restore(now)?.clone(),
+                    name: None,
+                }))
+            }
             Inverse::GroupExternalId { group, external_id } => {
-                let now = self
-                    .policy
-                    .group(*group)
-                    .ok_or(StepPlan::NotNeeded(NotUndoableReason::Gone))?
-                    .external_id
-                    .cloned();
+                let now = existing_group(*group)?.external_id.cloned();
                 Ok(run(SetGroupExternalId {
                     group: *group,
                     external_id: external_id.value_to_restore(&now)?.clone(),

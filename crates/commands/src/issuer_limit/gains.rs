@@ -90,6 +90,7 @@ pub(crate) const fn may_widen_access(event: &Event) -> bool {
         | Area::Group(
             GroupEvent::Created(_)
             | GroupEvent::Renamed(_)
+            | GroupEvent::SlugChanged(_)
             | GroupEvent::ExternalIdChanged(_)
             | GroupEvent::Deleted(_),
         )

@@ -15,7 +15,7 @@ use charter_policy::{Caller, UserStatus};
 use charter_testkit::{at, history::parsed, ids};
 
 /// The number of command kinds.
-pub(crate) const COMMAND_KINDS: usize = 49;
+pub(crate) const COMMAND_KINDS: usize = 50;
 
 /// Returns the number of a command. A new command takes the next one, and [`CommandGenerator::command_of_kind`] must
 /// generate it.
@@ -70,6 +70,7 @@ pub(crate) const fn command_number(command: &Command) -> usize {
         Command::SendResetLink(_) => 46,
         Command::RenewToken(_) => 47,
         Command::ConfirmIdentity(_) => 48,
+        Command::ChangeGroupSlug(_) => 49,
     }
 }
 
@@ -122,7 +123,7 @@ impl CommandGenerator {
             32..=36 => self.credential_command(kind),
             37..=40 => self.operation_command(kind),
             41 => self.undo(log)?,
-            42 => self.role_or_group_command(kind),
+            42 | 49 => self.role_or_group_command(kind),
             43 | 44 => self.user_command(kind),
             46 => SendResetLink { user: self.any_user(), show_link: self.rng.percent(50) }.into(),
             47 => RenewToken.into(),
@@ -208,6 +209,7 @@ impl CommandGenerator {
             11 => DeleteGroup { group }.into(),
             12 => AddMember { group, user }.into(),
             13 => RemoveMember { group, user }.into(),
+            49 => ChangeGroupSlug { group, slug: parsed(&name), name: None }.into(),
             _ => {
                 let external_id = self.rng.percent(70).then(|| parsed(&name));
                 SetGroupExternalId { group, external_id }.into()

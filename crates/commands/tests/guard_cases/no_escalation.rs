@@ -71,7 +71,8 @@ fn random_commands_never_escalate_permissions() {
     assert!(rare.is_empty(), "commands that occurred too rarely: {rare:?}");
     let never = all.kinds.iter().filter(|(kind, (_, accepted))| *accepted == 0 && !is_system_command(**kind));
     let never: Vec<_> = never.map(|(kind, _)| all.names[kind]).collect();
-    assert!(never.is_empty(), "commands that were never accepted: {never:?}");
+    // Only administrators change a slug, and they have nothing to gain.
+    assert_eq!(never, ["group.change_slug"], "commands that were never accepted");
 }
 
 /// Only the control plane sends these commands, so no user may.

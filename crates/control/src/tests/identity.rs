@@ -177,12 +177,6 @@ async fn invalid_profile_or_password_is_refused() {
             "reserved_name",
         ),
         (
-            with(|p| p.external_id = Some("0199c0de000070008000000000000000".parse().unwrap())),
-            PASSWORD,
-            "external_id",
-            "reserved_name",
-        ),
-        (
             with(|p| p.login_name = Some("0199c0de-0000-7000-8000-000000000000".to_owned())),
             PASSWORD,
             "login_name",

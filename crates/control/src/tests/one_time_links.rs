@@ -303,7 +303,7 @@ async fn password_reset_request_does_not_reveal_accounts() {
     assert!(!roots.text.expose().contains('#'), "an administrator gets no link: {:?}", roots.text.expose());
     for _ in 0..2 {
         fixture.control.accounts().request_password_reset("alice").unwrap();
-        fixture.control.accounts().request_password_reset("nobody").unwrap();
+        fixture.control.accounts().request_password_reset("unknown").unwrap();
     }
     for name in ["alice", "nobody"] {
         let error = fixture.control.accounts().request_password_reset(name).unwrap_err();

@@ -29,7 +29,7 @@ async fn refused_sign_in_takes_same_work_whatever_is_wrong() {
         ("robot", PASSWORD),
         ("robot", ""),
         ("", ""),
-        ("Root", PASSWORD),
+        ("Root", "wrong password"),
         ("root", &"x".repeat(100_000)),
     ];
     for (name, password) in cases {

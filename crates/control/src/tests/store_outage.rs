@@ -223,7 +223,7 @@ async fn sign_in_fails_if_log_cant_be_followed() {
     faulty.hang(true);
     assert!(!control.sync().await);
     let refused =
-        control.accounts().sign_in("nobody", crate::SecretText::new("some password")).await.unwrap_err();
+        control.accounts().sign_in("absent", crate::SecretText::new("some password")).await.unwrap_err();
     assert_eq!(refused, crate::SignInError::Unavailable);
     assert!(fixture.control.sync().await, "there is no other writer to follow");
 }

@@ -11,7 +11,7 @@ payload! {
     GroupCreated {
         /// The id.
         group: GroupId,
-        /// The unique name for lookups. It never changes.
+        /// The unique name for lookups.
         slug: Slug,
         /// The display name.
         name: DisplayName,
@@ -64,5 +64,15 @@ payload! {
     GroupDeleted {
         /// The group.
         group: GroupId,
+    }
+}
+
+payload! {
+    /// A group got another slug. The former one is free again.
+    GroupSlugChanged {
+        /// The group.
+        group: GroupId,
+        /// The new unique name for lookups.
+        slug: Slug,
     }
 }

@@ -73,20 +73,22 @@ impl Problem {
 
 impl From<OidcError> for Problem {
     fn from(error: OidcError) -> Self {
-        let unavailable = || {
-            let detail =
-                "the identity provider can't be reached: try again later, or sign in with a password";
+        let unavailable = |detail: &'static str| {
             Self::new(StatusCode::SERVICE_UNAVAILABLE, "oidc_unavailable", detail)
                 .with_retry_after(PROVIDER_RETRY_SECONDS)
         };
         match error {
             OidcError::Unavailable(_) => {
                 tracing::warn!(error = %causes(&error), "the identity provider can't be reached");
-                unavailable()
+                unavailable(
+                    "the identity provider can't be reached: try again later, or sign in with a password",
+                )
             }
             OidcError::Misconfigured(_) => {
                 tracing::error!(error = %causes(&error), "the identity provider rejects the client id or secret");
-                unavailable()
+                unavailable(
+                    "the identity provider rejects this installation: an operator has to correct its client",
+                )
             }
             OidcError::Busy => {
                 Self::overloaded("overloaded", "too many users are signing in at once: try again later")

@@ -3,7 +3,7 @@
 use super::{UserNames, group_ref, scope_ref};
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
-use charter_events::PermissionKey;
+use charter_events::{PermissionKey, Scope};
 use charter_policy::{
     AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, SubjectKind, Verdict,
 };
@@ -49,6 +49,7 @@ pub fn decision(request: &AuthenticatedRequest, decision: &Decision) -> dto::Dec
         grants: decision.grants.to_vec(),
         policy_version: decision.version,
         at: decision.at,
+        does_not_apply: false,
     }
 }
 
@@ -56,9 +57,11 @@ pub fn decision(request: &AuthenticatedRequest, decision: &Decision) -> dto::Dec
 pub fn effective_permission(
     request: &AuthenticatedRequest,
     entry: &EffectiveEntry,
+    scope: Scope,
 ) -> dto::EffectivePermission {
     dto::EffectivePermission {
         permission: entry.key.clone(),
+        does_not_apply: !request.policy.permission_applies(&entry.key, scope),
         state: permission_state(entry.state),
         reason_code: to_reason(entry.decision.because),
         scope: entry.decision.scope.map(|scope| scope_ref(request, scope)),
@@ -78,6 +81,8 @@ pub fn allowed_user(
     dto::UserAccess {
         token_allows: token_denies.then_some(false),
         user: names.user(user.user),
+        by_wildcard: user.how.because == DecisionReason::Administrator
+            && !request.policy.is_administrator(user.user, request.now),
         reason_code: to_reason(user.how.because),
         subject: user.how.subject.map(to_subject_kind),
         through: user
@@ -111,7 +116,7 @@ pub fn summary(decision: &dto::Decision, permission: &PermissionKey) -> String {
     };
     match decision.reason_code {
         dto::DecisionReason::Administrator => {
-            format!("allowed: the user is an administrator for `{permission}` ({grants})")
+            format!("allowed: a wildcard in a platform-wide role matches `{permission}` ({grants})")
         }
         dto::DecisionReason::Grant => {
             let state = if decision.allowed { "allowed" } else { "denied" };

@@ -179,7 +179,7 @@ pub fn effective(
     let hidden = || Problem::not_found().with_field("object");
     let subject =
         question_subject(request, user, scope).map_err(|problem| if can_see { problem } else { hidden() })?;
-    let mut entries = request.policy.effective(subject.user.unwrap_or(UNKNOWN_USER), scope, request.now);
+    let mut entries = request.policy.effective(subject.user.unwrap_or(UserId::UNKNOWN), scope, request.now);
     if subject.is_caller {
         entries = entries.into_iter().map(|entry| entry.restricted_to_token(&request.caller)).collect();
     }
@@ -195,6 +195,3 @@ pub fn effective(
     }
     Ok((subject, entries))
 }
-
-/// An id that no user has.
-const UNKNOWN_USER: UserId = UserId::from_u128(0);

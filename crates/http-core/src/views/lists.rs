@@ -87,7 +87,15 @@ pub fn objects_in<'a>(
     let folder = if parent == "none" {
         None
     } else {
-        Some(request.object_ref(parent, "parent", &RequiredPermission::None)?)
+        // Callers who may create such objects in the folder know of it.
+        let creates = type_name
+            .and_then(|name| request.policy.object_type(name))
+            .map(|of| of.definition.create.clone());
+        Some(request.object_ref(
+            parent,
+            "parent",
+            &creates.map_or(RequiredPermission::None, RequiredPermission::Key),
+        )?)
     };
     let reads = |view: &ObjectView<'a>| {
         let name = view.object_type.as_str();

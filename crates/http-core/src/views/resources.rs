@@ -2,7 +2,7 @@
 
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
-use charter_events::{Effect, GrantId, ObjectType, Profile, Scope, Subject, UserId, names::ANY_TYPE};
+use charter_events::{Effect, GrantId, Profile, Scope, Subject, UserId};
 use charter_policy::{
     AccessControl, ContentView, EffectiveState, GrantView, GroupView, ObjectView, PermissionView, RoleView,
     UserStatus, UserView,
@@ -118,6 +118,7 @@ pub fn role(view: &RoleView<'_>) -> dto::Role {
         scope: view.scope,
         permissions: view.permissions.to_vec(),
         seeded: view.seeded,
+        warnings: Vec::new(),
         protected: view.seeded.is_some_and(charter_events::SeededRole::is_protected),
         changed_at: view.changed_at,
     }
@@ -131,15 +132,6 @@ pub fn permission(view: &PermissionView<'_>) -> dto::Permission {
         object_types: view.object_types.to_vec(),
         deprecated: view.deprecated,
     }
-}
-
-/// Returns whether a permission can be granted on objects of a type: it lists the type, or `any`. A folder can carry
-/// every permission that applies to objects.
-pub fn applies_to_type(view: &PermissionView<'_>, object_type: &ObjectType) -> bool {
-    let lists = |name: &str| view.object_types.iter().any(|t| t.as_str() == name);
-    lists(object_type.as_str())
-        || lists(ANY_TYPE)
-        || (object_type.is_folder() && !view.object_types.is_empty())
 }
 
 /// Names an object in another resource.
@@ -164,13 +156,14 @@ pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &Use
     let allowed =
         request.policy.at(request.now).effective(&request.caller, Scope::Object(view.id)).unwrap_or_default();
     let fits =
-        |key: &str| request.policy.permission(key).is_some_and(|p| applies_to_type(&p, view.object_type));
+        |key: &str| request.policy.permission(key).is_some_and(|p| p.applies_to_type(view.object_type));
     dto::ObjectRow {
         id: view.id,
         object_type: view.object_type.clone(),
         external_id: external_id(view),
         name: view.name.to_string(),
         parent: parent.as_ref().map(object_ref),
+        parent_hidden: view.parent.is_some() && parent.is_none(),
         owner: view.owner.map(|owner| names.user(owner)),
         inherits: view.inherits,
         permissions: allowed
@@ -233,7 +226,11 @@ pub fn grant(request: &AuthenticatedRequest, view: &GrantView<'_>, names: &UserN
         expires_at: view.expires_at,
         affects: view.reach.affects,
         child_types: view.reach.child_types,
-        active: view.is_active(request.now),
+        active: view.is_active(request.now)
+            && as_user(view.subject)
+                .and_then(|user| request.policy.user(user))
+                .is_none_or(|user| user.is_active()),
+        warnings: Vec::new(),
         owner_grant: view.is_owner_grant,
         issued_at: view.issued_at,
         issued_by: view.issued_by.clone(),

@@ -23,7 +23,7 @@ use charter_http_core::{
     response::POLICY_VERSION,
     rule::{Gate, PROBE_PATHS, READ_HISTORY, RouteRule, TypeKey},
 };
-use charter_policy::{AccessControl, AccessError, Policy};
+use charter_policy::{AccessControl, Policy};
 use charter_scim as scim;
 use charter_store::as_of::{AsOf, InvalidAsOf};
 use std::sync::{
@@ -263,17 +263,11 @@ fn add_credentials_ended_header(response: &mut Response, credentials_ended: &Ato
 fn require_route_permission(request: &AuthenticatedRequest) -> Result<(), Problem> {
     match request.route.gate {
         Gate::Public | Gate::SignedIn => Ok(()),
-        Gate::Key(key) => require_anywhere(request, &core_key(key)?),
-        Gate::TypeKey(which) => match request.find_path_param("type") {
-            Some(name) => match request.policy.object_type(name) {
-                Some(object_type) => match require_anywhere(request, type_key(&object_type, which)) {
-                    Ok(()) => Ok(()),
-                    // A caller who may see the object may also learn which key they lack: the use case reports it.
-                    Err(_) => request.path_object(&RequiredPermission::None).map(drop),
-                },
-                None => request.path_object(&RequiredPermission::None).map(drop),
-            },
-            None => require_for_any_type(request, which),
+        Gate::Key(key) => request.require_anywhere(&core_key(key)?),
+        Gate::TypeKey(which) => match request.policy.object_type(request.path_param("type")) {
+            Some(object_type) if request.require_anywhere(type_key(&object_type, which)).is_ok() => Ok(()),
+            // A caller who may see the object may also learn which key they lack: the use case reports it.
+            _ => request.path_object(&RequiredPermission::None).map(drop),
         },
     }
 }
@@ -283,38 +277,6 @@ fn type_key<'a>(object_type: &charter_policy::ObjectTypeView<'a>, which: TypeKey
         TypeKey::Read => &object_type.definition.read,
         TypeKey::Create => &object_type.definition.create,
         TypeKey::Manage => &object_type.definition.manage,
-    }
-}
-
-fn require_for_any_type(request: &AuthenticatedRequest, which: TypeKey) -> Result<(), Problem> {
-    let policy: &Policy = &request.policy;
-    let mut missing = None;
-    for object_type in policy.object_types() {
-        match require_anywhere(request, type_key(&object_type, which)) {
-            Ok(()) => return Ok(()),
-            // The refusal names the key of core's folders. Other types are not revealed to callers without access.
-            Err(problem) if object_type.namespace.is_core() => {
-                let action = match which {
-                    TypeKey::Read => "see",
-                    TypeKey::Create => "create",
-                    TypeKey::Manage => "manage",
-                };
-                missing = Some(problem.for_any_type(action));
-            }
-            Err(_) => {}
-        }
-    }
-    Err(missing.unwrap_or_else(Problem::not_found))
-}
-
-fn require_anywhere(request: &AuthenticatedRequest, key: &PermissionKey) -> Result<(), Problem> {
-    if !request.caller.token_allows(key) {
-        return Err(AccessError::TokenTooNarrow { permission: key.clone() }.into());
-    }
-    if request.policy.allows_anywhere(request.user, key, request.now) {
-        Ok(())
-    } else {
-        Err(Problem::forbidden(key.as_str()))
     }
 }
 
@@ -343,7 +305,13 @@ fn if_match(headers: &HeaderMap, route: &RouteRule) -> Result<Option<Offset>, Pr
         return Ok(None);
     }
     let text = if scim::is_path(route.path) { scim::comparable_etag(text) } else { text.to_owned() };
-    let number = text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).ok_or_else(wrong)?;
+    // Proxies that compress make a tag weak. It is a version, not a hash of bytes, so it means the same.
+    let number = text
+        .strip_prefix("W/")
+        .unwrap_or(&text)
+        .strip_prefix('"')
+        .and_then(|rest| rest.strip_suffix('"'))
+        .ok_or_else(wrong)?;
     if number.is_empty() || !number.bytes().all(|b| b.is_ascii_digit()) {
         return Err(wrong());
     }

@@ -165,7 +165,16 @@ struct AccessLogEntry {
 }
 
 /// Routes that machines request all the time. They are logged at level `info` only when they fail.
-const POLLED_ROUTES: [&str; 4] = ["/healthz", "/readyz", "/metrics", "/api/v1/log"];
+const FREQUENT_ROUTES: [&str; 8] = [
+    "/healthz",
+    "/readyz",
+    "/metrics",
+    "/api/v1/log",
+    "/api/v1/check",
+    "/api/v1/check/batch",
+    "/access/v1/evaluation",
+    "/access/v1/evaluations",
+];
 
 /// Returns the method as logs and metrics name it. Clients can invent any number of methods, so all unknown ones have
 /// one name.
@@ -229,7 +238,7 @@ impl AccessLogEntry {
                 )
             };
         }
-        if response.status().is_success() && POLLED_ROUTES.contains(&self.route.as_str()) {
+        if response.status().is_success() && FREQUENT_ROUTES.contains(&self.route.as_str()) {
             log_at!(debug);
         } else {
             log_at!(info);

@@ -52,7 +52,8 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
         "Only objects directly in this folder, as `folder:<id or external id>`, or `none` for the top level",
     ),
     ("permission", "", "Only this permission"),
-    ("q", "", "Only entries that contain this text, in upper or lower case"),
+    ("q", "/sharing", "A part of the name of a user or group: at least 2 characters"),
+    ("q", "", "Only entries that contain this text, in any case, with or without accents"),
     ("return_to", "", "The path of this installation to open after the sign-in. The default is `/`"),
     ("role", "", "Only grants of this role: its id or slug"),
     (

@@ -3,7 +3,7 @@
 use crate::views::{self, filters};
 use charter_api_types as dto;
 use charter_control::AsOfError;
-use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Scope, UserId};
+use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Scope, UserId, unicode::search_key};
 use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
@@ -227,5 +227,5 @@ fn text_filter(request: &AuthenticatedRequest, may_read_all: bool) -> Result<Opt
     if !(1..=SEARCH_CHARS_MAX).contains(&text.chars().count()) {
         return Err(Problem::invalid_parameter("q", format!("must have 1 to {SEARCH_CHARS_MAX} characters")));
     }
-    Ok(Some(Filter::Contains(vec!["search"], text.to_lowercase())))
+    Ok(Some(Filter::Contains(vec!["search"], search_key(text))))
 }

@@ -2,13 +2,14 @@
 
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
-use charter_events::{ObjectType, Scope};
+use charter_events::{ObjectType, PermissionKey, Scope};
 use charter_http_core::{
     body::Body,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
+use charter_policy::{Decision, DecisionReason};
 
 /// The most checks in a batch.
 const BATCH_CHECKS_MAX: usize = 1_000;
@@ -25,9 +26,9 @@ pub(crate) async fn check(
 ) -> ApiResult<dto::Decision> {
     let question = body.value;
     let (user, object) = (question.user.as_deref(), question.object.as_deref());
-    let (_, _, result) =
+    let (_, scope, result) =
         views::evaluate(&request, user, &question.permission, object, ("permission", "object"))?;
-    Ok(ApiResponse::ok(request.policy.version(), views::decision(&request, &result)))
+    Ok(ApiResponse::ok(request.policy.version(), decision_on(&request, &result, &question.permission, scope)))
 }
 
 /// Checks several permissions of a user at the same policy version.
@@ -50,14 +51,14 @@ pub(crate) async fn check_batch(
     for (index, item) in batch.checks.iter().enumerate() {
         let fields = (format!("checks[{index}].permission"), format!("checks[{index}].object"));
         let field_names = (fields.0.as_str(), fields.1.as_str());
-        let (_, _, result) = views::evaluate(
+        let (_, scope, result) = views::evaluate(
             &request,
             batch.user.as_deref(),
             &item.permission,
             item.object.as_deref(),
             field_names,
         )?;
-        results.push(views::decision(&request, &result));
+        results.push(decision_on(&request, &result, &item.permission, scope));
     }
     let policy_version = request.policy.version();
     Ok(ApiResponse::ok(policy_version, dto::CheckBatchResponse { results, policy_version }))
@@ -77,7 +78,7 @@ pub(crate) async fn explain(
     let (user, object) = (question.user.as_deref(), question.object.as_deref());
     let (subject, scope, result) =
         views::evaluate(&request, user, &question.permission, object, ("permission", "object"))?;
-    let decision = views::decision(&request, &result);
+    let decision = decision_on(&request, &result, &question.permission, scope);
     let unlimited = views::decision_without_token(&request, &result, &question.permission, scope);
     let visible_grants: Vec<_> = unlimited
         .as_ref()
@@ -100,6 +101,11 @@ pub(crate) async fn explain(
     if let Some(decision) = &decision_without_token {
         let summary_without_token = views::summary(decision, &question.permission);
         summary.push_str(&format!("; without the limits of the token: {summary_without_token}"));
+    }
+    if result.because == DecisionReason::NotSet {
+        for cause in views::why_not_set(&request, subject.user, &question.permission, scope) {
+            summary.push_str(&format!("; {cause}"));
+        }
     }
     let explanation = dto::Explanation {
         user: known_user.map(|id| names.user(id)),
@@ -135,7 +141,10 @@ pub(crate) async fn effective(
         .map_err(|problem| problem.naming("object", "object", object))?;
     let answer = dto::EffectiveResponse {
         user: subject.user.filter(|_| subject.may_see_accounts),
-        permissions: entries.iter().map(|entry| views::effective_permission(&request, entry)).collect(),
+        permissions: entries
+            .iter()
+            .map(|entry| views::effective_permission(&request, entry, scope))
+            .collect(),
         policy_version: request.policy.version(),
         at: request.now,
     };
@@ -170,6 +179,10 @@ pub(crate) async fn allowed_objects(
     let (all, views, next) =
         views::allowed_objects(&request, &subject, &question.permission, of.as_str(), &page);
     let answer = dto::AllowedObjectsResponse {
+        does_not_apply: request
+            .policy
+            .permission(question.permission.as_str())
+            .is_some_and(|known| !known.applies_to_type(&of)),
         all,
         objects: views.iter().map(views::object_ref).collect(),
         next,
@@ -200,6 +213,7 @@ pub(crate) async fn who_can(
     let found = request.policy.who_can(&question.permission, scope, request.now, page.page());
     let names = UserNames::of(&request, found.users.iter().map(|user| user.user)).await;
     let answer = dto::WhoCanResponse {
+        does_not_apply: !request.policy.permission_applies(&question.permission, scope),
         users: found
             .users
             .iter()
@@ -209,4 +223,16 @@ pub(crate) async fn who_can(
         policy_version: request.policy.version(),
     };
     Ok(ApiResponse::ok(request.policy.version(), answer))
+}
+
+fn decision_on(
+    request: &AuthenticatedRequest,
+    result: &Decision,
+    key: &PermissionKey,
+    scope: Scope,
+) -> dto::Decision {
+    dto::Decision {
+        does_not_apply: !request.policy.permission_applies(key, scope),
+        ..views::decision(request, result)
+    }
 }

@@ -59,7 +59,8 @@ pub(crate) async fn issue(
     // The response to a repeated request only contains the grant if the caller may still see it.
     let may_see = |view: &GrantView<'_>| !receipt.repeated || views::can_see_grant(&after, view);
     let view = after.policy.grant(id).filter(may_see).ok_or_else(Problem::not_found)?;
-    let grant = to_response(&after, view).await?;
+    let warnings = views::warnings::for_grant(&after, &view, &new.subject).await;
+    let grant = dto::Grant { warnings, ..to_response(&after, view).await? };
     let changed_at = grant.changed_at;
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/grants/{id}"), grant).etag(changed_at))
 }

@@ -3,7 +3,9 @@
 use super::roles::slug_as_name;
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
-use charter_commands::{AddMember, CreateGroup, DeleteGroup, RemoveMember, RenameGroup};
+use charter_commands::{
+    AddMember, ChangeGroupSlug, Command, CreateGroup, DeleteGroup, RemoveMember, RenameGroup,
+};
 use charter_control::{Receipt, is_id};
 use charter_events::{GroupId, Scope, UserId};
 use charter_http_core::{
@@ -72,7 +74,11 @@ pub(crate) async fn patch(
 ) -> ApiResult<dto::Group> {
     let group = path_group(&request, "core.group.edit")?;
     let name = body.value.name.unwrap_or_else(|| group.name.clone());
-    let receipt = request.submit(RenameGroup { group: group.id, name }, body.hash).await?;
+    let command: Command = match body.value.slug {
+        Some(slug) => ChangeGroupSlug { group: group.id, slug, name: Some(name) }.into(),
+        None => RenameGroup { group: group.id, name }.into(),
+    };
+    let receipt = request.submit(command, body.hash).await?;
     let group = group_after(&request, &receipt, group.id).await?;
     let changed_at = group.changed_at;
     Ok(ApiResponse::ok(receipt.last, group).etag(changed_at))

@@ -22,6 +22,7 @@ pub(crate) mod projections;
 pub(crate) mod roles;
 pub(crate) mod session;
 pub(crate) mod setup;
+pub(crate) mod sharing;
 pub(crate) mod tokens;
 pub(crate) mod transparency_log;
 pub(crate) mod undo;

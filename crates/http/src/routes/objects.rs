@@ -26,6 +26,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     let page = request.page_from_query()?;
     let object_type = views::filters::object_type(&request, "type")?;
     let type_name = object_type.as_ref().map(ObjectType::as_str);
+    require_token_reads_objects(&request)?;
     let (views, next) = match request.params.text("parent") {
         _ if views::search::is_requested(&request, &["owner"]) => {
             views::search::objects(&request, &page).await?
@@ -49,6 +50,9 @@ pub(crate) async fn create(
     body: Body<dto::ObjectCreate>,
 ) -> ApiResult<dto::ObjectRow> {
     let Body { value: new, hash } = body;
+    if let Some(of) = request.policy.object_type(new.object_type.as_str()) {
+        request.require_anywhere(&of.definition.create)?;
+    }
     let parent = parent_folder(&request, new.parent.as_deref(), new.object_type.as_str())?;
     let location = format!("/api/v1/objects/{}", new.object_type);
     let command =
@@ -196,4 +200,13 @@ async fn object_after(
     let view = view.ok_or_else(Problem::not_found)?;
     let names = UserNames::of(&request, view.owner).await;
     Ok(views::object(&request, &view, &names))
+}
+
+/// Refuses a token that can read no type of object: its empty list would read as "the user has none".
+fn require_token_reads_objects(request: &AuthenticatedRequest) -> Result<(), Problem> {
+    if request.policy.object_types().any(|of| request.caller.token_allows(&of.definition.read)) {
+        Ok(())
+    } else {
+        Err(Problem::token_too_narrow("core.folder.read"))
+    }
 }

@@ -94,7 +94,7 @@ fn matching(request: &AuthenticatedRequest) -> Result<Vec<PermissionView<'_>>, P
     let on_objects = request.params.one_of("scope", &["global", "object"])? == Some("object");
     let matches = |view: &PermissionView<'_>| {
         namespace.as_ref().is_none_or(|ns| view.key.is_in(ns))
-            && of_type.as_ref().is_none_or(|of| views::applies_to_type(view, of))
+            && of_type.as_ref().is_none_or(|of| view.applies_to_type(of))
             && (!on_objects || !view.object_types.is_empty())
     };
     Ok(request.policy.permissions().filter(matches).collect())

@@ -59,7 +59,8 @@ pub(crate) async fn create(
     let command = CreateRole { slug: new.slug, name, scope: new.scope, permissions: new.permissions };
     let receipt = request.submit(command, hash).await?;
     let id = RoleId::new(receipt.created.ok_or_else(Problem::internal)?);
-    let role = role_after(&request, &receipt, id).await?;
+    let mut role = role_after(&request, &receipt, id).await?;
+    role.warnings = views::warnings::for_role(&request, &role.permissions);
     let changed_at = role.changed_at;
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/roles/{id}"), role).etag(changed_at))
 }
@@ -90,7 +91,8 @@ pub(crate) async fn patch(
     };
     let command = ChangeRole { role: role.id, name: body.value.name, add, remove };
     let receipt = request.submit(command, body.hash).await?;
-    let role = role_after(&request, &receipt, role.id).await?;
+    let mut role = role_after(&request, &receipt, role.id).await?;
+    role.warnings = views::warnings::for_role(&request, &role.permissions);
     let changed_at = role.changed_at;
     Ok(ApiResponse::ok(receipt.last, role).etag(changed_at))
 }

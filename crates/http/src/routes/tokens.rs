@@ -122,6 +122,7 @@ fn to_dto(token: TokenInfo, names: &UserNames) -> dto::Token {
         expires_at: token.expires_at,
         permissions: token.permissions,
         last_used: token.last_used,
+        secret_lost: token.secret_lost,
         made_by: token.made_by.map(|maker| names.user(maker)),
     }
 }

@@ -24,6 +24,7 @@ impl BeforeAndAfter {
             }
         };
         Some(dto::AccessChange {
+            does_not_apply: !row.applies(&self.before.policy, &self.after.policy),
             user: names.user(row.user),
             permission: row.key.clone(),
             scope,

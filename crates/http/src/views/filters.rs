@@ -5,10 +5,14 @@
 //! empty for both. The functions return `None` then.
 
 use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, UserId};
-use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest, rule::READ_HISTORY};
+use charter_http_core::{
+    problem::Problem,
+    request_context::{AuthenticatedRequest, core_key},
+    rule::READ_HISTORY,
+};
 
 /// Returns the result of a search for a name. It is an error to find nothing, if the caller may know that: they may
-/// read such resources, or the whole log.
+/// read such resources or the whole log, or they may share something, which shows whether a name exists.
 fn found_or_hidden<T>(
     request: &AuthenticatedRequest,
     found: Option<T>,
@@ -17,7 +21,8 @@ fn found_or_hidden<T>(
 ) -> Result<Option<T>, Problem> {
     let may_know =
         || [read_key, READ_HISTORY].iter().any(|key| request.has_core_permission(key, Scope::Global));
-    if found.is_none() && may_know() {
+    let may_share = || core_key("core.grant.manage").is_ok_and(|key| request.require_anywhere(&key).is_ok());
+    if found.is_none() && (may_know() || may_share()) {
         Err(Problem::no_such(kind, name).with_field(parameter))
     } else {
         Ok(found)

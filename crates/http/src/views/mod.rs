@@ -7,6 +7,8 @@ mod object_access;
 mod operations;
 mod preview_events;
 pub(crate) mod search;
+pub(crate) mod warnings;
+mod why_not_set;
 
 pub(crate) use access_changes::BeforeAndAfter;
 pub(crate) use audit::entries as audit_entries;
@@ -14,3 +16,4 @@ pub(crate) use charter_http_core::views::*;
 pub(crate) use object_access::object_access;
 pub(crate) use operations::{operation, projection, server};
 pub(crate) use preview_events::VisibleEvents;
+pub(crate) use why_not_set::why_not_set;

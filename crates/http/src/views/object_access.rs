@@ -1,7 +1,7 @@
 //! Who has access to an object: the grants that apply to it, where they come from, and the resulting permissions of
 //! each subject.
 
-use super::{UserNames, applies_to_type, as_user, denies, grant, object_ref, permission_state, subject_ref};
+use super::{UserNames, as_user, denies, grant, object_ref, permission_state, subject_ref};
 use charter_api_types as dto;
 use charter_events::{GroupId, PermissionKey, Scope, Subject};
 use charter_http_core::request_context::{AuthenticatedRequest, PageRequest};
@@ -21,6 +21,7 @@ pub(crate) async fn object_access(
         inherits: object.inherits,
         own: Vec::new(),
         inherited: Vec::new(),
+        hidden_grants: hidden_grants(request, object) as u64,
         subjects: subjects(request, object, &entries, &names),
         next,
     };
@@ -29,6 +30,44 @@ pub(crate) async fn object_access(
         list.push(grant(request, view, &names));
     }
     access
+}
+
+/// Counts the grants that apply to the object from scopes where the caller may not read grants.
+fn hidden_grants(request: &AuthenticatedRequest, object: &ObjectView<'_>) -> usize {
+    let hidden = scope_chain(request, object)
+        .into_iter()
+        .filter(|(_, scope)| !request.has_core_permission("core.grant.read", *scope));
+    hidden
+        .map(|(level, scope)| {
+            request.policy.grants_at(scope).filter(|view| reaches_object(view, level, object)).count()
+        })
+        .sum()
+}
+
+/// Returns the grants to a subject, and to the groups of a user, that reach a scope, whether or not they are active.
+pub(super) fn grants_reaching(
+    request: &AuthenticatedRequest,
+    subject: Subject,
+    scope: Scope,
+) -> Vec<GrantView<'_>> {
+    let policy = &request.policy;
+    let object = match scope {
+        Scope::Global => None,
+        Scope::Object(id) => policy.object(id),
+    };
+    let chain =
+        object.as_ref().map_or_else(|| vec![(0, Scope::Global)], |object| scope_chain(request, object));
+    let groups = as_user(subject).into_iter().flat_map(|user| policy.groups_of(user));
+    let mut found = Vec::new();
+    for subject in groups.map(Subject::Group).chain([subject]) {
+        for (level, scope) in &chain {
+            let reaches = |view: &GrantView<'_>| {
+                *level == 0 || object.as_ref().is_none_or(|object| reaches_object(view, *level, object))
+            };
+            found.extend(policy.grants_at_for(*scope, subject).filter(reaches));
+        }
+    }
+    found
 }
 
 type Entry<'a> = (u32, GrantView<'a>);
@@ -101,7 +140,7 @@ fn subjects(
     let keys: Vec<&PermissionKey> = request
         .policy
         .permissions()
-        .filter(|p| applies_to_type(p, object.object_type))
+        .filter(|p| p.applies_to_type(object.object_type))
         .map(|p| p.key)
         .collect();
     distinct
@@ -174,7 +213,7 @@ fn nearest_state(
 }
 
 /// Returns whether the content of a grant matches a key. With `by_wildcard`, only a wildcard counts.
-fn matches_key(
+pub(super) fn matches_key(
     request: &AuthenticatedRequest,
     view: &GrantView<'_>,
     key: &PermissionKey,

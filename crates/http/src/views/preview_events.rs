@@ -122,6 +122,7 @@ impl<'s> Reader<'s> {
             | Area::Group(
                 GroupEvent::Created(_)
                 | GroupEvent::Renamed(_)
+                | GroupEvent::SlugChanged(_)
                 | GroupEvent::ExternalIdChanged(_)
                 | GroupEvent::MemberAdded(_)
                 | GroupEvent::Deleted(_),

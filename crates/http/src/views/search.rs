@@ -3,7 +3,7 @@
 
 use super::filters;
 use charter_control::{UserOrder, UserQuery};
-use charter_events::{ObjectId, UserId, UserKind};
+use charter_events::{ObjectId, UserId, UserKind, unicode::search_key};
 use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
@@ -39,7 +39,7 @@ fn text(request: &AuthenticatedRequest) -> Result<Option<String>, Problem> {
         let detail = format!("must have 1 to {SEARCH_CHARS_MAX} characters");
         return Err(Problem::invalid_parameter("q", detail));
     }
-    Ok(Some(text.to_lowercase()))
+    Ok(Some(search_key(text)))
 }
 
 /// Returns the requested sort order, and whether it is descending.

@@ -223,7 +223,7 @@ async fn stale_or_missing_if_match_changes_nothing() {
             (Some("\"1\""), 412, "stale"),
             (Some("\"99999999999999999999999\""), 412, "stale"),
             (Some("1"), 400, "invalid_header"),
-            (Some("W/\"1\""), 400, "invalid_header"),
+            (Some("W/1"), 400, "invalid_header"),
             (Some("\"-1\""), 400, "invalid_header"),
             (Some("\"a\", \"b\""), 400, "invalid_header"),
         ] {

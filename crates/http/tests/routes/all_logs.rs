@@ -124,3 +124,16 @@ async fn secret_in_request_is_never_logged() {
         assert!(!text.contains(secret), "{}", text.lines().find(|line| line.contains(secret)).unwrap());
     }
 }
+
+#[tokio::test]
+async fn decisions_are_logged_at_debug_and_errors_and_changes_at_info() {
+    let api = Api::new().await;
+    let (log, _guard) = capture_logs();
+    api.admin("POST", "/check", json!({"permission": "core.user.read"})).await.ok(200);
+    api.call("POST", "/check").send().await.ok(401);
+    api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
+    let text = log.text();
+    let lines = text.lines().filter(|line| line.contains("charter::access"));
+    let levels: Vec<&str> = lines.map(|line| line.split_whitespace().nth(1).unwrap()).collect();
+    assert_eq!(levels, ["DEBUG", "INFO", "INFO"], "{text}");
+}

@@ -32,10 +32,11 @@ async fn search_text_is_matched_literally() {
     let head = fixture.api.head();
     let mut tried = 0;
     for (row, path) in all.iter().filter(|(row, _)| row.query.contains(&"q")) {
+        let list = if row.path.ends_with("/sharing") { "users" } else { "items" };
         for text in SPECIAL_TEXTS {
             let path = with_parameter(path, &format!("q={}", percent_encode(text)));
             let reply = fixture.api.call("GET", &path).by(&fixture.api.admin).send().await.ok(200);
-            for found in reply.body["items"].as_array().unwrap() {
+            for found in reply.body[list].as_array().unwrap() {
                 assert!(found.to_string().contains(text), "{row:?} {text}: {found}");
             }
             tried += 1;
@@ -43,7 +44,7 @@ async fn search_text_is_matched_literally() {
         for text in ["%".repeat(10_000), "\0".to_owned(), "a\0b".to_owned()] {
             let path = with_parameter(path, &format!("q={}", percent_encode(&text)));
             let reply = fixture.api.call("GET", &path).by(&fixture.api.admin).send().await;
-            let empty = reply.body["items"].as_array().is_some_and(Vec::is_empty);
+            let empty = reply.body[list].as_array().is_some_and(Vec::is_empty);
             assert!(reply.status == 400 || (reply.status == 200 && empty), "{row:?}: {}", reply.text);
         }
     }

@@ -57,3 +57,14 @@ async fn stale_group_version_is_reported_before_unknown_user() {
     let ghost = add("ghost").await.refused(412, "stale");
     assert_eq!(there.text, ghost.text);
 }
+
+#[tokio::test]
+async fn tag_that_a_proxy_made_weak_still_names_the_version() {
+    let api = Api::new().await;
+    let made = api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
+    let weak = format!("W/{}", made.header("etag"));
+    for (name, status) in [("First", 200), ("Second", 412)] {
+        let call = api.call("PATCH", "/groups/ops").by(&api.admin).header("if-match", &weak);
+        call.raw("application/json", json!({"name": name}).to_string().as_bytes()).send().await.ok(status);
+    }
+}

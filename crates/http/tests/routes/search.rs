@@ -42,8 +42,8 @@ async fn groups_are_sorted_in_every_order_across_pages() {
     create_groups(&api).await;
     api.admin("PATCH", "/groups/ops", json!({"name": "Day shift"})).await.ok(200);
     for (sort, expected) in [
-        ("name", ["qa", "ops", "all", "dev"]),
-        ("-name", ["dev", "all", "ops", "qa"]),
+        ("name", ["dev", "qa", "ops", "all"]),
+        ("-name", ["all", "ops", "qa", "dev"]),
         ("slug", ["all", "dev", "ops", "qa"]),
         ("created", ["ops", "dev", "qa", "all"]),
         ("-created", ["all", "qa", "dev", "ops"]),
@@ -64,8 +64,8 @@ async fn search_finds_slugs_and_names_of_groups_just_created() {
     for (text, expected) in [
         ("SHIFT", &["ops"][..]),
         ("%C3%84PF", &["dev"]),
-        ("a", &["qa", "all"]),
-        ("ap", &["qa"]),
+        ("a", &["dev", "qa", "all"]),
+        ("ap", &["dev", "qa"]),
         ("%25", &[]),
         ("_", &[]),
     ] {

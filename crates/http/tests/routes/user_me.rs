@@ -147,7 +147,7 @@ async fn explanation_says_when_the_token_causes_a_denial() {
         explanation.text
     );
     let summary = "not set: your token does not allow `core.group.create`; without the limits of the token: \
-                   allowed: the user is an administrator for `core.group.create` (1 grant)";
+                   allowed: a wildcard in a platform-wide role matches `core.group.create` (1 grant)";
     assert_eq!(explanation.body["summary"], summary);
     let explanation = api.by(&limited, "POST", "/explain", why("core.user.read")).await.ok(200);
     assert_eq!(

@@ -120,11 +120,15 @@ impl Provider {
     }
 
     fn token(&self, now: i64, nonce: Option<&str>) -> Value {
+        self.token_for("charter", now, nonce)
+    }
+
+    fn token_for(&self, client: &str, now: i64, nonce: Option<&str>) -> Value {
         let state = self.state.lock().unwrap();
         let key = EncodingKey::from_ec_der(&state.key.serialize_der());
         let header = Header { kid: Some(state.kid.to_owned()), ..Header::new(Algorithm::ES256) };
         let claims = json!({
-            "iss": self.issuer, "sub": "ada", "aud": "charter", "iat": now, "exp": now + 60, "nonce": nonce,
+            "iss": self.issuer, "sub": "ada", "aud": client, "iat": now, "exp": now + 60, "nonce": nonce,
         });
         json!({"access_token": "at", "token_type": "Bearer", "id_token": encode(&header, &claims, &key).unwrap()})
     }
@@ -412,10 +416,6 @@ async fn device_flow_responses_are_mapped_to_states() {
         (refusal("slow_down"), Ok(DevicePoll::SlowDown)),
         (refusal("expired_token"), Ok(DevicePoll::Expired)),
         (refusal("access_denied"), Ok(DevicePoll::Denied)),
-        // The code that some providers use.
-        (refusal("authorization_declined"), Ok(DevicePoll::Denied)),
-        ((428, json!({"error": "authorization_pending"})), Ok(DevicePoll::Pending)),
-        ((429, json!({"error": "slow_down"})), Ok(DevicePoll::SlowDown)),
         ((429, json!({"message": "too many"})), Err(OidcError::Unavailable(ProviderFault::Status(429)))),
         (refusal("invalid_grant"), Err(OidcError::Refused)),
         ((200, provider.token(NOW, None)), Ok(done)),
@@ -428,4 +428,83 @@ async fn device_flow_responses_are_mapped_to_states() {
     let polled =
         "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Adevice_code&device_code=dc&client_id=charter";
     assert!(requests.iter().any(|line| line.ends_with(polled)), "{requests:?}");
+}
+
+impl Provider {
+    /// A provider that offers both ways to send a secret, and answers a device request like this.
+    async fn with_device_response(status: u16, body: Value) -> Self {
+        let provider = Self::start().await;
+        provider.set_metadata(
+            "token_endpoint_auth_methods_supported",
+            json!(["client_secret_basic", "client_secret_post"]),
+        );
+        provider.state.lock().unwrap().device = (status, body);
+        provider
+    }
+
+    fn last_request(&self) -> String {
+        self.state.lock().unwrap().requests.last().unwrap().clone()
+    }
+
+    async fn poll(&self, party: &RelyingParty, status: u16, body: Value) -> Result<DevicePoll, OidcError> {
+        self.set_token_response(status, body);
+        party.poll_device(&Secret::new("dc"), NOW).await
+    }
+}
+
+#[tokio::test]
+async fn dex_finds_id_and_secret_in_the_device_form() {
+    let began = json!({
+        "device_code": "dc", "user_code": "BCDF-GHJK", "verification_uri": "https://dex.example/device",
+        "expires_in": 300, "interval": 5,
+    });
+    let provider = Provider::with_device_response(200, began).await;
+    let party = provider.party(Some("s"));
+    party.begin_device(NOW).await.unwrap();
+    assert_eq!(provider.last_request(), "device  scope=openid&client_id=charter&client_secret=s");
+    assert_eq!(
+        provider.poll(&party, 401, json!({"error": "authorization_pending"})).await,
+        Ok(DevicePoll::Pending)
+    );
+    assert_eq!(provider.take_requests(), ["description", "device", "token"]);
+}
+
+#[tokio::test]
+async fn provider_that_refuses_the_secret_in_the_form_is_asked_with_basic() {
+    let provider = Provider::with_device_response(401, json!({"error": "invalid_client"})).await;
+    provider.party(Some("s")).begin_device(NOW).await.unwrap_err();
+    let basic = STANDARD.encode("charter:s");
+    assert_eq!(provider.last_request(), format!("device Basic {basic} scope=openid&client_id=charter"));
+}
+
+#[tokio::test]
+async fn google_has_another_client_for_devices() {
+    let began = json!({
+        "device_code": "dc", "user_code": "GQVQ-JKEC", "verification_url": "https://google.example/device",
+        "expires_in": 1800, "interval": 5,
+    });
+    let provider = Provider::with_device_response(200, began).await;
+    let party = provider.party(Some("s")).with_device_client("tv".to_owned(), Some(Secret::new("t")));
+    party.begin_device(NOW).await.unwrap();
+    assert_eq!(provider.last_request(), "device  scope=openid&client_id=tv&client_secret=t");
+    let pending = json!({"error": "authorization_pending", "error_description": "Precondition Required"});
+    assert_eq!(provider.poll(&party, 428, pending).await, Ok(DevicePoll::Pending));
+    let for_browsers = provider.token(NOW, None);
+    assert_eq!(provider.poll(&party, 200, for_browsers).await, Err(OidcError::Token(TokenFault::Audience)));
+    let for_devices = provider.token_for("tv", NOW, None);
+    assert!(matches!(provider.poll(&party, 200, for_devices).await, Ok(DevicePoll::Done(_))));
+}
+
+#[tokio::test]
+async fn authentik_slows_polling_down_with_429() {
+    let provider = Provider::start().await;
+    let polled = provider.poll(&provider.party(None), 429, json!({"error": "slow_down"})).await;
+    assert_eq!(polled, Ok(DevicePoll::SlowDown));
+}
+
+#[tokio::test]
+async fn entra_declines_with_its_own_code() {
+    let provider = Provider::start().await;
+    let polled = provider.poll(&provider.party(None), 400, json!({"error": "authorization_declined"})).await;
+    assert_eq!(polled, Ok(DevicePoll::Denied));
 }

@@ -5,6 +5,7 @@ mod common;
 mod conformance;
 mod damage;
 mod lost_connections;
+mod managed;
 mod migration;
 mod opening;
 mod privileges;

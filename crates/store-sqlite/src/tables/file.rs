@@ -2,7 +2,7 @@
 //! rebuilt from the log, so it never prevents a server from starting.
 
 use super::failed;
-use crate::{data_dir::DataDir, error};
+use crate::{data_dir::DataDir, error, file_system};
 use charter_events::LogId;
 use charter_store::StoreError;
 use sqlx::{
@@ -74,7 +74,7 @@ pub(super) fn writing(data_dir: &DataDir) -> SqliteConnectOptions {
 }
 
 fn reading(data_dir: &DataDir) -> SqliteConnectOptions {
-    base(data_dir).read_only(true)
+    base(data_dir).read_only(true).immutable(file_system::is_read_only_copy(&data_dir.tables()))
 }
 
 pub(super) fn pool(data_dir: &DataDir, connections_max: u32) -> SqlitePool {

@@ -297,3 +297,21 @@ async fn destroyed_key_left_in_the_wal_by_a_reader_is_cleared_later() {
     drop(store.append().await.unwrap());
     assert_eq!(wal(), 0);
 }
+
+#[tokio::test]
+async fn copy_in_a_folder_that_is_not_writable_is_read() {
+    let folder = tempfile::tempdir().unwrap();
+    let set_mode = |mode| {
+        std::fs::set_permissions(folder.path(), std::os::unix::fs::PermissionsExt::from_mode(mode)).unwrap()
+    };
+    let store = server(folder.path()).await;
+    fill(&*store, 5).await;
+    store.close().await;
+    set_mode(0o500);
+
+    let copy = reader(folder.path()).await;
+
+    assert_eq!(crate::common::scan(&*copy).await.unwrap().events, 5);
+    assert!(!folder.path().join("charter.db-shm").exists());
+    set_mode(0o700);
+}

@@ -7,6 +7,7 @@ use crate::{
 };
 use charter_events::{
     GroupCreated, GroupDeleted, GroupExternalIdChanged, GroupMemberAdded, GroupMemberRemoved, GroupRenamed,
+    GroupSlugChanged,
 };
 
 impl Fold<'_> {
@@ -33,6 +34,20 @@ impl Fold<'_> {
         self.touch_group(ix);
         if let Some(Some(facts)) = self.policy.groups.facts.get_mut(ix.as_usize()) {
             facts.name = e.name.clone();
+        }
+        Ok(())
+    }
+
+    pub(super) fn group_slug_changed(&mut self, e: &GroupSlugChanged) -> FoldResult {
+        let ix = self.group(e.group)?;
+        if self.policy.groups.slugs.contains_key(&e.slug) {
+            return Err(self.already_exists("group", &e.slug));
+        }
+        self.touch_group(ix);
+        let groups = &mut self.policy.groups;
+        if let Some(Some(facts)) = groups.facts.get_mut(ix.as_usize()) {
+            groups.slugs.remove(&std::mem::replace(&mut facts.slug, e.slug.clone()));
+            groups.slugs.insert(e.slug.clone(), ix);
         }
         Ok(())
     }

@@ -62,6 +62,7 @@ impl Fold<'_> {
             Event::RolePermissionsChanged(e) => self.role_permissions_changed(e),
             Event::RoleDeleted(e) => self.role_deleted(e),
             Event::GroupCreated(e) => self.group_created(e),
+            Event::GroupSlugChanged(e) => self.group_slug_changed(e),
             Event::GroupRenamed(e) => self.group_renamed(e),
             Event::GroupExternalIdChanged(e) => self.group_external_id_changed(e),
             Event::GroupMemberAdded(e) => self.group_member_added(e),

@@ -1,7 +1,7 @@
 //! Builds an audit entry: what an event is about, and the values before and after.
 
 use crate::{
-    column_values::{self, lowercase},
+    column_values::{self, searchable},
     rows::{Row, Value},
 };
 use charter_events::{Actor, GrantId, GroupId, Namespace, ObjectId, RoleId, Scope, StoredEvent, UserId};
@@ -124,7 +124,7 @@ impl<'a> Entry<'a> {
 
     /// Adds a search term.
     pub(super) fn search_term(mut self, term: &str) -> Self {
-        self.search_terms.push(lowercase(term));
+        self.search_terms.push(searchable(term));
         self
     }
 
@@ -205,7 +205,7 @@ impl<'a> Entry<'a> {
             Actor::Module(module) => Some(module.as_str()),
             Actor::User(_) | Actor::Service(_) | Actor::System => None,
         };
-        let reason = stored.command.reason.as_deref().map(lowercase);
+        let reason = stored.command.reason.as_deref().map(searchable);
         let first = reason.as_deref().into_iter().chain(module);
         for term in first.chain(self.search_terms.iter().map(String::as_str)) {
             text.push('\n');

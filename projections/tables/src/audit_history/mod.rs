@@ -27,7 +27,7 @@ pub struct AuditHistory;
 pub static AUDIT_HISTORY: Spec = Spec {
     name: "audit_history",
     about: "The history: who changed what, when and why.",
-    version: 2,
+    version: 3,
     tables: tables::TABLES,
 };
 
@@ -71,6 +71,7 @@ fn entry_of<'a>(entry: Entry<'a>, event: &Event) -> Result<Entry<'a>, ApplyError
         Event::RolePermissionsChanged(e) => entry.role_permissions_changed(e)?,
         Event::RoleDeleted(e) => entry.role_deleted(e.role)?,
         Event::GroupCreated(e) => entry.group_created(e),
+        Event::GroupSlugChanged(e) => entry.group_slug_changed(e)?,
         Event::GroupRenamed(e) => entry.group_renamed(e)?,
         Event::GroupExternalIdChanged(e) => entry.group_external_id(e)?,
         Event::GroupMemberAdded(e) => entry.group(e.group).user(e.user),

@@ -46,7 +46,7 @@ pub(super) const TABLES: &[TableSpec] = &[TableSpec {
         Column::new(
             "search",
             Text,
-            "The text that searches use, in lower case: type, names, permission keys and reason.",
+            "What searches use, in lower case, with and without accents: type, names, permission keys and reason.",
         ),
     ],
     key: 1,

@@ -4,8 +4,8 @@ use super::entry::Entry;
 use crate::{column_values::missing, projection::ApplyError};
 use charter_events::{
     CredentialPasswordChanged, CredentialTokenIssued, CredentialTokenRevoked, ExternalId, GroupCreated,
-    GroupExternalIdChanged, GroupId, GroupRenamed, Pattern, ProfileField, TokenId, UserDeletionScheduled,
-    UserId, UserInvited, UserProfileChanged, UserRegistered,
+    GroupExternalIdChanged, GroupId, GroupRenamed, GroupSlugChanged, Pattern, ProfileField, TokenId,
+    UserDeletionScheduled, UserId, UserInvited, UserProfileChanged, UserRegistered,
 };
 use charter_policy::{UserStatus, UserView};
 
@@ -94,6 +94,15 @@ impl<'a> Entry<'a> {
             .old_value("name", view.name.as_str())
             .new_value("name", name)
             .search_term(name))
+    }
+
+    pub(super) fn group_slug_changed(self, e: &GroupSlugChanged) -> Result<Self, ApplyError> {
+        let old = self.before.group(e.group).ok_or_else(|| missing("group", e.group))?.slug;
+        Ok(self
+            .group(e.group)
+            .old_value("slug", old.as_str())
+            .new_value("slug", e.slug.as_str())
+            .search_term(e.slug.as_str()))
     }
 
     pub(super) fn group_external_id(self, e: &GroupExternalIdChanged) -> Result<Self, ApplyError> {

@@ -21,7 +21,7 @@ pub struct Directory;
 pub static DIRECTORY: Spec = Spec {
     name: "directory",
     about: "Users, groups, roles and objects.",
-    version: 2,
+    version: 3,
     tables: tables::TABLES,
 };
 
@@ -43,8 +43,13 @@ impl Projection for Directory {
             Area::Role(RoleEvent::PermissionsChanged(e)) => rows.role_permissions_changed(e),
             Area::Role(RoleEvent::Deleted(e)) => rows.role_deleted(e.role),
             Area::Group(GroupEvent::Created(e)) => rows.group_created(e),
+            Area::Group(GroupEvent::SlugChanged(e)) => {
+                rows.update_group(e.group, Some(e.slug.as_str()), None, |count| count)
+            }
             Area::Group(GroupEvent::Renamed(e)) => rows.group_renamed(e),
-            Area::Group(GroupEvent::ExternalIdChanged(e)) => rows.update_group(e.group, None, |count| count),
+            Area::Group(GroupEvent::ExternalIdChanged(e)) => {
+                rows.update_group(e.group, None, None, |count| count)
+            }
             Area::Group(GroupEvent::MemberAdded(e)) => rows.member_added(e),
             Area::Group(GroupEvent::MemberRemoved(e)) => rows.member_removed(e),
             Area::Group(GroupEvent::Deleted(e)) => rows.group_deleted(e.group),

@@ -2,12 +2,12 @@
 
 use super::{ApplyResult, Rows, tables::OBJECTS};
 use crate::{
-    column_values::{self, lowercase, missing, search_text},
+    column_values::{self, missing, search_text},
     rows::{Row, Value},
 };
 use charter_events::{
     ObjectCreated, ObjectId, ObjectInheritanceChanged, ObjectMoved, ObjectRenamed, ObjectTransferred, Offset,
-    Timestamp, UserId,
+    Timestamp, UserId, unicode::search_key,
 };
 
 /// A row of `objects`.
@@ -31,7 +31,7 @@ impl Object<'_> {
             Value::text(self.object_type),
             Value::maybe(self.external_id, Value::text),
             Value::text(self.name),
-            Value::text(lowercase(self.name)),
+            Value::text(search_key(self.name)),
             search_text([self.name].into_iter().chain(self.external_id)),
             Value::maybe(self.parent, |id| Value::Uuid(id.as_uuid())),
             Value::maybe(self.owner, |id| Value::Uuid(id.as_uuid())),

@@ -5,11 +5,12 @@ use super::{
     tables::{ROLE_PERMISSIONS, ROLES},
 };
 use crate::{
-    column_values::{self, lowercase, missing, search_text},
+    column_values::{self, missing, search_text},
     rows::{Row, Value},
 };
 use charter_events::{
     Offset, Pattern, RoleCreated, RoleId, RolePermissionsChanged, RoleRenamed, RoleScope, SeededRole,
+    unicode::search_key,
 };
 
 /// A row of `roles`.
@@ -29,7 +30,7 @@ impl Role<'_> {
             Value::Uuid(self.id.as_uuid()),
             Value::text(self.slug),
             Value::text(self.name),
-            Value::text(lowercase(self.name)),
+            Value::text(search_key(self.name)),
             search_text([self.slug, self.name]),
             Value::text(self.scope.as_str()),
             Value::maybe(self.seeded, |seeded| Value::text(seeded.as_str())),

@@ -17,8 +17,10 @@ const CHANGED_AT: Column =
     Column::new("changed_at", Int, "The offset of the last event that changed this row.");
 const POSITION: Column =
     Column::new("position", Int, "The position in the order of creation, from 0. Never reused.");
-const SEARCH: Column = Column::new("search", Text, "The text that searches use, in lower case.");
-const NAME_KEY: Column = Column::new("name_key", Text, "The name in lower case, for sorting.");
+const SEARCH: Column =
+    Column::new("search", Text, "The text that searches use, in lower case, with and without accents.");
+const NAME_KEY: Column =
+    Column::new("name_key", Text, "The name in lower case without accents, for sorting.");
 
 pub(super) const TABLES: &[TableSpec] = &[
     TableSpec {

@@ -5,13 +5,13 @@ use super::{
     tables::{GROUP_MEMBERS, GROUPS, USERS},
 };
 use crate::{
-    column_values::{self, lowercase, missing, search_text},
+    column_values::{self, missing, search_text},
     projection::ApplyError,
     rows::{Row, Value},
 };
 use charter_events::{
     GroupCreated, GroupId, GroupMemberAdded, GroupMemberRemoved, GroupRenamed, Offset, SealedProfile,
-    Timestamp, UserDeletionScheduled, UserId, UserInvited, UserKind, UserRegistered,
+    Timestamp, UserDeletionScheduled, UserId, UserInvited, UserKind, UserRegistered, unicode::search_key,
 };
 use charter_policy::UserStatus;
 
@@ -65,7 +65,7 @@ impl Group<'_> {
             Value::Uuid(self.id.as_uuid()),
             Value::text(self.slug),
             Value::text(self.name),
-            Value::text(lowercase(self.name)),
+            Value::text(search_key(self.name)),
             search_text([self.slug, self.name]),
             column_values::count(self.member_count),
             column_values::offset(self.changed_at),
@@ -176,13 +176,14 @@ impl Rows<'_> {
     pub(super) fn update_group(
         &mut self,
         id: GroupId,
+        slug: Option<&str>,
         name: Option<&str>,
         count: impl FnOnce(usize) -> usize,
     ) -> ApplyResult {
         let view = self.before.group(id).ok_or_else(|| missing("group", id))?;
         let group = Group {
             id,
-            slug: view.slug.as_str(),
+            slug: slug.unwrap_or(view.slug.as_str()),
             name: name.unwrap_or(view.name.as_str()),
             member_count: count(view.member_count),
             changed_at: self.recorded.stored.offset,
@@ -194,7 +195,7 @@ impl Rows<'_> {
     }
 
     pub(super) fn group_renamed(&mut self, e: &GroupRenamed) -> ApplyResult {
-        self.update_group(e.group, Some(e.name.as_str()), |count| count)
+        self.update_group(e.group, None, Some(e.name.as_str()), |count| count)
     }
 
     pub(super) fn member_added(&mut self, e: &GroupMemberAdded) -> ApplyResult {
@@ -206,12 +207,12 @@ impl Rows<'_> {
             column_values::offset(stored.offset),
         ];
         self.put(GROUP_MEMBERS, row);
-        self.update_group(e.group, None, |count| count.saturating_add(1))
+        self.update_group(e.group, None, None, |count| count.saturating_add(1))
     }
 
     pub(super) fn member_removed(&mut self, e: &GroupMemberRemoved) -> ApplyResult {
         self.delete(GROUP_MEMBERS, [Value::Uuid(e.group.as_uuid()), Value::Uuid(e.user.as_uuid())]);
-        self.update_group(e.group, None, |count| count.saturating_sub(1))
+        self.update_group(e.group, None, None, |count| count.saturating_sub(1))
     }
 
     pub(super) fn group_deleted(&mut self, id: GroupId) -> ApplyResult {

@@ -62,6 +62,8 @@ fn add_resources(history: History) -> History {
         .group("crew", ["tom"])
         .event(GroupRenamed { group: ids::group("crew"), name: ids::shown("The Crew") })
         .event(GroupExternalIdChanged { group: ids::group("crew"), external_id: "crew-7".parse().ok() })
+        .event(GroupSlugChanged { group: ids::group("crew"), slug: "team".parse().unwrap() })
+        .event(GroupSlugChanged { group: ids::group("crew"), slug: "crew".parse().unwrap() })
         .role("runner", "both", ["mc.server.start"])
         .event(RoleRenamed { role: ids::role("runner"), name: ids::shown("Runs Servers") })
         .role_changed("runner", &["mc.server.read"], &["mc.server.start"])

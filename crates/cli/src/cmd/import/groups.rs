@@ -1,6 +1,6 @@
 //! Imports groups and their members from a file. Members are only added: those that are missing in the file stay.
 
-use super::{ImportContext, ImportKind, report::LineResult};
+use super::{ImportContext, ImportKind, listed, report::LineResult};
 use crate::{
     client::route,
     exit::{Failure, Outcome},
@@ -9,7 +9,7 @@ use charter_api_types::{GroupCreate, GroupPatch};
 use charter_events::{DisplayName, Slug};
 use reqwest::Method;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Map, Value};
 use std::collections::{HashMap, HashSet};
 
 const MEMBERS_MAX: usize = 100_000;
@@ -37,6 +37,11 @@ impl ImportKind for Groups {
     const WHAT: &'static str = "groups";
     const MEMBERS: &'static [&'static str] = &["slug", "name", "members"];
     const LISTS: &'static [&'static str] = &["members"];
+    const LISTED_COLUMNS: &'static [&'static str] = &["group"];
+
+    fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
+        listed::group(members)
+    }
 
     fn name(line: &Line) -> String {
         line.slug.to_string()
@@ -97,7 +102,7 @@ impl Groups {
             return Ok(LineResult::differs(&differing));
         }
         context.accept_preview(
-            context.client.patch(&at, &current, &GroupPatch { name: line.name.clone() }).await,
+            context.client.patch(&at, &current, &GroupPatch { slug: None, name: line.name.clone() }).await,
         )?;
         Ok(LineResult::changed(&differing))
     }

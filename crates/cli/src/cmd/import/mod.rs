@@ -1,10 +1,13 @@
 //! `charter import`: imports many users, groups or grants from one file. Each line is sent as the single command would
-//! be, so that every guard applies. Only adds, and leaves what exists as it is, so the same file can be imported again.
+//! be, so that every guard applies. Without `--update` it only adds, so the same file can be imported again.
 //! Owns which lines are sent in which order; each kind of line is handled in its own file.
 
+mod csv;
+pub(crate) mod export;
 mod file;
 mod grants;
 mod groups;
+mod listed;
 mod report;
 mod users;
 
@@ -17,7 +20,13 @@ use crate::{
 use file::{FileFormat, Line};
 use report::{Entry, LineResult, Report};
 use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
 use std::{path::PathBuf, time::Duration};
+
+const LINES_MAX: usize = 100_000;
+
+/// The number of a line, and its members or why it is invalid.
+type RawLine = (u64, Result<Map<String, Value>, String>);
 
 /// How often a line is sent while the server is too busy.
 const BUSY_TRIES_MAX: u32 = 5;
@@ -25,10 +34,10 @@ const BUSY_TRIES_MAX: u32 = 5;
 /// What to import. A file is CSV with a line of headings, or JSON: a list of objects with the same members.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
-    /// Import users. Columns: `username`, `kind`, `display_name`, `email`, `login_name`, `external_id`
+    /// Import users. Columns: `username`, `kind`, `display_name`, `email`, `login_name`, `external_id`, `status`
     #[command(after_help = example(&["charter import users users.csv --dry-run"]))]
     Users(Args),
-    /// Import groups. Columns: `slug`, `name`, `members` (usernames; in CSV separated by spaces or semicolons)
+    /// Import groups. Columns: `slug`, `name`, `members` (usernames; in CSV separated by spaces, commas or semicolons)
     Groups(Args),
     /// Import grants. Columns: `subject`, `role` or `permissions`, `scope`, `effect`, `not_before`, `expires_at`,
     /// `affects`, `child_types`
@@ -61,6 +70,15 @@ trait ImportKind {
     const MEMBERS: &'static [&'static str];
     /// The members that are lists.
     const LISTS: &'static [&'static str];
+
+    /// The further columns that `ls -o csv` prints.
+    const LISTED_COLUMNS: &'static [&'static str];
+
+    /// Converts what `ls` prints, and usual spellings, to the members of a line.
+    fn normalize(members: &mut Map<String, Value>) -> Result<(), String>;
+
+    /// Is called with every line before the first one is imported.
+    fn announce(&mut self, _line: &Self::Line) {}
 
     /// Returns the name of the line in the report.
     fn name(line: &Self::Line) -> String;
@@ -99,7 +117,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     match verb {
         Verb::Users(args) => import(app, args, users::Users).await,
         Verb::Groups(args) => import(app, args, groups::Groups::default()).await,
-        Verb::Grants(args) => import(app, args, grants::Grants).await,
+        Verb::Grants(args) => import(app, args, grants::Grants::default()).await,
     }
 }
 
@@ -120,6 +138,7 @@ async fn import<K: ImportKind>(app: &App, args: Args, mut kind: K) -> Outcome {
         return Ok(Exit::Usage);
     }
     let context = ImportContext { client: app.client()?.with_preview(args.dry_run), update: args.update };
+    lines.iter().filter_map(|line| line.read.as_ref().ok()).for_each(|line| kind.announce(line));
     let bar = app.out.progress("importing", Some(lines.len() as u64));
     let mut stopped = None;
     for (done, Line { number, read }) in (1..).zip(lines) {

@@ -1,11 +1,12 @@
 //! Imports users from a file. They never get a password here: they are given a way to sign in afterwards.
 
-use super::{ImportContext, ImportKind, report::LineResult};
+use super::{ImportContext, ImportKind, listed, report::LineResult};
 use crate::{client::route, exit::Outcome};
-use charter_api_types::{UserCreate, UserPatch};
-use charter_events::{DisplayName, ExternalId, Slug, UserKind};
+use charter_api_types::{UserCreate, UserPatch, UserStatus};
+use charter_events::{DisplayName, ExternalId, Slug, UserKind, unicode::composed};
+use reqwest::Method;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 pub(super) struct Users;
 
@@ -24,14 +25,21 @@ pub(super) struct Line {
     login_name: Option<String>,
     #[serde(default)]
     external_id: Option<ExternalId>,
+    #[serde(default)]
+    status: Option<UserStatus>,
 }
 
 impl ImportKind for Users {
     type Line = Line;
     const WHAT: &'static str = "users";
     const MEMBERS: &'static [&'static str] =
-        &["username", "kind", "display_name", "email", "login_name", "external_id"];
+        &["username", "kind", "display_name", "email", "login_name", "external_id", "status"];
     const LISTS: &'static [&'static str] = &[];
+    const LISTED_COLUMNS: &'static [&'static str] = &["name", "administrator"];
+
+    fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
+        listed::user(members)
+    }
 
     fn name(line: &Line) -> String {
         line.username.to_string()
@@ -42,6 +50,9 @@ impl ImportKind for Users {
     }
 
     async fn import_line(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
+        if matches!(line.status, Some(UserStatus::AwaitingDeletion | UserStatus::Erased)) {
+            return Ok(LineResult::unchanged().with(Some("deleted users are not imported".to_owned())));
+        }
         let at = route(&["users", line.username.as_str()])?;
         let current = match context.client.get(&at, &[]).await {
             Ok(current) => current,
@@ -68,6 +79,9 @@ impl ImportKind for Users {
             ..UserPatch::default()
         };
         context.accept_preview(context.client.patch(&at, &current, &patch).await)?;
+        if differing.iter().any(|member| member == "status") {
+            set_status(context, line).await?;
+        }
         Ok(LineResult::changed(&differing))
     }
 }
@@ -83,27 +97,40 @@ async fn create(context: &ImportContext, line: &Line) -> Outcome<LineResult> {
         password: None,
     };
     context.accept_preview(context.client.post("/users", &body).await)?;
+    if line.status == Some(UserStatus::Suspended) && !context.dry_run() {
+        set_status(context, line).await?;
+    }
     Ok(LineResult::created())
+}
+
+async fn set_status(context: &ImportContext, line: &Line) -> Outcome<()> {
+    let action = if line.status == Some(UserStatus::Suspended) { "suspend" } else { "reactivate" };
+    context.accept_preview(
+        context.client.send(Method::POST, &route(&["users", line.username.as_str(), action])?).await,
+    )
 }
 
 impl Line {
     /// Returns the members of the file whose values differ at the server.
     fn differing(&self, at_server: &Value) -> Vec<String> {
-        let kind = self.kind.map(|kind| match kind {
-            UserKind::Person => "person".to_owned(),
-            UserKind::Service => "service".to_owned(),
-        });
+        let kind = self.kind.map(|kind| kind.as_str().to_owned());
+        let status = match self.status {
+            Some(UserStatus::Active) => Some("active".to_owned()),
+            Some(UserStatus::Suspended) => Some("suspended".to_owned()),
+            _ => None,
+        };
         let named = [
             ("kind", kind),
+            ("status", status),
             ("display_name", self.display_name.as_ref().map(ToString::to_string)),
             ("email", self.email.clone()),
             ("login_name", self.login_name.clone()),
             ("external_id", self.external_id.as_ref().map(ToString::to_string)),
         ];
-        let at_server = |member: &str| at_server.get(member).and_then(Value::as_str).map(str::to_owned);
+        let at_server = |member: &str| at_server.get(member).and_then(Value::as_str).map(composed);
         named
             .into_iter()
-            .filter(|(member, value)| value.is_some() && *value != at_server(member))
+            .filter(|(member, value)| value.is_some() && value.as_deref().map(composed) != at_server(member))
             .map(|(member, _)| member.to_owned())
             .collect()
     }

@@ -288,6 +288,7 @@ fn access_changes(before: &Policy, after: &Policy, diff: &Diff) -> Vec<AccessCha
         grants: made.grants.to_vec(),
         policy_version: made.version,
         at: made.at,
+        does_not_apply: false,
     };
     let rows = diff.rows.iter().filter_map(|row| {
         let scope = match row.scope {
@@ -299,6 +300,7 @@ fn access_changes(before: &Policy, after: &Policy, diff: &Diff) -> Vec<AccessCha
             },
         };
         Some(AccessChange {
+            does_not_apply: !row.applies(before, after),
             user: UserRef { id: row.user, username: None, display_name: None },
             permission: row.key.clone(),
             scope,

@@ -4,8 +4,10 @@ use crate::exit::{Failure, Outcome};
 use charter_control::TRACES;
 use opentelemetry_sdk::trace::SdkTracer;
 use std::panic;
+use tracing_appender::non_blocking::{NonBlockingBuilder, WorkerGuard};
 use tracing_subscriber::{
-    EnvFilter, Layer, Registry, filter::filter_fn, layer::SubscriberExt, util::SubscriberInitExt,
+    EnvFilter, Layer, Registry, filter::filter_fn, fmt::writer::MakeWriterExt, layer::SubscriberExt,
+    util::SubscriberInitExt,
 };
 
 /// How logs are written.
@@ -19,6 +21,9 @@ pub(crate) enum LogFormat {
 
 /// The bus reports its connections better than the NATS client does. Directives can override this.
 const NATS_DIRECTIVE: &str = "async_nats=warn";
+/// The target of the access log, which a thread of its own writes.
+const ACCESS_TARGET: &str = "charter::access";
+const WAITING_LINES_MAX: usize = 16_384;
 /// The target of panics. They are always logged.
 const PANIC_TARGET: &str = "charter::panic";
 
@@ -46,10 +51,18 @@ pub(super) fn filter(directives: &str) -> Outcome<EnvFilter> {
         .map_err(|error| Failure::usage(format!("`{directives}` does not say what to log: {error}")))
 }
 
-/// Starts logging, and records spans if there is a tracer.
-pub(super) fn start_logs(format: LogFormat, directives: &str, tracer: Option<SdkTracer>) -> Outcome<()> {
+/// Starts logging, and records spans if there is a tracer. Dropping the guard writes the lines that still wait.
+pub(super) fn start_logs(
+    format: LogFormat,
+    directives: &str,
+    tracer: Option<SdkTracer>,
+) -> Outcome<WorkerGuard> {
     let filter = filter(directives)?;
-    let lines = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
+    // With a full queue, requests wait: the line of an error or a change must not be dropped.
+    let queue = NonBlockingBuilder::default().lossy(false).buffered_lines_limit(WAITING_LINES_MAX);
+    let (access_log, guard) = queue.thread_name("access-log").finish(std::io::stderr());
+    let writer = access_log.with_filter(|line| line.target() == ACCESS_TARGET).or_else(std::io::stderr);
+    let lines = tracing_subscriber::fmt::layer().with_writer(writer);
     let lines: Box<dyn Layer<Registry> + Send + Sync> = match format {
         LogFormat::Text => lines.with_ansi(crate::output::colour_on_stderr()).boxed(),
         LogFormat::Json => lines.json().flatten_event(true).boxed(),
@@ -68,7 +81,7 @@ pub(super) fn start_logs(format: LogFormat, directives: &str, tracer: Option<Sdk
     }
     tracing_subscriber::registry().with(layers).init();
     log_panics();
-    Ok(())
+    Ok(guard)
 }
 
 /// Logs only the location of a panic. Its message may repeat data, such as a password or a name.

@@ -7,6 +7,8 @@ mod listening;
 mod logs;
 mod metrics;
 mod oidc;
+#[cfg(unix)]
+mod open_files;
 mod smtp_mailer;
 mod stream;
 mod traces;
@@ -38,6 +40,7 @@ use oidc::OidcArgs;
 use smtp_mailer::MailArgs;
 use std::{
     net::SocketAddr,
+    num::NonZeroU64,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
@@ -62,6 +65,10 @@ pub(crate) struct Args {
     /// Where the log is published
     #[command(flatten)]
     nats: NatsArgs,
+    /// Size limit of the stream in bytes, for NATS accounts that require one. A full stream takes no more events and
+    /// deletes none
+    #[arg(long, env = "CHARTER_NATS_MAX_BYTES", value_name = "BYTES")]
+    nats_max_bytes: Option<NonZeroU64>,
     /// Where backups go
     #[command(flatten)]
     backups: FolderArgs,
@@ -128,7 +135,9 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let location = args.store.location()?;
     let nats = args.nats.config("charter server")?;
     let traces = args.traces.begin()?;
-    start_logs(args.log_format, &args.log, traces.as_ref().map(Traces::tracer))?;
+    let _access_log = start_logs(args.log_format, &args.log, traces.as_ref().map(Traces::tracer))?;
+    #[cfg(unix)]
+    open_files::raise_limit();
     if let Some(file) = location.unused_sqlite_file() {
         app.out.warn(&format!(
             "`{}` exists and is not used: the data is in the database {location}.",
@@ -168,7 +177,7 @@ async fn serve(
     let started = started.map_err(|error| not_started(&error))?;
     let control = started.control.clone();
     args.backups.warn_about_old_keys_file(location, control.log_id());
-    let publishing = match start_publishing(bus, &control).await {
+    let publishing = match start_publishing(bus, &control, args.nats_max_bytes).await {
         Ok(publishing) => publishing,
         Err(failure) => {
             control.shutdown().await;
@@ -219,9 +228,10 @@ fn config(app: &App, args: &Args, location: &StoreLocation) -> Outcome<Config> {
 async fn start_publishing(
     bus: Option<BusConnection>,
     control: &ControlPlane,
+    bytes_max: Option<NonZeroU64>,
 ) -> Outcome<Option<RunningPublisher>> {
     match bus {
-        Some(bus) => bus.publish(control).await.map(Some),
+        Some(bus) => bus.publish(control, bytes_max).await.map(Some),
         None => Ok(None),
     }
 }

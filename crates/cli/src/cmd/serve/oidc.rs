@@ -31,6 +31,12 @@ pub(super) struct OidcArgs {
     /// File with the client secret, if there is one. Only its owner may read it
     #[arg(long, env = "CHARTER_OIDC_CLIENT_SECRET_FILE", value_name = "FILE", value_parser = path_or_empty())]
     oidc_client_secret_file: Option<PathBuf>,
+    /// Client id for `charter login --oidc`, if the provider requires another client for devices, as Google does
+    #[arg(long, env = "CHARTER_OIDC_DEVICE_CLIENT_ID", value_name = "TEXT")]
+    oidc_device_client_id: Option<String>,
+    /// File with the secret of the client for devices. Only its owner may read it
+    #[arg(long, env = "CHARTER_OIDC_DEVICE_SECRET_FILE", value_name = "FILE", value_parser = path_or_empty())]
+    oidc_device_secret_file: Option<PathBuf>,
     /// Name of the provider for users; by default its host
     #[arg(long, env = "CHARTER_OIDC_NAME", value_name = "TEXT")]
     oidc_name: Option<String>,
@@ -78,7 +84,7 @@ impl OidcArgs {
         })?;
         let client = Client {
             id: id.to_owned(),
-            secret: self.secret()?,
+            secret: secret(self.oidc_client_secret_file.as_deref())?,
             scopes: scopes(&self.oidc_scopes)?,
             redirect: format!("{}{CALLBACK_PATH}", url.as_str()),
         };
@@ -86,6 +92,16 @@ impl OidcArgs {
         let party = RelyingParty::new(issuer, client).map_err(|error| {
             Failure::error(format!("can't set up the identity provider: {}", error_chain(&error)))
         })?;
+        let party = match (
+            given(self.oidc_device_client_id.as_deref()),
+            secret(self.oidc_device_secret_file.as_deref())?,
+        ) {
+            (Some(id), secret) => party.with_device_client(id.to_owned(), secret),
+            (None, None) => party,
+            (None, Some(_)) => {
+                return Err(Failure::usage("`--oidc-device-secret-file` needs `--oidc-device-client-id`"));
+            }
+        };
         Ok(Some(IdentityProvider { name, relying_party: Arc::new(party) }))
     }
 
@@ -95,6 +111,7 @@ impl OidcArgs {
         let set = [
             ("--oidc-client-id", given(self.oidc_client_id.as_deref()).is_some()),
             ("--oidc-client-secret-file", given(secret).is_some()),
+            ("--oidc-device-client-id", given(self.oidc_device_client_id.as_deref()).is_some()),
             ("--oidc-name", given(self.oidc_name.as_deref()).is_some()),
             ("--oidc-scim-external-id", self.oidc_scim_external_id),
         ];
@@ -104,11 +121,6 @@ impl OidcArgs {
                 "`{flag}` needs an identity provider: `--oidc-issuer` is missing"
             ))),
         }
-    }
-
-    fn secret(&self) -> Outcome<Option<Secret>> {
-        let path = self.oidc_client_secret_file.as_deref().filter(|path| !path.as_os_str().is_empty());
-        path.map(read_secret_file).transpose()
     }
 
     fn name(&self, issuer: &Issuer) -> Outcome<String> {
@@ -130,17 +142,19 @@ fn not_an_issuer(text: &str, why: &dyn std::error::Error) -> Failure {
         .hint("it is the `issuer` in the provider's `/.well-known/openid-configuration`")
 }
 
+fn secret(path: Option<&Path>) -> Outcome<Option<Secret>> {
+    path.filter(|path| !path.as_os_str().is_empty()).map(read_secret_file).transpose()
+}
+
 /// Reads the secret in a file, without the line break at its end.
 fn read_secret_file(path: &Path) -> Outcome<Secret> {
     refuse_other_readers(path, "a secret")?;
     let what = format!("read `{}`", path.display());
-    let mut text = String::new();
-    let read = File::open(path)
-        .context(&what)?
-        .take(SECRET_BYTES_MAX + 1)
-        .read_to_string(&mut text)
-        .context(&what)?;
-    let secret = text.trim_end_matches(['\r', '\n']);
+    let mut bytes = Vec::new();
+    let read =
+        File::open(path).context(&what)?.take(SECRET_BYTES_MAX + 1).read_to_end(&mut bytes).context(&what)?;
+    let text = crate::text_file::decode(path, &bytes)?;
+    let secret = text.trim_end_matches('\n');
     if secret.is_empty() || read as u64 > SECRET_BYTES_MAX || secret.chars().any(char::is_control) {
         return Err(Failure::usage(format!("`{}` does not hold a secret", path.display()))
             .hint("a secret is one line of at most 4,096 bytes"));
@@ -173,6 +187,8 @@ mod tests {
             oidc_issuer: Some(issuer.to_owned()),
             oidc_client_id: Some(client.to_owned()),
             oidc_client_secret_file: None,
+            oidc_device_client_id: None,
+            oidc_device_secret_file: None,
             oidc_name: None,
             oidc_scopes: "openid".to_owned(),
             oidc_scim_external_id: false,

@@ -10,9 +10,10 @@ use charter_http::PublicUrl;
 use lettre::{
     AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor,
     message::{Mailbox, header::ContentType},
-    transport::smtp::Error,
+    transport::smtp::{Error, extension::ClientId},
 };
 use std::{net::IpAddr, sync::Arc};
+use uuid::Uuid;
 
 /// Which mail server, and where links lead.
 #[derive(Debug, clap::Args)]
@@ -59,20 +60,32 @@ impl MailArgs {
             Failure::usage(format!("`{from}` is not a valid sender"))
                 .hint("set `--mail-from` to an address such as `Charter <charter@example.org>`")
         })?;
-        if self.public_url()?.is_none() {
+        let Some(public_url) = self.public_url()? else {
             return Err(Failure::usage("the links in e-mails need a URL: `--public-url` is missing")
                 .hint("use the URL of this installation, such as https://charter.example.org"));
-        }
-        let transport = transport(url)?;
+        };
+        let transport = transport(url, &public_url)?;
         Ok(Some(Arc::new(Smtp { from, transport })))
     }
 }
 
-fn transport(url: &str) -> Outcome<AsyncSmtpTransport<Tokio1Executor>> {
+fn transport(url: &str, public_url: &PublicUrl) -> Outcome<AsyncSmtpTransport<Tokio1Executor>> {
     // No part of the address is repeated, because it may hold a password.
     let hint = "set `CHARTER_SMTP_URL` to smtps://USER:PASSWORD@HOST, or smtp://…?tls=required";
-    let wrong = || Failure::usage("the URL of the mail server is not valid").hint(hint);
+    let wrong = || {
+        Failure::usage("the URL of the mail server is not valid")
+            .hint(hint)
+            .hint("in the password, write `/` as %2F, `?` as %3F, `#` as %23 and `%` as %25")
+    };
     let parsed = reqwest::Url::parse(url).map_err(|_| wrong())?;
+    // A password such as `12/ab` makes the user look like a host, and leaves the real host behind it.
+    if [Some(parsed.path()), parsed.query(), parsed.fragment()]
+        .iter()
+        .flatten()
+        .any(|part| part.contains('@'))
+    {
+        return Err(wrong());
+    }
     let is_encrypted = match parsed.scheme() {
         "smtps" => true,
         "smtp" => parsed.query_pairs().any(|(name, value)| name == "tls" && value == "required"),
@@ -81,7 +94,21 @@ fn transport(url: &str) -> Outcome<AsyncSmtpTransport<Tokio1Executor>> {
     if !is_encrypted && !is_local(parsed.host_str().unwrap_or_default()) {
         return Err(Failure::usage("e-mails contain secrets: the mail server must use TLS").hint(hint));
     }
-    Ok(AsyncSmtpTransport::<Tokio1Executor>::from_url(url).map_err(|_| wrong())?.build())
+    let builder = AsyncSmtpTransport::<Tokio1Executor>::from_url(url).map_err(|_| wrong())?;
+    // A path in the URL is the name for `EHLO`.
+    let has_name = !parsed.path().trim_matches('/').is_empty();
+    Ok(if has_name { builder } else { builder.hello_name(hello_name(public_url)) }.build())
+}
+
+/// The name for `EHLO`. Relays such as Google's close the connection of a client that calls itself `[127.0.0.1]`.
+fn hello_name(public_url: &PublicUrl) -> ClientId {
+    let url = reqwest::Url::parse(public_url.as_str()).ok();
+    let Some(host) = url.as_ref().and_then(reqwest::Url::host_str) else { return ClientId::default() };
+    match host.trim_matches(['[', ']']).parse() {
+        Ok(IpAddr::V4(address)) => ClientId::Ipv4(address),
+        Ok(IpAddr::V6(address)) => ClientId::Ipv6(address),
+        Err(_) => ClientId::Domain(host.to_owned()),
+    }
 }
 
 /// Whether a host is this machine.
@@ -100,6 +127,7 @@ impl Mailer for Smtp {
     async fn send(&self, email: &Email) -> Result<(), MailError> {
         let to: Mailbox = email.to.parse().map_err(|_| MailError::Refused(None))?;
         let message = Message::builder()
+            .message_id(Some(format!("<{}@{}>", Uuid::new_v4(), self.from.email.domain())))
             .from(self.from.clone())
             .to(to)
             .subject(email.subject.clone())
@@ -243,5 +271,23 @@ mod tests {
             refused("smtps://mail.example", from, Some(public));
         }
         assert!(args("none", None, None).mailer().unwrap().is_none());
+    }
+
+    #[tokio::test]
+    async fn google_gets_a_message_id_and_the_public_host_in_ehlo() {
+        let (_, received) = sent("250 taken").await;
+        assert_eq!(received[0], "EHLO charter.example");
+        let id = received.iter().find_map(|line| line.strip_prefix("Message-ID: <")).unwrap();
+        assert!(Uuid::parse_str(id.strip_suffix("@example.org>").unwrap()).is_ok(), "{id}");
+    }
+
+    #[test]
+    fn password_that_is_not_percent_encoded_is_named_as_the_cause() {
+        for password in ["ab/cd", "12/cd", "12?cd", "12#cd"] {
+            let url = format!("smtps://u:{password}@mail.example");
+            let failure =
+                args(&url, Some("c@example.org"), Some("https://charter.example")).check().unwrap_err();
+            assert!(failure.hints.iter().any(|hint| hint.contains("%2F")), "{password}");
+        }
     }
 }

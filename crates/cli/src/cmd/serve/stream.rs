@@ -7,7 +7,7 @@ use crate::{
 use charter_bus_nats::{Bus, BusError, NatsConfig, Publisher};
 use charter_control::{ControlPlane, StreamFault};
 use charter_events::{LogId, Offset};
-use std::time::Duration;
+use std::{num::NonZeroU64, time::Duration};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -43,9 +43,14 @@ pub(super) async fn connect(config: Option<&NatsConfig>, log_is_new: bool) -> Ou
 
 impl BusConnection {
     /// Checks the stream, and starts publishing.
-    pub(super) async fn publish(self, control: &ControlPlane) -> Outcome<RunningPublisher> {
+    pub(super) async fn publish(
+        self,
+        control: &ControlPlane,
+        bytes_max: Option<NonZeroU64>,
+    ) -> Outcome<RunningPublisher> {
         let (bus, log_id) = (self.bus, control.log_id());
-        let publisher = Publisher::new(bus.clone(), control.store(), log_id, control.versions());
+        let publisher = Publisher::new(bus.clone(), control.store(), log_id, control.versions())
+            .with_stream_bytes_max(bytes_max);
         let error = match self.error {
             Some(error) => Some(error),
             None => publisher.prepare().await.err(),

@@ -241,10 +241,9 @@ async fn invalid_filter_is_refused() {
         " ",
         "userName",
         "userName eq",
-        "userName eq bob",
         "userName eq \"bob",
         "userName eq \"\\x\"",
-        "userName eq 5",
+        "userName co 5",
         "userName eq true",
         "userName gt null",
         "userName like \"b\"",
@@ -325,9 +324,7 @@ async fn pages_hold_each_resource_once_and_have_the_total() {
     ] {
         provider.get(&format!("/Users?{query}")).await.scim_error(400, Some("invalidValue"));
     }
-    for (query, scim_type) in
-        [("limit=5", None), ("Filter=x", None), ("count=1&count=2", Some("invalidValue"))]
-    {
+    for (query, scim_type) in [("Filter=x", None), ("count=1&count=2", Some("invalidValue"))] {
         provider.get(&format!("/Users?{query}")).await.scim_error(400, scim_type);
     }
 }

@@ -176,7 +176,8 @@ async fn user_recreated_after_erasure_inherits_nothing() {
     let soon = api.control.now().saturating_add_micros(50_000);
     let schedule = json!({"erase_at": soon});
     api.admin("POST", &format!("/users/{old}/schedule-deletion"), schedule).await.ok(200);
-    provider.send("POST", "/Users", new.clone()).await.scim_error(409, Some("uniqueness"));
+    let namesake = json!({"schemas": [USER], "userName": "alice@example.com", "externalId": "00u2"});
+    provider.send("POST", "/Users", namesake).await.scim_error(409, Some("uniqueness"));
     deleted.get("/Users").await.scim_error(401, None);
     tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     let erase = EraseUser { user }.into();

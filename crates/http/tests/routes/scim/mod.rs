@@ -4,6 +4,7 @@ mod filters;
 mod groups;
 mod guards;
 mod messages;
+mod providers;
 mod users;
 
 use crate::support::{Api, Call, Reply};

@@ -1,0 +1,47 @@
+//! The rules for names that a user is given now. Names that they already have stay valid.
+
+use crate::{
+    accounts::Accounts, error::IdentityError, find_user::parse_id, profile_encryption::check_profile,
+};
+use charter_events::{
+    Profile, UserId,
+    unicode::{composed, decomposed},
+};
+
+/// The name by which commands and routes refer to the caller.
+pub(crate) const CALLER: &str = "me";
+
+impl Accounts {
+    /// Validates a profile, and returns it with its new names composed (NFC). `before` is the profile so far.
+    pub(crate) fn with_valid_names(
+        &self,
+        mut profile: Profile,
+        before: Option<&Profile>,
+    ) -> Result<Profile, IdentityError> {
+        let policy = self.engine.policy();
+        let reserved = |field, detail| Err(IdentityError::Invalid { field, code: "reserved_name", detail });
+        if profile.username.as_str() == CALLER
+            && before.is_none_or(|before| before.username != profile.username)
+        {
+            return reserved("username", "`me` means the user who is signed in: choose another username");
+        }
+        // Directories use UUIDs too. An id is looked up first, so only one that exists here would be ambiguous.
+        let external_id = profile.external_id.as_ref().and_then(|id| parse_id(id.as_str()));
+        if external_id.is_some_and(|id| policy.user(UserId::new(id)).is_some()) {
+            return reserved("external_id", "the external id is the id of a user in Charter: choose another");
+        }
+        let old_name = before.and_then(|before| before.login_name.as_deref());
+        if let Some(name) = profile.login_name.as_mut().filter(|name| Some(name.as_str()) != old_name) {
+            // If an earlier build stored this name decomposed, it keeps that form: the command then finds it taken.
+            let is_stored_decomposed =
+                policy.user_by_tag(&self.profile_cipher.login_name_tag(&decomposed(name))).is_some();
+            *name = if is_stored_decomposed { decomposed(name) } else { composed(name) };
+        }
+        if before.is_none_or(|before| before.display_name != profile.display_name) {
+            profile.display_name =
+                profile.display_name.map(|name| composed(name.as_str()).parse().unwrap_or(name));
+        }
+        check_profile(&profile)?;
+        Ok(profile)
+    }
+}

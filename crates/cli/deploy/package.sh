@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Packs a built `charter` as an archive and a Debian package. Run it from the root of the checkout.
+# Usage: package.sh BINARY FOLDER [options of cargo-deb]
+set -euo pipefail
+umask 022
+binary=$1 out=$2
+shift 2
+deploy=crates/cli/deploy
+# crates/cli/Cargo.toml takes the package's files from here
+tree=target/package-tree
+
+rm -rf "$tree"
+mkdir -p "$out" "$tree"/share/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
+install -D --strip "$binary" "$tree/bin/charter"
+install -Dm644 "$deploy/charter.service" "$tree/lib/systemd/system/charter.service"
+install -Dm644 "$deploy/charter.sysusers" "$tree/lib/sysusers.d/charter.conf"
+install -Dm644 "$deploy/charter.tmpfiles" "$tree/lib/tmpfiles.d/charter.conf"
+install -Dm644 -t "$tree/share/doc/charter" LICENSE "$deploy/charter.toml"
+"$binary" completions bash >"$tree/share/bash-completion/completions/charter"
+"$binary" completions zsh >"$tree/share/zsh/vendor-completions/_charter"
+"$binary" completions fish >"$tree/share/fish/vendor_completions.d/charter.fish"
+"$binary" man-pages "$tree/share/man/man1"
+gzip -9n "$tree"/share/man/man1/*
+
+name=charter-$("$binary" --version | cut -d' ' -f2)-linux-$(uname -m)
+tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" bin lib share
+target/tools/bin/cargo-deb --quiet --package charter-cli --locked --no-build --no-strip --compress-system \
+  --output "$out/" "$@" >/dev/null
+ls "$out"/charter[-_]*

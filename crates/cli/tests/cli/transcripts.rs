@@ -1,0 +1,127 @@
+//! Runs the `console` blocks of a Markdown file against a real server, and compares their output. `BLESS=1` writes the
+//! actual output into the file instead: read the difference before you commit it.
+
+use crate::support::{Home, Server, finish, masked};
+use std::{fs, path::Path, process::Command};
+
+const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/transcripts");
+
+/// A line of a transcript: plain text, a command, or expected output.
+enum Line<'a> {
+    Text(&'a str),
+    Command(&'a str),
+    Output,
+}
+
+fn lines(text: &str) -> Vec<Line<'_>> {
+    let mut inside = false;
+    let mut found = Vec::new();
+    for line in text.lines() {
+        match (inside, line) {
+            (false, "```console") | (true, "```") => {
+                inside = !inside;
+                found.push(Line::Text(line));
+            }
+            (true, line) => found.push(line.strip_prefix("$ ").map_or(Line::Output, Line::Command)),
+            (false, line) => found.push(Line::Text(line)),
+        }
+    }
+    found
+}
+
+fn with_single_spaces(line: &str) -> String {
+    line.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// A shell beside a new server.
+pub(crate) struct Terminal {
+    server: Server,
+    home: Home,
+}
+
+impl Terminal {
+    pub(crate) fn new() -> Self {
+        let mut home = Home::new();
+        let server = Server::start(&home.path("data"));
+        home.server = Some(server.url.clone());
+        Self { server, home }
+    }
+
+    /// Runs one line, and returns both outputs together as a terminal shows them, then the exit code unless it is 0.
+    fn run(&self, line: &str, folder: &Path) -> String {
+        let program = Path::new(env!("CARGO_BIN_EXE_charter"));
+        let path = format!("{}:{}", program.parent().unwrap().display(), std::env::var("PATH").unwrap());
+        let mut shell = Command::new("bash");
+        for (name, value) in self.home.command().get_envs() {
+            match value {
+                Some(value) => shell.env(name, value),
+                None => shell.env_remove(name),
+            };
+        }
+        shell
+            .args(["-c", &format!("exec 2>&1\n{line}")])
+            .env("PATH", path)
+            .env("CHARTER_SETUP_CODE", self.server.code.as_deref().unwrap())
+            .current_dir(folder);
+        let ran = finish(&mut shell, "");
+        let exit = if ran.code == 0 { String::new() } else { format!("[exit {}]\n", ran.code) };
+        masked(&ran.stdout.replace(&self.server.url, "http://127.0.0.1:7400")) + &exit
+    }
+
+    /// Runs a transcript in a folder, and returns it with the actual output.
+    pub(crate) fn check(&self, file: &Path, folder: &Path) -> String {
+        let expected = fs::read_to_string(file).unwrap();
+        let actual: String = lines(&expected)
+            .into_iter()
+            .map(|line| match line {
+                Line::Text(text) => format!("{text}\n"),
+                Line::Output => String::new(),
+                Line::Command(command) => format!("$ {command}\n{}", self.run(command, folder)),
+            })
+            .collect();
+        if std::env::var_os("BLESS").is_some() {
+            fs::write(file, &actual).unwrap();
+            return actual;
+        }
+        for (number, (expected, got)) in (1..).zip(expected.lines().zip(actual.lines())) {
+            // The width of columns with times or ids differs from run to run.
+            assert_eq!(with_single_spaces(expected), with_single_spaces(got), "{}:{number}", file.display());
+        }
+        assert_eq!(expected.lines().count(), actual.lines().count());
+        actual
+    }
+}
+
+/// Runs a transcript in the installation that `company.sh` sets up.
+fn in_company(name: &str) {
+    let terminal = Terminal::new();
+    let folder = terminal.home.folder.path();
+    let output = terminal.run(&format!("bash '{FOLDER}/company.sh'"), folder);
+    assert!(!output.contains("[exit "), "{output}");
+    terminal.check(&Path::new(FOLDER).join(name), folder);
+}
+
+#[test]
+fn owners_share_without_an_administrator() {
+    in_company("sharing.md");
+}
+
+#[test]
+fn nothing_widens_silently() {
+    in_company("warnings.md");
+}
+
+#[test]
+fn names_are_found_as_people_type_them() {
+    in_company("names.md");
+}
+
+#[test]
+fn files_are_read_as_people_save_them() {
+    in_company("spreadsheets.md");
+}
+
+#[test]
+fn messages_leave_nothing_out() {
+    in_company("messages.md");
+}

@@ -1,0 +1,66 @@
+//! The forms in which people's text is compared, searched and turned into slugs.
+
+use unicode_normalization::UnicodeNormalization;
+
+/// Returns the composed form (NFC). Keyboards and systems encode `ö` as one character or as two.
+pub fn composed(text: &str) -> String {
+    text.nfc().collect()
+}
+
+/// Returns the decomposed form (NFD), in which earlier builds may have stored a name.
+pub fn decomposed(text: &str) -> String {
+    text.nfd().collect()
+}
+
+/// Returns the form in which two names are the same: composed, in lower case.
+pub fn comparable(text: &str) -> String {
+    composed(text).to_lowercase()
+}
+
+/// Returns the form for searching and sorting: in lower case and without accents. Other scripts keep their letters.
+pub fn search_key(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_ascii_lowercase();
+    }
+    let mut key = String::with_capacity(text.len());
+    for letter in text
+        .nfd()
+        .flat_map(char::to_lowercase)
+        .filter(|letter| !('\u{300}'..='\u{36f}').contains(letter))
+        .nfc()
+    {
+        match letter {
+            // Latin letters such as `ł`, `ø` and `ß` don't decompose.
+            '\u{df}'..='\u{24f}' if letter.is_alphabetic() => key.extend(deunicode::deunicode_char(letter)),
+            'ς' => key.push('σ'),
+            _ => key.push(letter),
+        }
+    }
+    key
+}
+
+/// Transliterates a text of any script to ASCII, in lower case.
+pub fn transliterated(text: &str) -> String {
+    deunicode::deunicode_with_tofu(&composed(text), "").to_ascii_lowercase().replace('\'', "")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn search_key_drops_accents_and_keeps_scripts() {
+        for (text, key) in [
+            ("Müller", "muller"),
+            ("Mu\u{308}ller", "muller"),
+            ("Łukasz", "lukasz"),
+            ("Straße", "strasse"),
+            ("İpek", "ipek"),
+            ("Νίκος", "νικοσ"),
+            ("김준", "김준"),
+            ("営業部", "営業部"),
+        ] {
+            assert_eq!(search_key(text), key);
+        }
+    }
+}

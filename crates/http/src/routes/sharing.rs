@@ -1,0 +1,71 @@
+//! What a user who shares an object can choose from, without the permissions to read all users, groups and roles.
+
+use crate::views::{self, UserNames};
+use charter_api_types as dto;
+use charter_events::{Pattern, Reach, Scope, SeededRole, UserId, unicode::search_key};
+use charter_http_core::{
+    problem::Problem,
+    request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, RequiredPermission},
+    response::{ApiResponse, ApiResult},
+};
+use charter_policy::{GroupView, RequiredDuration, RoleView};
+
+/// The most users, and the most groups, that one search returns.
+const SUBJECTS_MAX: usize = 20;
+/// The length of a search, in characters.
+const SEARCH_CHARS: std::ops::RangeInclusive<usize> = 1..=128;
+
+/// Lists what the caller can grant on an object, and finds users and groups by name.
+#[utoipa::path(get, path = "/api/v1/objects/{type}/{id}/sharing", operation_id = "sharing_options", tag = "objects",
+    params(("type" = String, Path, description = "The object's type"),
+        ("id" = String, Path, description = "The object's id or external id")),
+    responses((status = 200, description = "Roles, permissions, users and groups", body = dto::SharingOptions)))]
+pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::SharingOptions> {
+    let scope = Scope::Object(request.path_object(&RequiredPermission::Core("core.grant.manage"))?.id);
+    request.require("core.grant.manage", scope)?;
+    let policy = &request.policy;
+    let holds = |items: &[Pattern]| {
+        policy
+            .require_held(&request.caller, items, scope, Reach::ALL, RequiredDuration::Now, request.now)
+            .is_ok()
+    };
+    let applicable: Vec<_> =
+        policy.permissions().filter(|known| policy.permission_applies(known.key, scope)).collect();
+    let can_grant = |role: &RoleView<'_>| {
+        role.scope.allows(scope)
+            && role.seeded != Some(SeededRole::Owner)
+            && role.permissions.iter().any(|item| applicable.iter().any(|known| item.matches(known.key)))
+            && holds(role.permissions)
+    };
+    let roles: Vec<_> = policy.roles().filter(can_grant).take(PAGE_ROWS_MAX + 1).collect();
+    let (users, groups) = subjects(&request).await?;
+    let names = UserNames::of(&request, users.iter().copied()).await;
+    let options = dto::SharingOptions {
+        more: roles.len() > PAGE_ROWS_MAX || users.len().max(groups.len()) > SUBJECTS_MAX,
+        roles: roles.iter().take(PAGE_ROWS_MAX).map(views::role).collect(),
+        permissions: applicable
+            .iter()
+            .filter(|known| !known.deprecated && holds(&[known.key.clone().into()]))
+            .map(views::permission)
+            .collect(),
+        users: users.iter().take(SUBJECTS_MAX).map(|user| names.user(*user)).collect(),
+        groups: groups.iter().take(SUBJECTS_MAX).map(views::group_ref).collect(),
+    };
+    Ok(ApiResponse::ok(policy.version(), options))
+}
+
+/// Finds one more of each than is listed, to know whether there are more.
+async fn subjects(request: &AuthenticatedRequest) -> Result<(Vec<UserId>, Vec<GroupView<'_>>), Problem> {
+    let Some(text) = request.params.text("q").map(|text| search_key(text.trim())) else {
+        return Ok((Vec::new(), Vec::new()));
+    };
+    if !SEARCH_CHARS.contains(&text.chars().count()) {
+        return Err(Problem::invalid_parameter("q", "must have 1 to 128 characters"));
+    }
+    let users =
+        request.app.control.accounts().suggest_users(&request.policy, &text, SUBJECTS_MAX + 1).await?;
+    let is_named = |group: &GroupView<'_>| {
+        group.slug.as_str().contains(&text) || search_key(group.name.as_str()).contains(&text)
+    };
+    Ok((users, request.policy.groups().filter(is_named).take(SUBJECTS_MAX + 1).collect()))
+}

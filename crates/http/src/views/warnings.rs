@@ -1,0 +1,142 @@
+//! Warnings about changes that were accepted, but may not do what the caller expects. They mention only what the
+//! caller may read.
+
+use super::{
+    UserNames, can_see_grant,
+    object_access::{grants_reaching, matches_key},
+};
+use charter_events::{
+    Effect, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId, unicode::transliterated,
+};
+use charter_http_core::request_context::AuthenticatedRequest;
+use charter_policy::{ContentView, DecisionReason, GrantView, GroupView};
+
+/// How many members of a group are checked for a deny without effect.
+const MEMBERS_CHECKED_MAX: usize = 1_000;
+/// The most warnings of one kind.
+const LISTED_MAX: usize = 5;
+
+/// Warns about the wildcards of a role that match nothing.
+pub(crate) fn for_role(request: &AuthenticatedRequest, items: &[Pattern]) -> Vec<String> {
+    let is_empty = |item: &&Pattern| {
+        item.is_wildcard() && !request.policy.permissions().any(|known| item.matches(known.key))
+    };
+    items
+        .iter()
+        .filter(is_empty)
+        .take(LISTED_MAX)
+        .map(|item| format!("`{item}` matches no permission in the catalog"))
+        .collect()
+}
+
+/// Warns about a grant that was just issued. `subject` is the text by which the caller named its subject.
+pub(crate) async fn for_grant(
+    request: &AuthenticatedRequest,
+    grant: &GrantView<'_>,
+    subject: &str,
+) -> Vec<String> {
+    let policy = &request.policy;
+    let keys: Vec<&PermissionKey> = policy
+        .permissions()
+        .map(|known| known.key)
+        .filter(|key| matches_key(request, grant, key, false) && policy.permission_applies(key, grant.scope))
+        .collect();
+    let mut warnings = Vec::from_iter(
+        keys.is_empty().then(|| "the grant gives nothing: no permission of the role applies here".to_owned()),
+    );
+    warnings.extend(longer_grant(request, grant, &keys));
+    warnings.extend(subject.strip_prefix("group:").and_then(|slug| renamed_group(request, slug)));
+    if grant.effect == Effect::Deny && request.has_core_permission("core.decision.read", grant.scope) {
+        warnings.extend(deny_without_effect(request, grant, &keys).await);
+    }
+    warnings
+}
+
+fn longer_grant(
+    request: &AuthenticatedRequest,
+    grant: &GrantView<'_>,
+    keys: &[&PermissionKey],
+) -> Option<String> {
+    let end = grant.expires_at?;
+    let outlasts = |other: &GrantView<'_>| {
+        other.effect == grant.effect
+            && other.is_active(end)
+            && can_see_grant(request, other)
+            && keys.iter().any(|key| matches_key(request, other, key, false))
+    };
+    let other = grants_reaching(request, grant.subject, grant.scope)
+        .into_iter()
+        .filter(outlasts)
+        .max_by_key(|other| other.expires_at.unwrap_or(Timestamp::MAX))?;
+    let lasts = other.expires_at.map_or_else(|| "has no end".to_owned(), |end| format!("lasts until {end}"));
+    Some(format!("another grant with some of these permissions {lasts}: {}", other.id))
+}
+
+/// A group keeps its slug when a directory renames it, and another group may have its former name by now.
+fn renamed_group(request: &AuthenticatedRequest, slug: &str) -> Option<String> {
+    let policy = &request.policy;
+    let is_named_so = |group: &GroupView<'_>| transliterated(group.name.as_str()).replace(' ', "-") == slug;
+    let group = policy.group(policy.group_by_slug(slug)?).filter(|group| !is_named_so(group))?;
+    // Such a group got the slug with an ending.
+    let other = policy.groups().filter(|other| other.slug.as_str().starts_with(slug)).find(is_named_so)?;
+    Some(format!(
+        "`group:{slug}` is \"{}\"; the group \"{}\" is `group:{}`",
+        group.name, other.name, other.slug
+    ))
+}
+
+async fn deny_without_effect(
+    request: &AuthenticatedRequest,
+    deny: &GrantView<'_>,
+    keys: &[&PermissionKey],
+) -> Vec<String> {
+    let policy = &request.policy;
+    let users: Vec<UserId> = match deny.subject {
+        Subject::User(user) => vec![user],
+        Subject::Group(group) => policy.members(group).take(MEMBERS_CHECKED_MAX).collect(),
+    };
+    let unaffected =
+        |user: UserId| keys.iter().find_map(|key| Some((user, *key, what_beats(request, deny, user, key)?)));
+    let found: Vec<_> = users.into_iter().filter_map(unaffected).collect();
+    let may_know_members = matches!(deny.subject, Subject::User(_))
+        || request.has_core_permission("core.group.read", Scope::Global);
+    let listed = if may_know_members { LISTED_MAX } else { 0 };
+    let names = UserNames::of(request, found.iter().take(listed).map(|(user, ..)| *user)).await;
+    let mut warnings: Vec<_> = found
+        .iter()
+        .take(listed)
+        .map(|(user, key, cause)| {
+            let name = names.user(*user).username.unwrap_or_else(|| user.to_string());
+            format!("denying `{key}` has no effect: {name} {cause}")
+        })
+        .collect();
+    if found.len() > listed {
+        warnings.push(format!("the deny has no effect on {} of the group's members", found.len()));
+    }
+    warnings
+}
+
+/// Says what lets a user keep a permission in spite of a deny.
+fn what_beats(
+    request: &AuthenticatedRequest,
+    deny: &GrantView<'_>,
+    user: UserId,
+    key: &PermissionKey,
+) -> Option<String> {
+    let policy = &request.policy;
+    let decision =
+        policy.check(user, key, deny.scope, deny.not_before.unwrap_or(request.now).max(request.now));
+    if decision.because != DecisionReason::Administrator {
+        return (decision.allowed() && deny.reach.reaches(0, true))
+            .then(|| "has an own allow here, which beats a group's deny".to_owned());
+    }
+    let wildcard = || {
+        let grant = policy.grant(*decision.grants.first()?).filter(|grant| can_see_grant(request, grant))?;
+        let ContentView::Role(role) = grant.content else { return None };
+        policy.role(role)?.permissions.iter().find(|item| item.is_wildcard() && item.matches(key))
+    };
+    Some(format!(
+        "holds {} platform-wide",
+        wildcard().map_or_else(|| "a wildcard".to_owned(), |item| format!("`{item}`"))
+    ))
+}

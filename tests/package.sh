@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# Installs the Debian package into an empty root, starts the server as the unit says but without systemd, asks it,
+# upgrades it and removes it. As root, the server runs as the package's user. Usage: tests/package.sh BINARY
+set -euo pipefail
+PATH=$PATH:/usr/sbin:/sbin
+unset "${!CHARTER_@}"
+work=$(mktemp -d)
+root=$work/root
+unit=$root/usr/lib/systemd/system/charter.service
+config=$root/etc/charter/charter.toml
+server=
+as_root=(fakeroot) as_service=(env)
+trap '[ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT
+trap 'echo "tests/package.sh: line $LINENO failed" >&2' ERR
+
+package() {
+  "${as_root[@]}" dpkg --root="$root" --log="$work/dpkg.log" --force-script-chrootless --force-depends "$@" \
+    >"$work/dpkg.out" 2>&1 || { cat "$work/dpkg.out"; return 1; }
+}
+charter() { CHARTER_CONFIG=$work/contexts.toml SSL_CERT_FILE=$work/certificate.pem "$root/usr/bin/charter" "$@"; }
+setting() { sed -n "s/^$1=//p" "$unit"; }
+
+start() {
+  mapfile -t variables < <(setting Environment | sed "s,%S,/var/lib,; s,=/,=$root/,")
+  read -ra command < <(setting ExecStart)
+  : >"$work/banner"
+  "${as_service[@]}" env -i "PATH=$root/usr/bin" "${variables[@]}" "${command[@]}" >"$work/banner" 2>"$work/log" &
+  server=$!
+  until grep -q 'listening on' "$work/banner"; do
+    kill -0 "$server" || { cat "$work/log"; return 1; }
+    sleep 0.1
+  done
+  CHARTER_SERVER=$(sed -n 's/ *listening on *//p' "$work/banner")
+  export CHARTER_SERVER
+}
+stop() { kill "$server"; wait "$server"; server=; }
+
+echo "the package and the archive hold the program, its unit, completions, manual and licence"
+for revision in 1 2; do
+  crates/cli/deploy/package.sh "$1" "$work" --fast --compress-type gz --deb-revision $revision >/dev/null
+done
+chmod 755 "$work"
+mkdir -p "$root/var/lib/dpkg" "$root/etc" "$work/archive"
+echo 'root:x:0:0::/root:/bin/sh' >"$root/etc/passwd"
+echo 'root:x:0:' >"$root/etc/group"
+[ "$(id -u)" != 0 ] || as_root=(env)
+package --install "$work"/charter_*-1_*.deb
+tar -xzf "$work"/charter-*.tar.gz -C "$work/archive" --strip-components=1
+for file in bin/charter lib/systemd/system/charter.service share/bash-completion/completions/charter; do
+  cmp "$root/usr/$file" "$work/archive/$file"
+done
+# Small systems configure dpkg to leave documentation out.
+dpkg-deb --contents "$work"/charter_*-1_*.deb >"$work/contents"
+for file in share/man/man1/charter-grant-allow.1.gz share/doc/charter/LICENSE; do
+  grep -q "usr/$file" "$work/contents"
+  test -s "$work/archive/$file"
+done
+
+echo "systemd accepts the unit, which is confined and filters no callers"
+install -D /bin/true "$root/bin/kill"
+printf '[Unit]\n' >"$root/usr/lib/systemd/system/sysinit.target"
+complaints=$(systemd-analyze verify --root="$root" --man=no charter.service 2>&1 || echo failed)
+[ -z "$complaints" ] || { echo "$complaints"; exit 1; }
+systemd-analyze security --offline=yes --threshold=20 "$unit" | tail -n 1
+[ -z "$(setting IPAddressDeny)" ]
+
+echo "the server reads its configuration and its key, and listens where they say"
+key=$root/etc/charter/key.pem
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=charter -keyout "$key" \
+  -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE -out "$work/certificate.pem" 2>/dev/null
+sed -i "s,\"/var,\"$root/var," "$config"
+printf '%s = "%s"\n' listen 127.0.0.1:0 tls_certificate "$work/certificate.pem" tls_key "$key" >>"$config"
+if [ "$(id -u)" = 0 ]; then
+  IFS=: read -r _ _ user group _ < <(grep "^$(setting User):" "$root/etc/passwd")
+  as_service=(setpriv --reuid "$user" --regid "$group" --clear-groups)
+  chown "0:$group" "$key"
+  chmod 640 "$key"
+fi
+start
+[[ $CHARTER_SERVER == https://* && $CHARTER_SERVER != *:7400 ]]
+password='correct horse battery staple'
+charter setup -q --code "$(sed -n 's/ *setup code: *//p' "$work/banner")" --username ada --password-stdin <<<"$password"
+[ "$(charter check ada core.user.read)" = yes ]
+stop
+
+echo "an upgrade keeps the configuration and the data"
+package --install "$work"/charter_*-2_*.deb
+start
+charter login -q ada --password-stdin <<<"$password"
+[ "$(charter check ada core.user.read)" = yes ]
+stop
+
+echo "purging removes the program and its configuration, and keeps the log"
+package --purge charter
+[[ ! -e $root/usr/bin/charter && ! -e $unit && ! -e $config && -s $root/var/lib/charter/charter.db ]]
