@@ -294,7 +294,7 @@ async fn password_reset_request_does_not_reveal_accounts() {
     let suspended = create_user(&fixture, &root, "suspended").await;
     fixture.submit(root.clone(), SuspendUser { user: suspended }).await.unwrap();
     let head = fixture.control.head().offset;
-    for name in ["alice", "nobody", "suspended", "", "ROOT\u{0}", "root"] {
+    for name in ["alice", "unknown", "suspended", "", "ROOT\u{0}", "root"] {
         fixture.control.accounts().request_password_reset(name).unwrap();
     }
     let emails = [mail_server.email(0).await, mail_server.email(1).await];
@@ -305,7 +305,7 @@ async fn password_reset_request_does_not_reveal_accounts() {
         fixture.control.accounts().request_password_reset("alice").unwrap();
         fixture.control.accounts().request_password_reset("unknown").unwrap();
     }
-    for name in ["alice", "nobody"] {
+    for name in ["alice", "unknown"] {
         let error = fixture.control.accounts().request_password_reset(name).unwrap_err();
         assert!(matches!(error, IdentityError::TooManyAttempts { retry_after_seconds: 600 }), "{name}");
     }
@@ -315,7 +315,7 @@ async fn password_reset_request_does_not_reveal_accounts() {
     assert_eq!(links.len(), 1, "only the last link is valid");
 
     let (fixture, _) = super::identity::set_up().await;
-    for name in ["root", "nobody"] {
+    for name in ["root", "unknown"] {
         assert_eq!(fixture.control.accounts().request_password_reset(name).unwrap_err().code(), "no_mail");
     }
 }
