@@ -35,12 +35,15 @@ NATS := .venv/bin/nats-server
 OLDEST_NATS := .venv/oldest-nats/bin/nats-server
 CARGO_DEB := target/tools/bin/cargo-deb
 BUILT := $(or $(CARGO_TARGET_DIR),target)
+GO_MODULE := $(BUILT)/debug/charter-module-echo
+GO := GO111MODULE=off CGO_ENABLED=0 GOPATH=$(CURDIR)/target/go:/usr/share/gocode GOCACHE=$(CURDIR)/target/go/cache go
+GO_PACKAGES := golang-go golang-github-hashicorp-go-plugin-dev golang-google-grpc-dev
 # says that what the tests check the API with is there
 CHECKS := .venv/checks
 CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services test compat check fmt schemas bench lint-api \
-  package test-package need-oldest-nats \
+  package test-package need-oldest-nats need-modules minetest \
   need-cargo need-nextest need-cc need-npm need-postgres need-nats need-checks need-provider need-none need-sqlite
 
 help: ## what there is
@@ -67,10 +70,13 @@ run-with-services:
 	  $(if $(filter none,$(BUS)),--without-nats) run -- \
 	  bash -c '$(if $(filter postgres,$(STORE)),$(CHARTER) migrate && )exec $(CHARTER) serve $(SERVE)'
 
+minetest: need-cargo need-cc ## build the Minetest module, beside the program of `make run`
+	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-minetest
+
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
 	@$(SERVICES)
 
-test: need-oldest-nats
+test: need-oldest-nats need-modules
 test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-provider ## everything CI runs
 	$(CARGO) fmt --all --check
 	$(CARGO) clippy $(FLAGS) --workspace --all-targets -- -D warnings
@@ -84,7 +90,7 @@ test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-p
 	  else echo "NOT TESTED: the package, because this system has no dpkg"; fi
 
 package: need-cargo need-cc $(CARGO_DEB) ## build a Debian package and an archive, in target/packages
-	$(CARGO) build $(FLAGS) --profile dist --package charter-cli
+	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest
 	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
 
 # packs the program that `test` has built
@@ -175,6 +181,18 @@ need-provider: $(SPECTRAL)
 $(NATS): $(TOOLS)/requirements.txt | $(PYTHON)
 	$(PIP) $<
 	@touch $@
+
+need-modules: $(GO_MODULE)
+	@[ -x /usr/games/minetestserver ] || $(call debian,minetest-server)
+
+$(GO_MODULE): tests/go-module/main.go crates/module-protocol/proto/module.proto
+	@dpkg -s $(GO_PACKAGES) >/dev/null 2>&1 || $(call debian,$(GO_PACKAGES))
+	@dpkg -s protobuf-compiler protoc-gen-go-1-3 >/dev/null 2>&1 || $(call debian,protobuf-compiler protoc-gen-go-1-3)
+	mkdir -p target/go/src
+	protoc -I crates/module-protocol/proto --go_out=plugins=grpc:target/go/src module.proto
+	gofmt $< | diff $< -
+	$(GO) vet $<
+	$(GO) build -o $@ $<
 
 need-oldest-nats: $(OLDEST_NATS)
 

@@ -336,6 +336,138 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/installation.created.v1'
+  module.acted:
+    address: charter.{log}.module.acted
+    title: module.acted
+    description: "A module did something, for the user who is the actor or on its own initiative. It changes no permission."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.acted.v1'
+  module.assigned:
+    address: charter.{log}.module.assigned
+    title: module.assigned
+    description: "A server took on a module. No other server runs it until the next such event."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.assigned.v1'
+  module.connected:
+    address: charter.{log}.module.connected
+    title: module.connected
+    description: "A module has started, and takes requests."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.connected.v1'
+  module.data_deleted:
+    address: charter.{log}.module.data_deleted
+    title: module.data_deleted
+    description: "A module confirmed that its own data is gone."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.data_deleted.v1'
+  module.disconnected:
+    address: charter.{log}.module.disconnected
+    title: module.disconnected
+    description: "A module has stopped, or could not start."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.disconnected.v1'
+  module.installed:
+    address: charter.{log}.module.installed
+    title: module.installed
+    description: "A module was installed, and owns the namespace of its name from now on."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.installed.v1'
+  module.uninstall_abandoned:
+    address: charter.{log}.module.uninstall_abandoned
+    title: module.uninstall_abandoned
+    description: "An administrator gave up an unfinished uninstallation. What was deleted stays deleted."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.uninstall_abandoned.v1'
+  module.uninstall_refused:
+    address: charter.{log}.module.uninstall_refused
+    title: module.uninstall_refused
+    description: "A module objected to its uninstallation. It stays installed."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.uninstall_refused.v1'
+  module.uninstall_requested:
+    address: charter.{log}.module.uninstall_requested
+    title: module.uninstall_requested
+    description: "An administrator confirmed the uninstallation of a module. It takes no more requests."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.uninstall_requested.v1'
+  module.uninstalled:
+    address: charter.{log}.module.uninstalled
+    title: module.uninstalled
+    description: "A module is gone. Earlier events removed its objects and keys, and their places in grants and roles."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.uninstalled.v1'
+  module.upgraded:
+    address: charter.{log}.module.upgraded
+    title: module.upgraded
+    description: "A module's program was replaced."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/module.upgraded.v1'
   object.created:
     address: charter.{log}.object.created
     title: object.created
@@ -793,6 +925,94 @@ operations:
       $ref: '#/channels/installation.created'
     messages:
       - $ref: '#/channels/installation.created/messages/v1'
+  module.acted:
+    action: send
+    summary: Charter publishes each `module.acted`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.acted'
+    messages:
+      - $ref: '#/channels/module.acted/messages/v1'
+  module.assigned:
+    action: send
+    summary: Charter publishes each `module.assigned`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.assigned'
+    messages:
+      - $ref: '#/channels/module.assigned/messages/v1'
+  module.connected:
+    action: send
+    summary: Charter publishes each `module.connected`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.connected'
+    messages:
+      - $ref: '#/channels/module.connected/messages/v1'
+  module.data_deleted:
+    action: send
+    summary: Charter publishes each `module.data_deleted`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.data_deleted'
+    messages:
+      - $ref: '#/channels/module.data_deleted/messages/v1'
+  module.disconnected:
+    action: send
+    summary: Charter publishes each `module.disconnected`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.disconnected'
+    messages:
+      - $ref: '#/channels/module.disconnected/messages/v1'
+  module.installed:
+    action: send
+    summary: Charter publishes each `module.installed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.installed'
+    messages:
+      - $ref: '#/channels/module.installed/messages/v1'
+  module.uninstall_abandoned:
+    action: send
+    summary: Charter publishes each `module.uninstall_abandoned`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.uninstall_abandoned'
+    messages:
+      - $ref: '#/channels/module.uninstall_abandoned/messages/v1'
+  module.uninstall_refused:
+    action: send
+    summary: Charter publishes each `module.uninstall_refused`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.uninstall_refused'
+    messages:
+      - $ref: '#/channels/module.uninstall_refused/messages/v1'
+  module.uninstall_requested:
+    action: send
+    summary: Charter publishes each `module.uninstall_requested`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.uninstall_requested'
+    messages:
+      - $ref: '#/channels/module.uninstall_requested/messages/v1'
+  module.uninstalled:
+    action: send
+    summary: Charter publishes each `module.uninstalled`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.uninstalled'
+    messages:
+      - $ref: '#/channels/module.uninstalled/messages/v1'
+  module.upgraded:
+    action: send
+    summary: Charter publishes each `module.upgraded`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/module.upgraded'
+    messages:
+      - $ref: '#/channels/module.upgraded/messages/v1'
   object.created:
     action: send
     summary: Charter publishes each `object.created`.
@@ -1907,6 +2127,435 @@ components:
             charter-hash: "8f1e0a02db56d15c7d400a7b627803442236610924d858ef61362b7c4a6675e7"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"installation.created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"name":"Example Games"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"8f1e0a02db56d15c7d400a7b627803442236610924d858ef61362b7c4a6675e7"}
+    module.acted.v1:
+      name: module.acted.v1
+      title: module.acted, version 1
+      summary: "A module did something, for the user who is the actor or on its own initiative. It changes no permission."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.acted.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.acted
+              schema:
+                const: 1
+              payload:
+                $ref: './module.acted.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.acted.v1"
+            charter-hash: "dca66c805707482e17fa4713bc203743d3aa0a213ecbe7419c2b8155fc188f66"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.acted","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest","permission":"minetest.server.restart","scope":{"kind":"object","id":"01935f3a-7c00-7000-8030-a11ce0000030"},"action":"restarted"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"dca66c805707482e17fa4713bc203743d3aa0a213ecbe7419c2b8155fc188f66"}
+    module.assigned.v1:
+      name: module.assigned.v1
+      title: module.assigned, version 1
+      summary: "A server took on a module. No other server runs it until the next such event."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.assigned.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.assigned
+              schema:
+                const: 1
+              payload:
+                $ref: './module.assigned.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.assigned.v1"
+            charter-hash: "7c71d633cfd65ab34ad29b9989587fd112b48307847a31cb438ed773121537ad"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.assigned","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest","host":{"server":"01935f3a-7c00-7000-8000-000000000009","address":"192.0.2.5:7401"}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"7c71d633cfd65ab34ad29b9989587fd112b48307847a31cb438ed773121537ad"}
+    module.connected.v1:
+      name: module.connected.v1
+      title: module.connected, version 1
+      summary: "A module has started, and takes requests."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.connected.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.connected
+              schema:
+                const: 1
+              payload:
+                $ref: './module.connected.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.connected.v1"
+            charter-hash: "f43bc204154359af5ba25bd9f669c18523403005bbee0853c4667434a6124828"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.connected","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"f43bc204154359af5ba25bd9f669c18523403005bbee0853c4667434a6124828"}
+    module.data_deleted.v1:
+      name: module.data_deleted.v1
+      title: module.data_deleted, version 1
+      summary: "A module confirmed that its own data is gone."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.data_deleted.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.data_deleted
+              schema:
+                const: 1
+              payload:
+                $ref: './module.data_deleted.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.data_deleted.v1"
+            charter-hash: "84c495ecaa31f48c696a8dfa7039db40d3112b2ccaed33b374390a28f238363b"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.data_deleted","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"84c495ecaa31f48c696a8dfa7039db40d3112b2ccaed33b374390a28f238363b"}
+    module.disconnected.v1:
+      name: module.disconnected.v1
+      title: module.disconnected, version 1
+      summary: "A module has stopped, or could not start."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.disconnected.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.disconnected
+              schema:
+                const: 1
+              payload:
+                $ref: './module.disconnected.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.disconnected.v1"
+            charter-hash: "625f536483d16cd41816622724ceb84178ad389a5eaa2bbbb186146fccc1c9d2"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.disconnected","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest","cause":"the server stopped"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"625f536483d16cd41816622724ceb84178ad389a5eaa2bbbb186146fccc1c9d2"}
+    module.installed.v1:
+      name: module.installed.v1
+      title: module.installed, version 1
+      summary: "A module was installed, and owns the namespace of its name from now on."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.installed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.installed
+              schema:
+                const: 1
+              payload:
+                $ref: './module.installed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.installed.v1"
+            charter-hash: "8aaeb007c5c204940b0613b81a8ed45b8602d0f4b37ea9a97f842dd98bbedd51"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.installed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest","release":{"title":"Minetest","version":"0.1.0","path":"/usr/lib/charter/charter-module-minetest","digest":"1111111111111111111111111111111111111111111111111111111111111111","needs_data_folder":true}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"8aaeb007c5c204940b0613b81a8ed45b8602d0f4b37ea9a97f842dd98bbedd51"}
+    module.uninstall_abandoned.v1:
+      name: module.uninstall_abandoned.v1
+      title: module.uninstall_abandoned, version 1
+      summary: "An administrator gave up an unfinished uninstallation. What was deleted stays deleted."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.uninstall_abandoned.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.uninstall_abandoned
+              schema:
+                const: 1
+              payload:
+                $ref: './module.uninstall_abandoned.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.uninstall_abandoned.v1"
+            charter-hash: "a2de703c645192567b16a4d98ac2b1df9b7d8bfe6f76c55e447f2ba3f9691924"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.uninstall_abandoned","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"a2de703c645192567b16a4d98ac2b1df9b7d8bfe6f76c55e447f2ba3f9691924"}
+    module.uninstall_refused.v1:
+      name: module.uninstall_refused.v1
+      title: module.uninstall_refused, version 1
+      summary: "A module objected to its uninstallation. It stays installed."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.uninstall_refused.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.uninstall_refused
+              schema:
+                const: 1
+              payload:
+                $ref: './module.uninstall_refused.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.uninstall_refused.v1"
+            charter-hash: "c8705947de45ddd75bc10daff8e16d71df4631b3a0d77434b94b52630fe43d6b"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.uninstall_refused","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest","cause":"server survival is protected"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c8705947de45ddd75bc10daff8e16d71df4631b3a0d77434b94b52630fe43d6b"}
+    module.uninstall_requested.v1:
+      name: module.uninstall_requested.v1
+      title: module.uninstall_requested, version 1
+      summary: "An administrator confirmed the uninstallation of a module. It takes no more requests."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.uninstall_requested.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.uninstall_requested
+              schema:
+                const: 1
+              payload:
+                $ref: './module.uninstall_requested.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.uninstall_requested.v1"
+            charter-hash: "178eb44517a15701d9499e8dfaf51f3e9d7a6f5e1307aad71609cb215052aba3"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.uninstall_requested","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest","force":false},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"178eb44517a15701d9499e8dfaf51f3e9d7a6f5e1307aad71609cb215052aba3"}
+    module.uninstalled.v1:
+      name: module.uninstalled.v1
+      title: module.uninstalled, version 1
+      summary: "A module is gone. Earlier events removed its objects and keys, and their places in grants and roles."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.uninstalled.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.uninstalled
+              schema:
+                const: 1
+              payload:
+                $ref: './module.uninstalled.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.uninstalled.v1"
+            charter-hash: "45d1c2c9914794819fa89c531887f76321c440c696ce9ce0b625ffb3fa6fc464"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.uninstalled","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"45d1c2c9914794819fa89c531887f76321c440c696ce9ce0b625ffb3fa6fc464"}
+    module.upgraded.v1:
+      name: module.upgraded.v1
+      title: module.upgraded, version 1
+      summary: "A module's program was replaced."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.module.upgraded.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: module.upgraded
+              schema:
+                const: 1
+              payload:
+                $ref: './module.upgraded.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.module.upgraded.v1"
+            charter-hash: "eaf73612b20e5e466f2062486ddcc022bdef4dbe390cbcfda02bd486a6c90d73"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"module.upgraded","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"module":"minetest","release":{"title":"Minetest","version":"0.2.0","path":"/usr/lib/charter/charter-module-minetest","digest":"2222222222222222222222222222222222222222222222222222222222222222","needs_data_folder":true}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"eaf73612b20e5e466f2062486ddcc022bdef4dbe390cbcfda02bd486a6c90d73"}
     object.created.v1:
       name: object.created.v1
       title: object.created, version 1

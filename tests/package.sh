@@ -81,6 +81,8 @@ start
 password='correct horse battery staple'
 charter setup -q --code "$(sed -n 's/ *setup code: *//p' "$work/banner")" --username ada --password-stdin <<<"$password"
 [ "$(charter check ada core.user.read)" = yes ]
+echo "the Minetest module of the package starts"
+charter module install "$root/usr/libexec/charter/charter-module-minetest"
 stop
 
 echo "an upgrade keeps the configuration and the data"

@@ -73,6 +73,9 @@ pub(crate) enum Verb {
     /// Register the permissions and object types of a module
     #[command(subcommand, display_order = MANAGE)]
     Catalog(cmd::catalog::Verb),
+    /// Install, upgrade, uninstall and call modules
+    #[command(subcommand, display_order = MANAGE)]
+    Module(cmd::module::Verb),
     /// Import many users, groups or grants from a file
     #[command(subcommand, display_order = MANAGE)]
     Import(cmd::import::Verb),
@@ -197,6 +200,7 @@ impl Verb {
                 | Self::Object(_)
                 | Self::Folder(_)
                 | Self::Catalog(_)
+                | Self::Module(_)
                 | Self::Token(_)
                 | Self::Session(_)
                 | Self::Undo(_)
@@ -250,6 +254,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Folder(verb) => cmd::folder::run(app, verb).await,
         Verb::Permission(verb) => cmd::permission::run(app, verb).await,
         Verb::Catalog(verb) => cmd::catalog::run(app, verb).await,
+        Verb::Module(verb) => cmd::module::run(app, verb).await,
         Verb::Token(verb) => cmd::token::run(app, verb).await,
         Verb::Session(verb) => cmd::session::run(app, verb).await,
         Verb::Import(verb) => cmd::import::run(app, verb).await,

@@ -100,14 +100,18 @@ impl Client {
     /// Sends a `GET` request whose response is not one JSON document, but for instance one JSON value a line.
     pub(crate) async fn text(&self, path: &str, query: &[(&str, String)]) -> Outcome<String> {
         let request = self.request(Method::GET, &format!("{path}{}", query_string(query)));
+        String::from_utf8(self.bytes(request).await?).context("read the server's response")
+    }
+
+    /// Sends a request, and returns the body of its response as it is.
+    pub(crate) async fn bytes(&self, request: reqwest::RequestBuilder) -> Outcome<Vec<u8>> {
         let request = request.timeout(Duration::from_secs(REQUEST_SECONDS_MAX));
         let response = request.send().await.map_err(|error| self.unreachable(&error))?;
         if !response.status().is_success() {
             return Err(self.read_failure(response).await);
         }
         self.notices.print(&response);
-        let bytes = self.read_body(response).await?;
-        String::from_utf8(bytes).context("read the server's response")
+        self.read_body(response).await
     }
 
     /// Sends a `POST` request with a body.
@@ -179,7 +183,7 @@ impl Client {
         Ok(take_items(&mut self.get(path, &[]).await?.body))
     }
 
-    fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
+    pub(crate) fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
         let writes = method != Method::GET;
         let request = self.http.request(method, format!("{}/api/v1{path}", self.server));
         // A password change gives the session a new secret, which the server only returns if this header requests it.

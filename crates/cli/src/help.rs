@@ -50,7 +50,7 @@ const NO_VERBS: [(&str, &[&str], &str); 2] = [
     ),
     (
         "charter catalog",
-        &["rm", "delete", "remove", "edit"],
+        &["edit"],
         "`charter catalog apply` deprecates each permission that the file no longer has",
     ),
 ];
@@ -198,7 +198,7 @@ mod tests {
         };
         for (line, tip) in [
             ("charter grant create", "`charter grant allow` and `charter grant deny`"),
-            ("charter catalog rm minecraft", "`charter catalog apply` deprecates"),
+            ("charter catalog edit minecraft", "`charter catalog apply` deprecates"),
             ("charter grant allow bob -p a.b.c a.b.d", "repeat `-p`"),
             ("charter grant allow bob -p a.b.c,a.b.d", "repeat `-p`"),
             ("charter role create ops -p a.*,a.b.d", "repeat `-p`"),

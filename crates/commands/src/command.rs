@@ -9,6 +9,7 @@ use crate::{
     groups::*,
     history::*,
     installation::*,
+    modules::*,
     objects::*,
     operations::*,
     refusal::Refusal,
@@ -57,6 +58,15 @@ commands! {
     "installation.recover_administrator" RecoverAdministrator;
     "catalog.apply" ApplyCatalog;
     "catalog.remove_permissions" RemovePermissions;
+    "catalog.remove_namespace" RemoveNamespace;
+    "module.install" InstallModule;
+    "module.upgrade" UpgradeModule;
+    "module.assign" AssignModule;
+    "module.report" ReportModule;
+    "module.record_action" RecordModuleAction;
+    "module.request_uninstall" RequestUninstall;
+    "module.abandon_uninstall" AbandonUninstall;
+    "module.continue_uninstall" ContinueUninstall;
     "role.create" CreateRole;
     "role.change" ChangeRole;
     "role.delete" DeleteRole;

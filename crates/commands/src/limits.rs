@@ -37,6 +37,8 @@ pub struct Limits {
     pub deletion_grace_micros_min: i64,
     /// Expired grants that one command records.
     pub expired_grants: usize,
+    /// Events after which one command of an uninstallation deletes no further object.
+    pub uninstall_step_events: usize,
 }
 
 impl Default for Limits {
@@ -58,6 +60,7 @@ impl Default for Limits {
             token_permission_items: 100,
             deletion_grace_micros_min: 24 * 60 * 60 * 1_000_000,
             expired_grants: 10_000,
+            uninstall_step_events: 2_000,
         }
     }
 }

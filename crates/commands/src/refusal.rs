@@ -17,6 +17,19 @@ pub enum Class {
     PreconditionFailed,
 }
 
+impl Class {
+    /// Returns the HTTP status.
+    pub const fn status(self) -> u16 {
+        match self {
+            Self::Invalid => 422,
+            Self::Forbidden => 403,
+            Self::NotFound => 404,
+            Self::Conflict => 409,
+            Self::PreconditionFailed => 412,
+        }
+    }
+}
+
 macro_rules! codes {
     ($($(#[$doc:meta])* $code:ident $text:literal $class:ident;)+) => {
         /// A stable code. It is part of the API: never renamed, never reused.
@@ -78,6 +91,8 @@ codes! {
     OwnsObjects "owns_objects" Conflict;
     /// The object type belongs to another namespace, or its meaning would change.
     AlreadyRegistered "already_registered" Conflict;
+    /// A catalog file registered the namespace of a module, and the request does not say to take it over.
+    NamespaceExists "namespace_exists" Conflict;
     /// The name, slug, external id or id is in use.
     NameTaken "name_taken" Conflict;
     /// The object would contain itself.
@@ -86,7 +101,7 @@ codes! {
     TooManyConsequences "too_many_consequences" Conflict;
     /// An administrator was already created.
     SetupClosed "setup_closed" Conflict;
-    /// The installation already exists.
+    /// The installation, or a module of this name, already exists.
     AlreadyInstalled "already_installed" Conflict;
     /// The role is protected and can't be edited or deleted.
     ProtectedRole "protected_role" Conflict;
@@ -155,7 +170,6 @@ pub struct Refusal {
 }
 
 impl Refusal {
-    /// Creates a refusal without a field or missing permissions.
     /// Creates a refusal that concerns the command as a whole.
     pub fn new(code: Code, detail: impl Into<String>) -> Self {
         Self {
@@ -168,7 +182,6 @@ impl Refusal {
         }
     }
 
-    /// Creates a refusal of one field.
     /// Creates a refusal that concerns one field of the command.
     pub fn for_field(code: Code, field: &str, detail: impl Into<String>) -> Self {
         Self { field: Some(field.to_owned()), ..Self::new(code, detail) }

@@ -6,8 +6,8 @@
 //! is read.
 
 use crate::areas::{
-    catalog::*, credential::*, grant::*, group::*, installation::*, object::*, operations::*, role::*,
-    user::*,
+    catalog::*, credential::*, grant::*, group::*, installation::*, module::*, object::*, operations::*,
+    role::*, user::*,
 };
 
 /// The maximum size of a payload, in bytes.
@@ -219,6 +219,19 @@ areas! {
         ProjectionSkipped = "operations.projection_skipped" v 1 ProjectionSkipped;
         BackupTaken = "operations.backup_taken" v 1 BackupTaken;
         BackupRestored = "operations.backup_restored" v 1 BackupRestored;
+    }
+    Module(ModuleEvent) {
+        Installed = "module.installed" v 1 ModuleInstalled;
+        Upgraded = "module.upgraded" v 1 ModuleUpgraded;
+        Assigned = "module.assigned" v 1 ModuleAssigned;
+        Connected = "module.connected" v 1 ModuleConnected;
+        Disconnected = "module.disconnected" v 1 ModuleDisconnected;
+        Acted = "module.acted" v 1 ModuleActed;
+        UninstallRequested = "module.uninstall_requested" v 1 ModuleUninstallRequested;
+        UninstallRefused = "module.uninstall_refused" v 1 ModuleUninstallRefused;
+        UninstallAbandoned = "module.uninstall_abandoned" v 1 ModuleUninstallAbandoned;
+        DataDeleted = "module.data_deleted" v 1 ModuleDataDeleted;
+        Uninstalled = "module.uninstalled" v 1 ModuleUninstalled;
     }
 }
 

@@ -5,6 +5,7 @@ use crate::{
     rate_limit::RateLimiters,
 };
 use charter_control::ControlPlane;
+use charter_modules::{Modules, ModulesConfig};
 use std::sync::Arc;
 
 /// The state that every handler shares.
@@ -12,6 +13,8 @@ use std::sync::Arc;
 pub struct App {
     /// The control plane that answers.
     pub control: ControlPlane,
+    /// The use cases of modules.
+    pub modules: Modules,
     /// The configuration of the API.
     pub config: Arc<HttpConfig>,
     /// Limits how many requests are answered at once.
@@ -31,6 +34,10 @@ impl App {
         metrics::gauge!("charter_http_event_streams").increment(0.0);
         let oidc = config.oidc.as_ref().map(|provider| OidcState::new(provider, control.cursor_key()));
         Self {
+            modules: config
+                .modules
+                .clone()
+                .unwrap_or_else(|| Modules::new(control.clone(), ModulesConfig::default())),
             control,
             oidc: oidc.map(Arc::new),
             concurrency: Arc::new(ConcurrencyLimits::new(&config)),

@@ -43,6 +43,8 @@ pub struct HttpConfig {
     pub credential_rate: Option<RateLimit>,
     /// How many requests without a valid credential may come from one address.
     pub address_rate: Option<RateLimit>,
+    /// The modules of this server. Without them it runs none.
+    pub modules: Option<charter_modules::Modules>,
 }
 
 /// A limit on how many requests a client may send.
@@ -87,6 +89,7 @@ impl Default for HttpConfig {
             caller_rate: None,
             credential_rate: None,
             address_rate: None,
+            modules: None,
         }
     }
 }

@@ -156,6 +156,21 @@ access_table! {
     read   GET    "/api/v1/permissions", Key("core.permission.read"),
            ["limit", "cursor", "shape", "namespace", "object_type", "scope"], permissions::list;
     write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"), [], permissions::apply;
+    write DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
+
+    read GET "/api/v1/modules", Key("core.module.read"), [], modules::list;
+    write POST "/api/v1/modules", Key("core.module.install"), [], modules::install;
+    read GET "/api/v1/modules/{name}", Key("core.module.read"), [], modules::get;
+    write POST "/api/v1/modules/{name}/upgrade", Key("core.module.install"), [], modules::upgrade;
+    read GET "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::preview_uninstall;
+    write POST "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::uninstall;
+    write DELETE "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::abandon_uninstall;
+    // These are no commands, so they have no preview. The use case requires one of the module's permissions.
+    read GET "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::get;
+    read POST "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::post;
+    read PUT "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::put;
+    read PATCH "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::patch;
+    read DELETE "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::delete;
 
     read   GET    "/api/v1/roles", Key("core.role.read"),
            ["limit", "cursor", "q", "sort", "scope", "as_of"], roles::list;

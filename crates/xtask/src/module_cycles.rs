@@ -20,6 +20,9 @@ const CRATES: &[&str] = &[
     "http",
     "http-core",
     "http-server",
+    "module-sdk",
+    "modules",
+    "plugin",
     "projector",
     "scim",
 ];

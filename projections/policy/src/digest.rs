@@ -127,6 +127,13 @@ impl Policy {
             digest.text(projection.as_str());
             digest.number(offset.get());
         }
+        for (name, module) in &self.modules {
+            digest.text("module");
+            digest.text(name.as_str());
+            digest.bytes(module.release.digest.as_bytes());
+            digest.optional(module.host.as_ref(), |digest, host| digest.id(host.server));
+            digest.debug(&(&module.connection, &module.uninstall));
+        }
         digest.0.finalize().into()
     }
 

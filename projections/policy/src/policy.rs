@@ -6,12 +6,13 @@ use crate::{
         catalog::Catalog,
         credentials::Credentials,
         grants::Grants,
+        modules::InstalledModule,
         objects::Objects,
         roles::Roles,
         users::{Groups, Users},
     },
 };
-use charter_events::{DisplayName, Offset, Slug, Timestamp};
+use charter_events::{DisplayName, Namespace, Offset, Slug, Timestamp};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The state of an installation at one policy version.
@@ -33,6 +34,7 @@ pub struct Policy {
     /// The global entries that grant a role with a wildcard. There are few of them, and they are evaluated first.
     pub(crate) administrators: Entries,
     pub(crate) credentials: Credentials,
+    pub(crate) modules: imbl::OrdMap<Namespace, InstalledModule>,
     /// Events that an operator let a projection skip.
     pub(crate) skipped: Arc<BTreeSet<(Slug, Offset)>>,
 }

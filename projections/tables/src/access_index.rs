@@ -77,6 +77,7 @@ impl Projection for AccessIndex {
             | Area::Object(_)
             | Area::User(_)
             | Area::Credential(_)
+            | Area::Module(_)
             | Area::Operations(_) => Ok(()),
         }
     }

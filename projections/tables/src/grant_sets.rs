@@ -89,6 +89,7 @@ impl Projection for GrantSets {
             | Area::Object(_)
             | Area::User(_)
             | Area::Credential(_)
+            | Area::Module(_)
             | Area::Operations(_) => Ok(()),
         }
     }

@@ -9,8 +9,8 @@ use super::{
 };
 use charter_events::{
     Actor, Area, CatalogEvent, CredentialEvent, Effect, Event, GrantEvent, GrantId, GrantIssued, GroupEvent,
-    InstallationEvent, LogId, ObjectEvent, OperationsEvent, PermissionKey, RoleEvent, Scope, Subject,
-    TokenId, UserEvent, UserId,
+    InstallationEvent, LogId, ModuleEvent, ObjectEvent, OperationsEvent, PermissionKey, RoleEvent, Scope,
+    Subject, TokenId, UserEvent, UserId,
 };
 use charter_policy::Policy;
 use serde_json::{Value, json};
@@ -104,6 +104,7 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Object(ObjectEvent::Transferred(e)) => managed(UPDATE, object(before, e.object)),
         Area::Object(ObjectEvent::InheritanceChanged(e)) => managed(UPDATE, object(before, e.object)),
         Area::Object(ObjectEvent::Deleted(e)) => managed(DELETE, object(before, e.object)),
+        Area::Module(event) => modules(before, event),
         Area::User(event) => accounts(before, event),
         Area::Credential(event) => credentials(before, actor, event),
         Area::Operations(OperationsEvent::ProjectionRebuilt(e)) => {
@@ -239,4 +240,24 @@ fn access(
         classed.entities.push(if is_user { ("resources", json!([on])) } else { ("resource", on) });
     }
     classed
+}
+
+fn modules(before: &Policy, event: ModuleEvent<'_>) -> ClassifiedEvent {
+    let (activity, name) = match event {
+        ModuleEvent::Installed(e) => (CREATE, &e.module),
+        ModuleEvent::Upgraded(e) => (UPDATE, &e.module),
+        ModuleEvent::Assigned(e) => (UPDATE, &e.module),
+        ModuleEvent::Connected(e) => (UPDATE, &e.module),
+        ModuleEvent::Disconnected(e) => (UPDATE, &e.module),
+        ModuleEvent::UninstallRequested(e) => (UPDATE, &e.module),
+        ModuleEvent::UninstallRefused(e) => (UPDATE, &e.module),
+        ModuleEvent::UninstallAbandoned(e) => (UPDATE, &e.module),
+        ModuleEvent::DataDeleted(e) => (UPDATE, &e.module),
+        ModuleEvent::Uninstalled(e) => (DELETE, &e.module),
+        ModuleEvent::Acted(e) => match e.scope {
+            Scope::Object(id) => return managed(activity(OTHER, "Module Action"), object(before, id)),
+            Scope::Global => (activity(OTHER, "Module Action"), &e.module),
+        },
+    };
+    managed(activity, entity("module", name, Some(name.as_str())))
 }

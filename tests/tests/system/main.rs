@@ -9,6 +9,8 @@ mod faults_nats;
 mod faults_postgres;
 mod kill;
 mod links_page;
+#[cfg(test)]
+mod modules;
 mod oidc;
 mod one_server;
 mod openapi_fuzz;

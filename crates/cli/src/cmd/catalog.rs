@@ -21,11 +21,29 @@ pub(crate) enum Verb {
         /// YAML or JSON file with the `namespace`; `-` reads stdin
         file: PathBuf,
     },
+    /// Remove a namespace that has no objects; roles and grants lose its permissions
+    Rm {
+        /// The namespace
+        namespace: String,
+        #[command(flatten)]
+        confirm: super::common::ConfirmArgs,
+    },
 }
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
-    let Verb::Apply { file } = verb;
-    let document = parse(&file, &read_document(&file)?)?;
+    match verb {
+        Verb::Apply { file } => apply_file(app, &file).await,
+        Verb::Rm { namespace, confirm } => {
+            app.confirm(confirm.yes, "remove the namespace from the catalog, roles and grants", &namespace)?;
+            app.client()?.send(reqwest::Method::DELETE, &route(&["catalog", &namespace])?).await?;
+            app.out.note(&format!("Namespace {namespace} removed."));
+            Ok(Exit::Done)
+        }
+    }
+}
+
+async fn apply_file(app: &App, file: &Path) -> Outcome {
+    let document = parse(file, &read_document(file)?)?;
     let client = app.client()?;
     let dropped = dropped_permissions(&client, &document).await;
     let (applied, body) = apply(&client, &document).await?;

@@ -26,6 +26,7 @@ pub(crate) mod log;
 pub(crate) mod login;
 pub(crate) mod man_pages;
 pub(crate) mod migrate;
+pub(crate) mod module;
 mod nats;
 pub(crate) mod object;
 pub(crate) mod object_names;

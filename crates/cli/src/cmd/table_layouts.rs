@@ -325,7 +325,7 @@ fn audit_in_words(row: &Value) -> Cow<'_, Value> {
     let change = match (side("old"), side("new")) {
         (Some(old), Some(new)) => Some(format!("{old} -> {new}")),
         (Some(old), None) => Some(format!("was {old}")),
-        (None, new) => new,
+        (None, new) => text("/new/summary").or(new),
     };
     let mut row = row.clone();
     set(&mut row, "who", who.into());

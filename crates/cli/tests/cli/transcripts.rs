@@ -125,3 +125,21 @@ fn files_are_read_as_people_save_them() {
 fn messages_leave_nothing_out() {
     in_company("messages.md");
 }
+
+#[test]
+fn pages_on_modules_work_as_printed() {
+    let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
+    let printed = ["docs/minetest.md", "docs/writing-modules.md"]
+        .map(|page| {
+            let terminal = Terminal::new();
+            let folder = terminal.home.folder.path();
+            terminal.run(
+                "echo 'correct horse battery staple' | charter setup --username ada --password-stdin",
+                folder,
+            );
+            terminal.check(&root.join(page), folder)
+        })
+        .concat();
+    assert!(!printed.contains("[exit "), "{printed}");
+    assert!(printed.contains(include_str!("../../../module-sdk/example/notes.rs")));
+}

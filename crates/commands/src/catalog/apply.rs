@@ -3,9 +3,9 @@
 //! Refusals: `forbidden` without `core.module.install`; `not_held` unless the caller is the module itself or an
 //! administrator; `foreign_namespace`; `outside_namespace`; `duplicate`; `unknown_permission` and `unknown_object_type`
 //! for names that are neither in the document nor in the catalog; `already_registered` for a type of another namespace
-//! or one whose meaning would change; `reserved_name`; `limit_exceeded`.
+//! or one whose meaning would change; `reserved_name`; `limit_exceeded`; `in_use` if a module owns the namespace.
 
-use super::{chunks::chunks, document, require_own_namespace};
+use super::{chunks::chunks, document, require_no_module, require_own_namespace};
 use crate::{CommandEvents, Context, command::Decide, refusal::Refusal};
 use charter_events::{
     Event, Namespace, ObjectTypeDefinition, ObjectTypesRegistered, PermissionDefinition, PermissionKey,
@@ -34,6 +34,14 @@ impl Decide for ApplyCatalog {
             "core.module.install",
             RequiredDuration::Until(None),
         )?;
+        require_no_module(policy, ctx, &self.namespace)?;
+        self.events(policy, ctx).map(CommandEvents::new)
+    }
+}
+
+impl ApplyCatalog {
+    /// Validates the document, and returns the events that register it.
+    pub(crate) fn events(&self, policy: &Policy, ctx: &Context<'_>) -> Result<Vec<Event>, Refusal> {
         let permissions = document::valid_permissions(policy, ctx, self)?;
         let types = document::valid_types(policy, ctx, self, &permissions)?;
         let mut events: Vec<Event> = Vec::new();
@@ -50,11 +58,9 @@ impl Decide for ApplyCatalog {
         for keys in chunks(missing_keys, |key| key.as_str().len() + 3) {
             events.push(PermissionsDeprecated { namespace: self.namespace.clone(), keys }.into());
         }
-        Ok(CommandEvents::new(events))
+        Ok(events)
     }
-}
 
-impl ApplyCatalog {
     /// The active keys of the namespace that the document no longer contains.
     fn missing_keys(&self, policy: &Policy, named: &[PermissionDefinition]) -> Vec<PermissionKey> {
         let known = policy.permissions().filter(|known| known.namespace == self.namespace.as_str());

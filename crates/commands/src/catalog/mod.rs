@@ -5,9 +5,12 @@ mod apply;
 mod chunks;
 mod document;
 mod remove;
+mod remove_namespace;
 
 pub use apply::ApplyCatalog;
 pub use remove::RemovePermissions;
+pub use remove_namespace::RemoveNamespace;
+pub(crate) use remove_namespace::{namespace_removal, require_no_dependents};
 
 use crate::{
     Context, Guard,
@@ -21,7 +24,7 @@ use charter_policy::{Caller, Policy, RequiredDuration};
 /// Requires the right to change a namespace. A module owns its namespace. Other callers need the permission and must be
 /// administrators for as long as the change lasts, because existing wildcards match every new key. The namespace `core`
 /// is declared in code, and no caller changes it.
-fn require_own_namespace(
+pub(crate) fn require_own_namespace(
     policy: &Policy,
     ctx: &Context<'_>,
     namespace: &Namespace,
@@ -43,4 +46,13 @@ fn require_own_namespace(
         }
         _ => Ok(()),
     })
+}
+
+/// Refuses a user's change of a namespace that a module owns: the module would reverse it at its next start.
+fn require_no_module(policy: &Policy, ctx: &Context<'_>, namespace: &Namespace) -> Result<(), Refusal> {
+    if ctx.caller.user().is_none() || policy.module(namespace.as_str()).is_none() {
+        return Ok(());
+    }
+    let detail = format!("the namespace `{namespace}` belongs to a module: upgrade or uninstall the module");
+    Err(Refusal::for_field(Code::InUse, "namespace", detail))
 }

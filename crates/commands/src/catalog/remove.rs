@@ -5,11 +5,10 @@
 //! administrator; `foreign_namespace`; `outside_namespace`; `unknown_permission`; `empty`; `in_use` for a key that an
 //! object type uses; `limit_exceeded`; `too_many_consequences`.
 
-use super::{chunks::chunks, require_own_namespace};
+use super::{chunks::chunks, require_no_module, require_own_namespace};
 use crate::{
     CommandEvents, Context, Guard,
     command::Decide,
-    decide::require_event_limit,
     refusal::{Code, Refusal},
 };
 use charter_events::{
@@ -31,13 +30,16 @@ pub struct RemovePermissions {
 impl Decide for RemovePermissions {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_own_namespace(policy, ctx, &self.namespace, "core.module.uninstall", RequiredDuration::Now)?;
+        require_no_module(policy, ctx, &self.namespace)?;
         let keys = self.valid_keys(policy, ctx)?;
-        let mut events = stripped_roles(policy, &keys);
-        events.extend(self.stripped_grants(policy, ctx, &keys));
-        require_event_limit(ctx, events.len())?;
-        for keys in chunks(keys.into_iter().collect(), |key| key.as_str().len() + 3) {
-            events.push(PermissionsRemoved { namespace: self.namespace.clone(), keys }.into());
-        }
+        let mut events = stripped_roles(policy, |item| keys.contains(item.as_str()));
+        events.extend(stripped_grants(
+            policy,
+            &self.namespace,
+            &keys,
+            ctx.is_guard_enabled(Guard::DenyKeepsKey),
+        ));
+        events.extend(removed_keys(&self.namespace, keys));
         Ok(CommandEvents::new(events))
     }
 }
@@ -69,30 +71,38 @@ impl RemovePermissions {
         require_unused(policy, &keys)?;
         Ok(keys)
     }
+}
 
-    fn stripped_grants(
-        &self,
-        policy: &Policy,
-        ctx: &Context<'_>,
-        keys: &BTreeSet<PermissionKey>,
-    ) -> Vec<Event> {
-        let mut events = Vec::new();
-        for grant in policy.grants() {
-            let ContentView::Keys(held) = &grant.content else { continue };
-            if grant.effect == Effect::Deny && ctx.is_guard_enabled(Guard::DenyKeepsKey) {
-                continue;
-            }
-            let lost: Vec<PermissionKey> =
-                held.iter().filter(|key| keys.contains(**key)).map(|key| (*key).clone()).collect();
-            if lost.len() == held.len() {
-                let by = EndedBy::Namespace(self.namespace.clone());
-                events.push(GrantEnded { grant: grant.id, by }.into());
-            } else if !lost.is_empty() {
-                events.push(GrantKeysRemoved { grant: grant.id, keys: lost }.into());
-            }
+pub(super) fn removed_keys(
+    namespace: &Namespace,
+    keys: BTreeSet<PermissionKey>,
+) -> impl Iterator<Item = Event> {
+    let parts = chunks(keys.into_iter().collect(), |key| key.as_str().len() + 3);
+    parts.into_iter().map(|keys| PermissionsRemoved { namespace: namespace.clone(), keys }.into())
+}
+
+pub(super) fn stripped_grants(
+    policy: &Policy,
+    namespace: &Namespace,
+    keys: &BTreeSet<PermissionKey>,
+    keep_denies: bool,
+) -> Vec<Event> {
+    let mut events = Vec::new();
+    for grant in policy.grants() {
+        let ContentView::Keys(held) = &grant.content else { continue };
+        if grant.effect == Effect::Deny && keep_denies {
+            continue;
         }
-        events
+        let lost: Vec<PermissionKey> =
+            held.iter().filter(|key| keys.contains(**key)).map(|key| (*key).clone()).collect();
+        if lost.len() == held.len() {
+            let by = EndedBy::Namespace(namespace.clone());
+            events.push(GrantEnded { grant: grant.id, by }.into());
+        } else if !lost.is_empty() {
+            events.push(GrantKeysRemoved { grant: grant.id, keys: lost }.into());
+        }
     }
+    events
 }
 
 /// An object type needs its keys and aliases for as long as it exists.
@@ -109,11 +119,10 @@ fn require_unused(policy: &Policy, keys: &BTreeSet<PermissionKey>) -> Result<(),
     Ok(())
 }
 
-fn stripped_roles(policy: &Policy, keys: &BTreeSet<PermissionKey>) -> Vec<Event> {
+pub(super) fn stripped_roles(policy: &Policy, is_removed: impl Fn(&Pattern) -> bool) -> Vec<Event> {
     let mut events = Vec::new();
     for role in policy.roles() {
-        let lost: Vec<Pattern> =
-            role.permissions.iter().filter(|item| keys.contains(item.as_str())).cloned().collect();
+        let lost: Vec<Pattern> = role.permissions.iter().filter(|item| is_removed(item)).cloned().collect();
         for removed in chunks(lost, |item| item.as_str().len() + 3) {
             events.push(RolePermissionsChanged { role: role.id, added: Vec::new(), removed }.into());
         }

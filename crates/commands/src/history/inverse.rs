@@ -228,7 +228,10 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Credential(CredentialEvent::SessionEnded(_) | CredentialEvent::SessionsEnded(_)) => {
             Undoability::NotUndone(NotUndoableReason::Session)
         }
-        Area::Operations(_) => Undoability::Impossible(NotUndoableReason::Record),
+        Area::Module(charter_events::ModuleEvent::Acted(_)) | Area::Operations(_) => {
+            Undoability::Impossible(NotUndoableReason::Record)
+        }
+        Area::Module(_) => Undoability::Impossible(NotUndoableReason::Module),
     })
 }
 

@@ -91,6 +91,7 @@ impl UndoTarget {
             | Area::Object(ObjectEvent::Created(_) | ObjectEvent::Deleted(_))
             | Area::User(UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::Erased(_))
             | Area::Credential(_)
+            | Area::Module(_)
             | Area::Operations(_) => return None,
         })
     }

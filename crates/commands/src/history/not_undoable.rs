@@ -14,6 +14,9 @@ pub enum NotUndoableReason {
     /// The document of a namespace determines its catalog.
     #[error("a catalog can't be undone: apply the earlier catalog file again")]
     Catalog,
+    /// A module was installed, started, stopped or uninstalled.
+    #[error("a change of a module can't be undone: install, upgrade or uninstall the module instead")]
+    Module,
     /// The event deleted an object.
     #[error("a deleted object can't be restored: create a new one")]
     Deleted,
@@ -61,6 +64,7 @@ impl NotUndoableReason {
         match self {
             Self::Beginning => "beginning",
             Self::Catalog => "catalog",
+            Self::Module => "module",
             Self::Deleted => "deleted",
             Self::Erased => "erased",
             Self::Secret => "secret",

@@ -71,6 +71,16 @@ pub(crate) const fn command_number(command: &Command) -> usize {
         Command::RenewToken(_) => 47,
         Command::ConfirmIdentity(_) => 48,
         Command::ChangeGroupSlug(_) => 49,
+        // They need an installed module, and have their own cases.
+        Command::RemoveNamespace(_)
+        | Command::InstallModule(_)
+        | Command::UpgradeModule(_)
+        | Command::AssignModule(_)
+        | Command::ReportModule(_)
+        | Command::RecordModuleAction(_)
+        | Command::RequestUninstall(_)
+        | Command::AbandonUninstall(_)
+        | Command::ContinueUninstall(_) => COMMAND_KINDS,
     }
 }
 

@@ -21,6 +21,7 @@ mod identity;
 mod issued_credentials;
 mod issuer_limit;
 mod last_administrator;
+mod modules;
 mod no_escalation;
 mod random_commands;
 #[cfg(feature = "mutants")]
@@ -48,6 +49,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         identity::CASES,
         issuer_limit::CASES,
         last_administrator::CASES,
+        modules::CASES,
         roles::CASES,
         rules_catalog_and_users::CASES,
         rules_grants_and_roles::CASES,

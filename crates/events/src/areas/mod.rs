@@ -6,6 +6,7 @@ pub mod credential;
 pub mod grant;
 pub mod group;
 pub mod installation;
+pub mod module;
 pub mod object;
 pub mod operations;
 pub mod role;

@@ -149,8 +149,18 @@ fn payload_that_is_not_a_json_object_is_rejected() {
 
 #[test]
 fn type_names_are_unique_and_have_area_and_past_tense() {
-    let areas =
-        ["installation", "catalog", "role", "group", "grant", "object", "user", "credential", "operations"];
+    let areas = [
+        "installation",
+        "catalog",
+        "role",
+        "group",
+        "grant",
+        "object",
+        "user",
+        "credential",
+        "operations",
+        "module",
+    ];
     let irregular = ["ended", "projection_rebuilt", "backup_taken"];
     let names: BTreeSet<_> = EVENT_TYPES.iter().map(|t| t.name).collect();
     assert_eq!(names.len(), EVENT_TYPES.len(), "each name is unique");

@@ -121,7 +121,8 @@ fn content_type(headers: &HeaderMap, accepted: &[&str]) -> Result<(), Problem> {
     if utf8 && accepted.contains(&essence) { Ok(()) } else { Err(wrong()) }
 }
 
-async fn read_bytes(request: Request) -> Result<(Vec<u8>, Hash), Problem> {
+/// Returns the bytes of a body within the limits, and the hash of the request.
+pub async fn read_bytes(request: Request) -> Result<(Vec<u8>, Hash), Problem> {
     let (parts, body) = request.into_parts();
     if parts.headers.contains_key(header::CONTENT_ENCODING) {
         return Err(Problem::unsupported_encoding());

@@ -12,6 +12,8 @@ pub(crate) mod health;
 pub(crate) mod history;
 pub(crate) mod invitations;
 pub(crate) mod me;
+pub(crate) mod module_api;
+pub(crate) mod modules;
 pub(crate) mod object_access;
 pub(crate) mod objects;
 pub(crate) mod oidc;

@@ -2,13 +2,13 @@
 
 use crate::views::{self, filters};
 use charter_api_types as dto;
-use charter_commands::ApplyCatalog;
+use charter_commands::{ApplyCatalog, RemoveNamespace};
 use charter_events::{
     AliasDefinition, DisplayName, Namespace, ObjectType, ObjectTypeDefinition, PermissionDefinition, Scope,
     names::ANY_TYPE,
 };
 use charter_http_core::{
-    body::Body,
+    body::{Body, NoBody},
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
@@ -61,6 +61,17 @@ pub(crate) async fn apply(
     let receipt = request.submit(command, hash).await?;
     let applied = dto::CatalogApplied { namespace, policy_version: receipt.last };
     Ok(ApiResponse::ok(receipt.last, applied))
+}
+
+/// Removes a namespace that a catalog file registered.
+///
+/// It must have no objects. Roles and allow grants lose its keys and wildcards; denies keep them.
+#[utoipa::path(delete, path = "/api/v1/catalog/{namespace}", operation_id = "remove_catalog", tag = "catalog",
+    params(("namespace" = String, Path, description = "The namespace")),
+    responses((status = 204, description = "The namespace is removed")))]
+pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
+    let namespace = request.path_param("namespace").parse().map_err(|_| Problem::not_found())?;
+    Ok(ApiResponse::no_content(request.submit(RemoveNamespace { namespace }, body.hash).await?.last))
 }
 
 fn path_namespace(request: &AuthenticatedRequest) -> Result<Namespace, Problem> {

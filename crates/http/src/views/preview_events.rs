@@ -142,6 +142,7 @@ impl<'s> Reader<'s> {
                 | CredentialEvent::SessionEnded(_)
                 | CredentialEvent::SessionsEnded(_),
             )
+            | Area::Module(_)
             | Area::Operations(_) => Visibility::All,
         }
     }

@@ -61,7 +61,7 @@ async fn misspelt_name_in_filter_is_an_error() {
 fn every_filter_is_tested() {
     for row in ACCESS_TABLE.iter().filter(|row| row.method == "GET") {
         let Some(path) = row.path.strip_prefix("/api/v1") else { continue };
-        for parameter in row.query.iter().filter(|name| !OTHER_PARAMETERS.contains(name)) {
+        for parameter in row.query.iter().filter(|name| **name != "*" && !OTHER_PARAMETERS.contains(name)) {
             let is_tested = MISSPELT.iter().any(|(known, name, ..)| *known == path && name == parameter);
             // The sign-in with an identity provider has parameters, but no list.
             assert!(is_tested || path.starts_with("/session/"), "{path}?{parameter}=…");

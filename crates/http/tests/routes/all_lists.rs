@@ -24,7 +24,12 @@ fn pairs() -> Vec<(&'static str, &'static str, bool)> {
 /// Returns the path of a single row.
 fn row_path(one: &str, row: &Value) -> String {
     let text = |name: &str| row[name].as_str().unwrap_or_default().to_owned();
-    one.replace("{type}", &text("type")).replace("{id}", &text("id"))
+    one.replace("{type}", &text("type")).replace("{id}", id(row)).replace("{name}", id(row))
+}
+
+/// A module has only its name.
+fn id(row: &Value) -> &str {
+    row.get("id").unwrap_or(&row["name"]).as_str().unwrap()
 }
 
 /// Returns the rows of all pages of a list, or `None` if the list is refused.
@@ -37,7 +42,7 @@ async fn read_list(api: &Api, secret: &str, path: &str) -> Option<Vec<Value>> {
         assert_eq!(found.len(), total, "{path}: the total is the number of rows: {}", reply.text);
         return Some(found);
     }
-    if path.starts_with("/api/v1/operations") {
+    if path.starts_with("/api/v1/operations") || path == "/api/v1/modules" {
         return rows(&api.by(secret, "GET", path, Value::Null).await, "items");
     }
     let (mut found, mut cursor) = (Vec::new(), String::new());
@@ -65,6 +70,7 @@ type GrantSpec = (&'static [&'static str], &'static str);
 /// some scopes, or a token with limited permissions.
 async fn fixture() -> (Api, Vec<(&'static str, String)>) {
     let api = Api::populated().await;
+    crate::modules::register(&api).await;
     let own = json!({"type": "server", "name": "Three", "external_id": "s3", "parent": "folder:eu"});
     api.admin("POST", "/objects", own).await.ok(201);
     let mut callers = vec![("the administrator", api.admin.clone())];
@@ -90,7 +96,10 @@ async fn fixture() -> (Api, Vec<(&'static str, String)>) {
         ("reads users and groups", &[(&["core.user.read", "core.group.read"], "global")]),
         (
             "reads roles, projections and folders",
-            &[(&["core.role.read", "core.projection.read"], "global"), (&["core.folder.read"], "folder:eu")],
+            &[
+                (&["core.role.read", "core.projection.read", "core.module.read"], "global"),
+                (&["core.folder.read"], "folder:eu"),
+            ],
         ),
         (
             "manages users and groups and reads neither",
@@ -150,7 +159,7 @@ async fn list_holds_exactly_the_rows_its_caller_may_read() {
                 assert!([200, 403, 404].contains(&reply.status), "{caller} {one}: {}", reply.text);
                 if reply.status == 200 {
                     assert_eq!(reply.body["id"], row["id"], "{caller} {one}");
-                    expected.insert(row["id"].as_str().unwrap().to_owned());
+                    expected.insert(id(row).to_owned());
                 }
             }
             shown += expected.len();
@@ -161,7 +170,7 @@ async fn list_holds_exactly_the_rows_its_caller_may_read() {
             }
             for path in paths {
                 let rows = read_list(&api, secret, &path).await.unwrap_or_default();
-                let ids: Vec<&str> = rows.iter().map(|row| row["id"].as_str().unwrap()).collect();
+                let ids: Vec<&str> = rows.iter().map(id).collect();
                 let set: BTreeSet<String> = ids.iter().map(|id| (*id).to_owned()).collect();
                 assert_eq!(set, expected, "{path} for {caller}");
                 assert_eq!(ids.len(), set.len(), "{path} for {caller}: no row twice");

@@ -35,9 +35,10 @@ fn assert_rules(row: &RouteRule, column: usize, reply: &Reply) {
     }
     let always_refused =
         ALWAYS_REFUSED.iter().find(|(method, path, _)| (*method, *path) == (row.method, row.path));
+    let always_refused = always_refused.map(|(.., code)| *code).or(crate::modules::code_without_process(row));
     match (column, row.gate) {
         (ADMIN, _) | (_, Gate::Public) if always_refused.is_some() => {
-            assert_eq!(reply.code(), always_refused.unwrap().2, "{kind} {about}");
+            assert_eq!(reply.code(), always_refused.unwrap(), "{kind} {about}");
         }
         (_, Gate::Public) => assert!((200..300).contains(&reply.status), "{kind} {about}"),
         (column, _) if UNAUTHENTICATED.contains(&column) => {

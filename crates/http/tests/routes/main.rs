@@ -35,6 +35,7 @@ mod grants;
 mod groups;
 mod invitations;
 mod link_pages;
+mod modules;
 mod multi_item_requests;
 mod objects;
 mod old_names;

@@ -245,7 +245,7 @@ async fn preview_of_every_change_agrees_with_its_effect() {
     note("POST", "/setup");
     let missing: Vec<_> = ACCESS_TABLE
         .iter()
-        .filter(|row| row.writes && !TESTED_ELSEWHERE.contains(&row.path))
+        .filter(|row| row.writes && !is_tested_elsewhere(row))
         // Identity providers request no previews, and a preview accepts only paths below `/api/`.
         .filter(|row| !row.path.starts_with("/scim/"))
         .map(|row| (row.method.to_owned(), row.path.trim_start_matches("/api/v1").to_owned()))
@@ -481,4 +481,28 @@ async fn preview_of_large_change_is_truncated_and_has_the_count() {
     assert_eq!(visible["events"].as_array().unwrap().len(), 1);
     assert_eq!((&visible["event_count"], &visible["changes"]), (&json!(1), &json!([])));
     assert_eq!(visible["complete"], true);
+}
+
+/// The end-to-end tests preview what needs a module's process, and the next test the removals.
+fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
+    TESTED_ELSEWHERE.contains(&row.path)
+        || crate::modules::code_without_process(row).is_some()
+        || matches!(
+            (row.method, row.path),
+            (_, "/api/v1/modules/{name}/uninstall") | ("DELETE", "/api/v1/catalog/{namespace}")
+        )
+}
+
+#[tokio::test]
+async fn preview_of_a_removal_agrees_with_its_effect() {
+    let api = Api::populated().await;
+    crate::modules::register(&api).await;
+    for (method, path, body) in [
+        ("POST", "/modules/idle/uninstall", json!({"name": "idle", "policy_version": api.head()})),
+        ("DELETE", "/modules/idle/uninstall", Value::Null),
+        ("PUT", "/catalog/typo", json!({"permissions": [{"key": "typo.thing.read"}]})),
+        ("DELETE", "/catalog/typo", Value::Null),
+    ] {
+        assert_preview_agrees(&api, &api.admin, method, path, body).await;
+    }
 }

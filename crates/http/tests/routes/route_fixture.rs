@@ -228,6 +228,16 @@ impl RouteFixture {
                 prepared.set("{type}", "server");
                 prepared.set("{id}", if area == "grants" { grant } else { format!("t{}", prepared.n) });
             }
+            "modules" => {
+                crate::modules::register(&self.api).await;
+                prepared.set("{name}", "idle");
+                prepared.set("{*path}", "things");
+            }
+            "catalog" if row.method == "DELETE" => {
+                let catalog = json!({"permissions": [{"key": "typo.thing.read"}]});
+                self.api.admin("PUT", "/catalog/typo", catalog).await.ok(200);
+                prepared.set("{namespace}", "typo");
+            }
             "catalog" => prepared.set("{namespace}", "minecraft"),
             "log" => prepared.set("{*tile}", "0/000.p/1"),
             "projections" if row.method == "POST" => self.prepare_projection(path, &mut prepared).await,
@@ -468,6 +478,10 @@ impl RouteFixture {
             }
             ("POST", "/users/{id}/tokens") => json!({"name": "its"}),
             ("PUT", "/catalog/{namespace}") => catalog(),
+            ("POST", "/modules" | "/modules/{name}/upgrade") => json!({"path": "/charter-module-idle"}),
+            ("POST", "/modules/{name}/uninstall") => {
+                json!({"name": "idle", "policy_version": self.api.head()})
+            }
             ("POST", "/roles") => json!({"slug": format!("new{n}"), "scope": "both"}),
             ("POST", "/groups") => json!({"slug": format!("new{n}")}),
             ("PATCH", "/roles/{id}" | "/groups/{id}" | "/objects/{type}/{id}") => json!({"name": "Other"}),

@@ -7,13 +7,14 @@ mod catalog;
 mod credential;
 mod grant;
 mod group;
+mod module;
 mod object;
 pub(crate) mod reverse_index;
 mod role;
 mod user;
 
 use crate::{
-    FoldError, Policy,
+    FoldError, ModuleConnection, Policy, UninstallStage,
     index::{GroupIx, KeyIx, ObjectIx, RoleIx, UserIx},
 };
 use charter_events::{
@@ -94,7 +95,24 @@ impl Fold<'_> {
             Event::CredentialSessionEnded(e) => self.session_ended(e),
             Event::CredentialSessionsEnded(e) => self.sessions_ended(e),
             Event::ProjectionSkipped(e) => self.projection_skipped(e),
-            Event::ProjectionRebuilt(_) | Event::BackupTaken(_) | Event::BackupRestored(_) => Ok(()),
+            Event::ModuleInstalled(e) => self.module_installed(e),
+            Event::ModuleUpgraded(e) => self.module_upgraded(e),
+            Event::ModuleAssigned(e) => self.module_assigned(e),
+            Event::ModuleConnected(e) => self.set_connection(&e.module, ModuleConnection::Connected),
+            Event::ModuleDisconnected(e) => {
+                self.set_connection(&e.module, ModuleConnection::Disconnected(e.cause.clone()))
+            }
+            Event::ModuleUninstallRequested(e) => self.uninstall_requested(e),
+            Event::ModuleUninstallRefused(e) => {
+                self.set_uninstall_stage(&e.module, UninstallStage::Refused(e.cause.clone()))
+            }
+            Event::ModuleUninstallAbandoned(e) => self.set_uninstall_stage(&e.module, UninstallStage::None),
+            Event::ModuleDataDeleted(e) => self.set_uninstall_stage(&e.module, UninstallStage::Removing),
+            Event::ModuleUninstalled(e) => self.module_uninstalled(&e.module),
+            Event::ModuleActed(_)
+            | Event::ProjectionRebuilt(_)
+            | Event::BackupTaken(_)
+            | Event::BackupRestored(_) => Ok(()),
         }
     }
 

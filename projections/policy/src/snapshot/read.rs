@@ -33,6 +33,7 @@ impl SnapshotBody {
             version: self.version,
             recorded_at: self.recorded_at,
             installation: self.installation,
+            modules: self.modules.into_iter().collect(),
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),
             ..Policy::default()
         };

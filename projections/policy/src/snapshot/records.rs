@@ -32,6 +32,7 @@ pub(super) struct SnapshotBody {
     pub(super) tokens: Vec<TokenRecord>,
     pub(super) ended_sessions: Vec<(u128, UserIx, Timestamp)>,
     pub(super) skipped: Vec<(Slug, Offset)>,
+    pub(super) modules: Vec<(Namespace, crate::InstalledModule)>,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -25,6 +25,7 @@ impl SnapshotBody {
             skipped: policy.skipped.iter().cloned().collect(),
             recorded_at: policy.recorded_at,
             installation: policy.installation.clone(),
+            modules: policy.modules.clone().into_iter().collect(),
             keys: keys(policy),
             types: types(policy),
             revisions: policy

@@ -5,6 +5,7 @@ pub(crate) mod catalog;
 pub(crate) mod credentials;
 pub(crate) mod grants;
 pub(crate) mod keys;
+pub(crate) mod modules;
 pub(crate) mod objects;
 pub(crate) mod roles;
 pub(crate) mod users;

@@ -6,6 +6,7 @@
 
 mod access;
 mod entry;
+mod modules;
 mod objects;
 mod operations;
 mod tables;
@@ -15,7 +16,10 @@ use crate::{
     projection::{ApplyError, Projection, RecordedEvent},
     rows::{Changes, Spec},
 };
-use charter_events::Event;
+use charter_events::{
+    Area, CatalogEvent, CredentialEvent, Event, GrantEvent, GroupEvent, InstallationEvent, ObjectEvent,
+    OperationsEvent, RoleEvent, UserEvent,
+};
 use charter_policy::Policy;
 use entry::Entry;
 
@@ -48,66 +52,115 @@ impl Projection for AuditHistory {
 }
 
 fn entry_of<'a>(entry: Entry<'a>, event: &Event) -> Result<Entry<'a>, ApplyError> {
-    Ok(match event {
-        Event::InstallationCreated(e) => {
+    Ok(match event.area() {
+        Area::Installation(InstallationEvent::Created(e)) => {
             entry.new_value("name", e.name.as_str()).search_term(e.name.as_str())
         }
-        Event::PermissionsRegistered(e) => entry.permissions_registered(e),
-        Event::PermissionsDeprecated(e) => {
+        Area::Catalog(event) => catalog_entry(entry, event),
+        Area::Role(event) => role_entry(entry, event)?,
+        Area::Group(event) => group_entry(entry, event)?,
+        Area::Grant(event) => grant_entry(entry, event)?,
+        Area::Object(event) => object_entry(entry, event)?,
+        Area::User(event) => user_entry(entry, event)?,
+        Area::Credential(event) => credential_entry(entry, event)?,
+        Area::Operations(event) => operations_entry(entry, event),
+        Area::Module(event) => entry.module_event(event),
+    })
+}
+
+fn catalog_entry<'a>(entry: Entry<'a>, event: CatalogEvent<'_>) -> Entry<'a> {
+    match event {
+        CatalogEvent::PermissionsRegistered(e) => entry.permissions_registered(e),
+        CatalogEvent::PermissionsDeprecated(e) => {
             entry.namespace(&e.namespace).new_list("deprecated", e.keys.iter().map(|key| key.as_str()))
         }
-        Event::PermissionsRemoved(e) => {
+        CatalogEvent::PermissionsRemoved(e) => {
             entry.namespace(&e.namespace).old_list("permissions", e.keys.iter().map(|key| key.as_str()))
         }
-        Event::ObjectTypesRegistered(e) => {
+        CatalogEvent::ObjectTypesRegistered(e) => {
             let names = e.types.iter().map(|definition| definition.name.as_str());
             entry.namespace(&e.namespace).new_list("object_types", names)
         }
-        Event::ObjectTypesRemoved(e) => {
+        CatalogEvent::ObjectTypesRemoved(e) => {
             entry.namespace(&e.namespace).old_list("object_types", e.types.iter().map(|name| name.as_str()))
         }
-        Event::RoleCreated(e) => entry.role_created(e),
-        Event::RoleRenamed(e) => entry.role_renamed(e)?,
-        Event::RolePermissionsChanged(e) => entry.role_permissions_changed(e)?,
-        Event::RoleDeleted(e) => entry.role_deleted(e.role)?,
-        Event::GroupCreated(e) => entry.group_created(e),
-        Event::GroupSlugChanged(e) => entry.group_slug_changed(e)?,
-        Event::GroupRenamed(e) => entry.group_renamed(e)?,
-        Event::GroupExternalIdChanged(e) => entry.group_external_id(e)?,
-        Event::GroupMemberAdded(e) => entry.group(e.group).user(e.user),
-        Event::GroupMemberRemoved(e) => entry.group(e.group).user(e.user),
-        Event::GroupDeleted(e) => entry.group_deleted(e.group)?,
-        Event::GrantIssued(e) => entry.grant_issued(e),
-        Event::GrantRevoked(e) => entry.grant_removed(e.grant)?,
-        Event::GrantEnded(e) => entry.grant_removed(e.grant)?.ended_by(&e.by),
-        Event::GrantExpired(e) => entry.grant_removed(e.grant)?,
-        Event::GrantKeysRemoved(e) => entry.grant_keys_removed(e)?,
-        Event::ObjectCreated(e) => entry.object_created(e),
-        Event::ObjectRenamed(e) => entry.object_renamed(e)?,
-        Event::ObjectMoved(e) => entry.object_moved(e)?,
-        Event::ObjectTransferred(e) => entry.object_transferred(e)?,
-        Event::ObjectInheritanceChanged(e) => entry.object_inheritance_changed(e)?,
-        Event::ObjectDeleted(e) => entry.object_deleted(e.object)?,
-        Event::UserInvited(e) => entry.user_invited(e),
-        Event::UserRegistered(e) => entry.user_registered(e),
-        Event::UserProfileChanged(e) => entry.user_profile_changed(e)?,
-        Event::UserSuspended(e) => entry.status_changed(e.user, "suspended")?,
-        Event::UserReactivated(e) => entry.status_changed(e.user, "active")?,
-        Event::UserDeletionScheduled(e) => entry.deletion_scheduled(e)?,
-        Event::UserDeletionCancelled(e) => entry.deletion_cancelled(e.user)?,
-        Event::UserErased(e) => entry.status_changed(e.user, "erased")?,
-        Event::CredentialPasswordChanged(e) => entry.password_changed(e)?,
-        Event::CredentialTokenIssued(e) => entry.token_issued(e),
-        Event::CredentialTokenRenewed(e) => entry.token_renewed(e.token)?,
-        Event::CredentialTokenRevoked(e) => entry.token_revoked(e)?,
-        Event::CredentialSessionEnded(e) => entry
+    }
+}
+
+fn role_entry<'a>(entry: Entry<'a>, event: RoleEvent<'_>) -> Result<Entry<'a>, ApplyError> {
+    Ok(match event {
+        RoleEvent::Created(e) => entry.role_created(e),
+        RoleEvent::Renamed(e) => entry.role_renamed(e)?,
+        RoleEvent::PermissionsChanged(e) => entry.role_permissions_changed(e)?,
+        RoleEvent::Deleted(e) => entry.role_deleted(e.role)?,
+    })
+}
+
+fn group_entry<'a>(entry: Entry<'a>, event: GroupEvent<'_>) -> Result<Entry<'a>, ApplyError> {
+    Ok(match event {
+        GroupEvent::Created(e) => entry.group_created(e),
+        GroupEvent::SlugChanged(e) => entry.group_slug_changed(e)?,
+        GroupEvent::Renamed(e) => entry.group_renamed(e)?,
+        GroupEvent::ExternalIdChanged(e) => entry.group_external_id(e)?,
+        GroupEvent::MemberAdded(e) => entry.group(e.group).user(e.user),
+        GroupEvent::MemberRemoved(e) => entry.group(e.group).user(e.user),
+        GroupEvent::Deleted(e) => entry.group_deleted(e.group)?,
+    })
+}
+
+fn grant_entry<'a>(entry: Entry<'a>, event: GrantEvent<'_>) -> Result<Entry<'a>, ApplyError> {
+    Ok(match event {
+        GrantEvent::Issued(e) => entry.grant_issued(e),
+        GrantEvent::Revoked(e) => entry.grant_removed(e.grant)?,
+        GrantEvent::Ended(e) => entry.grant_removed(e.grant)?.ended_by(&e.by),
+        GrantEvent::Expired(e) => entry.grant_removed(e.grant)?,
+        GrantEvent::KeysRemoved(e) => entry.grant_keys_removed(e)?,
+    })
+}
+
+fn object_entry<'a>(entry: Entry<'a>, event: ObjectEvent<'_>) -> Result<Entry<'a>, ApplyError> {
+    Ok(match event {
+        ObjectEvent::Created(e) => entry.object_created(e),
+        ObjectEvent::Renamed(e) => entry.object_renamed(e)?,
+        ObjectEvent::Moved(e) => entry.object_moved(e)?,
+        ObjectEvent::Transferred(e) => entry.object_transferred(e)?,
+        ObjectEvent::InheritanceChanged(e) => entry.object_inheritance_changed(e)?,
+        ObjectEvent::Deleted(e) => entry.object_deleted(e.object)?,
+    })
+}
+
+fn user_entry<'a>(entry: Entry<'a>, event: UserEvent<'_>) -> Result<Entry<'a>, ApplyError> {
+    Ok(match event {
+        UserEvent::Invited(e) => entry.user_invited(e),
+        UserEvent::Registered(e) => entry.user_registered(e),
+        UserEvent::ProfileChanged(e) => entry.user_profile_changed(e)?,
+        UserEvent::Suspended(e) => entry.status_changed(e.user, "suspended")?,
+        UserEvent::Reactivated(e) => entry.status_changed(e.user, "active")?,
+        UserEvent::DeletionScheduled(e) => entry.deletion_scheduled(e)?,
+        UserEvent::DeletionCancelled(e) => entry.deletion_cancelled(e.user)?,
+        UserEvent::Erased(e) => entry.status_changed(e.user, "erased")?,
+    })
+}
+
+fn credential_entry<'a>(entry: Entry<'a>, event: CredentialEvent<'_>) -> Result<Entry<'a>, ApplyError> {
+    Ok(match event {
+        CredentialEvent::PasswordChanged(e) => entry.password_changed(e)?,
+        CredentialEvent::TokenIssued(e) => entry.token_issued(e),
+        CredentialEvent::TokenRenewed(e) => entry.token_renewed(e.token)?,
+        CredentialEvent::TokenRevoked(e) => entry.token_revoked(e)?,
+        CredentialEvent::SessionEnded(e) => entry
             .user(e.user)
             .old_value("session", e.session.to_string())
             .old_value("expires_at", e.expires_at.to_string()),
-        Event::CredentialSessionsEnded(e) => entry.user(e.user),
-        Event::ProjectionRebuilt(e) => entry.projection_rebuilt(e),
-        Event::ProjectionSkipped(e) => entry.projection_skipped(e),
-        Event::BackupTaken(e) => entry.backup_taken(e),
-        Event::BackupRestored(e) => entry.backup_restored(e),
+        CredentialEvent::SessionsEnded(e) => entry.user(e.user),
     })
+}
+
+fn operations_entry<'a>(entry: Entry<'a>, event: OperationsEvent<'_>) -> Entry<'a> {
+    match event {
+        OperationsEvent::ProjectionRebuilt(e) => entry.projection_rebuilt(e),
+        OperationsEvent::ProjectionSkipped(e) => entry.projection_skipped(e),
+        OperationsEvent::BackupTaken(e) => entry.backup_taken(e),
+        OperationsEvent::BackupRestored(e) => entry.backup_restored(e),
+    }
 }

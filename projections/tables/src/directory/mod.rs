@@ -83,6 +83,7 @@ impl Projection for Directory {
                 | CredentialEvent::SessionEnded(_)
                 | CredentialEvent::SessionsEnded(_),
             )
+            | Area::Module(_)
             | Area::Operations(_) => Ok(()),
         }
     }

@@ -6,6 +6,7 @@ mod banner;
 mod listening;
 mod logs;
 mod metrics;
+mod modules;
 mod oidc;
 #[cfg(unix)]
 mod open_files;
@@ -87,6 +88,8 @@ pub(crate) struct Args {
     /// Where traces go
     #[command(flatten)]
     traces: TracesArgs,
+    #[command(flatten)]
+    modules: modules::ModuleArgs,
     /// Subject type in AuthZEN requests that also means a user, besides `user`, such as identity. Can be repeated
     #[arg(long, env = "CHARTER_AUTHZEN_SUBJECT_TYPE", value_name = "TYPE", value_delimiter = ',')]
     authzen_subject_type: Vec<SubjectType>,
@@ -191,7 +194,10 @@ async fn serve(
         args.listening.reload_on_change(tls)?;
     }
     app.out.text(&banner_text(location, &started, &others, publishing.as_ref(), (address, tls.is_some())))?;
+    let modules = charter_modules::Modules::new(control.clone(), args.modules.config(location)?);
+    modules.start();
     let config = args.listening.http_config(HttpConfig {
+        modules: Some(modules.clone()),
         metrics: Some(metrics),
         encrypted: tls.is_some(),
         public_url: args.mail.public_url()?,
@@ -203,6 +209,7 @@ async fn serve(
     let served =
         charter_http::serve_with(listener, args.listening.server_options(tls), router, shutdown).await;
     to_stderr("Shutting down: completing running commands and writing a snapshot.");
+    modules.stop().await;
     control.clone().shutdown().await;
     if let Some(publishing) = publishing {
         publishing.end(control.policy().version()).await;

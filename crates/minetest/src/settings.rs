@@ -1,0 +1,99 @@
+//! The operator's settings for the host, and a user's settings for one server.
+
+use charter_module_sdk::{Error, Result};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+use std::{
+    io,
+    net::{IpAddr, Ipv4Addr},
+    path::{Path, PathBuf},
+};
+
+const MOTD_CHARS_MAX: usize = 500;
+
+/// `host.toml` in the module's data folder.
+#[derive(Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct HostSettings {
+    pub(crate) program: PathBuf,
+    pub(crate) game: String,
+    pub(crate) address: IpAddr,
+    /// Each running server has a port of this range, which limits their number too.
+    pub(crate) first_port: u16,
+    pub(crate) last_port: u16,
+}
+
+impl Default for HostSettings {
+    fn default() -> Self {
+        Self {
+            program: "/usr/games/minetestserver".into(),
+            game: "minetest".into(),
+            address: Ipv4Addr::LOCALHOST.into(),
+            first_port: 30_000,
+            last_port: 30_019,
+        }
+    }
+}
+
+impl HostSettings {
+    pub(crate) fn read(data_folder: &Path) -> Result<Self> {
+        let text = if_found(std::fs::read_to_string(data_folder.join("host.toml")))?.unwrap_or_default();
+        toml::from_str(&text).map_err(|error| {
+            Error::refused(500, "invalid_settings", format!("`host.toml` is invalid: {}", error.message()))
+        })
+    }
+}
+
+/// What users can set. Other settings of the game could turn off its sandbox, or name files of the host.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct ServerSettings {
+    /// The server can't be deleted, and the module objects to its uninstallation.
+    pub(crate) protected: bool,
+    motd: Option<String>,
+    max_users: Option<u8>,
+    creative_mode: Option<bool>,
+    enable_damage: Option<bool>,
+    enable_pvp: Option<bool>,
+}
+
+impl ServerSettings {
+    fn members(&self) -> Map<String, Value> {
+        json!(self).as_object().cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn with(&self, changes: Map<String, Value>) -> Result<Self> {
+        let members = self.members().into_iter().chain(changes).collect();
+        let changed: Self = serde_json::from_value(Value::Object(members))
+            .map_err(|error| Error::invalid(error.to_string()))?;
+        let motd = changed.motd.as_deref().unwrap_or_default();
+        // In the game's file, three quotes begin a value of several lines, and a brace begins a group.
+        if motd.chars().count() > MOTD_CHARS_MAX
+            || motd.contains(char::is_control)
+            || matches!(motd.trim(), "\"\"\"" | "{")
+        {
+            return Err(Error::invalid(format!(
+                "`motd` must be one line of at most {MOTD_CHARS_MAX} characters"
+            )));
+        }
+        Ok(changed)
+    }
+
+    /// Returns the lines for `minetest.conf`.
+    pub(crate) fn lines(&self) -> String {
+        let line = |(key, value): (String, Value)| match value {
+            Value::Null => None,
+            Value::String(text) => Some(format!("{key} = {text}\n")),
+            value => (key != "protected").then(|| format!("{key} = {value}\n")),
+        };
+        self.members().into_iter().filter_map(line).collect()
+    }
+}
+
+/// Turns a missing file into `None`.
+pub(crate) fn if_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}

@@ -1,0 +1,114 @@
+//! Serves a [`Module`] as the gRPC service of `module.proto`.
+
+use crate::{
+    error::{Error, log_error},
+    host::{CallQueue, Host},
+    module::{Module, Request},
+};
+use charter_module_protocol::{
+    Description, Empty, HostCall, HostReply, HttpRequest, HttpResponse, PROTOCOL, PreUninstallResponse,
+    StartRequest, module_server,
+};
+use std::{process::ExitCode, sync::Arc};
+use tokio::sync::{Mutex, OnceCell, mpsc};
+use tokio_stream::wrappers::UnboundedReceiverStream;
+use tonic::{Response, Status, Streaming, service::Routes};
+
+/// Runs a module until Charter stops it. Return the result from `main`.
+pub fn serve<M: Module>() -> ExitCode {
+    if std::env::var_os(PROTOCOL.cookie_key).is_none() {
+        log_error(
+            "this program is a module, which Charter starts: install it with `charter module install PATH`",
+        );
+        return ExitCode::FAILURE;
+    }
+    let (host, queue) = Host::new();
+    let service = Service::<M> { host, queue: Mutex::new(Some(queue)), module: OnceCell::new() };
+    let served =
+        charter_plugin::serve_plugin(PROTOCOL, Routes::new(module_server::ModuleServer::new(service)));
+    match tokio::runtime::Runtime::new().and_then(|runtime| runtime.block_on(served)) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            log_error(error);
+            ExitCode::FAILURE
+        }
+    }
+}
+
+struct Service<M> {
+    host: Host,
+    queue: Mutex<Option<CallQueue>>,
+    module: OnceCell<Arc<M>>,
+}
+
+type Reply<T> = Result<Response<T>, Status>;
+
+impl<M> Service<M> {
+    fn started(&self) -> Result<Arc<M>, Status> {
+        self.module.get().cloned().ok_or_else(|| Status::failed_precondition("the module has not started"))
+    }
+}
+
+fn failed(error: Error) -> Status {
+    Status::internal(error.to_string())
+}
+
+#[tonic::async_trait]
+impl<M: Module> module_server::Module for Service<M> {
+    type HostCallsStream = UnboundedReceiverStream<Result<HostCall, Status>>;
+
+    async fn describe(&self, _: tonic::Request<Empty>) -> Reply<Description> {
+        Ok(Response::new(M::describe()))
+    }
+
+    async fn host_calls(
+        &self,
+        replies: tonic::Request<Streaming<HostReply>>,
+    ) -> Reply<Self::HostCallsStream> {
+        let queue =
+            self.queue.lock().await.take().ok_or_else(|| Status::already_exists("the stream is open"))?;
+        // The queue limits the calls in this channel.
+        let (calls, stream) = mpsc::unbounded_channel();
+        tokio::spawn(queue.run(calls, replies.into_inner()));
+        Ok(Response::new(stream.into()))
+    }
+
+    async fn start(&self, request: tonic::Request<StartRequest>) -> Reply<Empty> {
+        let start = async {
+            M::start(self.host.clone(), request.into_inner().data_folder.into()).await.map(Arc::new)
+        };
+        self.module.get_or_try_init(|| start).await.map_err(failed)?;
+        Ok(Response::new(Empty {}))
+    }
+
+    async fn handle(&self, request: tonic::Request<HttpRequest>) -> Reply<HttpResponse> {
+        let HttpRequest { method, path, query, headers, body, caller } = request.into_inner();
+        let caller = caller.ok_or_else(|| Status::invalid_argument("the request has no caller"))?;
+        let (module, host) = (self.started()?, self.host.for_user(caller.delegation.clone()));
+        let request = Request { method, path, query, headers, body, caller, host };
+        // In a task of its own, a timeout can't cut the work in half, and a panic ends only this request.
+        let handled = tokio::spawn(async move { module.handle(request).await }).await;
+        let handled = handled.unwrap_or_else(|panic| Err(Error::Failed(panic.into())));
+        Ok(Response::new(handled.unwrap_or_else(Error::into_response)))
+    }
+
+    async fn stop(&self, _: tonic::Request<Empty>) -> Reply<Empty> {
+        if let Some(module) = self.module.get() {
+            module.stop().await.map_err(failed)?;
+        }
+        Ok(Response::new(Empty {}))
+    }
+
+    async fn pre_uninstall(&self, _: tonic::Request<Empty>) -> Reply<PreUninstallResponse> {
+        let objection = match self.started()?.pre_uninstall().await.map_err(failed)? {
+            Some(reason) if reason.is_empty() => "the module gave no reason".to_owned(),
+            objection => objection.unwrap_or_default(),
+        };
+        Ok(Response::new(PreUninstallResponse { objection }))
+    }
+
+    async fn delete_data(&self, _: tonic::Request<Empty>) -> Reply<Empty> {
+        self.started()?.delete_data().await.map_err(failed)?;
+        Ok(Response::new(Empty {}))
+    }
+}

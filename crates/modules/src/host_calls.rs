@@ -1,0 +1,207 @@
+//! Answers one call of a module. Two limits apply together: the module reaches only its own keys and objects, and for a
+//! user it gets no more than that user would.
+
+use crate::error::ModuleError;
+use charter_commands::{Command, CreateObject, DeleteObject, MoveObject, RecordModuleAction, TransferObject};
+use charter_control::{ControlPlane, Receipt, Request, RequestMeta};
+use charter_events::{ModuleActed, Namespace, ObjectId, PermissionKey, Scope, UserId, names::FOLDER};
+use charter_module_protocol::{self as wire, GLOBAL, HostReply, host_call::Call};
+use charter_policy::{AccessControl, At, Caller, DecisionReason, Page, Position};
+use std::{fmt::Display, str::FromStr};
+
+/// The most scopes of a batch, and the most objects of a page.
+const ITEMS_MAX: usize = 1_000;
+
+type Result<T> = std::result::Result<T, ModuleError>;
+
+/// Who calls, and the one policy version that answers.
+pub(crate) struct CallContext<'a> {
+    pub(crate) control: &'a ControlPlane,
+    pub(crate) access: At<'a>,
+    pub(crate) module: &'a Namespace,
+    pub(crate) caller: Caller,
+    pub(crate) meta: RequestMeta,
+}
+
+impl CallContext<'_> {
+    pub(crate) async fn answer(&self, call: Call) -> Result<HostReply> {
+        let mut reply = HostReply::default();
+        match call {
+            Call::Require(call) => {
+                let scope = self.require(&self.key(&call.permission)?, &call.scope)?;
+                reply.objects.extend(object_of(scope).and_then(|id| self.describe(id)));
+            }
+            Call::CheckBatch(call) => reply.allowed = self.check_batch(&call)?,
+            Call::Effective(call) => reply.permissions = self.effective(&call.scope)?,
+            Call::AllowedObjects(call) => {
+                self.require_own_type(&call.object_type)?;
+                let page = Page { after: optional(&call.after)?.map(Position::new), limit: ITEMS_MAX };
+                let found = self.access.allowed_objects(
+                    &self.caller,
+                    &self.key(&call.permission)?,
+                    &call.object_type,
+                    page,
+                )?;
+                reply.objects = found.objects.into_iter().filter_map(|id| self.describe(id)).collect();
+                reply.next = found.next.map(|next| next.get().to_string()).unwrap_or_default();
+            }
+            Call::CreateObject(call) => reply.objects.push(self.create(call).await?),
+            Call::MoveObject(call) => {
+                self.require_user()?;
+                self.submit(MoveObject {
+                    object: self.own_object(&call.object)?,
+                    parent: self.parent(&call.parent)?,
+                })
+                .await?;
+            }
+            Call::TransferObject(call) => {
+                self.require_user()?;
+                let owner = self
+                    .control
+                    .accounts()
+                    .resolve_user(self.access.policy(), &call.owner)
+                    .unwrap_or(UserId::UNKNOWN);
+                self.submit(TransferObject { object: self.own_object(&call.object)?, owner }).await?;
+            }
+            Call::DeleteObject(call) => {
+                self.submit(DeleteObject { object: self.own_object(&call.object)? }).await?;
+            }
+            Call::RecordAction(call) => {
+                let permission = self.key(&call.permission)?;
+                let (scope, action) = (self.require(&permission, &call.scope)?, parse(&call.action)?);
+                self.submit(RecordModuleAction {
+                    acted: ModuleActed { module: self.module.clone(), permission, scope, action },
+                })
+                .await?;
+            }
+        }
+        Ok(reply)
+    }
+
+    /// A missing object is refused like a forbidden one, except to callers from whom no object is hidden.
+    fn require(&self, key: &PermissionKey, text: &str) -> Result<Scope> {
+        let scope = self.scope(text)?;
+        let decision = self.access.is_allowed(&self.caller, key, scope.unwrap_or(Scope::Global))?;
+        let place = match scope {
+            Some(scope) if decision.allowed() => return Ok(scope),
+            None if decision.because == DecisionReason::Administrator => {
+                return Err(ModuleError::new(404, "not_found", "no such object"));
+            }
+            Some(Scope::Global) => "platform-wide",
+            _ => "on this object, or it does not exist",
+        };
+        Err(ModuleError::new(403, "forbidden", format!("you need the permission `{key}` {place}")))
+    }
+
+    fn check_batch(&self, call: &wire::CheckBatch) -> Result<Vec<bool>> {
+        if call.scopes.len() > ITEMS_MAX {
+            return Err(ModuleError::new(422, "limit_exceeded", format!("at most {ITEMS_MAX} scopes")));
+        }
+        let found = call.scopes.iter().map(|text| self.scope(text)).collect::<Result<Vec<_>>>()?;
+        let scopes: Vec<_> = found.iter().map(|scope| scope.unwrap_or(Scope::Global)).collect();
+        let decisions = self.access.is_allowed_batch(&self.caller, &self.key(&call.permission)?, &scopes)?;
+        Ok(found
+            .iter()
+            .zip(decisions)
+            .map(|(scope, decision)| scope.is_some() && decision.allowed())
+            .collect())
+    }
+
+    fn effective(&self, text: &str) -> Result<Vec<String>> {
+        let Some(scope) = self.scope(text)? else { return Ok(Vec::new()) };
+        let entries = self.access.effective(&self.caller, scope)?.into_iter();
+        Ok(entries
+            .filter(|entry| entry.decision.allowed() && entry.key.is_in(self.module))
+            .map(|entry| entry.key.to_string())
+            .collect())
+    }
+
+    async fn create(&self, call: wire::CreateObject) -> Result<wire::Object> {
+        let wire::CreateObject { object_type, name, external_id, parent } = call;
+        self.require_own_type(&object_type)?;
+        let command = CreateObject {
+            object_type: parse(&object_type)?,
+            external_id: optional(&external_id)?,
+            name: parse(&name)?,
+            parent: self.parent(&parent)?,
+        };
+        let id = self.submit(command).await?.created.ok_or_else(ModuleError::no_answer)?.to_string();
+        let external_id = if external_id.is_empty() { id.clone() } else { external_id };
+        Ok(wire::Object { id, object_type, external_id, name })
+    }
+
+    async fn submit(&self, command: impl Into<Command>) -> Result<Receipt> {
+        Ok(self.control.submit(Request::new(self.caller.clone(), command.into(), self.meta.clone())).await?)
+    }
+
+    /// A move or a transfer gives users access, so a user has to have it to give.
+    fn require_user(&self) -> Result<UserId> {
+        self.caller
+            .user()
+            .ok_or_else(|| ModuleError::new(403, "forbidden", "a module does this only for a user"))
+    }
+
+    fn foreign(&self) -> ModuleError {
+        ModuleError::new(
+            403,
+            "foreign_namespace",
+            format!("the module `{}` can use only its own permissions and objects", self.module),
+        )
+    }
+
+    fn key(&self, text: &str) -> Result<PermissionKey> {
+        let key: PermissionKey = parse(text)?;
+        if key.is_in(self.module) { Ok(key) } else { Err(self.foreign()) }
+    }
+
+    fn require_own_type(&self, name: &str) -> Result<()> {
+        let known = self.access.policy().object_type(name);
+        if known.is_some_and(|known| known.namespace == self.module) { Ok(()) } else { Err(self.foreign()) }
+    }
+
+    /// Returns `None` for an object that does not exist.
+    fn scope(&self, text: &str) -> Result<Option<Scope>> {
+        match text.split_once(':') {
+            None if text == GLOBAL => return Ok(Some(Scope::Global)),
+            None => return Err(ModuleError::invalid_value("a scope is `TYPE:ID` or `global`")),
+            Some((FOLDER, _)) => {}
+            Some((object_type, _)) => self.require_own_type(object_type)?,
+        }
+        Ok(self.control.resolve_object(self.access.policy(), text).map(Scope::Object))
+    }
+
+    /// A missing object gets an id that none has, so that the command refuses it like a hidden one.
+    fn own_object(&self, text: &str) -> Result<ObjectId> {
+        self.require_own_type(text.split(':').next().unwrap_or_default())?;
+        Ok(self.scope(text)?.and_then(object_of).unwrap_or(ObjectId::UNKNOWN))
+    }
+
+    fn parent(&self, text: &str) -> Result<Option<ObjectId>> {
+        Ok(self.scope(text)?.map_or(Some(ObjectId::UNKNOWN), object_of))
+    }
+
+    fn describe(&self, id: ObjectId) -> Option<wire::Object> {
+        let object = self.access.policy().object(id)?;
+        Some(wire::Object {
+            id: id.to_string(),
+            object_type: object.object_type.to_string(),
+            external_id: object.external_id.map_or_else(|| id.to_string(), ToString::to_string),
+            name: object.name.to_string(),
+        })
+    }
+}
+
+const fn object_of(scope: Scope) -> Option<ObjectId> {
+    match scope {
+        Scope::Global => None,
+        Scope::Object(id) => Some(id),
+    }
+}
+
+fn parse<T: FromStr<Err: Display>>(text: &str) -> Result<T> {
+    text.parse().map_err(ModuleError::invalid_value)
+}
+
+fn optional<T: FromStr<Err: Display>>(text: &str) -> Result<Option<T>> {
+    (!text.is_empty()).then(|| parse(text)).transpose()
+}

@@ -1,0 +1,53 @@
+//! The coarse gate before a module, and the delivery of a request on the server that runs it.
+
+use crate::{error::ModuleError, shared::Shared};
+use charter_control::{Authenticated, RequestMeta};
+use charter_events::{PermissionKey, Scope, Via};
+use charter_module_protocol::{ForwardedRequest, HttpResponse};
+use charter_policy::{AccessControl, InstalledModule};
+
+/// Returns the module, if the user has any of its permissions anywhere. The module checks the one that it needs.
+pub(crate) fn admit(
+    shared: &Shared,
+    user: &Authenticated,
+    name: &str,
+) -> Result<InstalledModule, ModuleError> {
+    let (policy, now) = (shared.control.policy(), shared.control.now());
+    let has =
+        |key: &PermissionKey| user.caller.token_allows(key) && policy.allows_anywhere(user.user, key, now);
+    let module = match policy.module(name) {
+        Some(module) if policy.permissions().any(|known| known.namespace == name && has(known.key)) => module,
+        // Only those who may list the modules learn which ones exist.
+        None if "core.module.read"
+            .parse()
+            .is_ok_and(|key| policy.at(now).require(&user.caller, &key, Scope::Global).is_ok()) =>
+        {
+            return Err(ModuleError::new(404, "not_found", "no such module"));
+        }
+        _ => {
+            return Err(ModuleError::new(
+                403,
+                "forbidden",
+                "you have no permission of this module, or it does not exist",
+            ));
+        }
+    };
+    if module.uninstall.is_under_way() {
+        return Err(ModuleError::new(409, "invalid_state", "the module is being uninstalled"));
+    }
+    Ok(module.clone())
+}
+
+pub(crate) async fn deliver(
+    shared: &Shared,
+    user: Authenticated,
+    request: ForwardedRequest,
+) -> Result<HttpResponse, ModuleError> {
+    let ForwardedRequest { module, request, request_id, reason, .. } = request;
+    let instance = shared.instances.lock().await.get(module.as_str()).cloned();
+    let instance =
+        instance.ok_or_else(|| ModuleError::unavailable("the module is not running: try again later"))?;
+    let meta = RequestMeta { request_id, reason, ..RequestMeta::new(Via::Module) };
+    let handled = tokio::spawn(instance.handle(user, meta, request.unwrap_or_default())).await;
+    handled.unwrap_or_else(|_| Err(ModuleError::no_answer()))
+}

@@ -1,0 +1,19 @@
+//! Both ends of the protocol of HashiCorp's go-plugin: core protocol 1, gRPC, and mutual TLS with keys that last for
+//! one start. Must not know what a plugin is for.
+
+mod error;
+mod guest;
+mod handshake;
+mod host;
+mod output;
+mod process;
+mod proto;
+mod tls;
+mod transport;
+
+pub use error::PluginError;
+pub use guest::serve_plugin;
+pub use handshake::Protocol;
+pub use host::{Launch, Plugin};
+pub use tls::{Identity, MutualTls};
+pub use transport::{Address, Listener, connect, serve};

@@ -1,0 +1,81 @@
+//! Turns what a plugin prints into lines of this process's log. A plugin whose output is not read would block.
+
+use serde_json::{Map, Value};
+use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt};
+use tracing::Level;
+
+/// Longer lines are read in pieces.
+pub(crate) const LINE_BYTES_MAX: usize = 64 * 1024;
+
+/// Returns the next line, or `None` once nothing more can be read.
+pub(crate) async fn next_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<Vec<u8>> {
+    let mut line = Vec::new();
+    let count = pipe.take(LINE_BYTES_MAX as u64).read_until(b'\n', &mut line).await.ok()?;
+    (count > 0).then_some(line)
+}
+
+/// The log of one plugin.
+#[derive(Clone)]
+pub(crate) struct PluginLog {
+    pub(crate) name: String,
+    pub(crate) cookie: &'static str,
+}
+
+impl PluginLog {
+    pub(crate) fn write(&self, line: &str) {
+        let (level, text) = level_and_text(line.trim_end());
+        // Without control characters a plugin can't forge a line of the host's.
+        let text = text.replace(self.cookie, "[cookie]").replace(char::is_control, " ");
+        let module = &self.name;
+        match level {
+            _ if text.is_empty() => {}
+            Level::ERROR => tracing::error!(target: "charter::module", %module, "{text}"),
+            Level::WARN => tracing::warn!(target: "charter::module", %module, "{text}"),
+            Level::INFO => tracing::info!(target: "charter::module", %module, "{text}"),
+            _ => tracing::debug!(target: "charter::module", %module, "{text}"),
+        }
+    }
+}
+
+/// Reads a line of hclog's JSON, a line with a prefix such as `[WARN]`, or plain text.
+fn level_and_text(line: &str) -> (Level, String) {
+    if let Ok(entry) = serde_json::from_str::<Map<String, Value>>(line)
+        && let Some(message) = entry.get("@message").and_then(Value::as_str)
+    {
+        let level = entry.get("@level").and_then(|level| level.as_str()?.parse().ok());
+        let mut text = message.to_owned();
+        text.extend(
+            entry
+                .iter()
+                .filter(|(key, _)| !key.starts_with('@'))
+                .map(|(key, value)| format!(" {key}={value}")),
+        );
+        return (level.unwrap_or(Level::INFO), text);
+    }
+    if let Some((level, text)) = line.strip_prefix('[').and_then(|rest| rest.split_once(']'))
+        && level.bytes().all(|byte| byte.is_ascii_uppercase())
+        && let Ok(level) = level.parse()
+    {
+        return (level, text.trim_start().to_owned());
+    }
+    let is_crash = line.starts_with("panic: ") || line.starts_with("fatal error: ");
+    (if is_crash { Level::ERROR } else { Level::INFO }, line.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_keep_their_level_and_fields() {
+        for (line, level, text) in [
+            (r#"{"@level":"warn","@message":"slow","@timestamp":"t","ms":7}"#, Level::WARN, "slow ms=7"),
+            ("[ERROR] no disk", Level::ERROR, "no disk"),
+            ("[1] first", Level::INFO, "[1] first"),
+            ("panic: nil", Level::ERROR, "panic: nil"),
+            (r#"{"a":1}"#, Level::INFO, r#"{"a":1}"#),
+        ] {
+            assert_eq!(level_and_text(line), (level, text.to_owned()));
+        }
+    }
+}

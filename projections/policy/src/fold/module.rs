@@ -1,0 +1,54 @@
+//! Applies the events of modules.
+
+use super::{Fold, FoldResult};
+use crate::{InstalledModule, ModuleConnection, UninstallStage};
+use charter_events::{ModuleAssigned, ModuleInstalled, ModuleUninstallRequested, ModuleUpgraded, Namespace};
+
+impl Fold<'_> {
+    pub(super) fn module_installed(&mut self, e: &ModuleInstalled) -> FoldResult {
+        if self.policy.modules.contains_key(&e.module) {
+            return Err(self.already_exists("module", &e.module));
+        }
+        let module = InstalledModule {
+            release: e.release.clone(),
+            installed_at: self.meta.recorded_at,
+            host: None,
+            connection: ModuleConnection::Starting,
+            uninstall: UninstallStage::None,
+        };
+        self.policy.modules.insert(e.module.clone(), module);
+        Ok(())
+    }
+
+    pub(super) fn module_upgraded(&mut self, e: &ModuleUpgraded) -> FoldResult {
+        self.change_module(&e.module, |module| module.release = e.release.clone())?;
+        self.set_connection(&e.module, ModuleConnection::Starting)
+    }
+
+    pub(super) fn module_assigned(&mut self, e: &ModuleAssigned) -> FoldResult {
+        self.change_module(&e.module, |module| module.host = Some(e.host.clone()))?;
+        self.set_connection(&e.module, ModuleConnection::Starting)
+    }
+
+    pub(super) fn uninstall_requested(&mut self, e: &ModuleUninstallRequested) -> FoldResult {
+        let stage =
+            if e.force { UninstallStage::Removing } else { UninstallStage::Requested(self.meta.offset) };
+        self.set_uninstall_stage(&e.module, stage)
+    }
+
+    pub(super) fn module_uninstalled(&mut self, name: &Namespace) -> FoldResult {
+        self.policy.modules.remove(name).map(drop).ok_or_else(|| self.missing("module", name))
+    }
+
+    pub(super) fn set_connection(&mut self, name: &Namespace, connection: ModuleConnection) -> FoldResult {
+        self.change_module(name, |module| module.connection = connection)
+    }
+
+    pub(super) fn set_uninstall_stage(&mut self, name: &Namespace, stage: UninstallStage) -> FoldResult {
+        self.change_module(name, |module| module.uninstall = stage)
+    }
+
+    fn change_module(&mut self, name: &Namespace, change: impl FnOnce(&mut InstalledModule)) -> FoldResult {
+        self.policy.modules.get_mut(name).map(change).ok_or_else(|| self.missing("module", name))
+    }
+}

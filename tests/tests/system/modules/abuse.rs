@@ -1,0 +1,129 @@
+//! What a client can't make a module believe, and what a module can't make the server do.
+
+use super::*;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn module_gets_the_verified_caller_and_no_secret() {
+    let (site, olga) = Site::with_server("echo", 2).await;
+    for server in 0..2 {
+        let olga = olga.with_url(&site.fleet.server(server).unwrap().url);
+        let mut request = olga.request(reqwest::Method::POST, "/api/v1/modules/echo/api/echo/a%20b?x=1");
+        for name in
+            ["x-user", "x_user", "x-forwarded-for", "x-forwarded-user", "remote-user", "cookie", "connection"]
+        {
+            request = request.header(name, "forged");
+        }
+        let response = request.send().await.unwrap();
+        assert!(!response.headers().contains_key("set-cookie"));
+        let seen: Value = response.json().await.unwrap();
+        assert_eq!(seen["request"]["headers"], json!({"accept": "*/*"}));
+        assert_eq!(seen["request"]["caller"]["username"], "olga");
+        assert_eq!(
+            (&seen["request"]["path"], &seen["request"]["query"]),
+            (&json!(["echo", "a b"]), &json!("x=1"))
+        );
+        for secret in ["forged", olga.secret().unwrap(), "CHARTER_DATABASE_URL"] {
+            assert!(!seen.to_string().contains(secret), "{secret}");
+        }
+    }
+    site.call(&olga, "GET echo/..%2Fup", Value::Null, 404).await;
+    site.call(&site.user("sam").await, "GET echo", Value::Null, 403).await;
+    site.call(&Caller::new(olga.url(), None), "GET echo", Value::Null, 401).await;
+    let log = site.fleet.server(0).unwrap().output();
+    assert!(log.contains("WARN charter::module: started with [cookie] module=echo"), "{log}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_call_is_limited_by_both_the_user_and_the_module() {
+    let (site, olga) = Site::with_server("echo", 1).await;
+    let finn = site.user("finn").await;
+    site.cli("folder create eu");
+    site.cli("grant allow finn -p echo.server.read --on echo-server:survival");
+    let token = site
+        .admin
+        .post("/api/v1/user/me/tokens", &json!({"name": "t", "mask": ["echo.server.read"]}))
+        .await
+        .unwrap();
+    let narrow = Caller::new(olga.url(), token.text("secret").map(str::to_owned));
+    let used = site.call(&site.admin, "GET echo", Value::Null, 200).await["request"]["caller"].take();
+    let (key, object) = ("echo.server.start", "echo-server:survival");
+    // Each call with its status for finn, and what an administrator gets.
+    let calls = [
+        ("require", json!({"permission": key, "scope": object}), 403, "survival"),
+        (
+            "check_batch",
+            json!({"permission": key, "scopes": [object, "echo-server:none"]}),
+            200,
+            "[true,false]",
+        ),
+        ("effective", json!({"scope": object}), 200, key),
+        ("allowed_objects", json!({"permission": key, "object_type": "echo-server"}), 200, "survival"),
+        (
+            "create_object",
+            json!({"object_type": "echo-server", "name": "new", "parent": "global"}),
+            403,
+            "new",
+        ),
+        ("record_action", json!({"permission": key, "scope": object, "action": "started"}), 403, "{}"),
+        ("move_object", json!({"object": object, "parent": "folder:eu"}), 403, "{}"),
+        ("transfer_object", json!({"object": object, "owner": "ada"}), 403, "{}"),
+        ("delete_object", json!({"object": object}), 403, "{}"),
+    ];
+    let proto = include_str!("../../../../crates/module-protocol/proto/module.proto");
+    let declared = proto.split("oneof call {").nth(1).unwrap().split('}').next().unwrap();
+    assert_eq!(declared.matches(" = ").count(), calls.len(), "every call has a row");
+    for (name, call, status, answer) in calls {
+        for delegation in [&used["delegation"], &used["id"], &json!("")] {
+            site.call(&finn, "POST call", json!({name: call, "delegation": delegation}), 403).await;
+        }
+        site.call(&finn, "POST call", json!({name: call}), 403).await;
+        if matches!(name, "move_object" | "transfer_object") {
+            site.call(&finn, "POST call", json!({name: call, "own_initiative": {}}), 403).await;
+        }
+        let call = json!({name: call, "delegation": "caller"});
+        assert!(
+            !site.call(&finn, "POST call", call.clone(), status).await.to_string().contains(answer),
+            "{name}"
+        );
+        let limited =
+            site.call(&narrow, "POST call", call.clone(), if name == "effective" { 200 } else { 403 }).await;
+        assert!(!limited.to_string().contains(answer), "{name}");
+        let allowed = site.call(&site.admin, "POST call", call, 200).await.to_string();
+        assert!(allowed.contains(answer) && !allowed.contains("core."), "{name}: {allowed}");
+    }
+    for (name, call) in [
+        ("require", json!({"permission": "core.user.read", "scope": "global"})),
+        ("allowed_objects", json!({"permission": key, "object_type": "folder"})),
+        ("create_object", json!({"object_type": "folder", "name": "new", "parent": "global"})),
+        ("delete_object", json!({"object": "folder:eu"})),
+    ] {
+        for call in [json!({name: call, "delegation": "caller"}), json!({name: call, "own_initiative": {}})] {
+            assert_eq!(site.call(&site.admin, "POST call", call, 403).await["code"], "foreign_namespace");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_permanent_administrator_makes_a_program_run() {
+    let site = Site::new("echo", 1).await;
+    let ran = site.folder.path().join("ran");
+    let install = format!("module install {}", site.script(&format!("touch {}", ran.display())));
+    let olga = site.user("olga").await;
+    for grant in ["-p core.module.install", "--role administrator --until 1h"] {
+        site.cli(&format!("grant allow olga {grant} --on global"));
+        for preview in ["", " --preview"] {
+            assert!(
+                site.try_cli(&olga, &format!("{install}{preview}")).1.contains("administrator can do this")
+            );
+        }
+    }
+    assert!(!ran.exists());
+    site.refused(&install, "ended before its handshake");
+    assert!(ran.exists());
+    site.refused("module install /bin/true", "must begin with `charter-module-`");
+    site.script(&format!("CHARTER_MODULE=other exec {}", site.program()));
+    site.refused(&install, "another magic cookie");
+    site.script(&format!("exec {} core.user.other", site.program()));
+    site.refused(&install, "outside_namespace");
+    assert_eq!(site.cli("module ls -o name"), "");
+}

@@ -1,0 +1,82 @@
+//! What only the Minetest module does.
+
+use super::*;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn settings_files_and_backups_reach_the_game_within_their_limits() {
+    let (site, olga) = Site::with_server("minetest", 1).await;
+    for (route, body, status) in [
+        ("PATCH servers/survival", json!({"secure.enable_security": false}), 422),
+        ("PATCH servers/survival", json!({"motd": "a\nname = olga"}), 422),
+        ("PATCH servers/survival", json!({"motd": "Welcome all"}), 200),
+        ("PUT servers/survival/files/notes/rules", json!("be kind"), 204),
+        ("PUT servers/survival/files/worldmods/mine/init.lua", json!(""), 403),
+        ("PUT servers/survival/files/World.mt", json!(""), 403),
+        ("GET servers/survival/files/..%2Fserver.json", Value::Null, 404),
+        ("POST servers", json!({"name": "other", "node": "local"}), 403),
+        ("POST servers/survival/restart", json!({}), 409),
+        ("POST servers/survival/start", json!({}), 200),
+    ] {
+        site.call(&olga, route, body, status).await;
+    }
+    site.call(&site.admin, "POST servers", json!({"name": "other", "node": "local"}), 201).await;
+    let listed = site.call(&olga, "GET servers", Value::Null, 200).await;
+    assert_eq!(listed["items"], json!([{"id": "survival", "name": "survival", "running": true}]));
+    assert_eq!(site.call(&olga, "GET servers/survival/files/notes/rules", Value::Null, 200).await, "be kind");
+    let backup = site.call(&olga, "POST servers/survival/backups", json!({}), 200).await;
+    let folder = fs::read_dir(site.data().join("servers")).unwrap().next().unwrap().unwrap().path();
+    let archive = folder.join("backups").join(backup["name"].as_str().unwrap());
+    let unpacked =
+        std::process::Command::new("tar").arg("-xOf").arg(archive).arg("world/notes/rules").output();
+    assert_eq!(unpacked.unwrap().stdout, b"\"be kind\"");
+    for (command, output) in [("/status", "Welcome all"), ("shutdown", "no such command")] {
+        let result =
+            site.call(&olga, "POST servers/survival/console", json!({"command": command}), 200).await;
+        assert!(result["output"].as_str().unwrap().contains(output), "{result}");
+    }
+    site.until_printed("module call minetest GET servers/survival/console", "listening on").await;
+
+    site.call(&olga, "POST servers/survival/stop", json!({}), 200).await;
+    assert!(site.processes("minetestserver").is_empty());
+    site.call(&olga, "DELETE servers/survival", Value::Null, 204).await;
+    assert!(!folder.exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn module_restarts_a_crashed_game_and_stops_a_deleted_one() {
+    let (site, olga) = Site::with_server("minetest", 1).await;
+    site.call(&olga, "POST servers/survival/start", json!({}), 200).await;
+    let first = site.processes("minetestserver");
+    site.call(&olga, "POST servers/survival/restart", json!({}), 200).await;
+    assert_ne!(site.processes("minetestserver"), first);
+    charter_services::signal(site.processes("minetestserver")[0], "KILL").unwrap();
+    site.until_printed("audit --actor module:minetest", "the Minetest module restarted server survival")
+        .await;
+    site.until_game_answers().await;
+    site.cli("object rm minetest-server:survival --yes");
+    eventually("the game stops", 60, async || site.processes("minetestserver").is_empty()).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn restore_is_recorded_and_deletes_no_newer_world() {
+    let (mut site, olga) = Site::with_server("minetest", 1).await;
+    let restored = Installation::new(DatabaseKind::Sqlite)
+        .unwrap()
+        .with_env("CHARTER_MODULE_FOLDER", site.folder.path().to_str().unwrap());
+    let backup = site.cli("backup -q -o json");
+    let backup: Value = serde_json::from_str(&backup).unwrap();
+    let [file, keys] = ["file", "keys_file"].map(|member| backup["result"][member].as_str().unwrap());
+    site.call(&olga, "POST servers", json!({"name": "newer"}), 201).await;
+    site.call(&olga, "POST servers/newer/start", json!({}), 200).await;
+    site.fleet.stop(0).unwrap();
+
+    restored.run_ok(&["restore", file, "--keys", keys, "--keep-passwords"]).unwrap();
+    let server = charter_tests::Server::start(&restored).await.unwrap();
+    site.admin = server.sign_in(charter_tests::ADMIN, PASSWORD).await.unwrap();
+    site.until_printed("module ls", "running").await;
+    site.until_printed("audit", "operations.backup_restored").await;
+    site.call(&olga.with_url(&server.url), "GET servers", Value::Null, 401).await;
+    site.call(&site.admin, "GET servers/newer", Value::Null, 404).await;
+    assert!(site.processes("minetestserver").is_empty());
+    assert_eq!(fs::read_dir(site.data().join("servers")).unwrap().count(), 1);
+}
