@@ -153,7 +153,7 @@ impl Accounts {
     ) -> Result<Receipt, IdentityError> {
         if let Some(user) = self.deleted_account_of(&new) {
             match self.restore_account(caller.clone(), user, new.clone(), meta.clone()).await {
-                // A caller who may not restore the account is told below that its name is taken.
+                // A caller who may not restore the account learns below that its name is taken.
                 Err(IdentityError::Command(CommandError::Refused(refusal)))
                     if refusal.code.class() == Class::Forbidden => {}
                 restored => return restored,
