@@ -70,8 +70,8 @@ run-with-services:
 	  $(if $(filter none,$(BUS)),--without-nats) run -- \
 	  bash -c '$(if $(filter postgres,$(STORE)),$(CHARTER) migrate && )exec $(CHARTER) serve $(SERVE)'
 
-minetest: need-cargo need-cc ## build the Minetest module, beside the program of `make run`
-	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-minetest
+minetest: need-cargo need-cc ## build the Minetest module, its runtime and the agent, beside the program of `make run`
+	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-minetest --package charter-agent
 
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
 	@$(SERVICES)
@@ -89,15 +89,16 @@ test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-p
 	@if command -v dpkg >/dev/null; then $(MAKE) --no-print-directory test-package; \
 	  else echo "NOT TESTED: the package, because this system has no dpkg"; fi
 
-package: need-cargo need-cc $(CARGO_DEB) ## build a Debian package and an archive, in target/packages
-	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest
+package: need-cargo need-cc $(CARGO_DEB) ## build Debian packages and archives, in target/packages
+	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest --package charter-agent
 	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
+	crates/agent/deploy/package.sh $(BUILT)/dist/charter target/packages
 
 # packs the program that `test` has built
 test-package: $(CARGO_DEB)
 	@hash systemd-analyze shellcheck fakeroot openssl dpkg-shlibdeps 2>/dev/null || \
 	  $(call debian,systemd shellcheck fakeroot openssl dpkg-dev)
-	shellcheck .ci/run tests/package.sh crates/cli/deploy/package.sh crates/cli/deploy/debian/* \
+	shellcheck .ci/run tests/package.sh crates/*/deploy/package.sh crates/*/deploy/debian/* \
 	  crates/cli/tests/cli/transcripts/company.sh
 	tests/package.sh $(BUILT)/debug/charter
 
@@ -184,6 +185,7 @@ $(NATS): $(TOOLS)/requirements.txt | $(PYTHON)
 
 need-modules: $(GO_MODULE)
 	@[ -x /usr/games/minetestserver ] || $(call debian,minetest-server)
+	@hash ip faketime 2>/dev/null || $(call debian,iproute2 faketime)
 
 $(GO_MODULE): tests/go-module/main.go crates/module-protocol/proto/module.proto
 	@dpkg -s $(GO_PACKAGES) >/dev/null 2>&1 || $(call debian,$(GO_PACKAGES))

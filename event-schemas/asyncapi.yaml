@@ -48,6 +48,186 @@ servers:
       - $ref: '#/components/securitySchemes/password'
       - $ref: '#/components/securitySchemes/credentials'
 channels:
+  agent.bootstrap_issued:
+    address: charter.{log}.agent.bootstrap_issued
+    title: agent.bootstrap_issued
+    description: "A bootstrap token was issued. The first one creates the agent; a later one replaces the one before."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.bootstrap_issued.v1'
+  agent.bootstrap_revoked:
+    address: charter.{log}.agent.bootstrap_revoked
+    title: agent.bootstrap_revoked
+    description: "An unused bootstrap token was revoked."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.bootstrap_revoked.v1'
+  agent.connected:
+    address: charter.{log}.agent.connected
+    title: agent.connected
+    description: "An agent connected to a server. An earlier connection no longer counts."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.connected.v1'
+  agent.credential_revoked:
+    address: charter.{log}.agent.credential_revoked
+    title: agent.credential_revoked
+    description: "All certificates of an agent were revoked."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.credential_revoked.v1'
+  agent.credential_rotated:
+    address: charter.{log}.agent.credential_rotated
+    title: agent.credential_rotated
+    description: "An agent replaced its key."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.credential_rotated.v1'
+  agent.disconnected:
+    address: charter.{log}.agent.disconnected
+    title: agent.disconnected
+    description: "The connection of an agent has ended."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.disconnected.v1'
+  agent.enrolled:
+    address: charter.{log}.agent.enrolled
+    title: agent.enrolled
+    description: "A node exchanged its bootstrap token for a certificate. The actor is the user who issued the token."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.enrolled.v1'
+  agent.fleet_suspended:
+    address: charter.{log}.agent.fleet_suspended
+    title: agent.fleet_suspended
+    description: "A backup was restored, and what happened after it is unknown. All bootstrap tokens end, all open jobs end as `unknown`, and each certificate is refused until its rotation is requested."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.fleet_suspended.v1'
+  agent.job_finished:
+    address: charter.{log}.agent.job_finished
+    title: agent.job_finished
+    description: "A job has ended."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.job_finished.v1'
+  agent.job_progressed:
+    address: charter.{log}.agent.job_progressed
+    title: agent.job_progressed
+    description: "A job reached a step."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.job_progressed.v1'
+  agent.job_queued:
+    address: charter.{log}.agent.job_queued
+    title: agent.job_queued
+    description: "A module gave a node a job, which runs at most once."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.job_queued.v1'
+  agent.job_started:
+    address: charter.{log}.agent.job_started
+    title: agent.job_started
+    description: "An agent claimed a job. It is never handed out again."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.job_started.v1'
+  agent.removed:
+    address: charter.{log}.agent.removed
+    title: agent.removed
+    description: "An agent is gone. An agent that gets its name later inherits nothing."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.removed.v1'
+  agent.rotation_requested:
+    address: charter.{log}.agent.rotation_requested
+    title: agent.rotation_requested
+    description: "An agent is to replace its key. This also ends its suspension."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.rotation_requested.v1'
+  agent.superseded_credential_used:
+    address: charter.{log}.agent.superseded_credential_used
+    title: agent.superseded_credential_used
+    description: "An alarm: a certificate was used although it was replaced, so its key may have been copied."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/agent.superseded_credential_used.v1'
   catalog.object_types_registered:
     address: charter.{log}.catalog.object_types_registered
     title: catalog.object_types_registered
@@ -733,6 +913,126 @@ channels:
       v1:
         $ref: '#/components/messages/user.suspended.v1'
 operations:
+  agent.bootstrap_issued:
+    action: send
+    summary: Charter publishes each `agent.bootstrap_issued`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.bootstrap_issued'
+    messages:
+      - $ref: '#/channels/agent.bootstrap_issued/messages/v1'
+  agent.bootstrap_revoked:
+    action: send
+    summary: Charter publishes each `agent.bootstrap_revoked`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.bootstrap_revoked'
+    messages:
+      - $ref: '#/channels/agent.bootstrap_revoked/messages/v1'
+  agent.connected:
+    action: send
+    summary: Charter publishes each `agent.connected`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.connected'
+    messages:
+      - $ref: '#/channels/agent.connected/messages/v1'
+  agent.credential_revoked:
+    action: send
+    summary: Charter publishes each `agent.credential_revoked`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.credential_revoked'
+    messages:
+      - $ref: '#/channels/agent.credential_revoked/messages/v1'
+  agent.credential_rotated:
+    action: send
+    summary: Charter publishes each `agent.credential_rotated`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.credential_rotated'
+    messages:
+      - $ref: '#/channels/agent.credential_rotated/messages/v1'
+  agent.disconnected:
+    action: send
+    summary: Charter publishes each `agent.disconnected`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.disconnected'
+    messages:
+      - $ref: '#/channels/agent.disconnected/messages/v1'
+  agent.enrolled:
+    action: send
+    summary: Charter publishes each `agent.enrolled`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.enrolled'
+    messages:
+      - $ref: '#/channels/agent.enrolled/messages/v1'
+  agent.fleet_suspended:
+    action: send
+    summary: Charter publishes each `agent.fleet_suspended`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.fleet_suspended'
+    messages:
+      - $ref: '#/channels/agent.fleet_suspended/messages/v1'
+  agent.job_finished:
+    action: send
+    summary: Charter publishes each `agent.job_finished`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.job_finished'
+    messages:
+      - $ref: '#/channels/agent.job_finished/messages/v1'
+  agent.job_progressed:
+    action: send
+    summary: Charter publishes each `agent.job_progressed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.job_progressed'
+    messages:
+      - $ref: '#/channels/agent.job_progressed/messages/v1'
+  agent.job_queued:
+    action: send
+    summary: Charter publishes each `agent.job_queued`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.job_queued'
+    messages:
+      - $ref: '#/channels/agent.job_queued/messages/v1'
+  agent.job_started:
+    action: send
+    summary: Charter publishes each `agent.job_started`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.job_started'
+    messages:
+      - $ref: '#/channels/agent.job_started/messages/v1'
+  agent.removed:
+    action: send
+    summary: Charter publishes each `agent.removed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.removed'
+    messages:
+      - $ref: '#/channels/agent.removed/messages/v1'
+  agent.rotation_requested:
+    action: send
+    summary: Charter publishes each `agent.rotation_requested`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.rotation_requested'
+    messages:
+      - $ref: '#/channels/agent.rotation_requested/messages/v1'
+  agent.superseded_credential_used:
+    action: send
+    summary: Charter publishes each `agent.superseded_credential_used`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/agent.superseded_credential_used'
+    messages:
+      - $ref: '#/channels/agent.superseded_credential_used/messages/v1'
   catalog.object_types_registered:
     action: send
     summary: Charter publishes each `catalog.object_types_registered`.
@@ -1191,6 +1491,591 @@ operations:
       - $ref: '#/channels/user.suspended/messages/v1'
 components:
   messages:
+    agent.bootstrap_issued.v1:
+      name: agent.bootstrap_issued.v1
+      title: agent.bootstrap_issued, version 1
+      summary: "A bootstrap token was issued. The first one creates the agent; a later one replaces the one before."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.bootstrap_issued.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.bootstrap_issued
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.bootstrap_issued.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.bootstrap_issued.v1"
+            charter-hash: "fa18c9baf623d6fb2a562a91c6e481165b8f04ad8090a6f890635889aa3647ac"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.bootstrap_issued","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","name":"eu-1","token":{"hash":"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa","issued_by":"019b0000-0000-7000-8000-0000000000a3","expires_at":"2026-03-01T12:00:00Z"}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"fa18c9baf623d6fb2a562a91c6e481165b8f04ad8090a6f890635889aa3647ac"}
+    agent.bootstrap_revoked.v1:
+      name: agent.bootstrap_revoked.v1
+      title: agent.bootstrap_revoked, version 1
+      summary: "An unused bootstrap token was revoked."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.bootstrap_revoked.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.bootstrap_revoked
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.bootstrap_revoked.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.bootstrap_revoked.v1"
+            charter-hash: "fcb7e3fe47e2ae808e2a42ed766b99214a8810fb099b06f689dbfc7f6b9fbdf4"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.bootstrap_revoked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"fcb7e3fe47e2ae808e2a42ed766b99214a8810fb099b06f689dbfc7f6b9fbdf4"}
+    agent.connected.v1:
+      name: agent.connected.v1
+      title: agent.connected, version 1
+      summary: "An agent connected to a server. An earlier connection no longer counts."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.connected.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.connected
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.connected.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.connected.v1"
+            charter-hash: "c8356c265b0e01b534c0c1fa64a2268102f3b58ea6eca932e8aea581b960c5d7"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.connected","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","connection":{"id":"019b0000-0000-7000-8000-0000000000a2","process":"019b0000-0000-7000-8000-0000000000a3","host":{"server":"019b0000-0000-7000-8000-0000000000a3","address":null}},"version":"0.1.0","runtimes":[{"name":"minetest","version":"0.1.0","server_types":["minetest-server"],"resource_kinds":["world","mod"]}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c8356c265b0e01b534c0c1fa64a2268102f3b58ea6eca932e8aea581b960c5d7"}
+    agent.credential_revoked.v1:
+      name: agent.credential_revoked.v1
+      title: agent.credential_revoked, version 1
+      summary: "All certificates of an agent were revoked."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.credential_revoked.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.credential_revoked
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.credential_revoked.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.credential_revoked.v1"
+            charter-hash: "2e06d0f87ceb33e0fd7b570cac982a63d81a4d8d4cfa034f2b208481707fff99"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.credential_revoked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"2e06d0f87ceb33e0fd7b570cac982a63d81a4d8d4cfa034f2b208481707fff99"}
+    agent.credential_rotated.v1:
+      name: agent.credential_rotated.v1
+      title: agent.credential_rotated, version 1
+      summary: "An agent replaced its key."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.credential_rotated.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.credential_rotated
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.credential_rotated.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.credential_rotated.v1"
+            charter-hash: "c4b31478fb401082f4f1d2d6a135ed58c8fd2214aef9a7548818c9b8c87146e9"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.credential_rotated","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","certificate":{"fingerprint":"cccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc","public_key":"c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0","pem":"-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n","expires_at":"2026-03-01T12:00:00Z"},"overlap_until":"2026-03-01T12:00:00Z"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c4b31478fb401082f4f1d2d6a135ed58c8fd2214aef9a7548818c9b8c87146e9"}
+    agent.disconnected.v1:
+      name: agent.disconnected.v1
+      title: agent.disconnected, version 1
+      summary: "The connection of an agent has ended."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.disconnected.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.disconnected
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.disconnected.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.disconnected.v1"
+            charter-hash: "c87ff96dac51932231365ab26a500128970ea0f676ed145b0525ffcc937fac1f"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.disconnected","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","cause":"it sent no heartbeat","last_seen":"2026-03-01T12:00:00Z"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c87ff96dac51932231365ab26a500128970ea0f676ed145b0525ffcc937fac1f"}
+    agent.enrolled.v1:
+      name: agent.enrolled.v1
+      title: agent.enrolled, version 1
+      summary: "A node exchanged its bootstrap token for a certificate. The actor is the user who issued the token."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.enrolled.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.enrolled
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.enrolled.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.enrolled.v1"
+            charter-hash: "b11b410b91c4e0cd76155a832295758cfbade8006e0cf9a49826452e18bf23b0"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.enrolled","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","certificate":{"fingerprint":"bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb","public_key":"b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0","pem":"-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n","expires_at":"2026-03-01T12:00:00Z"}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"b11b410b91c4e0cd76155a832295758cfbade8006e0cf9a49826452e18bf23b0"}
+    agent.fleet_suspended.v1:
+      name: agent.fleet_suspended.v1
+      title: agent.fleet_suspended, version 1
+      summary: "A backup was restored, and what happened after it is unknown. All bootstrap tokens end, all open jobs end as `unknown`, and each certificate is refused until its rotation is requested."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.fleet_suspended.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.fleet_suspended
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.fleet_suspended.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.fleet_suspended.v1"
+            charter-hash: "0e3c5120107d051577a4132f7a6a3a21e5b494ee8a74cb21c471779f9ecce3c2"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.fleet_suspended","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"0e3c5120107d051577a4132f7a6a3a21e5b494ee8a74cb21c471779f9ecce3c2"}
+    agent.job_finished.v1:
+      name: agent.job_finished.v1
+      title: agent.job_finished, version 1
+      summary: "A job has ended."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.job_finished.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.job_finished
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.job_finished.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.job_finished.v1"
+            charter-hash: "caa2191d12742cb6ed59c4a8b66a30cbceabe51aed50dd54742c759037281fe7"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.job_finished","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","job":"019b0000-0000-7000-8000-0000000000a2","outcome":"succeeded","detail":""},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"caa2191d12742cb6ed59c4a8b66a30cbceabe51aed50dd54742c759037281fe7"}
+    agent.job_progressed.v1:
+      name: agent.job_progressed.v1
+      title: agent.job_progressed, version 1
+      summary: "A job reached a step."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.job_progressed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.job_progressed
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.job_progressed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.job_progressed.v1"
+            charter-hash: "da4b707ebdfdda30d9e23cfdbc4d3df7218ccdb4b674e7b11cc6b5ae0339d1a5"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.job_progressed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","job":"019b0000-0000-7000-8000-0000000000a2","detail":"starting the game"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"da4b707ebdfdda30d9e23cfdbc4d3df7218ccdb4b674e7b11cc6b5ae0339d1a5"}
+    agent.job_queued.v1:
+      name: agent.job_queued.v1
+      title: agent.job_queued, version 1
+      summary: "A module gave a node a job, which runs at most once."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.job_queued.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.job_queued
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.job_queued.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.job_queued.v1"
+            charter-hash: "2260982272c777e417db63f914c45a78f91ec00b7a0ae1d9e7479d3f403e302e"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.job_queued","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","job":"019b0000-0000-7000-8000-0000000000a2","order":{"module":"minetest","permission":"minetest.server.restart","object":"019b0000-0000-7000-8000-0000000000a3","action":"restart","expires_at":"2026-03-01T12:00:00Z"},"requested_by":"019b0000-0000-7000-8000-0000000000a3"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"2260982272c777e417db63f914c45a78f91ec00b7a0ae1d9e7479d3f403e302e"}
+    agent.job_started.v1:
+      name: agent.job_started.v1
+      title: agent.job_started, version 1
+      summary: "An agent claimed a job. It is never handed out again."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.job_started.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.job_started
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.job_started.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.job_started.v1"
+            charter-hash: "17d5ef3afad225e2a47d7bdc70f3ed4b1f693aa46b8ab1317082a0c15a601dd1"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.job_started","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","job":"019b0000-0000-7000-8000-0000000000a2"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"17d5ef3afad225e2a47d7bdc70f3ed4b1f693aa46b8ab1317082a0c15a601dd1"}
+    agent.removed.v1:
+      name: agent.removed.v1
+      title: agent.removed, version 1
+      summary: "An agent is gone. An agent that gets its name later inherits nothing."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.removed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.removed
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.removed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.removed.v1"
+            charter-hash: "61b51d2d241e98ff787f31e94312515dc615e9098040267c1eb06a4cdd26554b"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.removed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"61b51d2d241e98ff787f31e94312515dc615e9098040267c1eb06a4cdd26554b"}
+    agent.rotation_requested.v1:
+      name: agent.rotation_requested.v1
+      title: agent.rotation_requested, version 1
+      summary: "An agent is to replace its key. This also ends its suspension."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.rotation_requested.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.rotation_requested
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.rotation_requested.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.rotation_requested.v1"
+            charter-hash: "e3676f4b81a7a2bb63229b2245f44eee7ac7e2af8297c3ab45daf58ef9e79219"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.rotation_requested","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"e3676f4b81a7a2bb63229b2245f44eee7ac7e2af8297c3ab45daf58ef9e79219"}
+    agent.superseded_credential_used.v1:
+      name: agent.superseded_credential_used.v1
+      title: agent.superseded_credential_used, version 1
+      summary: "An alarm: a certificate was used although it was replaced, so its key may have been copied."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.agent.superseded_credential_used.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: agent.superseded_credential_used
+              schema:
+                const: 1
+              payload:
+                $ref: './agent.superseded_credential_used.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.agent.superseded_credential_used.v1"
+            charter-hash: "937d008c634f82df14219f3c642552ef1d4b3a613d4842a9a1f946ef33ef91ab"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.superseded_credential_used","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","fingerprint":"bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"937d008c634f82df14219f3c642552ef1d4b3a613d4842a9a1f946ef33ef91ab"}
     catalog.object_types_registered.v1:
       name: catalog.object_types_registered.v1
       title: catalog.object_types_registered, version 1

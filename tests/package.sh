@@ -8,9 +8,9 @@ work=$(mktemp -d)
 root=$work/root
 unit=$root/usr/lib/systemd/system/charter.service
 config=$root/etc/charter/charter.toml
-server=
+server='' agent=''
 as_root=(fakeroot) as_service=(env)
-trap '[ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT
+trap '[ -z "$server" ] || kill "$server"; [ -z "$agent" ] || kill "$agent"; rm -rf "$work"' EXIT
 trap 'echo "tests/package.sh: line $LINENO failed" >&2' ERR
 
 package() {
@@ -70,6 +70,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=c
   -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE -out "$work/certificate.pem" 2>/dev/null
 sed -i "s,\"/var,\"$root/var," "$config"
 printf '%s = "%s"\n' listen 127.0.0.1:0 tls_certificate "$work/certificate.pem" tls_key "$key" >>"$config"
+echo 'agent_listen = "127.0.0.1:0"' >>"$config"
 if [ "$(id -u)" = 0 ]; then
   IFS=: read -r _ _ user group _ < <(grep "^$(setting User):" "$root/etc/passwd")
   as_service=(setpriv --reuid "$user" --regid "$group" --clear-groups)
@@ -83,6 +84,29 @@ charter setup -q --code "$(sed -n 's/ *setup code: *//p' "$work/banner")" --user
 [ "$(charter check ada core.user.read)" = yes ]
 echo "the Minetest module of the package starts"
 charter module install "$root/usr/libexec/charter/charter-module-minetest"
+
+echo "the agent of its package enrolls, and reports its runtime"
+crates/agent/deploy/package.sh "$1" "$work" --fast --compress-type gz >/dev/null
+package --install "$work"/charter-agent_*.deb
+agent_unit=${unit%.service}-agent.service as_agent=(env)
+[ -z "$(systemd-analyze verify --root="$root" --man=no charter-agent.service 2>&1 || echo failed)" ]
+systemd-analyze security --offline=yes --threshold=20 "$agent_unit" | tail -n 1
+if [ "$(id -u)" = 0 ]; then
+  IFS=: read -r _ _ user group _ < <(grep "^$(unit=$agent_unit setting User):" "$root/etc/passwd")
+  as_agent=(setpriv --reuid "$user" --regid "$group" --clear-groups)
+fi
+mapfile -t variables < <(unit=$agent_unit setting Environment | sed "s,%S,/var/lib,; s,=/,=$root/,")
+read -ra command < <(unit=$agent_unit setting ExecStart)
+as_agent+=(env -i "PATH=$root/usr/bin" "${variables[@]}")
+charter agent enroll -q eu-1 |
+  "${as_agent[@]}" charter-agent enroll --server "$(sed -n 's/ *agents://p' "$work/banner")"
+"${as_agent[@]}" "${command[@]}" &
+agent=$!
+for _ in {1..300}; do [[ $(charter agent ls) == *connected* ]] && break; sleep 0.1; done
+[[ $(charter agent ls) == *connected*minetest* ]]
+kill "$agent"; wait "$agent"; agent=
+package --purge charter-agent
+[[ ! -e $agent_unit && -s $root/var/lib/charter-agent/identity.json ]]
 stop
 
 echo "an upgrade keeps the configuration and the data"

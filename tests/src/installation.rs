@@ -22,6 +22,8 @@ pub struct Installation {
     folder: tempfile::TempDir,
     database: Option<charter_services::Database>,
     environment: Vec<(String, String)>,
+    /// By server, where it accepts agents.
+    agent_addresses: Vec<String>,
 }
 
 impl Installation {
@@ -52,7 +54,7 @@ impl Installation {
     /// Fails if the folder can't be created.
     pub fn unmigrated(database: Option<charter_services::Database>) -> anyhow::Result<Self> {
         let folder = tempfile::Builder::new().prefix("charter-e2e-").tempdir()?;
-        Ok(Self { folder, database, environment: Vec::new() })
+        Ok(Self { folder, database, environment: Vec::new(), agent_addresses: Vec::new() })
     }
 
     /// Sets an environment variable for every process that is started on the installation.
@@ -60,6 +62,19 @@ impl Installation {
     pub fn with_env(mut self, name: &str, value: impl Into<String>) -> Self {
         self.environment.push((name.to_owned(), value.into()));
         self
+    }
+
+    /// Lets each of the first servers accept agents on a port of its own.
+    pub fn with_agents(mut self, servers: usize) -> anyhow::Result<Self> {
+        for _ in 0..servers {
+            self.agent_addresses.push(format!("127.0.0.1:{}", charter_services::free_port()?));
+        }
+        Ok(self)
+    }
+
+    /// Returns where the servers accept agents.
+    pub fn agent_addresses(&self) -> &[String] {
+        &self.agent_addresses
     }
 
     /// Writes a file into the installation's folder that only its owner may read. Returns the path.
@@ -142,6 +157,7 @@ impl Installation {
         if let Some(database) = &self.database {
             command.env("CHARTER_DATABASE_URL", &database.server_url);
         }
+        command.envs(self.agent_addresses.get(number).map(|address| ("CHARTER_AGENT_LISTEN", address)));
         command.envs(self.environment.iter().map(|(name, value)| (name, value)));
         Ok(command)
     }

@@ -4,6 +4,7 @@
 //! Requests with unknown members are refused. Responses can get new members, so clients must ignore unknown ones.
 
 mod access;
+mod agents;
 mod audit;
 mod catalog;
 mod changes;
@@ -25,6 +26,7 @@ mod undo;
 mod users;
 
 pub use access::*;
+pub use agents::*;
 pub use audit::*;
 pub use catalog::*;
 pub use changes::*;

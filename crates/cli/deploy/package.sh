@@ -13,7 +13,7 @@ rm -rf "$tree"
 mkdir -p "$out" "$tree"/share/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
 install -D --strip "$binary" "$tree/bin/charter"
 install -D --strip "$binary-module-minetest" "$tree/libexec/charter/charter-module-minetest"
-install -Dm644 -t "$tree/share/charter/proto" crates/module-protocol/proto/module.proto crates/plugin/proto/*
+install -Dm644 -t "$tree/share/charter/proto" crates/module-protocol/proto/{module,runtime}.proto crates/plugin/proto/*
 install -Dm644 "$deploy/charter.service" "$tree/lib/systemd/system/charter.service"
 install -Dm644 "$deploy/charter.sysusers" "$tree/lib/sysusers.d/charter.conf"
 install -Dm644 "$deploy/charter.tmpfiles" "$tree/lib/tmpfiles.d/charter.conf"
@@ -29,4 +29,4 @@ tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$
   bin lib libexec share
 target/tools/bin/cargo-deb --quiet --package charter-cli --locked --no-build --no-strip --compress-system \
   --output "$out/" "$@" >/dev/null
-ls "$out"/charter[-_]*
+ls "$out"/charter[-_][0-9]*

@@ -76,6 +76,9 @@ pub(crate) enum Verb {
     /// Install, upgrade, uninstall and call modules
     #[command(subcommand, display_order = MANAGE)]
     Module(cmd::module::Verb),
+    /// Enroll, list and revoke the agents of nodes
+    #[command(subcommand, display_order = MANAGE)]
+    Agent(cmd::agent::Verb),
     /// Import many users, groups or grants from a file
     #[command(subcommand, display_order = MANAGE)]
     Import(cmd::import::Verb),
@@ -201,6 +204,7 @@ impl Verb {
                 | Self::Folder(_)
                 | Self::Catalog(_)
                 | Self::Module(_)
+                | Self::Agent(_)
                 | Self::Token(_)
                 | Self::Session(_)
                 | Self::Undo(_)
@@ -255,6 +259,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Permission(verb) => cmd::permission::run(app, verb).await,
         Verb::Catalog(verb) => cmd::catalog::run(app, verb).await,
         Verb::Module(verb) => cmd::module::run(app, verb).await,
+        Verb::Agent(verb) => cmd::agent::run(app, verb).await,
         Verb::Token(verb) => cmd::token::run(app, verb).await,
         Verb::Session(verb) => cmd::session::run(app, verb).await,
         Verb::Import(verb) => cmd::import::run(app, verb).await,

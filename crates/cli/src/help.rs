@@ -100,8 +100,12 @@ fn with_other_names(command: Command) -> Command {
     command.mut_subcommands(|verb| {
         let others =
             OTHER_NAMES.iter().filter(|(name, _)| *name == verb.get_name()).flat_map(|(_, others)| *others);
-        let free: Vec<&'static str> =
-            others.copied().filter(|other| !taken.iter().any(|name| name == other)).collect();
+        // Beside `rm`, the words for deleting don't mean `revoke`.
+        let is_overshadowed = verb.get_name() == "revoke" && taken.iter().any(|name| name == "rm");
+        let free: Vec<&'static str> = others
+            .copied()
+            .filter(|other| !is_overshadowed && !taken.iter().any(|name| name == other))
+            .collect();
         with_other_names(verb.aliases(free))
     })
 }

@@ -1,6 +1,7 @@
 //! The registry of commands, one line each. It generates the enum, the names for logs and previews, and the dispatch.
 
 use crate::{
+    agents::*,
     batch::CommandBatch,
     catalog::*,
     context::{CommandEvents, Context},
@@ -67,6 +68,15 @@ commands! {
     "module.request_uninstall" RequestUninstall;
     "module.abandon_uninstall" AbandonUninstall;
     "module.continue_uninstall" ContinueUninstall;
+    "agent.issue_bootstrap_token" IssueBootstrapToken;
+    "agent.enroll" EnrollAgent;
+    "agent.request_rotation" RequestRotation;
+    "agent.revoke" RevokeAgent;
+    "agent.report" ReportAgent;
+    "agent.disconnect" DisconnectAgent;
+    "agent.record_superseded_use" RecordSupersededUse;
+    "agent.queue_job" QueueJob;
+    "agent.end_queued_jobs" EndQueuedJobs;
     "role.create" CreateRole;
     "role.change" ChangeRole;
     "role.delete" DeleteRole;

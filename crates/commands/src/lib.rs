@@ -5,6 +5,7 @@
 //! command is decided against one [`Policy`](charter_policy::Policy), and the result is a list of events or a
 //! [`Refusal`].
 
+pub mod agents;
 mod authorize;
 mod batch;
 pub mod catalog;
@@ -30,6 +31,7 @@ mod reserved;
 pub mod roles;
 pub mod users;
 
+pub use agents::*;
 pub use batch::{BATCH_COMMANDS_MAX, BatchStep, CommandBatch};
 pub use catalog::*;
 pub use command::Command;

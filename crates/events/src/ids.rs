@@ -78,4 +78,8 @@ ids! {
     TokenId,
     /// A session (not its secret).
     SessionId,
+    /// An agent.
+    AgentId,
+    /// A job of an agent.
+    JobId,
 }

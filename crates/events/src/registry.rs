@@ -6,8 +6,8 @@
 //! is read.
 
 use crate::areas::{
-    catalog::*, credential::*, grant::*, group::*, installation::*, module::*, object::*, operations::*,
-    role::*, user::*,
+    agent::*, catalog::*, credential::*, grant::*, group::*, installation::*, module::*, object::*,
+    operations::*, role::*, user::*,
 };
 
 /// The maximum size of a payload, in bytes.
@@ -232,6 +232,23 @@ areas! {
         UninstallAbandoned = "module.uninstall_abandoned" v 1 ModuleUninstallAbandoned;
         DataDeleted = "module.data_deleted" v 1 ModuleDataDeleted;
         Uninstalled = "module.uninstalled" v 1 ModuleUninstalled;
+    }
+    Agent(AgentEvent) {
+        BootstrapIssued = "agent.bootstrap_issued" v 1 AgentBootstrapIssued;
+        Enrolled = "agent.enrolled" v 1 AgentEnrolled;
+        RotationRequested = "agent.rotation_requested" v 1 AgentRotationRequested;
+        CredentialRotated = "agent.credential_rotated" v 1 AgentCredentialRotated;
+        SupersededCredentialUsed = "agent.superseded_credential_used" v 1 AgentSupersededCredentialUsed;
+        Connected = "agent.connected" v 1 AgentConnected;
+        JobQueued = "agent.job_queued" v 1 AgentJobQueued;
+        JobStarted = "agent.job_started" v 1 AgentJobStarted;
+        JobProgressed = "agent.job_progressed" v 1 AgentJobProgressed;
+        JobFinished = "agent.job_finished" v 1 AgentJobFinished;
+        Disconnected = "agent.disconnected" v 1 AgentDisconnected;
+        FleetSuspended = "agent.fleet_suspended" v 1 AgentFleetSuspended;
+        BootstrapRevoked = "agent.bootstrap_revoked" v 1 AgentBootstrapRevoked;
+        CredentialRevoked = "agent.credential_revoked" v 1 AgentCredentialRevoked;
+        Removed = "agent.removed" v 1 AgentRemoved;
     }
 }
 

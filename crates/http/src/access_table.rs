@@ -172,6 +172,13 @@ access_table! {
     read PATCH "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::patch;
     read DELETE "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::delete;
 
+    read   GET    "/api/v1/agents", Key("core.agent.read"), [], agents::list;
+    write  POST   "/api/v1/agents", Key("core.agent.enroll"), [], agents::enroll;
+    read   GET    "/api/v1/agents/{id}", Key("core.agent.read"), [], agents::get;
+    write  POST   "/api/v1/agents/{id}/rotate", Key("core.agent.enroll"), [], agents::rotate;
+    write  POST   "/api/v1/agents/{id}/revoke", Key("core.agent.revoke"), [], agents::revoke;
+    write  DELETE "/api/v1/agents/{id}", Key("core.agent.revoke"), [], agents::remove;
+
     read   GET    "/api/v1/roles", Key("core.role.read"),
            ["limit", "cursor", "q", "sort", "scope", "as_of"], roles::list;
     write  POST   "/api/v1/roles", Key("core.role.create"), [], roles::create;

@@ -9,9 +9,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
+/// The host of the module.
+pub(crate) const LOCAL_NODE: &str = "local";
 const MOTD_CHARS_MAX: usize = 500;
 
-/// `host.toml` in the module's data folder.
+/// `host.toml` in the data folder of the module or the runtime.
 #[derive(Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct HostSettings {
@@ -21,6 +23,13 @@ pub(crate) struct HostSettings {
     /// Each running server has a port of this range, which limits their number too.
     pub(crate) first_port: u16,
     pub(crate) last_port: u16,
+    /// The most memory of one game, and the size of its largest file.
+    pub(crate) memory_mib: u32,
+    pub(crate) file_mib: u32,
+    /// Whether code may be put into worlds.
+    pub(crate) mods: bool,
+    /// Where new servers go unless a node is chosen. Only the module reads it.
+    pub(crate) default_node: String,
 }
 
 impl Default for HostSettings {
@@ -31,6 +40,10 @@ impl Default for HostSettings {
             address: Ipv4Addr::LOCALHOST.into(),
             first_port: 30_000,
             last_port: 30_019,
+            memory_mib: 2_048,
+            file_mib: 16_384,
+            mods: true,
+            default_node: LOCAL_NODE.into(),
         }
     }
 }
@@ -45,16 +58,26 @@ impl HostSettings {
 }
 
 /// What users can set. Other settings of the game could turn off its sandbox, or name files of the host.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct ServerSettings {
     /// The server can't be deleted, and the module objects to its uninstallation.
     pub(crate) protected: bool,
+    pub(crate) restart: RestartPolicy,
     motd: Option<String>,
     max_users: Option<u8>,
     creative_mode: Option<bool>,
     enable_damage: Option<bool>,
     enable_pvp: Option<bool>,
+}
+
+/// What happens when a game ends by itself.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum RestartPolicy {
+    #[default]
+    OnCrash,
+    Never,
 }
 
 impl ServerSettings {
@@ -82,9 +105,10 @@ impl ServerSettings {
     /// Returns the lines for `minetest.conf`.
     pub(crate) fn lines(&self) -> String {
         let line = |(key, value): (String, Value)| match value {
+            _ if key == "protected" || key == "restart" => None,
             Value::Null => None,
             Value::String(text) => Some(format!("{key} = {text}\n")),
-            value => (key != "protected").then(|| format!("{key} = {value}\n")),
+            value => Some(format!("{key} = {value}\n")),
         };
         self.members().into_iter().filter_map(line).collect()
     }

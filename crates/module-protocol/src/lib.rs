@@ -20,6 +20,13 @@ pub const PROTOCOL: charter_plugin::Protocol = charter_plugin::Protocol {
     cookie_value: "5c1d7e0a-charter-module",
 };
 
+/// The handshake of runtimes.
+pub const RUNTIME_PROTOCOL: charter_plugin::Protocol = charter_plugin::Protocol {
+    version: 1,
+    cookie_key: "CHARTER_RUNTIME",
+    cookie_value: "9b3e41c7-charter-runtime",
+};
+
 /// The size of the largest message that a module may send.
 pub const MESSAGE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
@@ -88,5 +95,25 @@ impl From<Problem> for HttpResponse {
             "type": "about:blank", "title": title, "status": status, "code": code, "detail": detail,
         });
         Self { status, ..Self::ok("application/problem+json", body.to_string()) }
+    }
+}
+
+impl Task {
+    /// Creates a task without arguments and input, for the object with an id.
+    pub fn new(action: &str, object: &str) -> Self {
+        Self { action: action.to_owned(), object: object.to_owned(), ..Self::default() }
+    }
+}
+
+impl Job {
+    /// Whether it has not ended yet.
+    pub fn is_open(&self) -> bool {
+        matches!(self.state.as_str(), "queued" | "running")
+    }
+}
+
+impl From<Problem> for TaskResult {
+    fn from(problem: Problem) -> Self {
+        Self { problem: Some(problem), output: Vec::new() }
     }
 }

@@ -1,6 +1,6 @@
 //! Errors of a module, and its lines in the server's log.
 
-use charter_module_protocol::{HttpResponse, Problem};
+use charter_module_protocol::Problem;
 use std::{fmt::Display, io::Write};
 
 /// The result of a module's work.
@@ -33,13 +33,17 @@ impl Error {
         Self::refused(404, "no_route", "the module has no such method and path")
     }
 
-    pub(crate) fn into_response(self) -> HttpResponse {
+    /// Returns what the caller may see. `program` names the one that failed.
+    pub(crate) fn into_problem(self, program: &str) -> Problem {
         match self {
-            Self::Refused(problem) => problem.into(),
+            Self::Refused(problem) => problem,
             Self::Failed(error) => {
                 log_error(format_args!("a request failed: {error}"));
-                Problem::new(500, "internal", "the module failed to answer; the server's log has the details")
-                    .into()
+                Problem::new(
+                    500,
+                    "internal",
+                    format!("the {program} failed; the log of its host has the details"),
+                )
             }
         }
     }

@@ -2,8 +2,9 @@
 
 use crate::error::{Error, Result};
 use charter_module_protocol::{
-    AllowedObjects, CheckBatch, CreateObject, DeleteObject, Effective, Empty, GLOBAL, HostCall, HostReply,
-    MoveObject, Object, RecordAction, Require, TransferObject,
+    AllowedObjects, CallNode, CheckBatch, CreateObject, DeleteObject, Effective, Empty, GLOBAL, HostCall,
+    HostReply, Job, ListJobs, MoveObject, Node, Object, QueueJob, RecordAction, Require, Task,
+    TransferObject,
     host_call::{Actor, Call},
 };
 use std::collections::HashMap;
@@ -155,5 +156,29 @@ impl Host {
     pub async fn record(&self, permission: &str, scope: &str, action: &str) -> Result {
         let call = RecordAction { permission: permission.into(), scope: scope.into(), action: action.into() };
         self.call(Call::RecordAction(call)).await.map(drop)
+    }
+
+    /// Returns all nodes that have the module's runtime.
+    pub async fn nodes(&self) -> Result<Vec<Node>> {
+        Ok(self.call(Call::ListNodes(Empty {})).await?.nodes)
+    }
+
+    /// Has the runtime on a node do a task now. Nothing is checked or recorded.
+    pub async fn call_node(&self, node: &str, task: Task) -> Result<Vec<u8>> {
+        Ok(self.call(Call::CallNode(CallNode { node: node.into(), task: Some(task) })).await?.output)
+    }
+
+    /// Requires a permission, and queues a job for the runtime on a node.
+    pub async fn queue_job(&self, job: QueueJob) -> Result<Job> {
+        self.call(Call::QueueJob(job))
+            .await?
+            .jobs
+            .pop()
+            .ok_or_else(|| Error::invalid("the server returned no job"))
+    }
+
+    /// Returns the open and recent jobs of an object that the actor may see, oldest first.
+    pub async fn jobs(&self, object: &str) -> Result<Vec<Job>> {
+        Ok(self.call(Call::ListJobs(ListJobs { object: object.into() })).await?.jobs)
     }
 }

@@ -1,15 +1,18 @@
 //! Write a module for Charter: implement [`Module`], and call [`serve`] from `main`. `docs/writing-modules.md` has a
-//! whole one. Must not know the server's internals: a module links none of them.
+//! whole one. A [`Runtime`] is its counterpart on a node. Must not know the internals of the server or the agent.
 
 mod error;
 mod host;
 mod module;
+mod runtime;
 mod serve;
 
 pub use charter_module_protocol::{
-    Caller, Description, GLOBAL, HttpResponse as Response, Object, ObjectType, Permission, Problem,
+    Caller, Capabilities, Description, GLOBAL, HttpResponse as Response, Job, Node, Object, ObjectType,
+    Permission, Problem, QueueJob, Task,
 };
 pub use error::{Error, Result, log_error, log_info};
 pub use host::Host;
 pub use module::{Module, Request};
+pub use runtime::{Progress, Runtime, serve_runtime};
 pub use serve::serve;

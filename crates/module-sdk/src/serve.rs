@@ -6,8 +6,8 @@ use crate::{
     module::{Module, Request},
 };
 use charter_module_protocol::{
-    Description, Empty, HostCall, HostReply, HttpRequest, HttpResponse, PROTOCOL, PreUninstallResponse,
-    StartRequest, module_server,
+    Description, Empty, HostCall, HostReply, HttpRequest, HttpResponse, MESSAGE_BYTES_MAX, PROTOCOL,
+    PreUninstallResponse, StartRequest, module_server,
 };
 use std::{process::ExitCode, sync::Arc};
 use tokio::sync::{Mutex, OnceCell, mpsc};
@@ -16,16 +16,21 @@ use tonic::{Response, Status, Streaming, service::Routes};
 
 /// Runs a module until Charter stops it. Return the result from `main`.
 pub fn serve<M: Module>() -> ExitCode {
-    if std::env::var_os(PROTOCOL.cookie_key).is_none() {
-        log_error(
-            "this program is a module, which Charter starts: install it with `charter module install PATH`",
-        );
-        return ExitCode::FAILURE;
-    }
     let (host, queue) = Host::new();
     let service = Service::<M> { host, queue: Mutex::new(Some(queue)), module: OnceCell::new() };
-    let served =
-        charter_plugin::serve_plugin(PROTOCOL, Routes::new(module_server::ModuleServer::new(service)));
+    let service = module_server::ModuleServer::new(service).max_decoding_message_size(MESSAGE_BYTES_MAX);
+    let usage =
+        "this program is a module, which Charter starts: install it with `charter module install PATH`";
+    serve_routes(PROTOCOL, Routes::new(service), usage)
+}
+
+/// Prints `usage` if a person has started the program.
+pub(crate) fn serve_routes(protocol: charter_plugin::Protocol, routes: Routes, usage: &str) -> ExitCode {
+    if std::env::var_os(protocol.cookie_key).is_none() {
+        log_error(usage);
+        return ExitCode::FAILURE;
+    }
+    let served = charter_plugin::serve_plugin(protocol, routes);
     match tokio::runtime::Runtime::new().and_then(|runtime| runtime.block_on(served)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -41,7 +46,7 @@ struct Service<M> {
     module: OnceCell<Arc<M>>,
 }
 
-type Reply<T> = Result<Response<T>, Status>;
+pub(crate) type Reply<T> = Result<Response<T>, Status>;
 
 impl<M> Service<M> {
     fn started(&self) -> Result<Arc<M>, Status> {
@@ -49,7 +54,7 @@ impl<M> Service<M> {
     }
 }
 
-fn failed(error: Error) -> Status {
+pub(crate) fn failed(error: Error) -> Status {
     Status::internal(error.to_string())
 }
 
@@ -89,7 +94,7 @@ impl<M: Module> module_server::Module for Service<M> {
         // In a task of its own, a timeout can't cut the work in half, and a panic ends only this request.
         let handled = tokio::spawn(async move { module.handle(request).await }).await;
         let handled = handled.unwrap_or_else(|panic| Err(Error::Failed(panic.into())));
-        Ok(Response::new(handled.unwrap_or_else(Error::into_response)))
+        Ok(Response::new(handled.unwrap_or_else(|error| error.into_problem("module").into())))
     }
 
     async fn stop(&self, _: tonic::Request<Empty>) -> Reply<Empty> {

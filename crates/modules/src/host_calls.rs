@@ -1,11 +1,14 @@
 //! Answers one call of a module. Two limits apply together: the module reaches only its own keys and objects, and for a
 //! user it gets no more than that user would.
 
+mod nodes;
+
 use crate::error::ModuleError;
 use charter_commands::{Command, CreateObject, DeleteObject, MoveObject, RecordModuleAction, TransferObject};
 use charter_control::{ControlPlane, Receipt, Request, RequestMeta};
 use charter_events::{ModuleActed, Namespace, ObjectId, PermissionKey, Scope, UserId, names::FOLDER};
 use charter_module_protocol::{self as wire, GLOBAL, HostReply, host_call::Call};
+use charter_nodes::Nodes;
 use charter_policy::{AccessControl, At, Caller, DecisionReason, Page, Position};
 use std::{fmt::Display, str::FromStr};
 
@@ -17,6 +20,7 @@ type Result<T> = std::result::Result<T, ModuleError>;
 /// Who calls, and the one policy version that answers.
 pub(crate) struct CallContext<'a> {
     pub(crate) control: &'a ControlPlane,
+    pub(crate) nodes: &'a Nodes,
     pub(crate) access: At<'a>,
     pub(crate) module: &'a Namespace,
     pub(crate) caller: Caller,
@@ -31,6 +35,10 @@ impl CallContext<'_> {
                 let scope = self.require(&self.key(&call.permission)?, &call.scope)?;
                 reply.objects.extend(object_of(scope).and_then(|id| self.describe(id)));
             }
+            Call::ListNodes(_) => reply.nodes = self.list_nodes(),
+            Call::CallNode(call) => return self.call_node(call).await,
+            Call::QueueJob(call) => reply.jobs.push(self.queue_job(call).await?),
+            Call::ListJobs(call) => reply.jobs = self.list_jobs(&call.object)?,
             Call::CheckBatch(call) => reply.allowed = self.check_batch(&call)?,
             Call::Effective(call) => reply.permissions = self.effective(&call.scope)?,
             Call::AllowedObjects(call) => {

@@ -9,6 +9,7 @@ use charter_module_protocol::{
     self as wire, HostCall, HostReply, HttpRequest, HttpResponse, MESSAGE_BYTES_MAX, PROTOCOL,
     host_call::Actor, module_client::ModuleClient,
 };
+use charter_nodes::Nodes;
 use charter_plugin::{Launch, Plugin};
 use charter_policy::Caller;
 use std::{collections::HashMap, path::Path, sync::Arc, time::Duration};
@@ -55,6 +56,7 @@ pub(crate) async fn call<T>(
 
 pub(crate) struct Instance {
     control: ControlPlane,
+    nodes: Nodes,
     name: Namespace,
     client: ModuleClient<Channel>,
     /// The callers of the running requests. No other user can be named by this process.
@@ -65,9 +67,15 @@ pub(crate) struct Instance {
 }
 
 impl Instance {
-    pub(crate) fn new(control: ControlPlane, name: Namespace, client: ModuleClient<Channel>) -> Self {
+    pub(crate) fn new(
+        control: ControlPlane,
+        nodes: Nodes,
+        name: Namespace,
+        client: ModuleClient<Channel>,
+    ) -> Self {
         Self {
             control,
+            nodes,
             name,
             client,
             delegations: Mutex::default(),
@@ -132,9 +140,16 @@ impl Instance {
         let call =
             call.call.ok_or_else(|| ModuleError::invalid_value("this server does not know the call"))?;
         let (control, policy) = (&self.control, self.control.policy());
-        CallContext { control, access: policy.at(control.now()), module: &self.name, caller, meta }
-            .answer(call)
-            .await
+        CallContext {
+            control,
+            nodes: &self.nodes,
+            access: policy.at(control.now()),
+            module: &self.name,
+            caller,
+            meta,
+        }
+        .answer(call)
+        .await
     }
 
     async fn actor(&self, actor: Option<Actor>) -> Result<(Caller, RequestMeta), ModuleError> {

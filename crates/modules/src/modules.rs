@@ -12,14 +12,12 @@ use crate::{
 use charter_commands::{ApplyCatalog, require_may_install};
 use charter_control::{Authenticated, ControlPlane};
 use charter_events::{ModuleHost, ModuleRelease, Offset};
-use charter_module_protocol::{Empty, ForwardedRequest, HttpResponse};
+use charter_module_protocol::{Empty, ForwardedRequest, HttpResponse, peer_server::PeerServer};
+use charter_nodes::Nodes;
+use charter_peers::Peers;
 use charter_policy::{Caller, InstalledModule};
-use std::{collections::HashMap, sync::Arc};
-use tokio::{
-    sync::{Mutex, OnceCell},
-    task::JoinHandle,
-    time::sleep,
-};
+use std::{collections::HashMap, io, net::SocketAddr, sync::Arc};
+use tokio::{sync::Mutex, task::JoinHandle, time::sleep};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 /// The modules, as one server sees them.
@@ -29,20 +27,30 @@ pub struct Modules(Arc<Shared>);
 impl Modules {
     /// Creates the use cases. No module runs before [`Modules::start`].
     pub fn new(control: ControlPlane, config: ModulesConfig) -> Self {
+        let peers = Arc::new(Peers::new(control.clone(), config.peer_listen));
         Self(Arc::new(Shared {
+            nodes: Nodes::new(control.clone(), Arc::clone(&peers)),
             control,
             config,
             instances: Mutex::default(),
-            peer_tls: OnceCell::new(),
-            peer_address: OnceCell::new(),
-            peers: Mutex::default(),
+            peers,
             stop: CancellationToken::new(),
             tasks: TaskTracker::new(),
         }))
     }
 
-    /// Supervises every module that is or will be installed.
-    pub fn start(&self) {
+    /// Returns the nodes that modules give work to.
+    pub fn nodes(&self) -> &Nodes {
+        &self.0.nodes
+    }
+
+    /// Supervises every module that is or will be installed, and accepts agents if there is an address for them.
+    pub async fn start(&self, agent_listen: Option<SocketAddr>) -> io::Result<()> {
+        self.0
+            .peers
+            .offer(self.nodes().peer_routes().add_service(PeerServer::from_arc(Arc::clone(&self.0))))
+            .await;
+        self.nodes().start(agent_listen).await?;
         let shared = Arc::clone(&self.0);
         self.0.tasks.spawn(async move {
             let mut supervisors = HashMap::<_, JoinHandle<()>>::new();
@@ -54,6 +62,7 @@ impl Modules {
                 }
             }
         });
+        Ok(())
     }
 
     /// Stops the modules of this server, and records that. Call it before the control plane shuts down.
@@ -61,6 +70,7 @@ impl Modules {
         self.0.stop.cancel();
         self.0.tasks.close();
         self.0.tasks.wait().await;
+        self.nodes().stop().await;
     }
 
     /// Runs a program for as long as it needs to describe itself. Only a permanent administrator may.
@@ -91,7 +101,7 @@ impl Modules {
 
     /// Returns this server as the host of a module.
     pub async fn this_host(&self) -> Result<ModuleHost, ModuleError> {
-        peer::this_host(&self.0).await
+        self.0.this_host().await
     }
 
     /// Whether the server that took on a module is still running.

@@ -3,7 +3,8 @@
 use crate::{error::ModuleError, instance::Instance};
 use charter_control::ControlPlane;
 use charter_events::{ModuleHost, Namespace};
-use charter_plugin::MutualTls;
+use charter_nodes::Nodes;
+use charter_peers::Peers;
 use charter_policy::InstalledModule;
 use std::{
     collections::HashMap,
@@ -12,9 +13,8 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::sync::{Mutex, OnceCell};
+use tokio::sync::Mutex;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
-use tonic::transport::Channel;
 
 /// Polling costs the same however many commands are written, and also sees what no event announces, such as an outage.
 pub(crate) const POLL_EVERY: Duration = Duration::from_millis(100);
@@ -24,7 +24,7 @@ pub(crate) const POLL_EVERY: Duration = Duration::from_millis(100);
 pub struct ModulesConfig {
     /// The absolute path of the folder for programs and data. Without one, the server only passes requests on.
     pub folder: Option<PathBuf>,
-    /// Where other servers reach this one. It listens there only once it runs a module on a shared store.
+    /// Where other servers reach this one. It listens there only on a shared store, once it has a module or an agent.
     pub peer_listen: SocketAddr,
 }
 
@@ -38,10 +38,8 @@ pub(crate) struct Shared {
     pub(crate) control: ControlPlane,
     pub(crate) config: ModulesConfig,
     pub(crate) instances: Mutex<HashMap<Namespace, Arc<Instance>>>,
-    pub(crate) peer_tls: OnceCell<MutualTls>,
-    pub(crate) peer_address: OnceCell<SocketAddr>,
-    /// By module, the connection to the server that runs it.
-    pub(crate) peers: Mutex<HashMap<String, (ModuleHost, Channel)>>,
+    pub(crate) peers: Arc<Peers>,
+    pub(crate) nodes: Nodes,
     pub(crate) stop: CancellationToken,
     pub(crate) tasks: TaskTracker,
 }
@@ -55,19 +53,14 @@ impl Shared {
         module.host.as_ref().is_some_and(|host| host.server == self.control.server_id())
     }
 
-    pub(crate) fn has_shared_store(&self) -> bool {
-        self.control.config().follow_every.is_some()
+    pub(crate) async fn this_host(&self) -> Result<ModuleHost, ModuleError> {
+        self.peers.this_server().await.map_err(ModuleError::unavailable)
     }
 
     /// Whether the module's server has a lease. In doubt it has, so that no second server starts the module.
     pub(crate) async fn has_running_host(&self, module: &InstalledModule) -> bool {
         let Some(host) = &module.host else { return false };
-        if self.is_host_of(module) || self.control.servers().iter().any(|lease| lease.server == host.server) {
-            return true;
-        }
-        // The server may have started since the leases were last read.
-        let leases = self.control.store().active_servers(self.control.now()).await;
-        leases.map_or(true, |leases| leases.iter().any(|lease| lease.server == host.server))
+        self.peers.is_running(host.server).await
     }
 
     pub(crate) fn folder(&self) -> Result<&Path, ModuleError> {

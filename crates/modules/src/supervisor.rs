@@ -4,7 +4,6 @@ use crate::{
     description,
     error::ModuleError,
     instance::{CALL_TIMEOUT, Instance, START_TIMEOUT, call, launch},
-    peer::this_host,
     program::{ModuleFolder, create_folder, remove_folder},
     shared::{POLL_EVERY, Shared},
 };
@@ -76,7 +75,7 @@ impl Supervisor {
     async fn take_over(&self, module: &InstalledModule) -> Result {
         let folder = self.folder()?;
         // Another server may be better suited. A single server takes the module in any case, and records what fails.
-        if self.shared.has_shared_store() {
+        if self.shared.peers.has_shared_store() {
             if module.release.needs_data_folder && !folder.data().exists() {
                 return Err(ModuleError::unavailable(
                     "its server has stopped, and this one lacks its data folder",
@@ -84,7 +83,7 @@ impl Supervisor {
             }
             folder.program(&module.release).await?;
         }
-        let to = this_host(&self.shared).await?;
+        let to = self.shared.this_host().await?;
         self.submit(AssignModule { module: self.name.clone(), from: module.host.clone(), to }).await
     }
 
@@ -95,7 +94,12 @@ impl Supervisor {
         create_folder(&folder.data())?;
         let (mut plugin, client) =
             launch(self.name.as_str(), &folder.program(&module.release).await?, &folder.data()).await?;
-        let instance = Arc::new(Instance::new(self.shared.control.clone(), self.name.clone(), client));
+        let instance = Arc::new(Instance::new(
+            self.shared.control.clone(),
+            self.shared.nodes.clone(),
+            self.name.clone(),
+            client,
+        ));
         let mut calls = AbortOnDropHandle::new(tokio::spawn(Arc::clone(&instance).answer_calls()));
         let calls_ended = async {
             let result = (&mut calls).await;

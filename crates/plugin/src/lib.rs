@@ -15,5 +15,5 @@ pub use error::PluginError;
 pub use guest::serve_plugin;
 pub use handshake::Protocol;
 pub use host::{Launch, Plugin};
-pub use tls::{Identity, MutualTls};
-pub use transport::{Address, Listener, connect, serve};
+pub use tls::{Identity, MutualTls, SERVER_NAME, key_from_seed};
+pub use transport::{Address, Listener, connect, connect_over, serve};

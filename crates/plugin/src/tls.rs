@@ -17,7 +17,7 @@ use std::{io, sync::Arc};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// The name in every certificate.
-pub(crate) const SERVER_NAME: &str = "localhost";
+pub const SERVER_NAME: &str = "localhost";
 /// What precedes the seed in the PKCS #8 form of an Ed25519 key (RFC 8410).
 const ED25519_PREFIX: &[u8] = b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
 
@@ -42,7 +42,7 @@ impl Identity {
 
     /// Derives an identity from a secret, so that all processes with the secret have the same key.
     pub fn from_seed(seed: &[u8; 32]) -> io::Result<Self> {
-        KeyPair::try_from([ED25519_PREFIX, seed].concat()).and_then(Self::of).map_err(io::Error::other)
+        key_from_seed(seed).and_then(Self::of).map_err(io::Error::other)
     }
 
     fn of(key: KeyPair) -> Result<Self, rcgen::Error> {
@@ -85,6 +85,11 @@ impl Identity {
         server.alpn_protocols = vec![b"h2".to_vec()];
         Ok(MutualTls { connector: Arc::new(client).into(), acceptor: Arc::new(server).into() })
     }
+}
+
+/// Returns the Ed25519 key of a secret.
+pub fn key_from_seed(seed: &[u8; 32]) -> Result<KeyPair, rcgen::Error> {
+    KeyPair::try_from([ED25519_PREFIX, seed].concat())
 }
 
 fn public_key(certificate: &CertificateDer<'_>) -> Result<SubjectPublicKeyInfoDer<'static>, Error> {

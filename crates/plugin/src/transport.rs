@@ -12,10 +12,12 @@ use std::{
     time::Duration,
 };
 use tokio::{
+    io::{AsyncRead, AsyncWrite},
     net::{TcpListener, TcpStream, UnixListener, UnixStream},
     task::{AbortHandle, JoinSet},
     time::{sleep, timeout},
 };
+use tokio_rustls::TlsConnector;
 use tokio_util::either::Either;
 use tonic::{
     service::Routes,
@@ -67,8 +69,16 @@ pub async fn connect(address: &Address, tls: &MutualTls) -> io::Result<Channel> 
         Address::Unix(path) => Either::Left(UnixStream::connect(path).await?),
         Address::Tcp(address) => without_delay(TcpStream::connect(address).await?)?,
     };
+    connect_over(stream, &tls.connector).await
+}
+
+/// Speaks TLS and gRPC on an open connection, to a server whose certificate has the name [`SERVER_NAME`].
+pub async fn connect_over(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    connector: &TlsConnector,
+) -> io::Result<Channel> {
     let name = ServerName::try_from(SERVER_NAME).map_err(io::Error::other)?;
-    let mut stream = Some(TokioIo::new(tls.connector.connect(name, stream).await?));
+    let mut stream = Some(TokioIo::new(connector.connect(name, stream).await?));
     let once = tower::service_fn(move |_| ready(stream.take().ok_or("the connection was lost")));
     // The scheme is `http` because the stream is encrypted already.
     Endpoint::from_static("http://localhost").connect_with_connector(once).await.map_err(io::Error::other)

@@ -13,6 +13,8 @@ use syn::{
 /// The crates that must have no cycle. Add each new one.
 const CRATES: &[&str] = &[
     "accounts",
+    "agent",
+    "agent-protocol",
     "api-types",
     "authzen",
     "control",
@@ -22,6 +24,7 @@ const CRATES: &[&str] = &[
     "http-server",
     "module-sdk",
     "modules",
+    "nodes",
     "plugin",
     "projector",
     "scim",

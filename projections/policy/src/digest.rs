@@ -47,6 +47,23 @@ impl DigestWriter {
         self.id(id);
     }
 
+    fn agent(&mut self, agent: &crate::Agent) {
+        self.text("agent");
+        self.id(agent.id.as_uuid());
+        self.text(agent.name.as_str());
+        self.optional(agent.token.as_ref(), |digest, token| digest.bytes(token.hash.as_bytes()));
+        self.optional(agent.connection.as_ref(), |digest, connection| digest.id(connection.id));
+        self.optional(agent.credential.as_ref(), |digest, held| {
+            digest.bytes(held.certificate.fingerprint.as_bytes());
+            digest.optional(held.superseded, |digest, old| digest.bytes(old.fingerprint.as_bytes()));
+            digest.debug(&(held.suspended, held.rotation_requested));
+        });
+        for job in &agent.jobs {
+            self.text(job.state.as_str());
+            self.id(job.id.as_uuid());
+        }
+    }
+
     fn optional<T>(&mut self, value: Option<T>, write: impl FnOnce(&mut Self, T)) {
         self.0.update([u8::from(value.is_some())]);
         if let Some(value) = value {
@@ -134,6 +151,7 @@ impl Policy {
             digest.optional(module.host.as_ref(), |digest, host| digest.id(host.server));
             digest.debug(&(&module.connection, &module.uninstall));
         }
+        self.agents().for_each(|agent| digest.agent(agent));
         digest.0.finalize().into()
     }
 

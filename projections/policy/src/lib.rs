@@ -44,6 +44,7 @@ pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,
     MissingPermissions, Page, Position, RequiredDuration, SubjectKind, Verdict, WhoCan,
 };
+pub use state::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
 pub use state::modules::{InstalledModule, ModuleConnection, UninstallStage};
 pub use views::{
     ContentView, GrantView, GroupView, ObjectTypeView, ObjectView, PermissionView, RoleView, TokenView,

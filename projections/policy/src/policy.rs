@@ -3,6 +3,7 @@
 use crate::{
     entries::Entries,
     state::{
+        agents::Agent,
         catalog::Catalog,
         credentials::Credentials,
         grants::Grants,
@@ -12,7 +13,7 @@ use crate::{
         users::{Groups, Users},
     },
 };
-use charter_events::{DisplayName, Namespace, Offset, Slug, Timestamp};
+use charter_events::{AgentId, DisplayName, Namespace, Offset, Slug, Timestamp};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The state of an installation at one policy version.
@@ -35,6 +36,7 @@ pub struct Policy {
     pub(crate) administrators: Entries,
     pub(crate) credentials: Credentials,
     pub(crate) modules: imbl::OrdMap<Namespace, InstalledModule>,
+    pub(crate) agents: imbl::OrdMap<AgentId, Arc<Agent>>,
     /// Events that an operator let a projection skip.
     pub(crate) skipped: Arc<BTreeSet<(Slug, Offset)>>,
 }

@@ -185,8 +185,7 @@ impl RestoreWriter<'_> {
         let passwords = count(self.passwords.len());
         let writes = std::mem::take(&mut self.passwords);
         self.secrets(writes).await?;
-        let record = record(self.data)?;
-        self.events(&mut vec![record]).await?;
+        self.events(&mut record(self.data)?).await?;
         let users_without_key = self.users_without_key();
         let encrypted_users = users_without_key.iter().copied().take(LISTED_USERS_MAX).collect();
         let (head, contents) = (self.append.head(), self.data.contents);
@@ -255,8 +254,8 @@ impl RestoreWriter<'_> {
     }
 }
 
-/// Creates the event that records the restore.
-fn record(data: &RestoreData<'_>) -> Result<StoredEvent, BackupError> {
+/// Creates the events that record the restore.
+fn record(data: &RestoreData<'_>) -> Result<Vec<StoredEvent>, BackupError> {
     let Contents { head, digest, .. } = data.contents;
     let refused = |why: String| BackupError::Record(why);
     let restored = BackupRestored { head: head.offset, hash: head.hash, digest };
@@ -274,8 +273,7 @@ fn record(data: &RestoreData<'_>) -> Result<StoredEvent, BackupError> {
         reason: data.options.reason.clone(),
     };
     let events = Chain::new(head).extend(&meta, &decided.events, now, &mut Uuid::now_v7);
-    let events = events.map_err(|error| refused(error.to_string()))?;
-    events.into_iter().next().ok_or_else(|| refused("it produced no event".to_owned()))
+    events.map_err(|error| refused(error.to_string()))
 }
 
 fn count(rows: usize) -> u64 {

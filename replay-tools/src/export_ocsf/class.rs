@@ -8,9 +8,9 @@ use super::{
     entities::{entity, group, new_user, object, privileges, privileges_of, resource, role, user},
 };
 use charter_events::{
-    Actor, Area, CatalogEvent, CredentialEvent, Effect, Event, GrantEvent, GrantId, GrantIssued, GroupEvent,
-    InstallationEvent, LogId, ModuleEvent, ObjectEvent, OperationsEvent, PermissionKey, RoleEvent, Scope,
-    Subject, TokenId, UserEvent, UserId,
+    Actor, AgentEvent, Area, CatalogEvent, CredentialEvent, Effect, Event, GrantEvent, GrantId, GrantIssued,
+    GroupEvent, InstallationEvent, LogId, ModuleEvent, ObjectEvent, OperationsEvent, PermissionKey,
+    RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
 };
 use charter_policy::Policy;
 use serde_json::{Value, json};
@@ -105,6 +105,7 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Object(ObjectEvent::InheritanceChanged(e)) => managed(UPDATE, object(before, e.object)),
         Area::Object(ObjectEvent::Deleted(e)) => managed(DELETE, object(before, e.object)),
         Area::Module(event) => modules(before, event),
+        Area::Agent(event) => agents(before, log_id, event),
         Area::User(event) => accounts(before, event),
         Area::Credential(event) => credentials(before, actor, event),
         Area::Operations(OperationsEvent::ProjectionRebuilt(e)) => {
@@ -260,4 +261,28 @@ fn modules(before: &Policy, event: ModuleEvent<'_>) -> ClassifiedEvent {
         },
     };
     managed(activity, entity("module", name, Some(name.as_str())))
+}
+
+fn agents(before: &Policy, log_id: LogId, event: AgentEvent<'_>) -> ClassifiedEvent {
+    let (activity, id) = match event {
+        AgentEvent::FleetSuspended(_) => return managed(UPDATE, entity("installation", log_id, None)),
+        AgentEvent::BootstrapIssued(e) if before.agent(e.agent).is_none() => {
+            return managed(CREATE, entity("agent", e.agent, Some(e.name.as_str())));
+        }
+        AgentEvent::BootstrapIssued(e) => (UPDATE, e.agent),
+        AgentEvent::Enrolled(e) => (activity(6, "Enroll"), e.agent),
+        AgentEvent::RotationRequested(e) => (UPDATE, e.agent),
+        AgentEvent::CredentialRotated(e) => (UPDATE, e.agent),
+        AgentEvent::SupersededCredentialUsed(e) => (activity(OTHER, "Superseded Credential Used"), e.agent),
+        AgentEvent::Connected(e) => (UPDATE, e.agent),
+        AgentEvent::JobQueued(e) => (activity(OTHER, "Job"), e.agent),
+        AgentEvent::JobStarted(e) => (activity(OTHER, "Job"), e.agent),
+        AgentEvent::JobProgressed(e) => (activity(OTHER, "Job"), e.agent),
+        AgentEvent::JobFinished(e) => (activity(OTHER, "Job"), e.agent),
+        AgentEvent::Disconnected(e) => (UPDATE, e.agent),
+        AgentEvent::BootstrapRevoked(e) => (UPDATE, e.agent),
+        AgentEvent::CredentialRevoked(e) => (activity(7, "Unenroll"), e.agent),
+        AgentEvent::Removed(e) => (DELETE, e.agent),
+    };
+    managed(activity, entity("agent", id, before.agent(id).map(|agent| agent.name.as_str())))
 }

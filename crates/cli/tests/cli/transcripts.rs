@@ -42,7 +42,7 @@ pub(crate) struct Terminal {
 impl Terminal {
     pub(crate) fn new() -> Self {
         let mut home = Home::new();
-        let server = Server::start(&home.path("data"));
+        let server = Server::start_with(&home.path("data"), &[("CHARTER_AGENT_LISTEN", "127.0.0.1:0")]);
         home.server = Some(server.url.clone());
         Self { server, home }
     }
@@ -51,6 +51,8 @@ impl Terminal {
     fn run(&self, line: &str, folder: &Path) -> String {
         let program = Path::new(env!("CARGO_BIN_EXE_charter"));
         let path = format!("{}:{}", program.parent().unwrap().display(), std::env::var("PATH").unwrap());
+        let agents = self.server.banner.lines().find_map(|line| line.trim().strip_prefix("agents:")).unwrap();
+        let line = line.replace("127.0.0.1:7402", agents.trim());
         let mut shell = Command::new("bash");
         for (name, value) in self.home.command().get_envs() {
             match value {
@@ -129,7 +131,7 @@ fn messages_leave_nothing_out() {
 #[test]
 fn pages_on_modules_work_as_printed() {
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
-    let printed = ["docs/minetest.md", "docs/writing-modules.md"]
+    let printed = ["docs/minetest.md", "docs/agents.md", "docs/writing-modules.md"]
         .map(|page| {
             let terminal = Terminal::new();
             let folder = terminal.home.folder.path();

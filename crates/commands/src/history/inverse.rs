@@ -232,6 +232,7 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
             Undoability::Impossible(NotUndoableReason::Record)
         }
         Area::Module(_) => Undoability::Impossible(NotUndoableReason::Module),
+        Area::Agent(_) => Undoability::Impossible(NotUndoableReason::Agent),
     })
 }
 

@@ -17,6 +17,9 @@ pub enum NotUndoableReason {
     /// A module was installed, started, stopped or uninstalled.
     #[error("a change of a module can't be undone: install, upgrade or uninstall the module instead")]
     Module,
+    /// The event concerns an agent or its job.
+    #[error("a change of an agent can't be undone: enroll or revoke the node instead")]
+    Agent,
     /// The event deleted an object.
     #[error("a deleted object can't be restored: create a new one")]
     Deleted,
@@ -65,6 +68,7 @@ impl NotUndoableReason {
             Self::Beginning => "beginning",
             Self::Catalog => "catalog",
             Self::Module => "module",
+            Self::Agent => "agent",
             Self::Deleted => "deleted",
             Self::Erased => "erased",
             Self::Secret => "secret",

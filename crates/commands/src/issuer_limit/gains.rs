@@ -103,7 +103,7 @@ pub(crate) const fn may_widen_access(event: &Event) -> bool {
         // The permissions of a reactivated account were already checked when its credentials were issued.
         Area::User(_) => false,
         Area::Credential(_) => false,
-        Area::Module(_) | Area::Operations(_) => false,
+        Area::Module(_) | Area::Agent(_) | Area::Operations(_) => false,
     }
 }
 

@@ -8,6 +8,8 @@ mod uninstall_plan;
 
 pub use install::{InstallModule, MODULES_MAX, UpgradeModule, require_may_install};
 pub use record_action::RecordModuleAction;
+pub(crate) use record_action::require_may_act;
+pub(crate) use report::one_line;
 pub use report::{AssignModule, ModuleReport, ReportModule};
 pub use uninstall::{AbandonUninstall, ContinueUninstall, RequestUninstall};
 pub use uninstall_plan::UninstallPlan;

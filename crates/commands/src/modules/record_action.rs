@@ -8,7 +8,7 @@ use crate::{
     authorize::{require_on_object, require_permission},
     command::Decide,
 };
-use charter_events::{ModuleActed, Scope};
+use charter_events::{ModuleActed, Namespace, PermissionKey, Scope};
 use charter_policy::{Caller, Policy};
 
 /// Records an action of a module, for the caller or on the module's own initiative.
@@ -21,20 +21,31 @@ pub struct RecordModuleAction {
 impl Decide for RecordModuleAction {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let ModuleActed { module, permission, scope, .. } = &self.acted;
-        installed(policy, module)?;
-        if !permission.is_in(module) || matches!(ctx.caller, Caller::Module(own) if own != module) {
-            return Err(Refusal::new(
-                Code::ForeignNamespace,
-                "a module records only actions of its own namespace",
-            ));
-        }
-        match *scope {
-            Scope::Global => require_permission(policy, ctx, permission, Scope::Global)?,
-            Scope::Object(id) => {
-                let object = policy.object(id).ok_or_else(|| Refusal::not_found("object"))?;
-                require_on_object(policy, ctx, "object", &object, permission)?;
-            }
-        }
+        require_may_act(policy, ctx, module, permission, *scope)?;
         Ok(CommandEvents::single(self.acted.clone()))
+    }
+}
+
+/// Requires that a permission is the module's own, and that the caller has it.
+pub(crate) fn require_may_act(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    module: &Namespace,
+    permission: &PermissionKey,
+    scope: Scope,
+) -> Result<(), Refusal> {
+    installed(policy, module)?;
+    if !permission.is_in(module) || matches!(ctx.caller, Caller::Module(own) if own != module) {
+        return Err(Refusal::new(
+            Code::ForeignNamespace,
+            "a module records only actions of its own namespace",
+        ));
+    }
+    match scope {
+        Scope::Global => require_permission(policy, ctx, permission, Scope::Global),
+        Scope::Object(id) => {
+            let object = policy.object(id).ok_or_else(|| Refusal::not_found("object"))?;
+            require_on_object(policy, ctx, "object", &object, permission)
+        }
     }
 }

@@ -11,7 +11,7 @@ use charter_events::{
 use charter_policy::{ModuleConnection, Policy, UninstallStage};
 use uuid::Uuid;
 
-/// A module may have written the cause, so it is cut to this length.
+/// A module or a node may have written the cause, so it is cut to this length.
 const CAUSE_CHARS_MAX: usize = 500;
 
 /// Lets a server take over a module whose server has stopped. Of several that try, one succeeds.
@@ -93,6 +93,6 @@ fn require_current(is_current: bool) -> Result<(), Refusal> {
     if is_current { Ok(()) } else { Err(Refusal::new(Code::Stale, "the module has changed in the meantime")) }
 }
 
-fn one_line(text: &str) -> String {
+pub(crate) fn one_line(text: &str) -> String {
     text.chars().take(CAUSE_CHARS_MAX).map(|char| if char.is_control() { ' ' } else { char }).collect()
 }

@@ -4,7 +4,7 @@
 //! Refusals: `system_only`.
 
 use crate::{CommandEvents, Context, authorize::require_system, command::Decide, refusal::Refusal};
-use charter_events::{BackupRestored, BackupTaken, ProjectionRebuilt};
+use charter_events::{AgentFleetSuspended, BackupRestored, BackupTaken, ProjectionRebuilt};
 use charter_policy::Policy;
 
 /// Records that a projection was rebuilt and is in use. Only the system sends it.
@@ -43,8 +43,10 @@ impl Decide for RecordBackup {
 }
 
 impl Decide for RecordRestore {
-    fn decide(&self, _: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_system(ctx)?;
-        Ok(CommandEvents::single(self.restored.clone()))
+        let mut events = vec![self.restored.clone().into()];
+        events.extend(policy.agents().next().map(|_| AgentFleetSuspended {}.into()));
+        Ok(CommandEvents::new(events))
     }
 }

@@ -71,7 +71,7 @@ pub(crate) const fn command_number(command: &Command) -> usize {
         Command::RenewToken(_) => 47,
         Command::ConfirmIdentity(_) => 48,
         Command::ChangeGroupSlug(_) => 49,
-        // They need an installed module, and have their own cases.
+        // They need an installed module or an agent, and have their own cases.
         Command::RemoveNamespace(_)
         | Command::InstallModule(_)
         | Command::UpgradeModule(_)
@@ -80,7 +80,16 @@ pub(crate) const fn command_number(command: &Command) -> usize {
         | Command::RecordModuleAction(_)
         | Command::RequestUninstall(_)
         | Command::AbandonUninstall(_)
-        | Command::ContinueUninstall(_) => COMMAND_KINDS,
+        | Command::ContinueUninstall(_)
+        | Command::IssueBootstrapToken(_)
+        | Command::EnrollAgent(_)
+        | Command::RequestRotation(_)
+        | Command::RevokeAgent(_)
+        | Command::ReportAgent(_)
+        | Command::DisconnectAgent(_)
+        | Command::RecordSupersededUse(_)
+        | Command::QueueJob(_)
+        | Command::EndQueuedJobs(_) => COMMAND_KINDS,
     }
 }
 

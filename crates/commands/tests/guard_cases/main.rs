@@ -8,6 +8,7 @@
 mod cases;
 
 mod accounts;
+mod agents;
 mod batch;
 mod catalog;
 mod commands;
@@ -50,6 +51,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         issuer_limit::CASES,
         last_administrator::CASES,
         modules::CASES,
+        agents::CASES,
         roles::CASES,
         rules_catalog_and_users::CASES,
         rules_grants_and_roles::CASES,

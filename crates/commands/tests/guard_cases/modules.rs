@@ -7,12 +7,12 @@ use charter_policy::Policy;
 use charter_testkit::{history::parsed, ids};
 use uuid::Uuid;
 
-fn host(number: u128) -> ModuleHost {
+pub(crate) fn host(number: u128) -> ModuleHost {
     ModuleHost { server: Uuid::from_u128(number), address: None }
 }
 
 /// A world with two servers and their module. `a` has the keys for modules, and is no administrator.
-fn installed() -> World {
+pub(crate) fn installed() -> World {
     let mut w = World::with(|h| {
         allow(
             server_of_b(h).object("server", "p", None, Some("c")),

@@ -1,6 +1,7 @@
 //! The payloads, one file for each area. Every payload refuses unknown members. A reader that does not know a member
 //! must stop, because a skipped revocation grants access.
 
+pub mod agent;
 pub mod catalog;
 pub mod credential;
 pub mod grant;

@@ -21,7 +21,7 @@ payload! {
 }
 
 payload! {
-    /// The server that runs a module.
+    /// The server that runs a module, or holds the connection of an agent.
     ModuleHost {
         /// The server's id. Each start has a new one.
         server: Uuid,

@@ -84,7 +84,7 @@ fn example_has_every_member_of_its_schema() {
     for (_, _, file) in versions() {
         let example = json(&format!("examples/{file}"));
         let schema = json(&file);
-        for member in schema["properties"].as_object().unwrap().keys() {
+        for member in schema["properties"].as_object().into_iter().flat_map(|members| members.keys()) {
             assert!(example.get(member).is_some(), "examples/{file} lacks `{member}`");
         }
     }
@@ -107,7 +107,7 @@ fn payload_without_a_required_member_is_rejected() {
     for (name, version, file) in versions() {
         let schema = json(&file);
         let validator = jsonschema::validator_for(&schema).unwrap();
-        for member in schema["required"].as_array().unwrap() {
+        for member in schema["required"].as_array().into_iter().flatten() {
             let mut value = json(&format!("examples/{file}"));
             value.as_object_mut().unwrap().remove(member.as_str().unwrap()).unwrap();
             assert!(!validator.is_valid(&value), "{file} without {member}");
@@ -160,6 +160,7 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "credential",
         "operations",
         "module",
+        "agent",
     ];
     let irregular = ["ended", "projection_rebuilt", "backup_taken"];
     let names: BTreeSet<_> = EVENT_TYPES.iter().map(|t| t.name).collect();

@@ -3,6 +3,7 @@
 
 pub(crate) mod audit;
 
+pub(crate) mod agents;
 pub(crate) mod backups;
 pub(crate) mod decisions;
 pub(crate) mod diff;

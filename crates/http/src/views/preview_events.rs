@@ -143,6 +143,7 @@ impl<'s> Reader<'s> {
                 | CredentialEvent::SessionsEnded(_),
             )
             | Area::Module(_)
+            | Area::Agent(_)
             | Area::Operations(_) => Visibility::All,
         }
     }

@@ -26,6 +26,7 @@ fn bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/password/forgotten", json!({"username": "x"})),
         ("POST", "/password/reset", json!({"secret": "x", "password": "x"})),
         ("PUT", "/catalog/minecraft", catalog()),
+        ("POST", "/agents", json!({"name": "x"})),
         ("POST", "/modules", json!({"path": "x"})),
         ("POST", "/modules/x/upgrade", json!({"path": "x"})),
         ("POST", "/modules/x/uninstall", json!({"name": "x", "policy_version": 1})),

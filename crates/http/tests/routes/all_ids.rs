@@ -38,6 +38,7 @@ struct ExistingIds {
 
 impl ExistingIds {
     async fn create(api: &Api) -> Self {
+        crate::agents::enroll(api, "eu-1").await;
         api.user("dana").await;
         let group = api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
         api.admin("PUT", "/groups/ops/members/dana", Value::Null).await.ok(204);
@@ -71,6 +72,7 @@ impl ExistingIds {
             path if path.contains("/objects/") => ("s1", ""),
             path if path.contains("/grants/") => (self.grant.as_str(), ""),
             path if path.contains("/operations/") => (self.operation.as_str(), ""),
+            path if path.contains("/agents/") => ("eu-1", ""),
             _ => ("", ""),
         };
         row.path

@@ -42,7 +42,7 @@ async fn read_list(api: &Api, secret: &str, path: &str) -> Option<Vec<Value>> {
         assert_eq!(found.len(), total, "{path}: the total is the number of rows: {}", reply.text);
         return Some(found);
     }
-    if path.starts_with("/api/v1/operations") || path == "/api/v1/modules" {
+    if path.starts_with("/api/v1/operations") || path == "/api/v1/modules" || path == "/api/v1/agents" {
         return rows(&api.by(secret, "GET", path, Value::Null).await, "items");
     }
     let (mut found, mut cursor) = (Vec::new(), String::new());
@@ -69,10 +69,7 @@ type GrantSpec = (&'static [&'static str], &'static str);
 /// Returns an installation with resources of every kind, and its callers by description. Each has a few permissions on
 /// some scopes, or a token with limited permissions.
 async fn fixture() -> (Api, Vec<(&'static str, String)>) {
-    let api = Api::populated().await;
-    crate::modules::register(&api).await;
-    let own = json!({"type": "server", "name": "Three", "external_id": "s3", "parent": "folder:eu"});
-    api.admin("POST", "/objects", own).await.ok(201);
+    let api = with_rows_in_every_list().await;
     let mut callers = vec![("the administrator", api.admin.clone())];
     let grants: [(&str, &[GrantSpec]); 8] = [
         ("nobody", &[]),
@@ -97,7 +94,10 @@ async fn fixture() -> (Api, Vec<(&'static str, String)>) {
         (
             "reads roles, projections and folders",
             &[
-                (&["core.role.read", "core.projection.read", "core.module.read"], "global"),
+                (
+                    &["core.role.read", "core.projection.read", "core.module.read", "core.agent.read"],
+                    "global",
+                ),
                 (&["core.folder.read"], "folder:eu"),
             ],
         ),
@@ -199,4 +199,13 @@ async fn own_grants_are_listed_without_permission_to_read_grants() {
         "the grant of the owner on one object: {}",
         owner_grants.text
     );
+}
+
+async fn with_rows_in_every_list() -> Api {
+    let api = Api::populated().await;
+    crate::modules::register(&api).await;
+    crate::agents::enroll(&api, "eu-1").await;
+    let own = json!({"type": "server", "name": "Three", "external_id": "s3", "parent": "folder:eu"});
+    api.admin("POST", "/objects", own).await.ok(201);
+    api
 }

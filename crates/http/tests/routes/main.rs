@@ -2,6 +2,7 @@
 //! for all routes are in the files whose names begin with `all_`.
 #![expect(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
+mod agents;
 mod all_access_table;
 mod all_bad_input;
 mod all_bodies;

@@ -55,7 +55,8 @@ fn normalized(value: &Value, known: &str) -> Value {
         Value::Object(members) => members
             .iter()
             .map(|(name, value)| {
-                let value = if name == "profile" { json!("[sealed]") } else { normalized(value, known) };
+                let is_random = name == "profile" || name == "hash";
+                let value = if is_random { json!("[sealed]") } else { normalized(value, known) };
                 (name.clone(), value)
             })
             .collect(),
@@ -483,9 +484,10 @@ async fn preview_of_large_change_is_truncated_and_has_the_count() {
     assert_eq!(visible["complete"], true);
 }
 
-/// The end-to-end tests preview what needs a module's process, and the next test the removals.
+/// The end-to-end tests preview what needs a module's process, and the next test removals and agents.
 fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
     TESTED_ELSEWHERE.contains(&row.path)
+        || row.path.starts_with("/api/v1/agents")
         || crate::modules::code_without_process(row).is_some()
         || matches!(
             (row.method, row.path),
@@ -496,8 +498,13 @@ fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
 #[tokio::test]
 async fn preview_of_a_removal_agrees_with_its_effect() {
     let api = Api::populated().await;
+    crate::agents::enroll(&api, "eu-1").await;
     crate::modules::register(&api).await;
     for (method, path, body) in [
+        ("POST", "/agents/eu-1/rotate", Value::Null),
+        ("POST", "/agents/eu-1/revoke", Value::Null),
+        ("POST", "/agents", json!({"name": "eu-1"})),
+        ("DELETE", "/agents/eu-1", Value::Null),
         ("POST", "/modules/idle/uninstall", json!({"name": "idle", "policy_version": api.head()})),
         ("DELETE", "/modules/idle/uninstall", Value::Null),
         ("PUT", "/catalog/typo", json!({"permissions": [{"key": "typo.thing.read"}]})),

@@ -228,6 +228,11 @@ impl RouteFixture {
                 prepared.set("{type}", "server");
                 prepared.set("{id}", if area == "grants" { grant } else { format!("t{}", prepared.n) });
             }
+            "agents" => {
+                let name = format!("node{}", prepared.n);
+                crate::agents::enroll(&self.api, &name).await;
+                prepared.set("{id}", name);
+            }
             "modules" => {
                 crate::modules::register(&self.api).await;
                 prepared.set("{name}", "idle");
@@ -482,6 +487,7 @@ impl RouteFixture {
             ("POST", "/modules/{name}/uninstall") => {
                 json!({"name": "idle", "policy_version": self.api.head()})
             }
+            ("POST", "/agents") => json!({"name": format!("new{n}")}),
             ("POST", "/roles") => json!({"slug": format!("new{n}"), "scope": "both"}),
             ("POST", "/groups") => json!({"slug": format!("new{n}")}),
             ("PATCH", "/roles/{id}" | "/groups/{id}" | "/objects/{type}/{id}") => json!({"name": "Other"}),

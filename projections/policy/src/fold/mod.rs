@@ -3,6 +3,7 @@
 //!
 //! An event that does not fit the state is an error, never skipped: a skipped revocation grants access.
 
+mod agent;
 mod catalog;
 mod credential;
 mod grant;
@@ -14,12 +15,13 @@ mod role;
 mod user;
 
 use crate::{
-    FoldError, ModuleConnection, Policy, UninstallStage,
+    FoldError, Policy,
     index::{GroupIx, KeyIx, ObjectIx, RoleIx, UserIx},
 };
 use charter_events::{
-    Event, EventMeta, GroupId, InstallationCreated, ObjectId, PermissionKey, ProjectionSkipped, RoleId,
-    UserId,
+    Area, CatalogEvent, CredentialEvent, Event, EventMeta, GrantEvent, GroupEvent, GroupId,
+    InstallationCreated, InstallationEvent, ObjectEvent, ObjectId, OperationsEvent, PermissionKey,
+    ProjectionSkipped, RoleEvent, RoleId, UserEvent, UserId,
 };
 use std::sync::Arc;
 
@@ -51,68 +53,55 @@ impl Policy {
 
 impl Fold<'_> {
     fn fold(mut self, event: &Event) -> FoldResult {
-        match event {
-            Event::InstallationCreated(e) => self.installation_created(e),
-            Event::PermissionsRegistered(e) => self.permissions_registered(e),
-            Event::PermissionsDeprecated(e) => self.permissions_deprecated(e),
-            Event::PermissionsRemoved(e) => self.permissions_removed(e),
-            Event::ObjectTypesRegistered(e) => self.object_types_registered(e),
-            Event::ObjectTypesRemoved(e) => self.object_types_removed(e),
-            Event::RoleCreated(e) => self.role_created(e),
-            Event::RoleRenamed(e) => self.role_renamed(e),
-            Event::RolePermissionsChanged(e) => self.role_permissions_changed(e),
-            Event::RoleDeleted(e) => self.role_deleted(e),
-            Event::GroupCreated(e) => self.group_created(e),
-            Event::GroupSlugChanged(e) => self.group_slug_changed(e),
-            Event::GroupRenamed(e) => self.group_renamed(e),
-            Event::GroupExternalIdChanged(e) => self.group_external_id_changed(e),
-            Event::GroupMemberAdded(e) => self.group_member_added(e),
-            Event::GroupMemberRemoved(e) => self.group_member_removed(e),
-            Event::GroupDeleted(e) => self.group_deleted(e),
-            Event::GrantIssued(e) => self.grant_issued(e),
-            Event::GrantRevoked(e) => self.grant_removed(e.grant),
-            Event::GrantEnded(e) => self.grant_removed(e.grant),
-            Event::GrantExpired(e) => self.grant_expired(e.grant),
-            Event::GrantKeysRemoved(e) => self.grant_keys_removed(e),
-            Event::ObjectCreated(e) => self.object_created(e),
-            Event::ObjectRenamed(e) => self.object_renamed(e),
-            Event::ObjectMoved(e) => self.object_moved(e),
-            Event::ObjectTransferred(e) => self.object_transferred(e),
-            Event::ObjectInheritanceChanged(e) => self.object_inheritance_changed(e),
-            Event::ObjectDeleted(e) => self.object_deleted(e),
-            Event::UserInvited(e) => self.user_invited(e),
-            Event::UserRegistered(e) => self.user_registered(e),
-            Event::UserProfileChanged(e) => self.user_profile_changed(e),
-            Event::UserSuspended(e) => self.user_suspended(e.user),
-            Event::UserReactivated(e) => self.user_reactivated(e.user),
-            Event::UserDeletionScheduled(e) => self.user_deletion_scheduled(e),
-            Event::UserDeletionCancelled(e) => self.user_deletion_cancelled(e.user),
-            Event::UserErased(e) => self.user_erased(e.user),
-            Event::CredentialPasswordChanged(e) => self.password_changed(e),
-            Event::CredentialTokenIssued(e) => self.token_issued(e),
-            Event::CredentialTokenRenewed(e) => self.token_renewed(e),
-            Event::CredentialTokenRevoked(e) => self.token_revoked(e),
-            Event::CredentialSessionEnded(e) => self.session_ended(e),
-            Event::CredentialSessionsEnded(e) => self.sessions_ended(e),
-            Event::ProjectionSkipped(e) => self.projection_skipped(e),
-            Event::ModuleInstalled(e) => self.module_installed(e),
-            Event::ModuleUpgraded(e) => self.module_upgraded(e),
-            Event::ModuleAssigned(e) => self.module_assigned(e),
-            Event::ModuleConnected(e) => self.set_connection(&e.module, ModuleConnection::Connected),
-            Event::ModuleDisconnected(e) => {
-                self.set_connection(&e.module, ModuleConnection::Disconnected(e.cause.clone()))
-            }
-            Event::ModuleUninstallRequested(e) => self.uninstall_requested(e),
-            Event::ModuleUninstallRefused(e) => {
-                self.set_uninstall_stage(&e.module, UninstallStage::Refused(e.cause.clone()))
-            }
-            Event::ModuleUninstallAbandoned(e) => self.set_uninstall_stage(&e.module, UninstallStage::None),
-            Event::ModuleDataDeleted(e) => self.set_uninstall_stage(&e.module, UninstallStage::Removing),
-            Event::ModuleUninstalled(e) => self.module_uninstalled(&e.module),
-            Event::ModuleActed(_)
-            | Event::ProjectionRebuilt(_)
-            | Event::BackupTaken(_)
-            | Event::BackupRestored(_) => Ok(()),
+        match event.area() {
+            Area::Installation(InstallationEvent::Created(e)) => self.installation_created(e),
+            Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => self.permissions_registered(e),
+            Area::Catalog(CatalogEvent::PermissionsDeprecated(e)) => self.permissions_deprecated(e),
+            Area::Catalog(CatalogEvent::PermissionsRemoved(e)) => self.permissions_removed(e),
+            Area::Catalog(CatalogEvent::ObjectTypesRegistered(e)) => self.object_types_registered(e),
+            Area::Catalog(CatalogEvent::ObjectTypesRemoved(e)) => self.object_types_removed(e),
+            Area::Role(RoleEvent::Created(e)) => self.role_created(e),
+            Area::Role(RoleEvent::Renamed(e)) => self.role_renamed(e),
+            Area::Role(RoleEvent::PermissionsChanged(e)) => self.role_permissions_changed(e),
+            Area::Role(RoleEvent::Deleted(e)) => self.role_deleted(e),
+            Area::Group(GroupEvent::Created(e)) => self.group_created(e),
+            Area::Group(GroupEvent::SlugChanged(e)) => self.group_slug_changed(e),
+            Area::Group(GroupEvent::Renamed(e)) => self.group_renamed(e),
+            Area::Group(GroupEvent::ExternalIdChanged(e)) => self.group_external_id_changed(e),
+            Area::Group(GroupEvent::MemberAdded(e)) => self.group_member_added(e),
+            Area::Group(GroupEvent::MemberRemoved(e)) => self.group_member_removed(e),
+            Area::Group(GroupEvent::Deleted(e)) => self.group_deleted(e),
+            Area::Grant(GrantEvent::Issued(e)) => self.grant_issued(e),
+            Area::Grant(GrantEvent::Revoked(e)) => self.grant_removed(e.grant),
+            Area::Grant(GrantEvent::Ended(e)) => self.grant_removed(e.grant),
+            Area::Grant(GrantEvent::Expired(e)) => self.grant_expired(e.grant),
+            Area::Grant(GrantEvent::KeysRemoved(e)) => self.grant_keys_removed(e),
+            Area::Object(ObjectEvent::Created(e)) => self.object_created(e),
+            Area::Object(ObjectEvent::Renamed(e)) => self.object_renamed(e),
+            Area::Object(ObjectEvent::Moved(e)) => self.object_moved(e),
+            Area::Object(ObjectEvent::Transferred(e)) => self.object_transferred(e),
+            Area::Object(ObjectEvent::InheritanceChanged(e)) => self.object_inheritance_changed(e),
+            Area::Object(ObjectEvent::Deleted(e)) => self.object_deleted(e),
+            Area::User(UserEvent::Invited(e)) => self.user_invited(e),
+            Area::User(UserEvent::Registered(e)) => self.user_registered(e),
+            Area::User(UserEvent::ProfileChanged(e)) => self.user_profile_changed(e),
+            Area::User(UserEvent::Suspended(e)) => self.user_suspended(e.user),
+            Area::User(UserEvent::Reactivated(e)) => self.user_reactivated(e.user),
+            Area::User(UserEvent::DeletionScheduled(e)) => self.user_deletion_scheduled(e),
+            Area::User(UserEvent::DeletionCancelled(e)) => self.user_deletion_cancelled(e.user),
+            Area::User(UserEvent::Erased(e)) => self.user_erased(e.user),
+            Area::Credential(CredentialEvent::PasswordChanged(e)) => self.password_changed(e),
+            Area::Credential(CredentialEvent::TokenIssued(e)) => self.token_issued(e),
+            Area::Credential(CredentialEvent::TokenRenewed(e)) => self.token_renewed(e),
+            Area::Credential(CredentialEvent::TokenRevoked(e)) => self.token_revoked(e),
+            Area::Credential(CredentialEvent::SessionEnded(e)) => self.session_ended(e),
+            Area::Credential(CredentialEvent::SessionsEnded(e)) => self.sessions_ended(e),
+            Area::Operations(OperationsEvent::ProjectionSkipped(e)) => self.projection_skipped(e),
+            Area::Module(event) => self.module_event(event),
+            Area::Agent(event) => self.agent_event(event),
+            Area::Operations(OperationsEvent::ProjectionRebuilt(_))
+            | Area::Operations(OperationsEvent::BackupTaken(_))
+            | Area::Operations(OperationsEvent::BackupRestored(_)) => Ok(()),
         }
     }
 

@@ -2,10 +2,32 @@
 
 use super::{Fold, FoldResult};
 use crate::{InstalledModule, ModuleConnection, UninstallStage};
-use charter_events::{ModuleAssigned, ModuleInstalled, ModuleUninstallRequested, ModuleUpgraded, Namespace};
+use charter_events::{
+    ModuleAssigned, ModuleEvent, ModuleInstalled, ModuleUninstallRequested, ModuleUpgraded, Namespace,
+};
 
 impl Fold<'_> {
-    pub(super) fn module_installed(&mut self, e: &ModuleInstalled) -> FoldResult {
+    pub(super) fn module_event(&mut self, event: ModuleEvent<'_>) -> FoldResult {
+        match event {
+            ModuleEvent::Installed(e) => self.module_installed(e),
+            ModuleEvent::Upgraded(e) => self.module_upgraded(e),
+            ModuleEvent::Assigned(e) => self.module_assigned(e),
+            ModuleEvent::Connected(e) => self.set_connection(&e.module, ModuleConnection::Connected),
+            ModuleEvent::Disconnected(e) => {
+                self.set_connection(&e.module, ModuleConnection::Disconnected(e.cause.clone()))
+            }
+            ModuleEvent::UninstallRequested(e) => self.uninstall_requested(e),
+            ModuleEvent::UninstallRefused(e) => {
+                self.set_uninstall_stage(&e.module, UninstallStage::Refused(e.cause.clone()))
+            }
+            ModuleEvent::UninstallAbandoned(e) => self.set_uninstall_stage(&e.module, UninstallStage::None),
+            ModuleEvent::DataDeleted(e) => self.set_uninstall_stage(&e.module, UninstallStage::Removing),
+            ModuleEvent::Uninstalled(e) => self.module_uninstalled(&e.module),
+            ModuleEvent::Acted(_) => Ok(()),
+        }
+    }
+
+    fn module_installed(&mut self, e: &ModuleInstalled) -> FoldResult {
         if self.policy.modules.contains_key(&e.module) {
             return Err(self.already_exists("module", &e.module));
         }
@@ -20,31 +42,31 @@ impl Fold<'_> {
         Ok(())
     }
 
-    pub(super) fn module_upgraded(&mut self, e: &ModuleUpgraded) -> FoldResult {
+    fn module_upgraded(&mut self, e: &ModuleUpgraded) -> FoldResult {
         self.change_module(&e.module, |module| module.release = e.release.clone())?;
         self.set_connection(&e.module, ModuleConnection::Starting)
     }
 
-    pub(super) fn module_assigned(&mut self, e: &ModuleAssigned) -> FoldResult {
+    fn module_assigned(&mut self, e: &ModuleAssigned) -> FoldResult {
         self.change_module(&e.module, |module| module.host = Some(e.host.clone()))?;
         self.set_connection(&e.module, ModuleConnection::Starting)
     }
 
-    pub(super) fn uninstall_requested(&mut self, e: &ModuleUninstallRequested) -> FoldResult {
+    fn uninstall_requested(&mut self, e: &ModuleUninstallRequested) -> FoldResult {
         let stage =
             if e.force { UninstallStage::Removing } else { UninstallStage::Requested(self.meta.offset) };
         self.set_uninstall_stage(&e.module, stage)
     }
 
-    pub(super) fn module_uninstalled(&mut self, name: &Namespace) -> FoldResult {
+    fn module_uninstalled(&mut self, name: &Namespace) -> FoldResult {
         self.policy.modules.remove(name).map(drop).ok_or_else(|| self.missing("module", name))
     }
 
-    pub(super) fn set_connection(&mut self, name: &Namespace, connection: ModuleConnection) -> FoldResult {
+    fn set_connection(&mut self, name: &Namespace, connection: ModuleConnection) -> FoldResult {
         self.change_module(name, |module| module.connection = connection)
     }
 
-    pub(super) fn set_uninstall_stage(&mut self, name: &Namespace, stage: UninstallStage) -> FoldResult {
+    fn set_uninstall_stage(&mut self, name: &Namespace, stage: UninstallStage) -> FoldResult {
         self.change_module(name, |module| module.uninstall = stage)
     }
 

@@ -1,6 +1,7 @@
 //! Queries for the data of a policy, by area: look-ups by id and by name, and lists in order of creation. Must not
 //! decide anything.
 
+mod agents;
 mod catalog;
 mod grants;
 mod objects;

@@ -25,7 +25,7 @@ fn codec_error(error: &dyn std::fmt::Display) -> SnapshotError {
 impl Policy {
     /// The format of the bytes below. It changes with every change to a record. A snapshot of another format is not
     /// read; the log is folded instead.
-    pub const SNAPSHOT_FORMAT: u16 = 6;
+    pub const SNAPSHOT_FORMAT: u16 = 7;
 
     /// Writes the policy as bytes.
     ///

@@ -33,6 +33,7 @@ impl SnapshotBody {
             version: self.version,
             recorded_at: self.recorded_at,
             installation: self.installation,
+            agents: self.agents.into_iter().map(|agent| (agent.id, agent)).collect(),
             modules: self.modules.into_iter().collect(),
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),
             ..Policy::default()

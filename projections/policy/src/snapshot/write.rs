@@ -25,6 +25,7 @@ impl SnapshotBody {
             skipped: policy.skipped.iter().cloned().collect(),
             recorded_at: policy.recorded_at,
             installation: policy.installation.clone(),
+            agents: policy.agents().cloned().collect(),
             modules: policy.modules.clone().into_iter().collect(),
             keys: keys(policy),
             types: types(policy),

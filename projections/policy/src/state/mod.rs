@@ -1,6 +1,7 @@
 //! The data of a policy, by area. Arrays that the evaluator reads are separate from data that is only displayed. Each
 //! area owns its indexes, and the fold keeps them consistent. Must not know events.
 
+pub(crate) mod agents;
 pub(crate) mod catalog;
 pub(crate) mod credentials;
 pub(crate) mod grants;

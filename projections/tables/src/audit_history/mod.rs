@@ -5,6 +5,7 @@
 //! looks those up, and an erased user has none.
 
 mod access;
+mod agents;
 mod entry;
 mod modules;
 mod objects;
@@ -65,6 +66,7 @@ fn entry_of<'a>(entry: Entry<'a>, event: &Event) -> Result<Entry<'a>, ApplyError
         Area::Credential(event) => credential_entry(entry, event)?,
         Area::Operations(event) => operations_entry(entry, event),
         Area::Module(event) => entry.module_event(event),
+        Area::Agent(event) => entry.agent_event(event),
     })
 }
 

@@ -20,16 +20,19 @@ pub(crate) fn full_history() -> Vec<(EventMeta, Event)> {
         .administrator("anna")
         .at("2026-02-01T08:00:00Z")
         .by("anna");
-    add_module(add_deletions(add_resources(add_users(history)))).into_events()
+    add_examples(add_deletions(add_resources(add_users(history)))).into_events()
 }
 
-/// The examples of the module events tell one module's life, in the order of the registry.
-fn add_module(history: History) -> History {
-    EVENT_TYPES.iter().filter(|kind| kind.name.starts_with("module.")).fold(history, |history, kind| {
-        let path =
-            format!("{}/../../event-schemas/examples/{}.v1.json", env!("CARGO_MANIFEST_DIR"), kind.name);
-        history.event(Event::decode(kind.name, 1, &std::fs::read(path).unwrap()).unwrap())
-    })
+/// The examples of these events tell the life of one module and one agent, in the order of the registry.
+fn add_examples(history: History) -> History {
+    EVENT_TYPES
+        .iter()
+        .filter(|kind| kind.name.starts_with("module.") || kind.name.starts_with("agent."))
+        .fold(history, |history, kind| {
+            let path =
+                format!("{}/../../event-schemas/examples/{}.v1.json", env!("CARGO_MANIFEST_DIR"), kind.name);
+            history.event(Event::decode(kind.name, 1, &std::fs::read(path).unwrap()).unwrap())
+        })
 }
 
 fn add_users(history: History) -> History {

@@ -71,7 +71,11 @@ async fn every_call_is_limited_by_both_the_user_and_the_module() {
     ];
     let proto = include_str!("../../../../crates/module-protocol/proto/module.proto");
     let declared = proto.split("oneof call {").nth(1).unwrap().split('}').next().unwrap();
-    assert_eq!(declared.matches(" = ").count(), calls.len(), "every call has a row");
+    assert_eq!(
+        declared.matches(" = ").count(),
+        calls.len() + 4,
+        "every call has a row, here or in `agents::runtime`"
+    );
     for (name, call, status, answer) in calls {
         for delegation in [&used["delegation"], &used["id"], &json!("")] {
             site.call(&finn, "POST call", json!({name: call, "delegation": delegation}), 403).await;

@@ -5,6 +5,11 @@ use super::*;
 #[tokio::test(flavor = "multi_thread")]
 async fn settings_files_and_backups_reach_the_game_within_their_limits() {
     let (site, olga) = Site::with_server("minetest", 1).await;
+    use_every_route(&site, olga, &site.data()).await;
+}
+
+/// `data` is the data folder of the module, or of the runtime on a node.
+pub(super) async fn use_every_route(site: &Site, olga: Caller, data: &Path) {
     for (route, body, status) in [
         ("PATCH servers/survival", json!({"secure.enable_security": false}), 422),
         ("PATCH servers/survival", json!({"motd": "a\nname = olga"}), 422),
@@ -14,7 +19,7 @@ async fn settings_files_and_backups_reach_the_game_within_their_limits() {
         ("PUT servers/survival/files/World.mt", json!(""), 403),
         ("GET servers/survival/files/..%2Fserver.json", Value::Null, 404),
         ("POST servers", json!({"name": "other", "node": "local"}), 403),
-        ("POST servers/survival/restart", json!({}), 409),
+        ("POST servers/survival/restart", json!({}), if data == site.data() { 409 } else { 502 }),
         ("POST servers/survival/start", json!({}), 200),
     ] {
         site.call(&olga, route, body, status).await;
@@ -24,7 +29,7 @@ async fn settings_files_and_backups_reach_the_game_within_their_limits() {
     assert_eq!(listed["items"], json!([{"id": "survival", "name": "survival", "running": true}]));
     assert_eq!(site.call(&olga, "GET servers/survival/files/notes/rules", Value::Null, 200).await, "be kind");
     let backup = site.call(&olga, "POST servers/survival/backups", json!({}), 200).await;
-    let folder = fs::read_dir(site.data().join("servers")).unwrap().next().unwrap().unwrap().path();
+    let folder = fs::read_dir(data.join("servers")).unwrap().next().unwrap().unwrap().path();
     let archive = folder.join("backups").join(backup["name"].as_str().unwrap());
     let unpacked =
         std::process::Command::new("tar").arg("-xOf").arg(archive).arg("world/notes/rules").output();

@@ -1,6 +1,7 @@
 //! Modules, with real processes: the Minetest module with the real game, and a module on Go's go-plugin.
 
 mod abuse;
+mod agents;
 mod both;
 mod lifecycle;
 mod minetest;
@@ -31,6 +32,8 @@ impl Site {
         let kind = if servers == 1 { DatabaseKind::Sqlite } else { DatabaseKind::Postgres };
         let folder = tempfile::tempdir().unwrap();
         let installation = Installation::new(kind)
+            .unwrap()
+            .with_agents(servers)
             .unwrap()
             .with_env("CHARTER_MODULE_FOLDER", folder.path().to_str().unwrap());
         let fleet = Fleet::start(installation, servers).await.unwrap();
@@ -118,10 +121,14 @@ impl Site {
     }
 
     async fn until_game_answers(&self) {
+        self.until_game_answers_to(|| UdpSocket::bind("127.0.0.1:0").unwrap()).await;
+    }
+
+    async fn until_game_answers_to(&self, player: impl Fn() -> UdpSocket) {
         let answers = async || {
             let server = self.try_call(&self.admin, "GET servers/survival", Value::Null).await;
             let Some(address) = server.text("address") else { return false };
-            let (socket, mut reply) = (UdpSocket::bind("127.0.0.1:0").unwrap(), [0; 512]);
+            let (socket, mut reply) = (player(), [0; 512]);
             socket.set_read_timeout(Some(Duration::from_secs(1))).unwrap();
             socket.send_to(HELLO, address).unwrap();
             socket.recv(&mut reply).is_ok() && reply[..4] == HELLO[..4]

@@ -25,6 +25,8 @@ pub(super) struct Banner<'a> {
     pub(super) address: SocketAddr,
     /// Whether it serves TLS.
     pub(super) encrypted: bool,
+    /// Where agents connect.
+    pub(super) agents: Option<SocketAddr>,
 }
 
 impl Banner<'_> {
@@ -44,6 +46,9 @@ impl Banner<'_> {
         }
         if let Some(server) = self.server {
             line("server:", format!("{server}{}", describe_others(self.others)));
+        }
+        if let Some(address) = self.agents {
+            line("agents:", address.to_string());
         }
         if let Some(code) = self.setup_code {
             text.push_str(&self.setup(code));
@@ -116,6 +121,7 @@ mod tests {
     fn database_banner_shows_no_password() {
         let url = Box::new("postgres://charter:hunter2@db.example/charter".parse().unwrap());
         let banner = Banner {
+            agents: None,
             location: &StoreLocation::Database { url, data: "/var/lib/charter".into() },
             stream: Some((
                 "nats://***@localhost:4222".to_owned(),
@@ -140,6 +146,7 @@ mod tests {
     #[test]
     fn banner_shows_setup_code_and_command_before_address() {
         let banner = Banner {
+            agents: None,
             location: &StoreLocation::Folder("d".into()),
             stream: None,
             server: None,

@@ -27,6 +27,16 @@ use Kind::{Commands, Counter, Gauge, Seconds};
 
 /// Every metric of a server.
 const METRICS: &[(&str, Kind, &str)] = &[
+    ("charter_agent_jobs_open", Gauge, "Jobs that are queued or running"),
+    ("charter_agent_jobs_total", Counter, "Jobs whose end an agent reported to this server, by outcome"),
+    (
+        "charter_agent_refusals_total",
+        Counter,
+        "Refused agents by reason: token, certificate, rate or connections",
+    ),
+    ("charter_agents_alarmed", Gauge, "Agents whose replaced certificate was used"),
+    ("charter_agents_connected", Gauge, "Agents that are connected to any server"),
+    ("charter_agents_enrolled", Gauge, "Agents that have a certificate"),
     ("charter_append_seconds", Seconds, "Duration of a transaction, from the lock to the commit"),
     ("charter_backups_total", Counter, "Backups that succeeded or failed"),
     ("charter_clock_behind_log_seconds", Gauge, "Seconds that this machine's clock is behind the log"),

@@ -180,8 +180,12 @@ async fn serve(
     let started = started.map_err(|error| not_started(&error))?;
     let control = started.control.clone();
     args.backups.warn_about_old_keys_file(location, control.log_id());
-    let publishing = match start_publishing(bus, &control, args.nats_max_bytes).await {
-        Ok(publishing) => publishing,
+    let parts = async {
+        let publishing = start_publishing(bus, &control, args.nats_max_bytes).await?;
+        Ok((publishing, args.modules.start(&control, location).await?))
+    };
+    let (publishing, modules) = match parts.await {
+        Ok(parts) => parts,
         Err(failure) => {
             control.shutdown().await;
             return Err(failure);
@@ -193,9 +197,8 @@ async fn serve(
     if let Some(tls) = tls.clone() {
         args.listening.reload_on_change(tls)?;
     }
-    app.out.text(&banner_text(location, &started, &others, publishing.as_ref(), (address, tls.is_some())))?;
-    let modules = charter_modules::Modules::new(control.clone(), args.modules.config(location)?);
-    modules.start();
+    let addresses = (address, tls.is_some(), modules.nodes().address());
+    app.out.text(&banner_text(location, &started, &others, publishing.as_ref(), addresses))?;
     let config = args.listening.http_config(HttpConfig {
         modules: Some(modules.clone()),
         metrics: Some(metrics),
@@ -271,10 +274,11 @@ fn banner_text(
     started: &Started,
     others: &[Lease],
     publishing: Option<&RunningPublisher>,
-    (address, encrypted): (SocketAddr, bool),
+    (address, encrypted, agents): (SocketAddr, bool, Option<SocketAddr>),
 ) -> String {
     Banner {
         location,
+        agents,
         stream: publishing.map(|publishing| publishing.banner_entry.clone()),
         server: location.is_shared().then(|| started.control.server_id()),
         others,

@@ -1,11 +1,12 @@
-//! The options for running modules.
+//! The options for modules and agents.
 
 use crate::{
     app::path_or_empty,
     cmd::store::StoreLocation,
     exit::{Outcome, ResultExt},
 };
-use charter_modules::ModulesConfig;
+use charter_control::ControlPlane;
+use charter_modules::{Modules, ModulesConfig};
 use std::{net::SocketAddr, path::PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -16,9 +17,12 @@ pub(super) struct ModuleArgs {
     /// Never install or run a module on this server; it still passes requests to the server that does
     #[arg(long, env = "CHARTER_NO_MODULES")]
     no_modules: bool,
-    /// Address at which the other servers reach the modules of this one; set it if they are on other machines
+    /// Address at which the other servers reach this one's modules and agents; set it on several machines
     #[arg(long, env = "CHARTER_PEER_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0", value_parser = reachable)]
     peer_listen: SocketAddr,
+    /// Address at which agents connect, such as 0.0.0.0:7402; without it this server accepts none
+    #[arg(long, env = "CHARTER_AGENT_LISTEN", value_name = "ADDRESS")]
+    agent_listen: Option<SocketAddr>,
 }
 
 fn reachable(text: &str) -> Result<SocketAddr, &'static str> {
@@ -27,7 +31,13 @@ fn reachable(text: &str) -> Result<SocketAddr, &'static str> {
 }
 
 impl ModuleArgs {
-    pub(super) fn config(&self, location: &StoreLocation) -> Outcome<ModulesConfig> {
+    pub(super) async fn start(&self, control: &ControlPlane, location: &StoreLocation) -> Outcome<Modules> {
+        let modules = Modules::new(control.clone(), self.config(location)?);
+        modules.start(self.agent_listen).await.context("listen on the address of `--agent-listen`")?;
+        Ok(modules)
+    }
+
+    fn config(&self, location: &StoreLocation) -> Outcome<ModulesConfig> {
         let (StoreLocation::Folder(data) | StoreLocation::Database { data, .. }) = location;
         let given = self.module_folder.clone().filter(|path| !path.as_os_str().is_empty());
         let folder = std::path::absolute(given.unwrap_or_else(|| data.join("modules")))

@@ -1,8 +1,7 @@
 //! The module's permissions and object type.
 
-use charter_module_sdk::{Description, ObjectType, Permission};
-
-pub(crate) const SERVER: &str = "minetest-server";
+use crate::tasks::{MOD, SERVER, WORLD, WORLD_BACKUP};
+use charter_module_sdk::{Capabilities, Description, ObjectType, Permission};
 
 pub(crate) const READ: &str = "minetest.server.read";
 pub(crate) const CREATE: &str = "minetest.server.create";
@@ -17,6 +16,21 @@ pub(crate) const READ_FILES: &str = "minetest.serverfile.read";
 pub(crate) const WRITE_FILES: &str = "minetest.serverfile.write";
 pub(crate) const INSTALL_MODS: &str = "minetest.mod.install";
 pub(crate) const CHOOSE_NODE: &str = "minetest.node.choose";
+
+/// The permissions that each capability of a runtime gives a meaning to. The catalog never depends on a node.
+const BY_CAPABILITY: [(&str, &[&str]); 4] = [
+    (SERVER, &[READ, CREATE, MANAGE, START, STOP, RESTART, CONSOLE, CONFIGURE]),
+    (WORLD, &[READ_FILES, WRITE_FILES]),
+    (MOD, &[INSTALL_MODS]),
+    (WORLD_BACKUP, &[BACKUP]),
+];
+
+/// Returns the permissions whose actions a runtime can carry out.
+pub(crate) fn supported_by(runtime: &Capabilities) -> Vec<&'static str> {
+    let has =
+        |wanted: &str| runtime.server_types.iter().chain(&runtime.resource_kinds).any(|name| name == wanted);
+    BY_CAPABILITY.into_iter().filter(|(name, _)| has(name)).flat_map(|(_, keys)| keys).copied().collect()
+}
 
 pub(crate) fn description() -> Description {
     Description {

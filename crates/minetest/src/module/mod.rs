@@ -1,24 +1,23 @@
-//! The module that runs Minetest servers on the host of Charter. It uses only the SDK, like any other module.
+//! The module: its API, and on which node each server is.
 
 mod catalog;
-mod files;
-mod game;
+mod jobs;
 mod routes;
-mod server;
 mod servers;
-mod settings;
+mod work;
 
 use charter_module_sdk::{Description, Host, Module, Request, Response, Result};
 use servers::Servers;
-use std::{path::PathBuf, process::ExitCode, sync::Arc};
+use std::{path::PathBuf, sync::Arc};
 use tokio_util::task::AbortOnDropHandle;
 
-struct Minetest {
+/// The module, which a server runs.
+pub struct MinetestModule {
     servers: Arc<Servers>,
     supervision: AbortOnDropHandle<()>,
 }
 
-impl Module for Minetest {
+impl Module for MinetestModule {
     fn describe() -> Description {
         catalog::description()
     }
@@ -37,19 +36,15 @@ impl Module for Minetest {
 
     async fn stop(&self) -> Result {
         self.supervision.abort();
-        self.servers.stop_games().await
+        self.servers.local.stop_all().await
     }
 
     async fn pre_uninstall(&self) -> Result<Option<String>> {
-        Ok(self.servers.first_protected().await?.map(|name| format!("server {name} is protected")))
+        self.servers.objection().await
     }
 
     async fn delete_data(&self) -> Result {
         self.stop().await?;
         self.servers.delete_all().await
     }
-}
-
-fn main() -> ExitCode {
-    charter_module_sdk::serve::<Minetest>()
 }

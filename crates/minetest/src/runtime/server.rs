@@ -1,11 +1,14 @@
 //! One server: its folder, what is stored of it, and its game.
 
-use crate::{
+use super::{
     files::{self, write_atomically},
     game::Game,
-    settings::{ServerSettings, if_found},
 };
-use charter_module_sdk::{Error, Result};
+use crate::{
+    settings::{ServerSettings, if_found},
+    tasks::{Status, not_running},
+};
+use charter_module_sdk::Result;
 use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 use std::{io, path::PathBuf};
@@ -15,26 +18,37 @@ const STORED: &str = "server.json";
 
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Stored {
-    /// Whether the game is started again after a crash, and with the module.
+    /// Whether the game is started again after a crash, and with the runtime.
     pub(crate) should_run: bool,
     /// The port that it had last, and gets again if that is free.
     pub(crate) port: Option<u16>,
+    #[serde(default)]
+    pub(crate) crashes: u32,
     pub(crate) settings: ServerSettings,
 }
 
 pub(crate) struct Server {
     pub(crate) folder: PathBuf,
     pub(crate) stored: Stored,
+    /// A game that has ended stays here until that is noticed.
     pub(crate) game: Option<Game>,
-    /// When the module last restarted the game on its own initiative.
+    /// When the game was last restarted after a crash.
     pub(crate) recovered_at: Option<Instant>,
+    /// A task that was on its way must not bring a deleted server back.
+    pub(crate) is_deleted: bool,
 }
 
 impl Server {
     pub(crate) fn open(folder: PathBuf) -> io::Result<Self> {
         let stored =
             if_found(std::fs::read(folder.join(STORED)))?.map(|bytes| serde_json::from_slice(&bytes));
-        Ok(Self { folder, stored: stored.transpose()?.unwrap_or_default(), game: None, recovered_at: None })
+        Ok(Self {
+            folder,
+            stored: stored.transpose()?.unwrap_or_default(),
+            game: None,
+            recovered_at: None,
+            is_deleted: false,
+        })
     }
 
     pub(crate) fn save(&self) -> io::Result<()> {
@@ -42,8 +56,17 @@ impl Server {
     }
 
     pub(crate) fn running(&mut self) -> Result<&mut Game> {
-        self.game.take_if(|game| !game.is_running());
-        self.game.as_mut().ok_or_else(|| Error::refused(409, "invalid_state", "the server is not running"))
+        self.game.as_mut().and_then(|game| game.is_running().then_some(game)).ok_or_else(not_running)
+    }
+
+    pub(crate) fn status(&mut self) -> Status {
+        let Stored { should_run, crashes, .. } = self.stored;
+        Status {
+            address: self.running().ok().map(|game| game.address),
+            should_run,
+            crashes,
+            settings: self.stored.settings.clone(),
+        }
     }
 
     pub(crate) async fn stop_game(&mut self) -> io::Result<()> {
@@ -56,8 +79,8 @@ impl Server {
     /// Stops the game until a user starts it.
     pub(crate) async fn turn_off(&mut self) -> io::Result<()> {
         self.stored.should_run = false;
-        self.stop_game().await?;
-        self.save()
+        let saved = self.save();
+        self.stop_game().await.and(saved)
     }
 
     /// The game is paused meanwhile, so that all files are of one instant.

@@ -1,23 +1,18 @@
 //! The files of a world, its log and its backups.
 
 use crate::settings::if_found;
-use charter_module_sdk::{Error, Response, Result};
-use serde_json::json;
+use charter_module_sdk::{Error, Result};
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom, Write},
     path::Path,
 };
+use tempfile::TempPath;
 
 const FILE_BYTES_MAX: u64 = 15 * 1024 * 1024;
 const LOG_BYTES_MAX: u64 = 64 * 1024;
+const LOG_FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 const BACKUPS_MAX: usize = 10;
-
-/// Whether the game may run, or be configured by, what a world has under this name.
-pub(crate) fn is_code(name: &str) -> bool {
-    // Some file systems ignore case, also beyond ASCII.
-    !name.is_ascii() || ["worldmods", "game", "world.mt", "charter"].contains(&name.to_lowercase().as_str())
-}
 
 pub(crate) fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
@@ -36,12 +31,15 @@ pub(crate) fn names_in(folder: &Path) -> io::Result<Vec<String>> {
     Ok(names)
 }
 
-/// Returns a file, or the names in a folder.
-pub(crate) fn read(path: &Path) -> Result<Response> {
+/// Returns the names in a folder that are ids of servers.
+pub(crate) fn ids_in(folder: &Path) -> io::Result<Vec<String>> {
+    Ok(names_in(folder)?.into_iter().filter(|name| uuid::Uuid::try_parse(name).is_ok()).collect())
+}
+
+pub(crate) fn read(path: &Path) -> Result<Vec<u8>> {
     match if_found(fs::symlink_metadata(path))? {
-        Some(found) if found.is_dir() => Ok(Response::json(&json!({"items": names_in(path)?}))),
         Some(found) if found.len() > FILE_BYTES_MAX => Err(Error::invalid("the file is larger than 15 MiB")),
-        Some(found) if found.is_file() => Ok(Response::ok("application/octet-stream", fs::read(path)?)),
+        Some(found) if found.is_file() => Ok(fs::read(path)?),
         _ => Err(Error::refused(404, "not_found", "no such file")),
     }
 }
@@ -55,21 +53,60 @@ pub(crate) fn end_of_log(folder: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
+/// The game keeps its log open, so a large one is copied and emptied.
+pub(crate) fn rotate_log(folder: &Path) -> io::Result<()> {
+    let log = folder.join("log");
+    if if_found(fs::metadata(&log))?.is_some_and(|log| log.len() > LOG_FILE_BYTES_MAX) {
+        fs::copy(&log, folder.join("log.1"))?;
+        File::create(log)?;
+    }
+    Ok(())
+}
+
 /// Archives the world in a server's folder, deletes the oldest archives, and returns the name of the new one.
 pub(crate) fn back_up(folder: &Path) -> io::Result<String> {
-    let (backups, world, unfinished) =
-        (folder.join("backups"), folder.join("world"), folder.join("unfinished.tar"));
+    let (backups, world) = (folder.join("backups"), folder.join("world"));
     [&backups, &world].into_iter().try_for_each(fs::create_dir_all)?;
+    // It is deleted if it fails, so it leaves no disk full.
+    let unfinished = TempPath::try_from_path(folder.join("unfinished.tar"))?;
     let mut archive = tar::Builder::new(File::create(&unfinished)?);
     archive.follow_symlinks(false);
     archive.append_dir_all("world", world)?;
     archive.into_inner()?.sync_all()?;
     let name = chrono::Utc::now().format("%Y%m%dT%H%M%S%.3fZ.tar").to_string();
-    fs::rename(unfinished, backups.join(&name))?;
+    unfinished.persist(backups.join(&name))?;
+    // If the clock was set back, the new name is not the last one.
     names_in(&backups)?
         .iter()
         .rev()
-        .skip(BACKUPS_MAX)
+        .filter(|other| **other != name)
+        .skip(BACKUPS_MAX - 1)
         .try_for_each(|old| fs::remove_file(backups.join(old)))?;
     Ok(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_backup_stays_even_if_the_clock_was_set_back() {
+        let folder = tempfile::tempdir().unwrap();
+        let backups = folder.path().join("backups");
+        (0..BACKUPS_MAX)
+            .for_each(|number| write_atomically(&backups.join(format!("999{number}.tar")), b"").unwrap());
+        let (name, kept) = (back_up(folder.path()).unwrap(), names_in(&backups).unwrap());
+        assert!(kept.contains(&name) && kept.len() == BACKUPS_MAX);
+    }
+
+    #[test]
+    fn large_log_is_moved_aside() {
+        let folder = tempfile::tempdir().unwrap();
+        File::create(folder.path().join("log")).unwrap().set_len(LOG_FILE_BYTES_MAX + 1).unwrap();
+        rotate_log(folder.path()).unwrap();
+        assert_eq!(
+            ["log", "log.1"].map(|name| fs::metadata(folder.path().join(name)).unwrap().len()),
+            [0, LOG_FILE_BYTES_MAX + 1]
+        );
+    }
 }

@@ -1,9 +1,7 @@
 //! One process of the game.
 
-use crate::{
-    files::write_atomically,
-    settings::{HostSettings, ServerSettings, if_found},
-};
+use super::files::write_atomically;
+use crate::settings::{HostSettings, ServerSettings, if_found};
 use charter_module_sdk::{Error, Result};
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
@@ -49,8 +47,18 @@ impl Game {
             format!("bind_address = {address}\nport = {port}\nipv6_server = {}\n", address.is_ipv6());
         fs::write(&config, network + "name = charter\nserver_announce = false\n" + &settings.lines())?;
         if_found(fs::rename(folder.join("log"), folder.join("log.1")))?;
-        let log = File::create(folder.join("log"))?;
-        let spawned = Command::new(&host.program)
+        let log = File::options().create(true).append(true).open(folder.join("log"))?;
+        if host.program.is_absolute() && !host.program.exists() {
+            return Err(failed("the game is not on this host: install the package `minetest-server`"));
+        }
+        // The shell counts memory in KiB, and files in blocks of 512 bytes.
+        let (memory, file) = (u64::from(host.memory_mib) * 1_024, u64::from(host.file_mib) * 2_048);
+        let child = Command::new("/bin/sh")
+            .args([
+                "-c",
+                &format!(r#"ulimit -c 0 && ulimit -d {memory} && ulimit -f {file} && exec "$0" "$@""#),
+            ])
+            .arg(&host.program)
             .args([Path::new("--config"), &config, Path::new("--world"), &world])
             .args(["--gameid", &host.game, "--logfile", ""])
             .env_clear()
@@ -59,9 +67,7 @@ impl Game {
             .stdout(log.try_clone()?)
             .stderr(log)
             .kill_on_drop(true)
-            .spawn();
-        let child = if_found(spawned)?
-            .ok_or_else(|| failed("the game is not on this host: install the package `minetest-server`"))?;
+            .spawn()?;
         let mut game = Self { child, address: (address, port).into(), console, sent_commands: 0 };
         game.command("status").await?;
         Ok(game)

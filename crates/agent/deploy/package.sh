@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Packs the agent beside a built `charter` as an archive and a Debian package. Run it from the root of the checkout.
+# Usage: package.sh BINARY FOLDER [options of cargo-deb]
+set -euo pipefail
+umask 022
+binary=$1 out=$2
+shift 2
+deploy=crates/agent/deploy
+# crates/agent/Cargo.toml takes the package's files from here
+tree=target/agent-package-tree
+
+rm -rf "$tree"
+mkdir -p "$out"
+install -D --strip "$binary-agent" "$tree/bin/charter-agent"
+install -D --strip "$binary-runtime-minetest" "$tree/libexec/charter-agent/charter-runtime-minetest"
+install -Dm644 -t "$tree/lib/systemd/system" "$deploy/charter-agent.service"
+install -Dm644 "$deploy/charter-agent.sysusers" "$tree/lib/sysusers.d/charter-agent.conf"
+install -Dm644 "$deploy/charter-agent.tmpfiles" "$tree/lib/tmpfiles.d/charter-agent.conf"
+install -Dm644 -t "$tree/share/doc/charter-agent" LICENSE docs/agents.md
+
+name=$("$binary-agent" --version | tr ' ' -)-linux-$(uname -m)
+tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" bin lib libexec share
+target/tools/bin/cargo-deb --quiet --package charter-agent --locked --no-build --no-strip --compress-system \
+  --output "$out/" "$@" >/dev/null
+ls "$out"/charter-agent[-_]*

@@ -1,0 +1,48 @@
+//! Ends all that one node has: its token, its certificates, its connection and its open jobs.
+//!
+//! Refusals: `forbidden` without `core.agent.revoke`; `not_found`.
+
+use super::existing;
+use crate::{CommandEvents, Context, Refusal, authorize::require_global, command::Decide};
+use charter_events::{
+    AgentBootstrapRevoked, AgentCredentialRevoked, AgentDisconnected, AgentId, AgentJobFinished,
+    AgentRemoved, JobOutcome,
+};
+use charter_policy::{JobState, Policy};
+
+const CAUSE: &str = "the node was revoked";
+
+/// Revokes an agent.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RevokeAgent {
+    /// The agent.
+    pub agent: AgentId,
+    /// Whether it also leaves the inventory.
+    pub remove: bool,
+}
+
+impl Decide for RevokeAgent {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        require_global(policy, ctx, "core.agent.revoke")?;
+        let (known, agent, mut events) = (existing(policy, self.agent)?, self.agent, Vec::new());
+        if known.token.is_some() {
+            events.push(AgentBootstrapRevoked { agent }.into());
+        }
+        if known.credential.is_some() {
+            events.push(AgentCredentialRevoked { agent }.into());
+        }
+        if known.connection.is_some() {
+            events
+                .push(AgentDisconnected { agent, cause: CAUSE.to_owned(), last_seen: Some(ctx.now) }.into());
+        }
+        for job in known.open_jobs() {
+            let outcome =
+                if job.state == JobState::Queued { JobOutcome::Cancelled } else { JobOutcome::Unknown };
+            events.push(AgentJobFinished { agent, job: job.id, outcome, detail: CAUSE.to_owned() }.into());
+        }
+        if self.remove {
+            events.push(AgentRemoved { agent }.into());
+        }
+        Ok(CommandEvents::new(events))
+    }
+}

@@ -1,0 +1,174 @@
+//! The commands of agents.
+
+use crate::{
+    fixture::*,
+    modules::{host, installed},
+};
+use charter_commands::*;
+use charter_events::{
+    AgentCertificate, AgentConnection, AgentId, AgentRuntime, BackupRestored, Hash, JobId, JobOrder,
+    JobOutcome, Offset,
+};
+use charter_policy::Policy;
+use charter_testkit::{history::parsed, ids, to_user};
+use uuid::Uuid;
+
+const END: &str = "2026-05-30T12:00:00Z";
+
+fn certificate(number: u8) -> AgentCertificate {
+    let hash = Hash::new([number; 32]);
+    AgentCertificate { fingerprint: hash, public_key: hash, pem: String::new(), expires_at: parsed(END) }
+}
+
+fn issue(name: &str) -> IssueBootstrapToken {
+    IssueBootstrapToken { name: parsed(name), token_hash: Hash::ZERO, expires_at: None }
+}
+
+fn enroll(agent: AgentId) -> EnrollAgent {
+    EnrollAgent { agent, token_hash: Hash::ZERO, certificate: certificate(1) }
+}
+
+fn report(agent: AgentId, number: u8, report: AgentReport) -> ReportAgent {
+    ReportAgent { agent, fingerprint: certificate(number).fingerprint, report }
+}
+
+fn connect() -> AgentReport {
+    let runtime = AgentRuntime {
+        name: parsed("srv"),
+        version: parsed("1"),
+        server_types: Vec::new(),
+        resource_kinds: Vec::new(),
+    };
+    AgentReport::Connected(
+        AgentConnection { id: Uuid::nil(), process: Uuid::nil(), host: host(1) },
+        parsed("1"),
+        vec![runtime],
+    )
+}
+
+fn created<T: From<Uuid>>(w: &mut World, who: &str, command: impl Into<Command>) -> T {
+    w.ok(who, command).created.unwrap_or_default().into()
+}
+
+fn connected() -> (World, AgentId) {
+    let mut w = installed();
+    let agent = created(&mut w, "root", issue("eu-1"));
+    w.ok("root", enroll(agent));
+    w.ok("system", report(agent, 1, connect()));
+    (w, agent)
+}
+
+fn start(agent: AgentId, name: &str, end: &str) -> QueueJob {
+    QueueJob {
+        agent,
+        order: JobOrder {
+            module: parsed("srv"),
+            permission: key("srv.server.start"),
+            object: server(name),
+            action: parsed("start"),
+            expires_at: parsed(end),
+        },
+    }
+}
+
+fn states(w: &World) -> Vec<&'static str> {
+    w.policy.agents().flat_map(|agent| &agent.jobs).map(|job| job.state.as_str()).collect()
+}
+
+cases! {
+    fn token_ends_with_its_time_its_successor_and_the_permission_of_its_issuer() {
+        let mut w = World::with(|h| allow(h, "a", &["core.agent.enroll"]));
+        w.given(|h| h.grant("temporary", to_user("c").keys(["core.agent.enroll"]).until(TOMORROW)));
+        w.refused("b", issue("eu-1"), Code::Forbidden);
+        w.refused("c", issue("eu-1"), Code::OutlivesHolder);
+        w.refused("a", issue("local"), Code::ReservedName);
+        for end in [NOW, END] {
+            w.refused("a", IssueBootstrapToken { expires_at: Some(parsed(end)), ..issue("eu-1") }, Code::InvalidTime);
+        }
+        let agent = created(&mut w, "a", issue("eu-1"));
+        w.refused("a", RevokeAgent { agent, remove: false }, Code::Forbidden);
+        w.at("2026-03-01T12:59:59.999999Z");
+        w.accepts("a", enroll(agent));
+        w.at(SOON);
+        w.refused("a", enroll(agent), Code::InvalidState);
+        w.ok("a", IssueBootstrapToken { token_hash: Hash::new([1; 32]), ..issue("eu-1") });
+        w.refused("a", enroll(agent), Code::InvalidState);
+        w.ok("a", issue("eu-1"));
+        w.ok("root", RevokeGrant { grant: ids::grant("a:global") });
+        w.refused("a", enroll(agent), Code::Forbidden);
+    }
+
+    fn certificates_end_exactly_on_time() {
+        let (mut w, agent) = connected();
+        let rotate = |from, to| report(agent, from, AgentReport::Rotated(certificate(to)));
+        w.refused("system", rotate(1, 2), Code::InvalidState);
+        w.at("2026-03-31T12:00:00Z");
+        w.refused("root", rotate(1, 2), Code::SystemOnly);
+        w.ok("system", rotate(1, 2));
+        w.refused("system", rotate(1, 3), Code::InvalidState);
+        for (number, end) in [(1, "2026-03-31T12:10:00Z"), (2, END)] {
+            w.at(end);
+            w.refused("system", report(agent, number, connect()), Code::InvalidCredential);
+            w.now = w.now.saturating_add_micros(-1);
+            w.accepts("system", report(agent, number, connect()));
+        }
+        for (number, alarms) in [(2, 0), (1, 1), (1, 0)] {
+            let used = RecordSupersededUse { agent, fingerprint: certificate(number).fingerprint };
+            assert_eq!(w.ok("system", used).events.len(), alarms);
+        }
+        w.ok("system", rotate(2, 3));
+        assert!(w.policy.agent(agent).unwrap().has_alarm());
+    }
+
+    fn job_starts_only_in_time_and_while_its_user_is_allowed() {
+        let (mut w, agent) = connected();
+        w.given(|h| allow_on(allow_on(h, "d", "o", &["srv.server.start"]), "x", "o", &["srv.server.start"]));
+        w.refused("c", start(agent, "o", SOON), Code::NotFound);
+        w.refused("module:other", start(agent, "o", SOON), Code::ForeignNamespace);
+        w.refused("b", start(agent, "o", END), Code::InvalidTime);
+        let jobs: [JobId; 4] = [("b", "o", SOON), ("d", "o", TOMORROW), ("x", "o", TOMORROW), ("c", "p", TOMORROW)]
+            .map(|(who, object, end)| created(&mut w, who, start(agent, object, end)));
+        let claim = |job| report(agent, 1, AgentReport::Claimed(job));
+        jobs.into_iter().for_each(|job| w.accepts("system", claim(job)));
+        w.at(SOON);
+        w.ok("root", RevokeGrant { grant: ids::grant("d:o") });
+        w.ok("root", SuspendUser { user: user("x") });
+        w.ok("root", DeleteObject { object: server("p") });
+        for job in jobs {
+            w.refused("system", claim(job), Code::InvalidState);
+        }
+        w.ok("system", EndQueuedJobs { agent });
+        assert_eq!(states(&w), ["expired", "cancelled", "cancelled", "cancelled"]);
+    }
+
+    fn revocation_and_restore_end_open_jobs() {
+        let (mut w, agent) = connected();
+        let job = created(&mut w, "b", start(agent, "o", SOON));
+        w.ok("b", start(agent, "o", SOON));
+        w.ok("system", report(agent, 1, AgentReport::Claimed(job)));
+        let snapshot = Policy::from_snapshot(&w.policy.to_snapshot().unwrap()).unwrap();
+        assert_eq!(snapshot.agent(agent), w.policy.agent(agent));
+        w.ok("root", RevokeAgent { agent, remove: false });
+        assert_eq!(states(&w), ["unknown", "cancelled"]);
+        w.refused("system", report(agent, 1, connect()), Code::InvalidCredential);
+        w.policy = snapshot;
+        let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO };
+        w.ok("system", RecordRestore { restored });
+        assert_eq!(states(&w), ["unknown", "unknown"]);
+    }
+
+    fn jobs_and_their_steps_are_limited() {
+        let (mut w, agent) = connected();
+        for _ in 0..110 {
+            let job = created(&mut w, "b", start(agent, "o", SOON));
+            w.ok("system", report(agent, 1, AgentReport::Finished(job, JobOutcome::Failed, String::new())));
+        }
+        assert_eq!(states(&w).len(), 100);
+        let [job, ..] = [(); 8].map(|()| created(&mut w, "b", start(agent, "o", SOON)));
+        w.refused("b", start(agent, "o", SOON), Code::LimitExceeded);
+        w.accepts("c", start(agent, "p", SOON));
+        w.ok("system", report(agent, 1, AgentReport::Claimed(job)));
+        let step = report(agent, 1, AgentReport::Progressed(job, "working".into()));
+        assert_eq!((0..30).flat_map(|_| w.ok("system", step.clone()).events).count(), 20);
+    }
+}

@@ -1,0 +1,124 @@
+//! The module's API. `action` names the permission of every route of a server, and it is required before any work.
+
+use super::{
+    catalog::*,
+    jobs,
+    servers::Servers,
+    work::{Work, require_support, summary},
+};
+use crate::tasks::{Action, SERVER};
+use charter_module_sdk::{Error, GLOBAL, Object, Request, Response, Result};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::{collections::HashSet, time::Duration};
+use tokio::time::timeout;
+
+/// How long a list waits for one node.
+const LIST_WAIT: Duration = Duration::from_secs(3);
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewServer {
+    name: String,
+    folder: Option<String>,
+    node: Option<String>,
+}
+
+fn action(method: &str, path: &[&str]) -> Result<(&'static str, Action)> {
+    Ok(match (method, path) {
+        ("GET", []) => (READ, Action::Show),
+        ("PATCH", []) => (CONFIGURE, Action::Configure),
+        ("DELETE", []) => (MANAGE, Action::Delete),
+        ("POST", ["start"]) => (START, Action::Start),
+        ("POST", ["stop"]) => (STOP, Action::Stop),
+        ("POST", ["restart"]) => (RESTART, Action::Restart),
+        ("GET", ["console"]) => (CONSOLE, Action::ReadLog),
+        ("POST", ["console"]) => (CONSOLE, Action::SendCommand),
+        ("GET", ["backups"]) => (BACKUP, Action::ListBackups),
+        ("POST", ["backups"]) => (BACKUP, Action::Backup),
+        ("GET", ["files", ..]) => (READ_FILES, Action::ReadFile),
+        ("PUT", ["files", _, ..]) => (WRITE_FILES, Action::WriteFile),
+        ("DELETE", ["files", _, ..]) => (WRITE_FILES, Action::DeleteFile),
+        _ => return Err(Error::no_route()),
+    })
+}
+
+pub(crate) async fn handle(servers: &Servers, request: &Request) -> Result<Response> {
+    let items = match (request.method.as_str(), &request.segments()[..]) {
+        ("GET", ["nodes"]) => list_nodes(servers, request).await?,
+        ("GET", ["servers"]) => list_servers(servers, request).await?,
+        ("POST", ["servers"]) => return create(servers, request).await,
+        // Charter returns only the jobs that the user may see.
+        ("GET", ["servers", id, "jobs"]) => {
+            request.host.jobs(&format!("{SERVER}:{id}")).await?.iter().rev().map(jobs::view).collect()
+        }
+        (method, ["servers", id, path @ ..]) => {
+            let (permission, action) = action(method, path)?;
+            let object = request.host.require(permission, &format!("{SERVER}:{id}")).await?;
+            let node_id = servers.node_of(&object.id).await?;
+            let node = servers.nodes().await?.into_iter().find(|node| node.id == node_id);
+            return Work { request, servers, permission, action, object, node_id, node }.run().await;
+        }
+        _ => return Err(Error::no_route()),
+    };
+    Ok(Response::json(&json!({"items": items})))
+}
+
+async fn list_nodes(servers: &Servers, request: &Request) -> Result<Vec<Value>> {
+    request.host.require_global(CHOOSE_NODE).await?;
+    Ok(servers
+        .nodes()
+        .await?
+        .into_iter()
+        .map(|node| {
+            let permissions = node.capabilities.as_ref().map(supported_by);
+            json!({"name": node.name, "connected": node.connected, "permissions": permissions})
+        })
+        .collect())
+}
+
+async fn list_servers(servers: &Servers, request: &Request) -> Result<Vec<Value>> {
+    let (mut items, mut silent_nodes) = (Vec::new(), HashSet::new());
+    for object in request.host.allowed_objects(READ, SERVER).await? {
+        let node = servers.node_of(&object.id).await?;
+        // The route of one server says why its state is unknown.
+        let status = if silent_nodes.contains(&node) {
+            None
+        } else {
+            timeout(LIST_WAIT, servers.status(&object.id)).await.ok().and_then(Result::ok)
+        };
+        silent_nodes.extend(status.is_none().then_some(node));
+        items.push(summary(&object, status.map(|status| status.address.is_some())));
+    }
+    Ok(items)
+}
+
+async fn create(servers: &Servers, request: &Request) -> Result<Response> {
+    let NewServer { name, folder, node } = request.json()?;
+    let wanted = match node {
+        Some(node) => request.host.require_global(CHOOSE_NODE).await.map(|()| node)?,
+        None => servers.local.host_settings()?.default_node,
+    };
+    let node = servers.nodes().await?.into_iter().find(|node| node.name == wanted);
+    let node = node.ok_or_else(|| {
+        Error::invalid(format!("no node `{wanted}` has connected with the Minetest runtime"))
+    })?;
+    require_support(Some(&node), CREATE)?;
+    let object = servers.place(&node, create_object(request, name, folder)).await?;
+    Ok(Response { status: 201, ..Response::json(&summary(&object, Some(false))) })
+}
+
+async fn create_object(request: &Request, name: String, folder: Option<String>) -> Result<Object> {
+    let parent = folder.map_or_else(
+        || GLOBAL.to_owned(),
+        |folder| format!("folder:{}", folder.trim_start_matches("folder:")),
+    );
+    // The name is the id too, if it fits into a path and the user may choose ids.
+    let fits = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    match request.host.create_object(SERVER, &name, fits.then_some(&name), &parent).await {
+        Err(Error::Refused(problem)) if matches!(problem.code.as_str(), "not_held" | "outlives_holder") => {
+            request.host.create_object(SERVER, &name, None, &parent).await
+        }
+        created => created,
+    }
+}

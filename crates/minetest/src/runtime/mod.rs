@@ -1,0 +1,50 @@
+//! Deploys and supervises the games of one host.
+
+pub(crate) mod files;
+mod game;
+pub(crate) mod games;
+mod server;
+
+use charter_module_sdk::{Capabilities, Progress, Result, Runtime, Task, log_error, log_info};
+use games::{Games, SUPERVISE_EVERY};
+use std::{path::PathBuf, sync::Arc};
+use tokio_util::task::AbortOnDropHandle;
+
+/// The runtime behind an agent. It keeps its games running without a connection too.
+pub struct MinetestRuntime {
+    games: Arc<Games>,
+    supervision: AbortOnDropHandle<()>,
+}
+
+impl Runtime for MinetestRuntime {
+    async fn start(data_folder: PathBuf) -> Result<Self> {
+        let games = Arc::new(Games::new(data_folder));
+        Ok(Self { supervision: AbortOnDropHandle::new(tokio::spawn(supervise(Arc::clone(&games)))), games })
+    }
+
+    fn capabilities(&self) -> Result<Capabilities> {
+        self.games.capabilities()
+    }
+
+    async fn run(&self, task: Task, progress: Progress<'_>) -> Result<Vec<u8>> {
+        self.games.run(task, progress).await
+    }
+
+    async fn stop(&self) -> Result {
+        self.supervision.abort();
+        self.games.stop_all().await
+    }
+}
+
+async fn supervise(games: Arc<Games>) {
+    loop {
+        for id in games.stored_ids().map_err(log_error).unwrap_or_default() {
+            match games.recover(&id).await {
+                Ok(None) => {}
+                Ok(Some(recovery)) => log_info(format_args!("{} server {id}", recovery.as_str())),
+                Err(error) => log_error(format_args!("server {id}: {error}")),
+            }
+        }
+        tokio::time::sleep(SUPERVISE_EVERY).await;
+    }
+}

@@ -1,0 +1,70 @@
+//! Delivers a call to a node, through the server that holds its connection. No call is sent twice.
+
+use crate::{session::CALLS_MAX, shared::Shared};
+use charter_agent_protocol::{Assignment, ForwardedCall, relay_client::RelayClient, relay_server::Relay};
+use charter_events::AgentConnection;
+use charter_module_protocol::{MESSAGE_BYTES_MAX, Problem, TaskResult};
+use std::time::Duration;
+use tokio::{sync::oneshot, time::timeout};
+use tonic::{Request, Response, Status};
+use uuid::Uuid;
+
+/// Less than a request to a module may take.
+const CALL_TIMEOUT: Duration = Duration::from_secs(20);
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(22);
+
+pub(crate) fn offline() -> Problem {
+    Problem::new(503, "node_unavailable", "the node is not connected, so nothing was done")
+}
+
+fn no_answer() -> Problem {
+    Problem::new(502, "node_failed", "the node did not answer; it may have acted: check before you repeat it")
+}
+
+pub(crate) async fn send(
+    shared: &Shared,
+    connection: &AgentConnection,
+    call: Assignment,
+) -> Result<TaskResult, Problem> {
+    let host = &connection.host;
+    if host.server == shared.control.server_id() {
+        return deliver(shared, connection.id, call).await;
+    }
+    let channel = shared.peers.channel(host).await.map_err(|error| {
+        tracing::warn!(address = host.address, %error, "the server of an agent can't be reached");
+        offline()
+    })?;
+    let mut client = RelayClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);
+    let forwarded = ForwardedCall { connection: connection.id.to_string(), call: Some(call) };
+    match timeout(FORWARD_TIMEOUT, client.forward(forwarded)).await {
+        Ok(Ok(result)) => Ok(result.into_inner()),
+        failure => {
+            tracing::warn!(?failure, "the server of an agent did not answer");
+            shared.peers.forget(host).await;
+            Err(no_answer())
+        }
+    }
+}
+
+async fn deliver(shared: &Shared, connection: Uuid, call: Assignment) -> Result<TaskResult, Problem> {
+    let (id, (caller, result)) = (call.id.clone(), oneshot::channel());
+    let mut sessions = shared.sessions.lock().await;
+    let session = sessions.get_mut(&connection).ok_or_else(offline)?;
+    session.waiting.retain(|_, caller| !caller.is_closed());
+    if session.waiting.len() >= CALLS_MAX || session.calls.try_send(call).is_err() {
+        return Err(Problem::new(503, "node_unavailable", "the node is busy, so nothing was done"));
+    }
+    session.waiting.insert(id, caller);
+    drop(sessions);
+    timeout(CALL_TIMEOUT, result).await.ok().and_then(Result::ok).ok_or_else(no_answer)
+}
+
+#[tonic::async_trait]
+impl Relay for Shared {
+    async fn forward(&self, request: Request<ForwardedCall>) -> Result<Response<TaskResult>, Status> {
+        let ForwardedCall { connection, call } = request.into_inner();
+        let (connection, call) =
+            connection.parse().ok().zip(call).ok_or_else(|| Status::invalid_argument("no call"))?;
+        Ok(Response::new(deliver(self, connection, call).await.unwrap_or_else(TaskResult::from)))
+    }
+}

@@ -1,0 +1,165 @@
+//! The agents and their jobs. No decision depends on them.
+
+use charter_events::{
+    AgentCertificate, AgentConnection, AgentId, AgentRuntime, BootstrapToken, DisplayName, Hash, JobId,
+    JobOrder, JobOutcome, Slug, Timestamp, UserId,
+};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// A certificate is rotated this long before it expires: 60 days.
+const ROTATE_BEFORE_MICROS: i64 = 60 * 86_400 * 1_000_000;
+
+/// An agent.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Agent {
+    /// Its id.
+    pub id: AgentId,
+    /// The name of its node.
+    pub name: Slug,
+    /// Its unused bootstrap token, which may have expired.
+    pub token: Option<BootstrapToken>,
+    /// Its certificates, unless it has not enrolled or was revoked.
+    pub credential: Option<AgentCredential>,
+    /// Its connection. That server may have stopped since.
+    pub connection: Option<AgentConnection>,
+    /// Its last recorded sign of life.
+    pub last_seen: Option<Timestamp>,
+    /// The version that it last reported.
+    pub version: Option<DisplayName>,
+    /// The runtimes that it last reported.
+    pub runtimes: Vec<AgentRuntime>,
+    /// Its open jobs and the last finished ones, oldest first.
+    pub jobs: Vec<Arc<Job>>,
+}
+
+/// The certificates of an agent.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AgentCredential {
+    /// The newest one.
+    pub certificate: AgentCertificate,
+    /// The one before it.
+    pub superseded: Option<SupersededCertificate>,
+    /// Whether a user has asked for a rotation.
+    pub rotation_requested: bool,
+    /// Whether both are refused, because a backup was restored.
+    pub suspended: bool,
+}
+
+/// A certificate that a rotation has replaced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SupersededCertificate {
+    /// Its fingerprint.
+    pub fingerprint: Hash,
+    /// The first instant at which it is refused.
+    pub overlap_until: Timestamp,
+    /// Whether it, or one before it, has raised the alarm.
+    pub misused: bool,
+}
+
+/// Why a certificate is refused. The texts are for the operator of the node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum CertificateFault {
+    /// It was revoked, or never issued.
+    #[error("the certificate is revoked or unknown: enroll the node again")]
+    Unknown,
+    /// Its time is over.
+    #[error("the certificate has expired: enroll the node again")]
+    Expired,
+    /// A rotation replaced it.
+    #[error(
+        "the certificate was replaced, so its key may have been copied: revoke the node and enroll it again"
+    )]
+    Superseded,
+    /// A backup was restored.
+    #[error("the node is suspended since a restore: `charter agent rotate` admits it again")]
+    Suspended,
+}
+
+/// A job of an agent.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Job {
+    /// Its id.
+    pub id: JobId,
+    /// What is to be done.
+    pub order: JobOrder,
+    /// The user, unless the module acts on its own initiative.
+    pub requested_by: Option<UserId>,
+    /// When it was queued.
+    pub queued_at: Timestamp,
+    /// How far it has come.
+    pub state: JobState,
+    /// Its last step, its result, or why it has none.
+    pub detail: String,
+}
+
+/// How far a job has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum JobState {
+    /// It waits for its agent.
+    Queued,
+    /// The agent has claimed it, and has reported this many steps.
+    Running(u32),
+    /// It has ended, at this time.
+    Finished(JobOutcome, Timestamp),
+}
+
+impl JobState {
+    /// Returns the name that the API uses.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Queued => "queued",
+            Self::Running(_) => "running",
+            Self::Finished(outcome, _) => outcome.as_str(),
+        }
+    }
+
+    /// Returns when the job ended.
+    pub const fn finished_at(self) -> Option<Timestamp> {
+        if let Self::Finished(_, time) = self { Some(time) } else { None }
+    }
+}
+
+impl Agent {
+    /// Accepts a certificate as this agent's.
+    ///
+    /// # Errors
+    /// Why it is refused.
+    pub fn authenticate(
+        &self,
+        fingerprint: Hash,
+        now: Timestamp,
+    ) -> Result<&AgentCredential, CertificateFault> {
+        let credential = self.credential.as_ref().ok_or(CertificateFault::Unknown)?;
+        match credential.superseded.filter(|old| old.fingerprint == fingerprint) {
+            None if credential.certificate.fingerprint != fingerprint => Err(CertificateFault::Unknown),
+            Some(old) if now >= old.overlap_until => Err(CertificateFault::Superseded),
+            _ if now >= credential.certificate.expires_at => Err(CertificateFault::Expired),
+            _ if credential.suspended => Err(CertificateFault::Suspended),
+            _ => Ok(credential),
+        }
+    }
+
+    /// Whether its replaced certificate was used.
+    pub fn has_alarm(&self) -> bool {
+        self.credential.as_ref().and_then(|held| held.superseded).is_some_and(|old| old.misused)
+    }
+
+    /// Returns the jobs that have not ended, oldest first.
+    pub fn open_jobs(&self) -> impl Iterator<Item = &Job> {
+        self.jobs.iter().map(Arc::as_ref).filter(|job| job.state.finished_at().is_none())
+    }
+
+    /// Returns the runtime of a name.
+    pub fn runtime(&self, name: &str) -> Option<&AgentRuntime> {
+        self.runtimes.iter().find(|runtime| runtime.name.as_str() == name)
+    }
+}
+
+impl AgentCredential {
+    /// Whether the agent is to replace its key now.
+    pub fn is_rotation_due(&self, now: Timestamp) -> bool {
+        self.rotation_requested
+            || now.saturating_add_micros(ROTATE_BEFORE_MICROS) >= self.certificate.expires_at
+    }
+}

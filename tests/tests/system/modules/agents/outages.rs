@@ -1,0 +1,129 @@
+//! A node as another user in another network namespace, while its cable, its agent and its server fail.
+
+use super::{
+    network::{NODE_ADDRESS, Network},
+    *,
+};
+use std::os::unix::fs::MetadataExt;
+
+const NODE_USER: u32 = 65_534;
+/// Counts the starts of the game, and holds each one back while the file `hold` exists.
+const GAME: &str = r#"#!/bin/sh
+echo >> starts
+while [ -e hold ]; do sleep 0.05; done
+exec /usr/games/minetestserver "$@"
+"#;
+
+struct Story {
+    node: Node,
+    site: Site,
+    network: Network,
+    olga: Caller,
+}
+
+impl Story {
+    async fn begin() -> Self {
+        let (site, network) = (Site::new("minetest", 2).await, Network::new());
+        let launcher = format!(
+            "ip netns exec {} setpriv --reuid {NODE_USER} --regid {NODE_USER} --clear-groups",
+            network.node
+        );
+        let mut node =
+            Node::new(&site, &launcher, &format!("address = '{NODE_ADDRESS}'\nprogram = './game'"));
+        fs::write(node.data().join("game"), GAME).unwrap();
+        for path in [&node.data().join("game"), site.folder.path()] {
+            fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
+        }
+        assert!(
+            Command::new("chown")
+                .args(["-R", &NODE_USER.to_string()])
+                .arg(&node.folder)
+                .status()
+                .unwrap()
+                .success()
+        );
+        node.enroll(
+            &site,
+            &site.agent_addresses().iter().map(|server| network.forward(server.clone())).collect::<Vec<_>>(),
+        );
+        node.start(&site).await;
+        Self { olga: site.create_server_on_node().await, node, site, network }
+    }
+
+    fn starts(&self) -> u64 {
+        fs::metadata(self.node.data().join("starts")).unwrap().len()
+    }
+
+    async fn game_answers_after_starts(&self, starts: u64) {
+        self.site.until_game_answers_to(|| self.network.player()).await;
+        assert_eq!(self.starts(), starts);
+    }
+
+    /// Lets something happen in the middle of a restart, and returns that job.
+    async fn during_a_restart(&mut self, fault: impl FnOnce(&mut Self)) -> Value {
+        let (before, hold) = (self.starts(), self.node.data().join("hold"));
+        fs::write(&hold, "").unwrap();
+        let job = self.site.queue(&self.olga, "restart", 600).await;
+        eventually("the restart is half done", 60, async || self.starts() > before).await.unwrap();
+        self.site.until_job(&self.olga, &job, "running").await;
+        fault(self);
+        fs::remove_file(hold).unwrap();
+        job
+    }
+
+    async fn cable_is_pulled(&mut self) {
+        let running = self.during_a_restart(|story| story.network.set_cable("down")).await;
+        let (site, olga) = (&self.site, &self.olga);
+        let (patient, hurried) =
+            (site.queue(olga, "restart", 600).await, site.queue(olga, "restart", 1).await);
+        site.until_printed("audit", "node eu-1 disconnected: it sent no heartbeat").await;
+        site.until_job(olga, &hurried, "expired").await;
+        assert_eq!(
+            site.call(olga, "GET servers/survival", Value::Null, 503).await["code"],
+            "node_unavailable"
+        );
+        assert!(site.call(olga, "GET servers", Value::Null, 200).await["items"][0]["running"].is_null());
+        self.network.set_cable("up");
+        site.until_job(olga, &running, "succeeded").await;
+        site.until_job(olga, &patient, "succeeded").await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
+    if !rustix::process::geteuid().is_root() {
+        assert!(std::env::var_os("CI").is_none(), "network namespaces need root");
+        return eprintln!("NOT TESTED: network namespaces need root");
+    }
+    let mut story = Story::begin().await;
+    story.site.call(&story.olga, "POST servers/survival/start", json!({}), 200).await;
+    story.site.call(&story.olga, "POST servers/survival/restart", json!({}), 200).await;
+    story.game_answers_after_starts(2).await;
+    let game = story.site.processes("minetestserver")[0];
+    assert_eq!(fs::metadata(format!("/proc/{game}")).unwrap().uid(), NODE_USER);
+    story.site.until_printed("audit --actor ada", "enrolled node eu-1").await;
+    story.site.until_printed("audit", "restart on node eu-1 is running: starting the game").await;
+
+    story.cable_is_pulled().await;
+    story.game_answers_after_starts(4).await;
+
+    let job = story.during_a_restart(|story| assert!(!story.node.end("KILL"))).await;
+    story.site.until_printed("agent ls", "eu-1 offline").await;
+    story.node.start(&story.site).await;
+    story.site.until_job(&story.olga, &job, "unknown").await;
+    // One start was cut short. The other is the runtime's own, because the game should run.
+    story.game_answers_after_starts(6).await;
+
+    let holder = async |site: &Site| {
+        site.admin.get("/api/v1/agents/eu-1").await.unwrap().body["server"].as_str().unwrap().to_owned()
+    };
+    assert!(story.site.fleet.server(0).unwrap().output().contains(&holder(&story.site).await));
+    let job = story.during_a_restart(|story| story.site.fleet.kill(0).unwrap()).await;
+    story.site.admin = story.site.fleet.admin(1).unwrap();
+    story.olga = story.olga.with_url(story.site.admin.url());
+    story.site.until_job(&story.olga, &job, "succeeded").await;
+    story.site.call(&story.olga, "POST servers/survival/restart", json!({}), 200).await;
+    story.game_answers_after_starts(8).await;
+    assert!(story.node.end("TERM"));
+    story.site.fleet.stop_and_verify().unwrap();
+}
