@@ -175,6 +175,7 @@ need-nats:
 
 need-checks:
 	@[ -n "$${CHARTER_TEST_PYTHON:-}" ] || $(MAKE) --no-print-directory $(CHECKS)
+	@hash promtool 2>/dev/null || $(call debian,prometheus)
 
 # the identity provider of the tests is installed with the linter
 need-provider: $(SPECTRAL)

@@ -360,6 +360,174 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/credential.token_revoked.v1'
+  escalation.activated:
+    address: charter.{log}.escalation.activated
+    title: escalation.activated
+    description: "An escalation began. The same command issued its grant."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.activated.v1'
+  escalation.alarm_raised:
+    address: charter.{log}.escalation.alarm_raised
+    title: escalation.alarm_raised
+    description: "A break-glass escalation began. Its review is open from now on."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.alarm_raised.v1'
+  escalation.approved:
+    address: charter.{log}.escalation.approved
+    title: escalation.approved
+    description: "An approver approved a request."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.approved.v1'
+  escalation.cancelled:
+    address: charter.{log}.escalation.cancelled
+    title: escalation.cancelled
+    description: "A request ended before its activation."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.cancelled.v1'
+  escalation.clamped:
+    address: charter.{log}.escalation.clamped
+    title: escalation.clamped
+    description: "A request was longer than its ceiling, and was shortened."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.clamped.v1'
+  escalation.denied:
+    address: charter.{log}.escalation.denied
+    title: escalation.denied
+    description: "An approver denied a request."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.denied.v1'
+  escalation.eligibility_given:
+    address: charter.{log}.escalation.eligibility_given
+    title: escalation.eligibility_given
+    description: "A subject may escalate to a role. If the id is known, its rules change, for later requests."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.eligibility_given.v1'
+  escalation.eligibility_withdrawn:
+    address: charter.{log}.escalation.eligibility_withdrawn
+    title: escalation.eligibility_withdrawn
+    description: "An eligibility is gone. The same command ends its escalations."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.eligibility_withdrawn.v1'
+  escalation.expired:
+    address: charter.{log}.escalation.expired
+    title: escalation.expired
+    description: "The time of an escalation, or of a request, has passed. This is a record, and changes no decision."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.expired.v1'
+  escalation.extended:
+    address: charter.{log}.escalation.extended
+    title: escalation.extended
+    description: "An extension replaced an escalation."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.extended.v1'
+  escalation.notified:
+    address: charter.{log}.escalation.notified
+    title: escalation.notified
+    description: "The webhook needs no event up to an offset any more."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.notified.v1'
+  escalation.requested:
+    address: charter.{log}.escalation.requested
+    title: escalation.requested
+    description: "A user asked for a role for a time. A request never changes."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.requested.v1'
+  escalation.reviewed:
+    address: charter.{log}.escalation.reviewed
+    title: escalation.reviewed
+    description: "A break-glass escalation was reviewed."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.reviewed.v1'
+  escalation.revoked:
+    address: charter.{log}.escalation.revoked
+    title: escalation.revoked
+    description: "An active escalation ended early."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.revoked.v1'
   grant.ended:
     address: charter.{log}.grant.ended
     title: grant.ended
@@ -1121,6 +1289,118 @@ operations:
       $ref: '#/channels/credential.token_revoked'
     messages:
       - $ref: '#/channels/credential.token_revoked/messages/v1'
+  escalation.activated:
+    action: send
+    summary: Charter publishes each `escalation.activated`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.activated'
+    messages:
+      - $ref: '#/channels/escalation.activated/messages/v1'
+  escalation.alarm_raised:
+    action: send
+    summary: Charter publishes each `escalation.alarm_raised`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.alarm_raised'
+    messages:
+      - $ref: '#/channels/escalation.alarm_raised/messages/v1'
+  escalation.approved:
+    action: send
+    summary: Charter publishes each `escalation.approved`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.approved'
+    messages:
+      - $ref: '#/channels/escalation.approved/messages/v1'
+  escalation.cancelled:
+    action: send
+    summary: Charter publishes each `escalation.cancelled`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.cancelled'
+    messages:
+      - $ref: '#/channels/escalation.cancelled/messages/v1'
+  escalation.clamped:
+    action: send
+    summary: Charter publishes each `escalation.clamped`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.clamped'
+    messages:
+      - $ref: '#/channels/escalation.clamped/messages/v1'
+  escalation.denied:
+    action: send
+    summary: Charter publishes each `escalation.denied`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.denied'
+    messages:
+      - $ref: '#/channels/escalation.denied/messages/v1'
+  escalation.eligibility_given:
+    action: send
+    summary: Charter publishes each `escalation.eligibility_given`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.eligibility_given'
+    messages:
+      - $ref: '#/channels/escalation.eligibility_given/messages/v1'
+  escalation.eligibility_withdrawn:
+    action: send
+    summary: Charter publishes each `escalation.eligibility_withdrawn`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.eligibility_withdrawn'
+    messages:
+      - $ref: '#/channels/escalation.eligibility_withdrawn/messages/v1'
+  escalation.expired:
+    action: send
+    summary: Charter publishes each `escalation.expired`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.expired'
+    messages:
+      - $ref: '#/channels/escalation.expired/messages/v1'
+  escalation.extended:
+    action: send
+    summary: Charter publishes each `escalation.extended`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.extended'
+    messages:
+      - $ref: '#/channels/escalation.extended/messages/v1'
+  escalation.notified:
+    action: send
+    summary: Charter publishes each `escalation.notified`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.notified'
+    messages:
+      - $ref: '#/channels/escalation.notified/messages/v1'
+  escalation.requested:
+    action: send
+    summary: Charter publishes each `escalation.requested`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.requested'
+    messages:
+      - $ref: '#/channels/escalation.requested/messages/v1'
+  escalation.reviewed:
+    action: send
+    summary: Charter publishes each `escalation.reviewed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.reviewed'
+    messages:
+      - $ref: '#/channels/escalation.reviewed/messages/v1'
+  escalation.revoked:
+    action: send
+    summary: Charter publishes each `escalation.revoked`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.revoked'
+    messages:
+      - $ref: '#/channels/escalation.revoked/messages/v1'
   grant.ended:
     action: send
     summary: Charter publishes each `grant.ended`.
@@ -2505,6 +2785,552 @@ components:
             charter-hash: "895dd701a6c38f7f8f742b5d2afd72d011d4327e29e619409d460b773f5b1c0d"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"credential.token_revoked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"token":"01935f3a-7c00-7000-8050-a11ce0000050"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"895dd701a6c38f7f8f742b5d2afd72d011d4327e29e619409d460b773f5b1c0d"}
+    escalation.activated.v1:
+      name: escalation.activated.v1
+      title: escalation.activated, version 1
+      summary: "An escalation began. The same command issued its grant."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.activated.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.activated
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.activated.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.activated.v1"
+            charter-hash: "871883fb9e6a3e1550f81cb15116de4096770e8d65ea49f03dd4c26f8f4d0bef"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.activated","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","grant":"019b0000-0000-7000-8000-0000000000e2","expires_at":"2026-03-01T12:00:00Z"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"871883fb9e6a3e1550f81cb15116de4096770e8d65ea49f03dd4c26f8f4d0bef"}
+    escalation.alarm_raised.v1:
+      name: escalation.alarm_raised.v1
+      title: escalation.alarm_raised, version 1
+      summary: "A break-glass escalation began. Its review is open from now on."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.alarm_raised.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.alarm_raised
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.alarm_raised.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.alarm_raised.v1"
+            charter-hash: "ca1614c69e9b7ccd69a4c0eb7dac0cffc9ad04a5210faa84050d5615f8ce46ae"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.alarm_raised","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"ca1614c69e9b7ccd69a4c0eb7dac0cffc9ad04a5210faa84050d5615f8ce46ae"}
+    escalation.approved.v1:
+      name: escalation.approved.v1
+      title: escalation.approved, version 1
+      summary: "An approver approved a request."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.approved.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.approved
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.approved.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.approved.v1"
+            charter-hash: "d380e15cb9acf9ce27b01f846540cb6e4cb5c554588aac455d22955d2d097172"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.approved","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","by":"019b0000-0000-7000-8000-0000000000e3","reason":"confirmed by phone","is_final":true},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"d380e15cb9acf9ce27b01f846540cb6e4cb5c554588aac455d22955d2d097172"}
+    escalation.cancelled.v1:
+      name: escalation.cancelled.v1
+      title: escalation.cancelled, version 1
+      summary: "A request ended before its activation."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.cancelled.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.cancelled
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.cancelled.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.cancelled.v1"
+            charter-hash: "03eee42ab57716222f79a2d818fc6db31d0e8acaa4289019b2d9573f8f1adc62"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.cancelled","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","by":"019b0000-0000-7000-8000-0000000000e3","reason":"confirmed by phone"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"03eee42ab57716222f79a2d818fc6db31d0e8acaa4289019b2d9573f8f1adc62"}
+    escalation.clamped.v1:
+      name: escalation.clamped.v1
+      title: escalation.clamped, version 1
+      summary: "A request was longer than its ceiling, and was shortened."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.clamped.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.clamped
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.clamped.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.clamped.v1"
+            charter-hash: "3ddbe126cd68bc5a73e9cc2092cbeb4bc96dc897d3644fa63a37ed43eebabc36"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.clamped","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","seconds":3600},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"3ddbe126cd68bc5a73e9cc2092cbeb4bc96dc897d3644fa63a37ed43eebabc36"}
+    escalation.denied.v1:
+      name: escalation.denied.v1
+      title: escalation.denied, version 1
+      summary: "An approver denied a request."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.denied.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.denied
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.denied.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.denied.v1"
+            charter-hash: "61884b499260566d2074f46ea45c233859d1e3ee7f85e7c6b88155a512f60c4f"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.denied","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","by":"019b0000-0000-7000-8000-0000000000e3","reason":"confirmed by phone","is_final":false},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"61884b499260566d2074f46ea45c233859d1e3ee7f85e7c6b88155a512f60c4f"}
+    escalation.eligibility_given.v1:
+      name: escalation.eligibility_given.v1
+      title: escalation.eligibility_given, version 1
+      summary: "A subject may escalate to a role. If the id is known, its rules change, for later requests."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.eligibility_given.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.eligibility_given
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.eligibility_given.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.eligibility_given.v1"
+            charter-hash: "ff6a80c282b1fb63b9b5c6e615fe937cd3d58354852491b9fd31128a157eb332"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.eligibility_given","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"eligibility":{"id":"019b0000-0000-7000-8000-0000000000e2","subject":{"kind":"user","id":"019b0000-0000-7000-8000-0000000000e3"},"role":"019b0000-0000-7000-8000-0000000000e3","scope":{"kind":"global"},"rules":{"max_seconds":3600,"reason_pattern":null,"ticket_required":true,"approvers":"019b0000-0000-7000-8000-0000000000e3","approvals":1,"denials":1,"pending_seconds":3600,"activation_seconds":0,"cooldown_seconds":0,"extensions":1,"break_glass":false}}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"ff6a80c282b1fb63b9b5c6e615fe937cd3d58354852491b9fd31128a157eb332"}
+    escalation.eligibility_withdrawn.v1:
+      name: escalation.eligibility_withdrawn.v1
+      title: escalation.eligibility_withdrawn, version 1
+      summary: "An eligibility is gone. The same command ends its escalations."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.eligibility_withdrawn.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.eligibility_withdrawn
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.eligibility_withdrawn.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.eligibility_withdrawn.v1"
+            charter-hash: "9b51c381607d10a303d872bd6c15cdee640fb360417e8c2516ae94b83bc8aa10"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.eligibility_withdrawn","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"eligibility":"019b0000-0000-7000-8000-0000000000e2"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"9b51c381607d10a303d872bd6c15cdee640fb360417e8c2516ae94b83bc8aa10"}
+    escalation.expired.v1:
+      name: escalation.expired.v1
+      title: escalation.expired, version 1
+      summary: "The time of an escalation, or of a request, has passed. This is a record, and changes no decision."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.expired.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.expired
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.expired.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.expired.v1"
+            charter-hash: "faf3a032b3c98c7c25837134cdf204e3e8bf360a35148123437f985cdc1f2643"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.expired","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"faf3a032b3c98c7c25837134cdf204e3e8bf360a35148123437f985cdc1f2643"}
+    escalation.extended.v1:
+      name: escalation.extended.v1
+      title: escalation.extended, version 1
+      summary: "An extension replaced an escalation."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.extended.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.extended
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.extended.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.extended.v1"
+            charter-hash: "896d2c899da0b9b0b62de036c9552f8ec446dad336b92ace78bcd4b98335df1a"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.extended","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","successor":"019b0000-0000-7000-8000-0000000000e2"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"896d2c899da0b9b0b62de036c9552f8ec446dad336b92ace78bcd4b98335df1a"}
+    escalation.notified.v1:
+      name: escalation.notified.v1
+      title: escalation.notified, version 1
+      summary: "The webhook needs no event up to an offset any more."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.notified.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.notified
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.notified.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.notified.v1"
+            charter-hash: "c83a04a352a7e6a56eb6c0ab522edd79aa01a383167ff75ff3749268e31b18b5"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.notified","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"through":42},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c83a04a352a7e6a56eb6c0ab522edd79aa01a383167ff75ff3749268e31b18b5"}
+    escalation.requested.v1:
+      name: escalation.requested.v1
+      title: escalation.requested, version 1
+      summary: "A user asked for a role for a time. A request never changes."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.requested.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.requested
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.requested.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.requested.v1"
+            charter-hash: "72149f8d79d443670c54aa75f7384f68c526db473497152d4fd259d3de376d7c"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.requested","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","request":{"user":"019b0000-0000-7000-8000-0000000000e3","eligibility":"019b0000-0000-7000-8000-0000000000e2","role":"019b0000-0000-7000-8000-0000000000e3","scope":{"kind":"global"},"seconds":3600,"requested_seconds":7200,"reason":"the lobby is down","ticket":"INC-42","extends":null,"rules":{"max_seconds":3600,"reason_pattern":null,"ticket_required":true,"approvers":"019b0000-0000-7000-8000-0000000000e3","approvals":1,"denials":1,"pending_seconds":3600,"activation_seconds":0,"cooldown_seconds":0,"extensions":1,"break_glass":false}}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"72149f8d79d443670c54aa75f7384f68c526db473497152d4fd259d3de376d7c"}
+    escalation.reviewed.v1:
+      name: escalation.reviewed.v1
+      title: escalation.reviewed, version 1
+      summary: "A break-glass escalation was reviewed."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.reviewed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.reviewed
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.reviewed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.reviewed.v1"
+            charter-hash: "b8cd1f1dfd7b54f79819f2c951a9ccfb208b6f08e848bc0a5da2185e2faf94bb"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.reviewed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","by":"019b0000-0000-7000-8000-0000000000e3","reason":"confirmed by phone"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"b8cd1f1dfd7b54f79819f2c951a9ccfb208b6f08e848bc0a5da2185e2faf94bb"}
+    escalation.revoked.v1:
+      name: escalation.revoked.v1
+      title: escalation.revoked, version 1
+      summary: "An active escalation ended early."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.revoked.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.revoked
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.revoked.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.revoked.v1"
+            charter-hash: "fda4075b5b2de81d0ddcdd90a97c4f247db9db4c0aeb2ecc4ceb3853f3ab26ac"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.revoked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","by":"019b0000-0000-7000-8000-0000000000e3","reason":"confirmed by phone"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"fda4075b5b2de81d0ddcdd90a97c4f247db9db4c0aeb2ecc4ceb3853f3ab26ac"}
     grant.ended.v1:
       name: grant.ended.v1
       title: grant.ended, version 1

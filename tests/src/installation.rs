@@ -24,6 +24,8 @@ pub struct Installation {
     environment: Vec<(String, String)>,
     /// By server, where it accepts agents.
     agent_addresses: Vec<String>,
+    /// By server, how its clock differs, such as `+30m`.
+    clock_offsets: Vec<String>,
 }
 
 impl Installation {
@@ -54,7 +56,13 @@ impl Installation {
     /// Fails if the folder can't be created.
     pub fn unmigrated(database: Option<charter_services::Database>) -> anyhow::Result<Self> {
         let folder = tempfile::Builder::new().prefix("charter-e2e-").tempdir()?;
-        Ok(Self { folder, database, environment: Vec::new(), agent_addresses: Vec::new() })
+        Ok(Self {
+            folder,
+            database,
+            environment: Vec::new(),
+            agent_addresses: Vec::new(),
+            clock_offsets: Vec::new(),
+        })
     }
 
     /// Sets an environment variable for every process that is started on the installation.
@@ -70,6 +78,12 @@ impl Installation {
             self.agent_addresses.push(format!("127.0.0.1:{}", charter_services::free_port()?));
         }
         Ok(self)
+    }
+
+    /// Gives the first servers wrong clocks, such as `+30m`.
+    #[must_use]
+    pub fn with_clock_offsets(self, offsets: &[&str]) -> Self {
+        Self { clock_offsets: offsets.iter().map(ToString::to_string).collect(), ..self }
     }
 
     /// Returns where the servers accept agents.
@@ -158,6 +172,9 @@ impl Installation {
             command.env("CHARTER_DATABASE_URL", &database.server_url);
         }
         command.envs(self.agent_addresses.get(number).map(|address| ("CHARTER_AGENT_LISTEN", address)));
+        if let Some(offset) = self.clock_offsets.get(number) {
+            command.envs(crate::tools::wrong_clock(offset)?);
+        }
         command.envs(self.environment.iter().map(|(name, value)| (name, value)));
         Ok(command)
     }

@@ -8,7 +8,7 @@ use std::{
 
 /// The Python interpreter that has them installed: `CHARTER_TEST_PYTHON`, or the one that `make` installs in this
 /// checkout.
-fn python() -> PathBuf {
+pub fn python() -> PathBuf {
     let default_path = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../.venv/bin/python3");
     std::env::var_os("CHARTER_TEST_PYTHON").map_or_else(default_path, PathBuf::from)
 }
@@ -42,4 +42,14 @@ pub fn scim_check() -> anyhow::Result<Command> {
     let mut command = Command::new(require_file(python())?);
     command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tools/scim_check.py"));
     Ok(command)
+}
+
+/// Returns the variables with which libfaketime shifts the clock of a program.
+pub fn wrong_clock(offset: &str) -> anyhow::Result<[(&'static str, String); 3]> {
+    let library = Command::new("faketime").args(["-m", "now", "printenv", "LD_PRELOAD"]).output()?.stdout;
+    Ok([
+        ("LD_PRELOAD", str::from_utf8(&library)?.trim().to_owned()),
+        ("FAKETIME", offset.to_owned()),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
+    ])
 }

@@ -18,11 +18,11 @@ pub(crate) struct LinkMessage<'a> {
     pub(crate) expires_at: Timestamp,
 }
 
-fn installation_name(installation: Option<&DisplayName>) -> &str {
+pub(crate) fn installation_name(installation: Option<&DisplayName>) -> &str {
     installation.map_or("Charter", DisplayName::as_str)
 }
 
-fn greeting(names: Option<&Profile>) -> String {
+pub(crate) fn greeting(names: Option<&Profile>) -> String {
     let shown = names.and_then(|names| names.display_name.as_ref()).map(DisplayName::as_str);
     shown
         .or_else(|| names.map(|names| names.username.as_str()))

@@ -14,6 +14,7 @@ mod config;
 mod credential_cache;
 mod email_templates;
 mod error;
+mod escalation_notices;
 mod find_user;
 mod invitations;
 mod listener;

@@ -9,7 +9,7 @@ use crate::{
     self_service_rate_limit::limit_own_changes,
 };
 use charter_engine::{AfterCommit, ClientKey, CommandError, Listener, Request};
-use charter_events::{Event, Timestamp, UserId};
+use charter_events::{Area, Event, Timestamp, UserId};
 use charter_policy::{Caller, Policy};
 use std::sync::Arc;
 
@@ -29,7 +29,17 @@ impl Listener for Accounts {
             return None;
         }
         let notices = security_notices::for_events(before, caller, events, at);
+        let escalation_events: Vec<_> =
+            events.iter().filter(|event| matches!(event.area(), Area::Escalation(_))).cloned().collect();
+        let (version, actor) = (before.version().plus(events.len() as u64)?, caller.user());
         Some(Box::new(move || {
+            if !escalation_events.is_empty() {
+                self.engine.spawn(Arc::clone(&self).send_escalation_notices(
+                    escalation_events,
+                    version,
+                    actor,
+                ));
+            }
             for notice in notices {
                 let accounts = Arc::clone(&self);
                 self.engine.spawn(async move { accounts.send_notice(notice).await });

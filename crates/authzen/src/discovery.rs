@@ -25,6 +25,8 @@ pub(crate) fn configuration(
         search_subject_endpoint: url("/access/v1/search/subject"),
         search_resource_endpoint: url("/access/v1/search/resource"),
         search_action_endpoint: url("/access/v1/search/action"),
+        access_request_endpoint: url(crate::REQUESTS),
+        capabilities: vec!["urn:openid:authzen:capability:access-request"],
         policy_decision_point: base,
     })
 }

@@ -153,6 +153,11 @@ pub struct Decision {
 #[serde(untagged)]
 #[schema(as = AuthzenReason)]
 pub enum Reason {
+    /// The subject can ask for the access.
+    Requestable {
+        /// What the request has to repeat.
+        access_request: RequestHint,
+    },
     /// The evaluation was decided.
     Evaluated(DecisionContext),
     /// The evaluation failed.
@@ -339,6 +344,10 @@ pub struct Configuration {
     pub(crate) search_resource_endpoint: String,
     /// The URL for a search for actions.
     pub(crate) search_action_endpoint: String,
+    /// Where denied access can be requested.
+    pub(crate) access_request_endpoint: String,
+    /// The profiles that are offered.
+    pub(crate) capabilities: Vec<&'static str>,
 }
 
 /// Reads a list of JSON objects, whose members are parsed later, one by one. Null is an error.
@@ -350,6 +359,17 @@ fn json_objects<'de, D: Deserializer<'de>>(
         _ => Err(D::Error::invalid_type(Unexpected::Other("something else"), &"objects")),
     });
     items.collect::<Result<_, _>>().map(Some)
+}
+
+/// Says that denied access can be requested.
+#[derive(Debug, Clone, PartialEq, Serialize, ToSchema)]
+#[schema(as = AuthzenRequestHint)]
+pub struct RequestHint {
+    /// Until when.
+    #[schema(value_type = String, format = DateTime)]
+    pub(crate) expires_at: Timestamp,
+    /// What binds the request to this denial.
+    pub(crate) binding_token: String,
 }
 
 impl From<Problem> for EvaluationError {

@@ -1,6 +1,7 @@
 //! Evaluates one or several requests with the rules of `/check`. Where `/check` would return an error, the decision is
 //! `false`, for a single request and in a batch.
 
+use crate::access_requests::Access;
 use crate::{
     dto::{
         Decision, DecisionContext, Entity, EvaluationRequest, Evaluations, EvaluationsRequest, Item, Options,
@@ -8,6 +9,7 @@ use crate::{
     },
     names,
 };
+use charter_events::UserId;
 use charter_http_core::{
     body::from_json_value, problem::Problem, request_context::AuthenticatedRequest, views,
 };
@@ -23,12 +25,16 @@ const EXPLAIN: &str = "explain";
 pub(crate) fn evaluate(request: &AuthenticatedRequest, question: &EvaluationRequest) -> Decision {
     let explain = wants_explanation(question.context.as_ref());
     match evaluate_question(request, question) {
-        Ok(policy_decision) => {
+        Ok((asked, policy_decision)) => {
             let decision = policy_decision.allowed();
-            Decision {
-                decision,
-                context: explain.then(|| Reason::Evaluated(decision_context(request, &policy_decision))),
-            }
+            let context = match (explain, decision) {
+                (true, _) => Some(Reason::Evaluated(decision_context(request, &policy_decision))),
+                (false, true) => None,
+                (false, false) => {
+                    asked.hint(request).map(|access_request| Reason::Requestable { access_request })
+                }
+            };
+            Decision { decision, context }
         }
         Err(problem) => Decision::failed(problem, explain),
     }
@@ -49,7 +55,7 @@ pub(crate) fn wants_explanation(context: Option<&Map<String, Value>>) -> bool {
 fn evaluate_question(
     request: &AuthenticatedRequest,
     question: &EvaluationRequest,
-) -> Result<PolicyDecision, Problem> {
+) -> Result<(Access, PolicyDecision), Problem> {
     let EvaluationRequest { subject, action, resource, .. } = question;
     if !names::is_user(&request.app.config, &subject.kind) {
         return Err(Problem::no_such("subject type", &subject.kind).with_field("subject"));
@@ -61,7 +67,9 @@ fn evaluate_question(
     let object = found.ok_or_else(|| Problem::no_such("object", &name()).with_field("resource"))?;
     views::evaluate_on_object(request, Some(&subject.id), &key, object, "resource")
         .map_err(|problem| problem.naming("resource", "object", &name()))
-        .map(|(_, policy_decision)| policy_decision)
+        .map(|(subject, policy_decision)| {
+            (Access { user: subject.user.unwrap_or(UserId::UNKNOWN), key, object }, policy_decision)
+        })
 }
 
 fn unknown_action() -> Problem {

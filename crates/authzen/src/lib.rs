@@ -7,12 +7,14 @@
 //! `false` or an empty list and never in an error, because a gateway checks resources that are created and deleted all
 //! the time.
 
+mod access_requests;
 mod body;
 mod discovery;
 pub mod dto;
 mod evaluate;
 mod fail_closed;
 mod names;
+pub mod request_dto;
 pub mod routes;
 mod search;
 
@@ -22,6 +24,7 @@ pub use fail_closed::{deny_all, is_evaluation_route};
 const EVALUATION: &str = "/access/v1/evaluation";
 /// The path for several evaluations.
 const EVALUATIONS: &str = "/access/v1/evaluations";
+const REQUESTS: &str = "/access/v1/requests";
 /// The path that all AuthZEN routes except discovery begin with.
 const ROOT: &str = "/access/v1/";
 

@@ -1,6 +1,10 @@
 //! The routes of the AuthZEN Authorization API 1.0.
 
 use crate::{
+    access_requests,
+    request_dto::{Submission, TaskResponse},
+};
+use crate::{
     body::AuthzenBody,
     discovery, dto,
     evaluate::{evaluate, evaluate_all},
@@ -8,6 +12,7 @@ use crate::{
 };
 use axum::http::Uri;
 use charter_http_core::{
+    body::Body,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
 };
@@ -76,4 +81,46 @@ pub async fn search_action(
 pub async fn configuration(request: PublicRequest, uri: Uri) -> ApiResult<dto::Configuration> {
     let document = discovery::configuration(&request.app.config, uri.authority(), &request.headers)?;
     Ok(ApiResponse::ok(request.policy.version(), document))
+}
+
+/// Requests access that an evaluation has denied with `context.access_request`.
+///
+/// It becomes an escalation of the caller, who must be the subject.
+#[utoipa::path(post, path = "/access/v1/requests", operation_id = "authzen_request_access",
+    tag = "authzen",
+    request_body = Submission,
+    responses((status = 201, description = "The request", body = TaskResponse),
+        (status = 410, description = "The denial has expired")))]
+pub async fn request_access(
+    request: AuthenticatedRequest,
+    uri: Uri,
+    body: Body<Submission>,
+) -> ApiResult<TaskResponse> {
+    let urls = discovery::configuration(&request.app.config, uri.authority(), &request.headers);
+    let (command, endpoint) =
+        (access_requests::command(&request, body.value)?, urls?.access_request_endpoint);
+    let receipt = request.submit(command, body.hash).await?;
+    let response = access_requests::task(
+        &request.after_version(receipt.last).await?,
+        receipt.created.map(Into::into),
+        &endpoint,
+    )?;
+    Ok(ApiResponse::created(receipt.last, response.task.status_endpoint.clone(), response))
+}
+
+/// Returns the state of an access request.
+#[utoipa::path(get, path = "/access/v1/requests/{id}", operation_id = "authzen_access_request",
+    tag = "authzen",
+    params(("id" = String, Path, description = "Its id")),
+    responses((status = 200, description = "The request", body = TaskResponse)))]
+pub async fn access_request(request: AuthenticatedRequest, uri: Uri) -> ApiResult<TaskResponse> {
+    let urls = discovery::configuration(&request.app.config, uri.authority(), &request.headers)?;
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        access_requests::task(
+            &request,
+            request.path_param("id").parse().ok(),
+            &urls.access_request_endpoint,
+        )?,
+    ))
 }

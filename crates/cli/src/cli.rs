@@ -79,6 +79,12 @@ pub(crate) enum Verb {
     /// Enroll, list and revoke the agents of nodes
     #[command(subcommand, display_order = MANAGE)]
     Agent(cmd::agent::Verb),
+    /// Take a role for a time; approve, end and review escalations
+    #[command(display_order = MANAGE)]
+    Escalate(cmd::escalate::Args),
+    /// Say who may escalate to which role
+    #[command(subcommand, display_order = MANAGE)]
+    Eligibility(cmd::eligibility::Verb),
     /// Import many users, groups or grants from a file
     #[command(subcommand, display_order = MANAGE)]
     Import(cmd::import::Verb),
@@ -204,6 +210,8 @@ impl Verb {
                 | Self::Folder(_)
                 | Self::Catalog(_)
                 | Self::Module(_)
+                | Self::Escalate(_)
+                | Self::Eligibility(_)
                 | Self::Agent(_)
                 | Self::Token(_)
                 | Self::Session(_)
@@ -259,6 +267,8 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Permission(verb) => cmd::permission::run(app, verb).await,
         Verb::Catalog(verb) => cmd::catalog::run(app, verb).await,
         Verb::Module(verb) => cmd::module::run(app, verb).await,
+        Verb::Escalate(args) => cmd::escalate::run(app, args).await,
+        Verb::Eligibility(verb) => cmd::eligibility::run(app, verb).await,
         Verb::Agent(verb) => cmd::agent::run(app, verb).await,
         Verb::Token(verb) => cmd::token::run(app, verb).await,
         Verb::Session(verb) => cmd::session::run(app, verb).await,

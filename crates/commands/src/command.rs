@@ -6,6 +6,7 @@ use crate::{
     catalog::*,
     context::{CommandEvents, Context},
     credentials::*,
+    escalations::*,
     grants::*,
     groups::*,
     history::*,
@@ -77,6 +78,12 @@ commands! {
     "agent.record_superseded_use" RecordSupersededUse;
     "agent.queue_job" QueueJob;
     "agent.end_queued_jobs" EndQueuedJobs;
+    "escalation.give_eligibility" GiveEligibility;
+    "escalation.withdraw_eligibility" WithdrawEligibility;
+    "escalation.request" RequestEscalation;
+    "escalation.act" ActOnEscalation;
+    "escalation.expire" ExpireEscalations;
+    "escalation.record_notified" RecordNotified;
     "role.create" CreateRole;
     "role.change" ChangeRole;
     "role.delete" DeleteRole;

@@ -2,6 +2,7 @@
 
 use crate::{
     Command, CommandEvents, Context, Guard,
+    escalations::end_dependent_escalations,
     issuer_limit::end_exceeding_credentials,
     last_administrator::require_lasting_administrator,
     refusal::{Code, Refusal},
@@ -19,6 +20,7 @@ use charter_policy::Policy;
 pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
     require_active_caller(policy, ctx)?;
     let mut decided = command.decide(policy, ctx)?;
+    end_dependent_escalations(policy, &mut decided.events, ctx)?;
     decided.ended_credentials = end_exceeding_credentials(policy, &mut decided.events, ctx)?;
     require_within_limits(&decided.events, ctx)?;
     require_lasting_administrator(policy, &decided.events, ctx)?;

@@ -5,8 +5,10 @@ use crate::{
     Context,
     refusal::{Code, Refusal},
 };
-use charter_events::{Effect, Pattern, PermissionKey, Reach, Scope, Subject, UserId};
-use charter_policy::{ContentView, GrantView, MissingPermissions, Policy, RequiredDuration};
+use charter_events::{Effect, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, UserId};
+use charter_policy::{
+    ContentView, GrantView, MissingPermissions, Policy, RequiredDuration, potential_grants,
+};
 
 /// Requires the caller to hold the content over a reach and for a duration.
 pub(crate) fn require_held(
@@ -40,7 +42,9 @@ pub(crate) fn require_group_content_held(
     group: charter_events::GroupId,
     allows: RequiredDuration,
 ) -> Result<(), Refusal> {
-    for grant in policy.grants_of(Subject::Group(group)).filter(|grant| !grant.has_ended(ctx.now)) {
+    for grant in
+        grants_and_eligibilities(policy, Subject::Group(group)).filter(|grant| !grant.has_ended(ctx.now))
+    {
         let duration = match grant.effect {
             Effect::Allow => allows,
             Effect::Deny => RequiredDuration::Until(None),
@@ -60,7 +64,7 @@ pub(crate) fn require_holds_all_of_user(
     user: UserId,
     duration: RequiredDuration,
 ) -> Result<(), Refusal> {
-    for grant in effective_grants(policy, user) {
+    for grant in reachable_grants(policy, user) {
         if grant.effect == Effect::Allow && !grant.has_ended(ctx.now) {
             require_content_held(policy, ctx, &grant, duration).map_err(|refusal| {
                 refusal.describe_not_held("this user has permissions that you don't have yourself")
@@ -89,6 +93,30 @@ pub(crate) fn require_administrator(
 pub(crate) fn effective_grants(policy: &Policy, user: UserId) -> impl Iterator<Item = GrantView<'_>> {
     let own = policy.grants_of(Subject::User(user));
     own.chain(policy.groups_of(user).flat_map(|group| policy.grants_of(Subject::Group(group))))
+}
+
+/// Returns the grants of a subject, and those that it can get or approve by escalation.
+pub(crate) fn grants_and_eligibilities(
+    policy: &Policy,
+    subject: Subject,
+) -> impl Iterator<Item = GrantView<'_>> {
+    policy.grants_of(subject).chain(policy.potential_grants_of(subject))
+}
+
+/// Returns all that a credential of a user leads to.
+pub(crate) fn reachable_grants(policy: &Policy, user: UserId) -> impl Iterator<Item = GrantView<'_>> {
+    effective_grants(policy, user)
+        .chain(policy.subjects_of(user).flat_map(|subject| policy.potential_grants_of(subject)))
+}
+
+/// Returns the grants of a role, and those that its eligibilities are as good as.
+pub(crate) fn uses_of_role(policy: &Policy, role: RoleId) -> impl Iterator<Item = GrantView<'_>> {
+    policy.grants_of_role(role).chain(policy.eligibilities_naming(role.as_uuid()).flat_map(potential_grants))
+}
+
+/// Returns the grants on a scope, and those that its eligibilities are as good as.
+pub(crate) fn uses_of_scope(policy: &Policy, scope: Scope) -> impl Iterator<Item = GrantView<'_>> {
+    policy.grants_at(scope).chain(policy.eligibilities_at(scope).flat_map(potential_grants))
 }
 
 /// Returns what a grant allows or denies, as patterns.

@@ -143,6 +143,10 @@ guards! {
     LastAdministrator,
     /// Setup stays closed after the first administrator was created.
     SetupOnce,
+    /// An eligibility takes its role and the permission to configure it, both without an end.
+    HoldToMakeEligible,
+    /// Only people who are independent of the requester, and of each other, decide on an escalation.
+    SeparationOfDuties,
 }
 
 /// A set of disabled guards.

@@ -11,7 +11,7 @@ mod gains;
 
 use crate::{
     Context, Guard,
-    delegation::{content, effective_grants},
+    delegation::{content, reachable_grants},
     last_administrator::apply_events,
     refusal::{Code, Refusal},
 };
@@ -144,7 +144,7 @@ pub fn link_exceeds_issuer(policy: &Policy, user: UserId, show_link: bool, now: 
     }
     let Some(issuer) = policy.links_made_by(user) else { return false };
     let issuer = Caller::of(issuer);
-    effective_grants(policy, user).filter(|grant| grant.effect == Effect::Allow && !grant.has_ended(now)).any(
+    reachable_grants(policy, user).filter(|grant| grant.effect == Effect::Allow && !grant.has_ended(now)).any(
         |grant| {
             let (items, duration) = (content(policy, &grant), RequiredDuration::Until(grant.expires_at));
             policy.require_held(&issuer, &items, grant.scope, grant.reach, duration, now).is_err()

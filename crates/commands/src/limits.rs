@@ -39,6 +39,8 @@ pub struct Limits {
     pub expired_grants: usize,
     /// Events after which one command of an uninstallation deletes no further object.
     pub uninstall_step_events: usize,
+    /// The longest escalation, whatever its eligibility says.
+    pub escalation_seconds: u32,
 }
 
 impl Default for Limits {
@@ -61,6 +63,7 @@ impl Default for Limits {
             deletion_grace_micros_min: 24 * 60 * 60 * 1_000_000,
             expired_grants: 10_000,
             uninstall_step_events: 2_000,
+            escalation_seconds: 86_400,
         }
     }
 }

@@ -72,6 +72,10 @@ codes! {
     /// Only the module that owns the resource, or an administrator, may do this. No caller changes the namespace
     /// `core`.
     ForeignNamespace "foreign_namespace" Forbidden;
+    /// The caller has no eligibility for the role on this scope.
+    NotEligible "not_eligible" Forbidden;
+    /// The caller is the requester, or is not independent of them or of another approver.
+    SeparationOfDuties "separation_of_duties" Forbidden;
 
     /// The resource does not exist, or the caller may not see it.
     NotFound "not_found" NotFound;
@@ -149,6 +153,10 @@ codes! {
     NotAFolder "not_a_folder" Invalid;
     /// The credential does not fit the account, such as a password for a service.
     InvalidCredential "invalid_credential" Invalid;
+    /// The rules of an eligibility are out of range, or contradict each other.
+    InvalidRules "invalid_rules" Invalid;
+    /// The reason, ticket or scope is not what the eligibility asks for.
+    UnmetCondition "unmet_condition" Invalid;
 }
 
 /// The reason why a command was refused. Nothing was appended.

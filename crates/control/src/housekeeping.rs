@@ -6,7 +6,7 @@ use crate::{
     backup,
     control::{ControlPlane, Shared},
 };
-use charter_commands::{Command, EraseUser, ExpireGrants, UpsertCoreCatalog};
+use charter_commands::{Command, EraseUser, ExpireEscalations, ExpireGrants, UpsertCoreCatalog};
 use charter_engine::{CommandError, Request};
 use charter_events::{Timestamp, UserId};
 use charter_policy::UserStatus;
@@ -48,6 +48,10 @@ impl ControlPlane {
         }
         if is_leader(inner).await {
             self.expire_grants().await;
+            if self.policy().unfinished_escalations().any(|it| it.ends_at <= self.now()) {
+                // A failure is logged, and the next round tries again.
+                drop(self.submit_as_system(ExpireEscalations {}.into(), Vec::new()).await);
+            }
             if delete_old_rows {
                 self.erase_users().await;
                 self.delete_old_rows().await;

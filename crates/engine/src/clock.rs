@@ -70,8 +70,8 @@ impl StoreClock {
         }
     }
 
-    /// Records that the store returned `store_time` between `sent` and `received`. It is taken to be the time in the
-    /// middle of the two. `host` is the time of the host's clock.
+    /// Records that the store returned `store_time` between `sent` and `received`. It is taken to be the time of
+    /// `sent`, so this clock is never behind, and no grant counts past its end. `host` is the host's time.
     pub(crate) fn record_measurement(
         &self,
         sent: BootInstant,
@@ -84,8 +84,8 @@ impl StoreClock {
         if previous != UNMEASURED && round_trip > ROUND_TRIP_MAX {
             return;
         }
-        let middle = micros(sent.since(self.created_at) + round_trip / 2);
-        let origin = store_time.as_micros().saturating_sub(middle).max(UNMEASURED + 1);
+        let origin =
+            store_time.as_micros().saturating_sub(micros(sent.since(self.created_at))).max(UNMEASURED + 1);
         let jumped = previous != UNMEASURED && origin.saturating_sub(previous) > JUMP_MICROS_MAX;
         let ahead_of_host = store_time.as_micros().saturating_sub(host.as_micros()) > JUMP_MICROS_MAX;
         let suspect = jumped && ahead_of_host;
@@ -174,17 +174,17 @@ mod tests {
     }
 
     #[test]
-    fn measurement_is_assigned_to_middle_of_round_trip() {
+    fn measurement_is_assigned_to_start_of_round_trip() {
         let clock = StoreClock::new();
         assert_eq!(clock.now(), None);
         let noon = charter_testkit::at(NOON);
         let sent = clock.created_at.later(Duration::from_millis(100));
         clock.record_measurement(sent, sent.later(Duration::from_millis(40)), noon, noon);
-        assert_eq!(origin(&clock), noon.as_micros() - 120_000);
+        assert_eq!(origin(&clock), noon.as_micros() - 100_000);
         // A slow answer is ignored …
         let later = charter_testkit::at("2026-03-01T12:01:00Z");
         clock.record_measurement(sent, sent.later(Duration::from_secs(1)), later, later);
-        assert_eq!(origin(&clock), noon.as_micros() - 120_000);
+        assert_eq!(origin(&clock), noon.as_micros() - 100_000);
         // … unless there is no measurement yet.
         let other = StoreClock::new();
         other.record_measurement(

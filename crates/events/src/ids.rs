@@ -82,4 +82,8 @@ ids! {
     AgentId,
     /// A job of an agent.
     JobId,
+    /// An eligibility.
+    EligibilityId,
+    /// An escalation.
+    EscalationId,
 }

@@ -6,8 +6,8 @@
 //! is read.
 
 use crate::areas::{
-    agent::*, catalog::*, credential::*, grant::*, group::*, installation::*, module::*, object::*,
-    operations::*, role::*, user::*,
+    agent::*, catalog::*, credential::*, escalation::*, grant::*, group::*, installation::*, module::*,
+    object::*, operations::*, role::*, user::*,
 };
 
 /// The maximum size of a payload, in bytes.
@@ -249,6 +249,22 @@ areas! {
         BootstrapRevoked = "agent.bootstrap_revoked" v 1 AgentBootstrapRevoked;
         CredentialRevoked = "agent.credential_revoked" v 1 AgentCredentialRevoked;
         Removed = "agent.removed" v 1 AgentRemoved;
+    }
+    Escalation(EscalationEvent) {
+        EligibilityGiven = "escalation.eligibility_given" v 1 EligibilityGiven;
+        Requested = "escalation.requested" v 1 EscalationRequested;
+        Clamped = "escalation.clamped" v 1 EscalationClamped;
+        Denied = "escalation.denied" v 1 EscalationDenied;
+        Approved = "escalation.approved" v 1 EscalationApproved;
+        Activated = "escalation.activated" v 1 EscalationActivated;
+        AlarmRaised = "escalation.alarm_raised" v 1 EscalationAlarmRaised;
+        Extended = "escalation.extended" v 1 EscalationExtended;
+        Revoked = "escalation.revoked" v 1 EscalationRevoked;
+        Cancelled = "escalation.cancelled" v 1 EscalationCancelled;
+        Expired = "escalation.expired" v 1 EscalationExpired;
+        Reviewed = "escalation.reviewed" v 1 EscalationReviewed;
+        EligibilityWithdrawn = "escalation.eligibility_withdrawn" v 1 EligibilityWithdrawn;
+        Notified = "escalation.notified" v 1 EscalationNotified;
     }
 }
 

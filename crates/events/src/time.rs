@@ -39,6 +39,11 @@ impl Timestamp {
             Self(sum)
         }
     }
+
+    /// Returns the time some seconds later.
+    pub const fn plus_seconds(self, seconds: u32) -> Self {
+        self.saturating_add_micros(seconds as i64 * 1_000_000)
+    }
 }
 
 impl std::fmt::Display for Timestamp {
@@ -82,6 +87,15 @@ impl<'de> Deserialize<'de> for Timestamp {
             Self::from_micros(micros).ok_or_else(|| de::Error::custom("a time outside the years 1 to 9999"))
         }
     }
+}
+
+/// Writes a duration as people type it, such as `1h30m`.
+pub fn duration_text(seconds: u32) -> String {
+    let parts = [(seconds / 3_600, 'h'), (seconds / 60 % 60, 'm'), (seconds % 60, 's')].into_iter();
+    parts
+        .filter(|(count, unit)| *count > 0 || (seconds == 0 && *unit == 's'))
+        .map(|(count, unit)| format!("{count}{unit}"))
+        .collect()
 }
 
 crate::text::string_schema!(Timestamp, "date-time", r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,6})?Z$");

@@ -41,6 +41,7 @@ struct ProblemData {
     code: &'static str,
     detail: Option<String>,
     field: Option<String>,
+    kind: Option<String>,
     missing: Vec<String>,
     more: bool,
     objects: Vec<String>,
@@ -60,6 +61,7 @@ impl Problem {
             code,
             detail: Some(detail.into()),
             field: None,
+            kind: None,
             missing: Vec::new(),
             more: false,
             objects: Vec::new(),
@@ -71,6 +73,13 @@ impl Problem {
     /// Names the member, parameter or header that is wrong.
     pub fn with_field(mut self, field: &str) -> Self {
         self.0.field = (!field.is_empty()).then(|| field.to_owned());
+        self
+    }
+
+    /// Sets the URI that another standard has for this problem.
+    #[must_use]
+    pub fn with_type(mut self, uri: String) -> Self {
+        self.0.kind = Some(uri);
         self
     }
 
@@ -512,7 +521,7 @@ impl IntoResponse for Problem {
         let problem = self.clone();
         let data = *self.0;
         let body = ProblemBody {
-            kind: "about:blank".to_owned(),
+            kind: data.kind.unwrap_or_else(|| "about:blank".to_owned()),
             title: data.status.canonical_reason().unwrap_or("Error").to_owned(),
             status: data.status.as_u16(),
             code: data.code.to_owned(),

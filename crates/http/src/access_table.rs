@@ -179,6 +179,21 @@ access_table! {
     write  POST   "/api/v1/agents/{id}/revoke", Key("core.agent.revoke"), [], agents::revoke;
     write  DELETE "/api/v1/agents/{id}", Key("core.agent.revoke"), [], agents::remove;
 
+    read   GET    "/api/v1/eligibilities", SignedIn, ["limit", "cursor"], eligibilities::list;
+    write  POST   "/api/v1/eligibilities", Key("core.escalation.configure"), [], eligibilities::give;
+    write  DELETE "/api/v1/eligibilities/{id}", Key("core.escalation.configure"), [], eligibilities::withdraw;
+    read   GET    "/api/v1/user/me/eligibilities", SignedIn, ["limit", "cursor"], eligibilities::own;
+    // An eligibility, not a permission, lets a user request and approve.
+    read   GET    "/api/v1/escalations", SignedIn, ["limit", "cursor", "state", "user"], escalations::list;
+    write  POST   "/api/v1/escalations", SignedIn, [], escalations::create;
+    read   POST   "/api/v1/escalation-dry-run", SignedIn, [], escalations::dry_run;
+    read   GET    "/api/v1/escalations/{id}", SignedIn, [], escalations::get;
+    write  POST   "/api/v1/escalations/{id}/approve", SignedIn, [], escalations::approve;
+    write  POST   "/api/v1/escalations/{id}/deny", SignedIn, [], escalations::deny;
+    write  POST   "/api/v1/escalations/{id}/activate", SignedIn, [], escalations::activate;
+    write  POST   "/api/v1/escalations/{id}/revoke", SignedIn, [], escalations::revoke;
+    write  POST   "/api/v1/escalations/{id}/review", SignedIn, [], escalations::review;
+
     read   GET    "/api/v1/roles", Key("core.role.read"),
            ["limit", "cursor", "q", "sort", "scope", "as_of"], roles::list;
     write  POST   "/api/v1/roles", Key("core.role.create"), [], roles::create;
@@ -228,6 +243,8 @@ access_table! {
     read   POST   "/access/v1/search/subject", Key("core.decision.read"), [], authzen::search_subject;
     read   POST   "/access/v1/search/resource", Key("core.decision.read"), [], authzen::search_resource;
     read   POST   "/access/v1/search/action", Key("core.decision.read"), [], authzen::search_action;
+    write  POST   "/access/v1/requests", SignedIn, [], authzen::request_access;
+    read   GET    "/access/v1/requests/{id}", SignedIn, [], authzen::access_request;
 
     read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview;
     read   GET    "/api/v1/history/diff", Key("core.audit.read"),

@@ -1,4 +1,4 @@
-//! Accepts the TLS connections of agents, limits those of strangers, and cuts those whose certificate has ended.
+//! Accepts the TLS connections of agents, limits anonymous ones, and cuts those whose certificate has ended.
 
 use crate::{
     certificates::identify,
@@ -29,11 +29,11 @@ use tokio::{
 };
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
 
-/// A stranger has shown no valid certificate yet. This is its time for the handshake and an enrollment.
-const STRANGER_TIMEOUT: Duration = Duration::from_secs(10);
-const STRANGERS_PER_ADDRESS_MAX: usize = 256;
-const STRANGERS_MAX: usize = 1_024;
-const STRANGER_MESSAGE_BYTES_MAX: usize = 1_024;
+/// An anonymous client has shown no valid certificate yet. This is its time for the handshake and an enrollment.
+const ANONYMOUS_TIMEOUT: Duration = Duration::from_secs(10);
+const ANONYMOUS_PER_ADDRESS_MAX: usize = 256;
+const ANONYMOUS_MAX: usize = 1_024;
+const ANONYMOUS_MESSAGE_BYTES_MAX: usize = 1_024;
 const CONNECTIONS_PER_AGENT_MAX: usize = 4;
 const STREAMS_MAX: u32 = 8;
 const CHECK_EVERY: Duration = Duration::from_millis(200);
@@ -71,22 +71,22 @@ impl<K: Eq + Hash> Connections<K> {
 
 /// Dropping the future closes all connections.
 pub(crate) async fn run(shared: Arc<Shared>, listener: TcpListener, tls: TlsAcceptor) -> Infallible {
-    let (mut greetings, mut strangers) =
-        (JoinSet::new(), Connections::new(STRANGERS_PER_ADDRESS_MAX, STRANGERS_MAX));
+    let (mut admissions, mut anonymous) =
+        (JoinSet::new(), Connections::new(ANONYMOUS_PER_ADDRESS_MAX, ANONYMOUS_MAX));
     let (mut served, mut agents) = (JoinSet::new(), Connections::new(CONNECTIONS_PER_AGENT_MAX, usize::MAX));
     loop {
         tokio::select! {
             accepted = listener.accept() => match accepted {
                 Ok((stream, address)) => {
-                    let greeting = timeout(STRANGER_TIMEOUT, greet(Arc::clone(&shared), tls.clone(), stream));
-                    strangers.add(client_network(address.ip()), greetings.spawn(greeting));
+                    let admission = timeout(ANONYMOUS_TIMEOUT, admit(Arc::clone(&shared), tls.clone(), stream));
+                    anonymous.add(client_network(address.ip()), admissions.spawn(admission));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "the connection of an agent can't be accepted");
                     sleep(ACCEPT_RETRY).await;
                 }
             },
-            Some(greeted) = greetings.join_next() => match greeted {
+            Some(admitted) = admissions.join_next() => match admitted {
                 Ok(Ok(Ok(Some((agent, stream, service))))) => {
                     agents.add(agent, served.spawn(serve_agent(stream, service)));
                 }
@@ -98,8 +98,8 @@ pub(crate) async fn run(shared: Arc<Shared>, listener: TcpListener, tls: TlsAcce
     }
 }
 
-/// Returns the connection of an agent. That of a stranger is served here.
-async fn greet(
+/// Returns the connection of an agent. An anonymous one is served here.
+async fn admit(
     shared: Arc<Shared>,
     tls: TlsAcceptor,
     stream: TcpStream,
@@ -110,7 +110,7 @@ async fn greet(
     let service = Service { identity: identify(&shared, fingerprint).await, shared };
     match service.valid_agent() {
         Some(agent) => Ok(Some((agent, stream, service))),
-        None => serve(stream, Arc::new(service), STRANGER_MESSAGE_BYTES_MAX).await.map(|()| None),
+        None => serve(stream, Arc::new(service), ANONYMOUS_MESSAGE_BYTES_MAX).await.map(|()| None),
     }
 }
 

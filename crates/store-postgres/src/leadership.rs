@@ -25,6 +25,7 @@ pub(crate) const fn task_key(task: Task) -> i32 {
         Task::Publish => 1,
         Task::Housekeeping => 2,
         Task::Tables => 3,
+        Task::Webhook => 4,
     }
 }
 

@@ -67,6 +67,8 @@ pub enum Task {
     Housekeeping,
     /// Keeps the projection tables of the database up to date.
     Tables,
+    /// Sending events to the webhook.
+    Webhook,
 }
 
 /// The leadership of a task. Dropping it releases the leadership.

@@ -28,6 +28,7 @@ const CRATES: &[&str] = &[
     "plugin",
     "projector",
     "scim",
+    "webhook",
 ];
 
 /// The segments of a path, from the root of its crate.

@@ -7,7 +7,7 @@ use crate::{
     index::{GrantIx, RoleOrKeys, UserIx, UserOrGroup},
     state::grants::{End, Grant},
 };
-use charter_events::{Timestamp, UserId, UserKind};
+use charter_events::{Pattern, Scope, Timestamp, UserId, UserKind};
 use std::collections::BTreeSet;
 
 impl Policy {
@@ -19,7 +19,13 @@ impl Policy {
 
     /// Whether a user has, or will have, an administrator's grant, directly or through a group, whatever the status of
     /// their account.
+    /// A user who is eligible for such a grant counts too.
     pub fn is_or_will_be_administrator(&self, user: UserId, now: Timestamp) -> bool {
+        let has_everything =
+            |role| self.role(role).is_some_and(|role| role.permissions.contains(&Pattern::all()));
+        if self.eligibilities_of(user).any(|it| it.scope == Scope::Global && has_everything(it.role)) {
+            return true;
+        }
         self.known_principal(user).is_some_and(|principal| {
             self.has_grant_of_everything(principal, |grant| grant.expires_at.is_after(now))
         })

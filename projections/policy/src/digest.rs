@@ -152,6 +152,16 @@ impl Policy {
             digest.debug(&(&module.connection, &module.uninstall));
         }
         self.agents().for_each(|agent| digest.agent(agent));
+        self.eligibilities().for_each(|eligibility| digest.debug(eligibility));
+        for it in self.escalations() {
+            digest.id(it.id.as_uuid());
+            digest.debug(&(
+                it.recorded.as_str(),
+                it.ends_at.as_micros(),
+                it.approvals.len(),
+                it.needs_review(),
+            ));
+        }
         digest.0.finalize().into()
     }
 

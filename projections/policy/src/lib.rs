@@ -40,11 +40,13 @@ pub use credential_makers::CredentialMadeByOther;
 pub use diff::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffRow, DiffScope};
 pub use error::{FoldError, SnapshotError};
 pub use policy::Policy;
+pub use queries::escalations::{escalation_grant, potential_grants};
 pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,
     MissingPermissions, Page, Position, RequiredDuration, SubjectKind, Verdict, WhoCan,
 };
 pub use state::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
+pub use state::escalations::{Escalation, EscalationNote, EscalationState};
 pub use state::modules::{InstalledModule, ModuleConnection, UninstallStage};
 pub use views::{
     ContentView, GrantView, GroupView, ObjectTypeView, ObjectView, PermissionView, RoleView, TokenView,

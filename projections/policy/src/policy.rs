@@ -6,6 +6,7 @@ use crate::{
         agents::Agent,
         catalog::Catalog,
         credentials::Credentials,
+        escalations::Escalations,
         grants::Grants,
         modules::InstalledModule,
         objects::Objects,
@@ -36,6 +37,7 @@ pub struct Policy {
     pub(crate) administrators: Entries,
     pub(crate) credentials: Credentials,
     pub(crate) modules: imbl::OrdMap<Namespace, InstalledModule>,
+    pub(crate) escalations: Escalations,
     pub(crate) agents: imbl::OrdMap<AgentId, Arc<Agent>>,
     /// Events that an operator let a projection skip.
     pub(crate) skipped: Arc<BTreeSet<(Slug, Offset)>>,

@@ -78,6 +78,7 @@ impl Projection for AccessIndex {
             | Area::User(_)
             | Area::Credential(_)
             | Area::Module(_)
+            | Area::Escalation(_)
             | Area::Agent(_)
             | Area::Operations(_) => Ok(()),
         }

@@ -90,6 +90,7 @@ impl Projection for GrantSets {
             | Area::User(_)
             | Area::Credential(_)
             | Area::Module(_)
+            | Area::Escalation(_)
             | Area::Agent(_)
             | Area::Operations(_) => Ok(()),
         }

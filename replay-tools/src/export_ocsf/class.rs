@@ -8,9 +8,9 @@ use super::{
     entities::{entity, group, new_user, object, privileges, privileges_of, resource, role, user},
 };
 use charter_events::{
-    Actor, AgentEvent, Area, CatalogEvent, CredentialEvent, Effect, Event, GrantEvent, GrantId, GrantIssued,
-    GroupEvent, InstallationEvent, LogId, ModuleEvent, ObjectEvent, OperationsEvent, PermissionKey,
-    RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
+    Actor, AgentEvent, Area, CatalogEvent, CredentialEvent, Effect, EscalationEvent, Event, GrantEvent,
+    GrantId, GrantIssued, GroupEvent, InstallationEvent, LogId, ModuleEvent, ObjectEvent, OperationsEvent,
+    PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
 };
 use charter_policy::Policy;
 use serde_json::{Value, json};
@@ -105,6 +105,7 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Object(ObjectEvent::InheritanceChanged(e)) => managed(UPDATE, object(before, e.object)),
         Area::Object(ObjectEvent::Deleted(e)) => managed(DELETE, object(before, e.object)),
         Area::Module(event) => modules(before, event),
+        Area::Escalation(event) => escalations(log_id, event),
         Area::Agent(event) => agents(before, log_id, event),
         Area::User(event) => accounts(before, event),
         Area::Credential(event) => credentials(before, actor, event),
@@ -285,4 +286,25 @@ fn agents(before: &Policy, log_id: LogId, event: AgentEvent<'_>) -> ClassifiedEv
         AgentEvent::Removed(e) => (DELETE, e.agent),
     };
     managed(activity, entity("agent", id, before.agent(id).map(|agent| agent.name.as_str())))
+}
+
+/// The grant of an escalation has events of its own, which say who got which privileges.
+fn escalations(log_id: LogId, event: EscalationEvent<'_>) -> ClassifiedEvent {
+    let activity = match event {
+        EscalationEvent::EligibilityGiven(e) => {
+            return managed(CREATE, entity("eligibility", e.eligibility.id, None));
+        }
+        EscalationEvent::EligibilityWithdrawn(e) => {
+            return managed(DELETE, entity("eligibility", e.eligibility, None));
+        }
+        EscalationEvent::Requested(_) => CREATE,
+        EscalationEvent::AlarmRaised(_) => activity(OTHER, "Break-Glass"),
+        _ => UPDATE,
+    };
+    managed(
+        activity,
+        event
+            .escalation()
+            .map_or_else(|| entity("installation", log_id, None), |id| entity("escalation", id, None)),
+    )
 }

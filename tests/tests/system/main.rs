@@ -5,6 +5,7 @@ mod authzen;
 mod configuration;
 mod durability;
 mod erasure;
+mod escalation;
 mod faults_nats;
 mod faults_postgres;
 mod kill;

@@ -23,13 +23,13 @@ const MAIL_PASSWORD: &str = "mail-canary.8Lw3Vt6Y";
 
 /// A mail server. It refuses the first sign-in with an error that repeats the client's credentials, and then accepts
 /// every message.
-struct MailServer {
-    port: u16,
-    messages: Arc<Mutex<String>>,
+pub(crate) struct MailServer {
+    pub(crate) port: u16,
+    pub(crate) messages: Arc<Mutex<String>>,
 }
 
 impl MailServer {
-    async fn start() -> Self {
+    pub(crate) async fn start() -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (port, messages) = (listener.local_addr().unwrap().port(), Arc::new(Mutex::new(String::new())));
         let received = Arc::clone(&messages);

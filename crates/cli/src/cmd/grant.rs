@@ -260,7 +260,7 @@ async fn with_group_hint(client: &Client, subject: &str, failure: Failure) -> Fa
 }
 
 /// Returns a subject as the API names it: `user:NAME` or `group:NAME`. `me` is the caller.
-async fn subject_name(client: &Client, text: &str) -> Outcome<String> {
+pub(super) async fn subject_name(client: &Client, text: &str) -> Outcome<String> {
     match text {
         "me" => Ok(subject_ref(&user_name(client, text).await?)),
         other => Ok(subject_ref(other)),

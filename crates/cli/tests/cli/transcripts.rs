@@ -129,9 +129,9 @@ fn messages_leave_nothing_out() {
 }
 
 #[test]
-fn pages_on_modules_work_as_printed() {
+fn walkthroughs_work_as_printed() {
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
-    let printed = ["docs/minetest.md", "docs/agents.md", "docs/writing-modules.md"]
+    let printed = ["docs/minetest.md", "docs/agents.md", "docs/escalation.md", "docs/writing-modules.md"]
         .map(|page| {
             let terminal = Terminal::new();
             let folder = terminal.home.folder.path();

@@ -64,7 +64,12 @@ impl Decide for IssueToken {
                 self.require_outlasting_grants(policy, ctx, permissions.as_deref())
             })?;
         } else {
-            let duration = RequiredDuration::Until(self.expires_at);
+            // Within its time, the token of a service could give away for good all that the service has.
+            let is_escalated = ctx
+                .caller
+                .user()
+                .is_some_and(|caller| policy.escalations_behind(caller, ctx.now).next().is_some());
+            let duration = RequiredDuration::Until(self.expires_at.filter(|_| !is_escalated));
             ctx.guard(Guard::HoldToReset, || require_holds_all_of_user(policy, ctx, user.id, duration))?;
         }
         self.require_token_limit(policy, ctx)?;

@@ -10,7 +10,7 @@ use charter_policy::{ObjectView, Policy, RoleView};
 
 /// A role can be assigned only on the scopes that it allows. The role `owner` is assigned only when an object is
 /// created or transferred.
-pub(super) fn require_role_applicable(
+pub(crate) fn require_role_applicable(
     ctx: &Context<'_>,
     role: &RoleView<'_>,
     scope: Scope,

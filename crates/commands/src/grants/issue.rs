@@ -15,6 +15,7 @@ use crate::{
     CommandEvents, Context, Guard,
     command::Decide,
     delegation::{items, require_administrator, require_held},
+    escalations::require_few_derived,
     refusal::{Code, Refusal},
 };
 use charter_events::{
@@ -57,6 +58,9 @@ impl Decide for IssueGrant {
         })?;
         self.require_owner_not_denied(policy, ctx, object.as_ref())?;
         self.require_subject(policy)?;
+        if self.expires_at.is_some() {
+            require_few_derived(policy, ctx, self.scope)?;
+        }
         self.require_new_grant(policy, ctx, &content)?;
         let grant = GrantId::new(ctx.ids.next());
         let issued = GrantIssued {

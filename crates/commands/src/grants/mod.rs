@@ -5,6 +5,7 @@ mod expire;
 mod issue;
 mod revoke;
 
+pub(crate) use applicability::require_role_applicable;
 pub use expire::ExpireGrants;
 pub use issue::IssueGrant;
 pub use revoke::RevokeGrant;

@@ -141,6 +141,7 @@ pub(super) struct CommandEffects {
     pub(super) issued: BTreeSet<GrantId>,
     /// Whether the command may have widened a user's access.
     widens_access: bool,
+    revokes_escalation: bool,
 }
 
 impl CommandEffects {
@@ -148,6 +149,7 @@ impl CommandEffects {
         let mut effects = Self::default();
         for event in events {
             effects.widens_access |= may_widen_access(event);
+            effects.revokes_escalation |= matches!(event, Event::EscalationRevoked(_));
             match event {
                 Event::RoleCreated(created) => drop(effects.created.insert(created.role.as_uuid())),
                 Event::GroupCreated(created) => drop(effects.created.insert(created.group.as_uuid())),
@@ -205,6 +207,9 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Grant(GrantEvent::Issued(issued)) => {
             Undoability::Undo(Inverse::GrantIssued { grant: issued.grant })
         }
+        Area::Grant(GrantEvent::Revoked(_)) if effects.revokes_escalation => {
+            Undoability::NotUndone(NotUndoableReason::Escalation)
+        }
         Area::Grant(GrantEvent::Revoked(revoked)) => removed_grant(before, revoked.grant)?,
         Area::Grant(GrantEvent::Ended(ended)) => ended_grant(before, ended.grant, &ended.by)?,
         Area::Grant(GrantEvent::Expired(_)) => Undoability::Impossible(NotUndoableReason::Passed),
@@ -233,6 +238,7 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         }
         Area::Module(_) => Undoability::Impossible(NotUndoableReason::Module),
         Area::Agent(_) => Undoability::Impossible(NotUndoableReason::Agent),
+        Area::Escalation(_) => Undoability::NotUndone(NotUndoableReason::Escalation),
     })
 }
 
@@ -308,6 +314,9 @@ fn group_undoability(
 }
 
 fn removed_grant(before: &Policy, grant: GrantId) -> Option<Undoability> {
+    if before.is_escalation_grant(grant) {
+        return Some(Undoability::NotUndone(NotUndoableReason::Escalation));
+    }
     Some(Undoability::Undo(Inverse::GrantRemoved { issue: issue(&before.grant(grant)?) }))
 }
 

@@ -92,6 +92,7 @@ impl UndoTarget {
             | Area::User(UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::Erased(_))
             | Area::Credential(_)
             | Area::Module(_)
+            | Area::Escalation(_)
             | Area::Agent(_)
             | Area::Operations(_) => return None,
         })

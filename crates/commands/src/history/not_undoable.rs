@@ -17,6 +17,9 @@ pub enum NotUndoableReason {
     /// A module was installed, started, stopped or uninstalled.
     #[error("a change of a module can't be undone: install, upgrade or uninstall the module instead")]
     Module,
+    /// The event concerns an escalation or an eligibility.
+    #[error("escalations and eligibilities are not undone: request, revoke, give or withdraw them")]
+    Escalation,
     /// The event concerns an agent or its job.
     #[error("a change of an agent can't be undone: enroll or revoke the node instead")]
     Agent,
@@ -68,6 +71,7 @@ impl NotUndoableReason {
             Self::Beginning => "beginning",
             Self::Catalog => "catalog",
             Self::Module => "module",
+            Self::Escalation => "escalation",
             Self::Agent => "agent",
             Self::Deleted => "deleted",
             Self::Erased => "erased",

@@ -2,14 +2,14 @@
 //! an object that inherits other grants.
 
 use crate::{
-    delegation::{content, items},
+    delegation::{content, grants_and_eligibilities, items, uses_of_role},
     objects::{InheritedGrants, widening_grants},
 };
 use charter_events::{
-    Area, Content, Effect, Event, GrantId, GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern,
-    Reach, RoleEvent, Scope, Subject, Timestamp, UserId,
+    Area, Content, Effect, EscalationEvent, Event, GrantId, GrantIssued, GroupEvent, GroupId, ObjectEvent,
+    ObjectId, Pattern, Reach, RoleEvent, Scope, Subject, Timestamp, UserId,
 };
-use charter_policy::{Caller, GrantView, Policy, RequiredDuration};
+use charter_policy::{Caller, GrantView, Policy, RequiredDuration, potential_grants};
 
 /// Permissions that a user, or each member of a group, may gain.
 pub(super) struct Gain {
@@ -103,6 +103,7 @@ pub(crate) const fn may_widen_access(event: &Event) -> bool {
         // The permissions of a reactivated account were already checked when its credentials were issued.
         Area::User(_) => false,
         Area::Credential(_) => false,
+        Area::Escalation(event) => matches!(event, EscalationEvent::EligibilityGiven(_)),
         Area::Module(_) | Area::Agent(_) | Area::Operations(_) => false,
     }
 }
@@ -113,6 +114,9 @@ pub(super) fn gains(policy: &Policy, events: &[Event], now: Timestamp) -> Vec<Ga
     for event in events {
         match event {
             Event::GrantIssued(issued) => gains.extend(issued_gain(policy, issued)),
+            Event::EligibilityGiven(e) => {
+                gains.extend(potential_grants(&e.eligibility).map(|grant| gain(policy, &grant)))
+            }
             Event::GrantRevoked(e) => gains.extend(lifted_deny(policy, e.grant)),
             Event::GrantEnded(e) => gains.extend(lifted_deny(policy, e.grant)),
             Event::GrantExpired(e) => gains.extend(lifted_deny(policy, e.grant)),
@@ -124,7 +128,7 @@ pub(super) fn gains(policy: &Policy, events: &[Event], now: Timestamp) -> Vec<Ga
                 gains.extend(group_gains(policy, e.group, e.user, Effect::Deny, now));
             }
             Event::RolePermissionsChanged(e) if !e.added.is_empty() => {
-                let grants = policy.grants_of_role(e.role).filter(|grant| !grant.has_ended(now));
+                let grants = uses_of_role(policy, e.role).filter(|grant| !grant.has_ended(now));
                 gains.extend(grants.map(|grant| Gain { items: e.added.clone(), ..gain(policy, &grant) }));
             }
             Event::ObjectMoved(e) => {
@@ -199,7 +203,7 @@ fn group_gains(
     effect: Effect,
     now: Timestamp,
 ) -> impl Iterator<Item = Gain> {
-    let grants = policy.grants_of(Subject::Group(group));
+    let grants = grants_and_eligibilities(policy, Subject::Group(group));
     grants.filter(move |grant| grant.effect == effect && !grant.has_ended(now)).map(move |grant| {
         let until = if effect == Effect::Allow { grant.expires_at } else { None };
         Gain { to: Subject::User(user), until, ..gain(policy, &grant) }

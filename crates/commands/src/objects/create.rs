@@ -9,10 +9,13 @@ use super::{owner_grant, require_depth, require_external_id, require_may_create_
 use crate::{
     CommandEvents, Context,
     command::Decide,
+    delegation::require_held,
     refusal::{Code, Refusal},
 };
-use charter_events::{DisplayName, Event, ExternalId, ObjectCreated, ObjectId, ObjectType};
-use charter_policy::Policy;
+use charter_events::{
+    Affects, DisplayName, Event, ExternalId, ObjectCreated, ObjectId, ObjectType, PermissionKey, Reach, Scope,
+};
+use charter_policy::{Policy, RequiredDuration};
 
 /// Creates an object or a folder. The caller becomes its owner.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,6 +37,7 @@ impl Decide for CreateObject {
             Refusal::for_field(Code::UnknownObjectType, "object_type", detail)
         })?;
         require_may_create_in(policy, ctx, known.definition, self.parent)?;
+        self.require_no_escalation_needed(policy, ctx, &known.definition.create)?;
         require_depth(policy, ctx, self.parent, 1)?;
         if self.external_id.is_some() {
             require_external_id(policy, ctx, &known, self.external_id.as_ref())?;
@@ -54,5 +58,28 @@ impl Decide for CreateObject {
             events.push(owner_grant(policy, ctx, object, owner)?.into());
         }
         Ok(CommandEvents::created(object.as_uuid(), events))
+    }
+}
+
+impl CreateObject {
+    /// The creator owns the object for good, so an escalation is not enough.
+    fn require_no_escalation_needed(
+        &self,
+        policy: &Policy,
+        ctx: &Context<'_>,
+        create: &PermissionKey,
+    ) -> Result<(), Refusal> {
+        if ctx.caller.user().is_none_or(|user| policy.escalations_behind(user, ctx.now).next().is_none()) {
+            return Ok(());
+        }
+        let (scope, reach) = (
+            self.parent.map_or(Scope::Global, Scope::Object),
+            Reach { affects: Affects::SelfOnly, ..Reach::ALL },
+        );
+        require_held(policy, ctx, &[create.clone().into()], scope, reach, RequiredDuration::Until(None))
+            .map_err(|refusal| Refusal {
+                detail: "you would own the object for good, and may create it only for a time".to_owned(),
+                ..refusal
+            })
     }
 }

@@ -6,7 +6,7 @@
 
 use crate::{
     Context, Guard,
-    delegation::{content, items, require_held},
+    delegation::{content, items, require_held, uses_of_scope},
     refusal::Refusal,
 };
 use charter_events::{Effect, ObjectId, Pattern, Reach, Scope, Timestamp};
@@ -101,7 +101,7 @@ pub(crate) fn widening_grants<'p>(
     let folders: BTreeSet<_> = before.distances.keys().chain(after.distances.keys()).collect();
     for folder in folders {
         let (old, new) = (before.distances.get(folder).copied(), after.distances.get(folder).copied());
-        for grant in policy.grants_at(Scope::Object(*folder)).filter(|grant| !grant.has_ended(now)) {
+        for grant in uses_of_scope(policy, Scope::Object(*folder)).filter(|grant| !grant.has_ended(now)) {
             let widens = match grant.effect {
                 Effect::Allow => starts_to_apply(grant.reach, object, old, new),
                 Effect::Deny => starts_to_apply(grant.reach, object, new, old),
@@ -113,7 +113,7 @@ pub(crate) fn widening_grants<'p>(
         }
     }
     if before.global != after.global {
-        for grant in policy.grants_at(Scope::Global).filter(|grant| !grant.has_ended(now)) {
+        for grant in uses_of_scope(policy, Scope::Global).filter(|grant| !grant.has_ended(now)) {
             let items = match grant.effect {
                 Effect::Allow if after.global => literal_items(policy, &grant),
                 Effect::Deny if before.global => content(policy, &grant),

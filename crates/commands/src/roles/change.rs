@@ -13,7 +13,7 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::{require_global, require_unchanged},
     command::Decide,
-    delegation::require_held,
+    delegation::{require_held, uses_of_role},
     refusal::{Code, Refusal},
 };
 use charter_events::{
@@ -99,7 +99,7 @@ fn require_may_add(
             .map_err(|refusal| refusal.describe_not_held(ADDED_NOT_HELD))
     })?;
     ctx.guard(Guard::HoldRoleAtGrants, || {
-        for grant in policy.grants_of_role(role.id).filter(|grant| !grant.has_ended(ctx.now)) {
+        for grant in uses_of_role(policy, role.id).filter(|grant| !grant.has_ended(ctx.now)) {
             require_held(
                 policy,
                 ctx,

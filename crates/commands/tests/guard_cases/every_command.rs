@@ -71,25 +71,8 @@ pub(crate) const fn command_number(command: &Command) -> usize {
         Command::RenewToken(_) => 47,
         Command::ConfirmIdentity(_) => 48,
         Command::ChangeGroupSlug(_) => 49,
-        // They need an installed module or an agent, and have their own cases.
-        Command::RemoveNamespace(_)
-        | Command::InstallModule(_)
-        | Command::UpgradeModule(_)
-        | Command::AssignModule(_)
-        | Command::ReportModule(_)
-        | Command::RecordModuleAction(_)
-        | Command::RequestUninstall(_)
-        | Command::AbandonUninstall(_)
-        | Command::ContinueUninstall(_)
-        | Command::IssueBootstrapToken(_)
-        | Command::EnrollAgent(_)
-        | Command::RequestRotation(_)
-        | Command::RevokeAgent(_)
-        | Command::ReportAgent(_)
-        | Command::DisconnectAgent(_)
-        | Command::RecordSupersededUse(_)
-        | Command::QueueJob(_)
-        | Command::EndQueuedJobs(_) => COMMAND_KINDS,
+        // Those of modules, agents and escalations need their own state, and have their own cases.
+        _ => COMMAND_KINDS,
     }
 }
 

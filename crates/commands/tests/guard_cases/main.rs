@@ -12,6 +12,9 @@ mod agents;
 mod batch;
 mod catalog;
 mod commands;
+mod escalation;
+mod escalation_duties;
+mod escalation_random;
 mod every_command;
 mod expiry;
 mod fixture;
@@ -51,6 +54,8 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         issuer_limit::CASES,
         last_administrator::CASES,
         modules::CASES,
+        escalation::CASES,
+        escalation_duties::CASES,
         agents::CASES,
         roles::CASES,
         rules_catalog_and_users::CASES,

@@ -4,6 +4,7 @@
 pub mod agent;
 pub mod catalog;
 pub mod credential;
+pub mod escalation;
 pub mod grant;
 pub mod group;
 pub mod installation;

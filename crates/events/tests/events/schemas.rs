@@ -160,9 +160,11 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "credential",
         "operations",
         "module",
+        "escalation",
         "agent",
     ];
-    let irregular = ["ended", "projection_rebuilt", "backup_taken"];
+    let irregular =
+        ["ended", "projection_rebuilt", "backup_taken", "eligibility_given", "eligibility_withdrawn"];
     let names: BTreeSet<_> = EVENT_TYPES.iter().map(|t| t.name).collect();
     assert_eq!(names.len(), EVENT_TYPES.len(), "each name is unique");
     for name in names {

@@ -118,4 +118,15 @@ impl PageRequest {
         let next = rows.last().filter(|_| more).map(|last| self.next_cursor(position(last)));
         (rows, next)
     }
+
+    /// Like [`PageRequest::take_page`], for rows whose cursor is a key.
+    pub fn take_page_by_key<T>(
+        &self,
+        mut rows: impl Iterator<Item = T>,
+        key: impl Fn(&T) -> String,
+    ) -> (Vec<T>, Option<String>) {
+        let page: Vec<T> = rows.by_ref().take(self.limit).collect();
+        let next = rows.next().and(page.last()).map(|last| self.next_cursor_by_key(&key(last)));
+        (page, next)
+    }
 }

@@ -75,6 +75,11 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("sortBy", "", "The attribute to sort by. Without it, the oldest resource comes first"),
     ("sortOrder", "", "The sort direction. The default is `ascending`"),
     ("startIndex", "", "The index of the first resource to return, from 1"),
+    (
+        "state",
+        "/escalations",
+        "Only those in this state, `unreviewed` ones, or `open` ones: not ended, or unreviewed",
+    ),
     ("state", "", "The `state` that was sent to the identity provider"),
     ("status", "", "Only accounts with this status"),
     (
@@ -91,6 +96,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("to", "", "The later version, as an offset or RFC 3339 time. The default is the current version"),
     ("type", "/audit", "Only events of this type, such as `grant.issued`, or of this area, such as `grant`"),
     ("type", "", "Only objects of this type"),
+    ("user", "/escalations", "Only those that this user requested"),
     ("user", "", "Only permissions of this user: id, username or external id"),
 ];
 

@@ -109,7 +109,10 @@ async fn to_response(request: &AuthenticatedRequest, view: GrantView<'_>) -> Res
 }
 
 /// Resolves `user:…` or `group:…`. Returns `None` if no such subject exists.
-fn resolve_subject(request: &AuthenticatedRequest, text: &str) -> Result<Option<Subject>, Problem> {
+pub(super) fn resolve_subject(
+    request: &AuthenticatedRequest,
+    text: &str,
+) -> Result<Option<Subject>, Problem> {
     let control = &request.app.control;
     match text.split_once(':') {
         Some(("user", name)) => Ok(request.find_user(name).map(Subject::User)),

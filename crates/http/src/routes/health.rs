@@ -48,6 +48,7 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
 pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, Problem> {
     request.require("core.projection.read", Scope::Global)?;
     let text = request.app.config.metrics.as_ref().map(|metrics| metrics.render()).unwrap_or_default();
+    let text = text + &views::escalation_metrics::render(&request).await?;
     let (form, text) = if accepts(&request.headers, OPENMETRICS_TYPE) {
         ("application/openmetrics-text; version=1.0.0; charset=utf-8", to_openmetrics(&text))
     } else {

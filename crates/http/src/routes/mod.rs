@@ -7,6 +7,8 @@ pub(crate) mod agents;
 pub(crate) mod backups;
 pub(crate) mod decisions;
 pub(crate) mod diff;
+pub(crate) mod eligibilities;
+pub(crate) mod escalations;
 pub(crate) mod grants;
 pub(crate) mod groups;
 pub(crate) mod health;

@@ -2,6 +2,8 @@
 
 mod access_changes;
 mod audit;
+pub(crate) mod escalation_metrics;
+pub(crate) mod escalations;
 pub(crate) mod filters;
 mod object_access;
 mod operations;

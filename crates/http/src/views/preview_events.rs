@@ -4,8 +4,8 @@
 use super::{BeforeAndAfter, can_see_grant};
 use charter_api_types as dto;
 use charter_events::{
-    Area, CredentialEvent, Event, GrantEvent, GrantId, GroupEvent, GroupId, Scope, StoredEvent, TokenId,
-    UserEvent, UserId,
+    Area, CredentialEvent, EscalationEvent, EscalationId, Event, GrantEvent, GrantId, GroupEvent, GroupId,
+    Scope, StoredEvent, TokenId, UserEvent, UserId,
 };
 use charter_http_core::problem::Problem;
 use std::collections::BTreeSet;
@@ -116,7 +116,10 @@ impl<'s> Reader<'s> {
             Area::Credential(CredentialEvent::TokenRenewed(e)) => self.token(e.token),
             Area::Credential(CredentialEvent::TokenRevoked(e)) => self.token(e.token),
             // Effects that the request itself names.
-            Area::Installation(_)
+            Area::Escalation(EscalationEvent::Revoked(e)) => self.escalation(e.escalation),
+            Area::Escalation(EscalationEvent::Cancelled(e)) => self.escalation(e.escalation),
+            Area::Escalation(_)
+            | Area::Installation(_)
             | Area::Catalog(_)
             | Area::Role(_)
             | Area::Group(
@@ -165,5 +168,14 @@ impl<'s> Reader<'s> {
         let before = &self.sides.before;
         let own = before.policy.token(token).is_some_and(|view| view.user == before.user);
         Visibility::all_if(self.reads_log || own)
+    }
+
+    fn escalation(&self, id: EscalationId) -> Visibility {
+        let before = &self.sides.before;
+        let may = before
+            .policy
+            .escalation(id)
+            .is_some_and(|it| before.policy.can_see_escalation(&before.caller, &it.request, before.now));
+        Visibility::all_if(self.reads_log || may)
     }
 }

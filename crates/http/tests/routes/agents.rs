@@ -3,12 +3,12 @@
 use crate::support::Api;
 use charter_commands::EnrollAgent;
 use charter_control::{Request, RequestMeta};
-use charter_events::{AgentCertificate, Timestamp, Via};
+use charter_events::{AgentCertificate, AgentId, Timestamp, Via};
 use charter_policy::Caller;
 use serde_json::json;
 
 /// Enrolls a node that never connects.
-pub(crate) async fn enroll(api: &Api, name: &str) {
+pub(crate) async fn enroll(api: &Api, name: &str) -> AgentId {
     api.admin("POST", "/agents", json!({"name": name})).await.ok(201);
     let agent = api.control.policy().find_agent(name).unwrap().clone();
     let token = agent.token.unwrap();
@@ -23,4 +23,5 @@ pub(crate) async fn enroll(api: &Api, name: &str) {
         .submit(Request::new(Caller::of(token.issued_by), command.into(), RequestMeta::new(Via::Api)))
         .await
         .unwrap();
+    agent.id
 }

@@ -5,7 +5,9 @@ use charter_http::ACCESS_TABLE;
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 23] = [
+const MISSPELT: [(&str, &str, &str, u16); 25] = [
+    ("/escalations", "user", "alicia", 404),
+    ("/escalations", "state", "activ", 400),
     ("/grants", "subject", "user:alicia", 404),
     ("/grants", "subject", "group:opps", 404),
     ("/grants", "scope", "server:s11", 404),

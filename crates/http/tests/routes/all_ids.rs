@@ -29,6 +29,8 @@ fn assert_same_response(existing: &Reply, missing: &Reply, about: &str) {
 /// Ids of existing resources, by kind.
 struct ExistingIds {
     grant: String,
+    eligibility: String,
+    escalation: String,
     token: String,
     session: String,
     operation: String,
@@ -49,8 +51,14 @@ impl ExistingIds {
         let name = projections.texts("items", "name").into_iter().next().unwrap_or_default();
         let rebuild =
             api.admin("POST", &format!("/projections/{name}/rebuild"), json!({"switch": true})).await;
+        let eligibility = crate::escalations::make_eligible(api, "fixer", ["ada", "dana"], json!({})).await;
+        let escalation = api
+            .admin("POST", "/escalations", json!({"role": "fixer", "seconds": 60, "reason": "a test"}))
+            .await;
         Self {
             grant,
+            eligibility: eligibility["id"].as_str().unwrap().to_owned(),
+            escalation: escalation.ok(201).body["id"].as_str().unwrap().to_owned(),
             token: issued.body["token"]["id"].as_str().unwrap().to_owned(),
             session: sessions.ids("items").remove(0),
             operation: rebuild.body["id"].as_str().unwrap_or(MISSING_ID).to_owned(),
@@ -73,6 +81,10 @@ impl ExistingIds {
             path if path.contains("/grants/") => (self.grant.as_str(), ""),
             path if path.contains("/operations/") => (self.operation.as_str(), ""),
             path if path.contains("/agents/") => ("eu-1", ""),
+            path if path.contains("/eligibilities/") => (self.eligibility.as_str(), ""),
+            path if path.contains("/escalations/") || path.contains("/requests/") => {
+                (self.escalation.as_str(), "")
+            }
             _ => ("", ""),
         };
         row.path

@@ -66,6 +66,14 @@ fn rows(reply: &Reply, member: &str) -> Option<Vec<Value>> {
 /// Permission keys, and the scope they are granted on.
 type GrantSpec = (&'static [&'static str], &'static str);
 
+const PLATFORM_READS: &[&str] = &[
+    "core.role.read",
+    "core.projection.read",
+    "core.module.read",
+    "core.escalation.read",
+    "core.agent.read",
+];
+
 /// Returns an installation with resources of every kind, and its callers by description. Each has a few permissions on
 /// some scopes, or a token with limited permissions.
 async fn fixture() -> (Api, Vec<(&'static str, String)>) {
@@ -93,13 +101,7 @@ async fn fixture() -> (Api, Vec<(&'static str, String)>) {
         ("reads users and groups", &[(&["core.user.read", "core.group.read"], "global")]),
         (
             "reads roles, projections and folders",
-            &[
-                (
-                    &["core.role.read", "core.projection.read", "core.module.read", "core.agent.read"],
-                    "global",
-                ),
-                (&["core.folder.read"], "folder:eu"),
-            ],
+            &[(PLATFORM_READS, "global"), (&["core.folder.read"], "folder:eu")],
         ),
         (
             "manages users and groups and reads neither",
@@ -204,6 +206,12 @@ async fn own_grants_are_listed_without_permission_to_read_grants() {
 async fn with_rows_in_every_list() -> Api {
     let api = Api::populated().await;
     crate::modules::register(&api).await;
+    for name in ["one", "two", "three"] {
+        crate::escalations::make_eligible(&api, name, ["ada", "ada"], json!({"approvals": 0})).await;
+        api.admin("POST", "/escalations", json!({"role": name, "seconds": 600, "reason": "a test"}))
+            .await
+            .ok(201);
+    }
     crate::agents::enroll(&api, "eu-1").await;
     let own = json!({"type": "server", "name": "Three", "external_id": "s3", "parent": "folder:eu"});
     api.admin("POST", "/objects", own).await.ok(201);

@@ -39,7 +39,7 @@ async fn panic_in_handler_is_500_and_server_keeps_running() {
         // The same request succeeds afterwards.
         let repeated = fixture.call(row, &prepared, ADMIN).send().await;
         assert!(
-            repeated.status < 500 || crate::modules::code_without_process(row) == Some(repeated.code()),
+            repeated.status < 500 || crate::modules::code_without_prerequisite(row) == Some(repeated.code()),
             "{row:?}: {}",
             repeated.text
         );

@@ -35,7 +35,8 @@ fn assert_rules(row: &RouteRule, column: usize, reply: &Reply) {
     }
     let always_refused =
         ALWAYS_REFUSED.iter().find(|(method, path, _)| (*method, *path) == (row.method, row.path));
-    let always_refused = always_refused.map(|(.., code)| *code).or(crate::modules::code_without_process(row));
+    let always_refused =
+        always_refused.map(|(.., code)| *code).or(crate::modules::code_without_prerequisite(row));
     match (column, row.gate) {
         (ADMIN, _) | (_, Gate::Public) if always_refused.is_some() => {
             assert_eq!(reply.code(), always_refused.unwrap(), "{kind} {about}");

@@ -21,7 +21,8 @@ async fn gateway() -> Gateway {
 #[test]
 fn every_authzen_route_with_a_body_is_tested() {
     let rows = ACCESS_TABLE.iter().filter_map(|row| row.path.strip_prefix("/access/v1/"));
-    assert_eq!(rows.collect::<Vec<_>>(), PATHS);
+    // Access requests are commands, and are tested with escalations.
+    assert_eq!(rows.filter(|path| !path.starts_with("requests")).collect::<Vec<_>>(), PATHS);
 }
 
 #[tokio::test]

@@ -481,5 +481,6 @@ async fn c_6_metadata_names_every_endpoint_by_public_url() {
         let reply = gateway.post(path, json!({})).await;
         assert_eq!(reply.status, 400, "{path} exists");
     }
-    assert_eq!(members.len(), 6);
+    assert_eq!(members["access_request_endpoint"], "https://pdp.example.com/access/v1/requests");
+    assert_eq!(members.len(), 8);
 }

@@ -126,7 +126,7 @@ async fn write_from_page_of_another_site_is_refused_on_every_route() {
         let own = own.header("x-charter-request", "1");
         let own = if prepared.body().is_some() { own.raw("application/json", body.as_bytes()) } else { own };
         let reply = own.send().await;
-        let has_passed = crate::modules::code_without_process(row) == Some(reply.code());
+        let has_passed = crate::modules::code_without_prerequisite(row) == Some(reply.code());
         assert!(has_passed || (200..300).contains(&reply.status), "{row:?}: {} {}", reply.status, reply.text);
     }
     let (_, cookie) = sign_in_with_cookie(&fixture.api).await;

@@ -36,11 +36,13 @@ pub(crate) async fn register(api: &Api) {
     assert!(api.control.submit(request).await.is_ok());
 }
 
-/// Returns the code with which a route that needs a module's process answers here, once every check has passed.
-pub(crate) fn code_without_process(row: &charter_http::RouteRule) -> Option<&'static str> {
-    match (row.method, row.path.strip_prefix("/api/v1/modules")?) {
-        ("POST", "" | "/{name}/upgrade") => Some("modules_disabled"),
-        (_, "/{name}/api/{*path}") => Some("module_unavailable"),
+/// Returns the code with which a route answers here once every check has passed, if it needs a module's process
+/// or a denial of its caller.
+pub(crate) fn code_without_prerequisite(row: &charter_http::RouteRule) -> Option<&'static str> {
+    match (row.method, row.path.trim_start_matches("/api/v1")) {
+        ("POST", "/modules" | "/modules/{name}/upgrade") => Some("modules_disabled"),
+        (_, "/modules/{name}/api/{*path}") => Some("module_unavailable"),
+        ("POST", "/access/v1/requests") => Some("invalid_denial_binding"),
         _ => None,
     }
 }

@@ -248,7 +248,7 @@ async fn preview_of_every_change_agrees_with_its_effect() {
         .iter()
         .filter(|row| row.writes && !is_tested_elsewhere(row))
         // Identity providers request no previews, and a preview accepts only paths below `/api/`.
-        .filter(|row| !row.path.starts_with("/scim/"))
+        .filter(|row| row.path.starts_with("/api/"))
         .map(|row| (row.method.to_owned(), row.path.trim_start_matches("/api/v1").to_owned()))
         .filter(|row| !seen.contains(row))
         .collect();
@@ -488,7 +488,8 @@ async fn preview_of_large_change_is_truncated_and_has_the_count() {
 fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
     TESTED_ELSEWHERE.contains(&row.path)
         || row.path.starts_with("/api/v1/agents")
-        || crate::modules::code_without_process(row).is_some()
+        || is_about_escalations(row)
+        || crate::modules::code_without_prerequisite(row).is_some()
         || matches!(
             (row.method, row.path),
             (_, "/api/v1/modules/{name}/uninstall") | ("DELETE", "/api/v1/catalog/{namespace}")
@@ -511,5 +512,31 @@ async fn preview_of_a_removal_agrees_with_its_effect() {
         ("DELETE", "/catalog/typo", Value::Null),
     ] {
         assert_preview_agrees(&api, &api.admin, method, path, body).await;
+    }
+}
+
+fn is_about_escalations(row: &charter_http::RouteRule) -> bool {
+    row.path.contains("/escalations") || row.path.contains("/eligibilities")
+}
+
+#[tokio::test]
+async fn preview_of_an_escalation_agrees_with_its_effect() {
+    let api = Api::populated().await;
+    let boss = api.user("boss").await;
+    api.admin("POST", "/grants", json!({"subject": "user:boss", "role": "administrator", "scope": "global"}))
+        .await
+        .ok(201);
+    for (number, row) in ACCESS_TABLE.iter().filter(|row| row.writes && is_about_escalations(row)).enumerate()
+    {
+        let (id, body) = crate::escalations::prepare(&api, &boss, row.path, number).await;
+        let path = row.path.trim_start_matches("/api/v1").replace("{id}", &id);
+        assert_preview_agrees(
+            &api,
+            &boss,
+            row.method,
+            &path,
+            if row.method == "POST" { body } else { Value::Null },
+        )
+        .await;
     }
 }

@@ -2,10 +2,12 @@
 //! permitted caller. Each request is well-formed and concerns a resource of its own, so that a refusal is never caused
 //! by the request itself. The tests of rules for every route send these requests.
 
+use crate::protocol_bodies::{authzen_body, scim_body};
 use crate::{
+    agents,
     invitations::RecordingMailer,
     projections::GROUPS,
-    scim::{GROUP, PATCH, SEARCH, USER},
+    scim::USER,
     support::{Api, Call, PASSWORD, catalog},
 };
 use async_trait::async_trait;
@@ -197,6 +199,9 @@ impl RouteFixture {
         let mut prepared = PreparedRequest { n: self.prepared_count, ..PreparedRequest::default() };
         let path = row.path.trim_start_matches("/api/v1");
         let area = path.trim_start_matches('/').split('/').next().unwrap();
+        if ["escalation", "eligibilities", "/requests"].iter().any(|part| path.contains(part)) {
+            return self.prepare_escalation(row, prepared).await;
+        }
         match area {
             "user" => self.prepare_own(row, USERNAMES[column], &mut prepared).await,
             "session" if row.method == "DELETE" => {
@@ -228,11 +233,7 @@ impl RouteFixture {
                 prepared.set("{type}", "server");
                 prepared.set("{id}", if area == "grants" { grant } else { format!("t{}", prepared.n) });
             }
-            "agents" => {
-                let name = format!("node{}", prepared.n);
-                crate::agents::enroll(&self.api, &name).await;
-                prepared.set("{id}", name);
-            }
+            "agents" => prepared.set("{id}", agents::enroll(&self.api, &format!("n{}", prepared.n)).await),
             "modules" => {
                 crate::modules::register(&self.api).await;
                 prepared.set("{name}", "idle");
@@ -260,6 +261,18 @@ impl RouteFixture {
         };
         prepared.body = self.body(row, prepared.n).await;
         prepared
+    }
+
+    async fn prepare_escalation(&self, row: &RouteRule, mut prepared: PreparedRequest) -> PreparedRequest {
+        let (id, body) = crate::escalations::prepare(
+            &self.api,
+            self.secrets[ADMIN].as_ref().unwrap(),
+            row.path,
+            prepared.n,
+        )
+        .await;
+        prepared.set("{id}", id);
+        PreparedRequest { body: (row.method == "POST").then_some(body), ..prepared }
     }
 
     /// Returns the request with the caller's credential.
@@ -532,40 +545,6 @@ impl RouteFixture {
             }
             _ => return None,
         })
-    }
-}
-
-fn authzen_body(path: &str, n: usize) -> Value {
-    let (subject, action) =
-        (json!({"type": "user", "id": "nobody"}), json!({"name": "minecraft.server.read"}));
-    let resource = json!({"type": "server", "id": format!("t{n}")});
-    let question = json!({"subject": subject, "action": action, "resource": resource});
-    match path {
-        "/access/v1/evaluation" => question,
-        "/access/v1/evaluations" => json!({"evaluations": [question]}),
-        "/access/v1/search/subject" => {
-            json!({"subject": {"type": "user"}, "action": action, "resource": resource})
-        }
-        "/access/v1/search/resource" => {
-            json!({"subject": subject, "action": action, "resource": {"type": "server"}})
-        }
-        "/access/v1/search/action" => json!({"subject": subject, "resource": resource}),
-        _ => panic!("no body is known for {path}"),
-    }
-}
-
-fn scim_body(method: &str, path: &str, n: usize) -> Value {
-    let of_users = path.contains("/Users");
-    let (new, name) = (format!("new{n}"), if of_users { "displayName" } else { "externalId" });
-    match (method, path.rsplit('/').next().unwrap()) {
-        (_, ".search") => json!({"schemas": [SEARCH]}),
-        ("PATCH", _) => {
-            json!({"schemas": [PATCH], "Operations": [{"op": "replace", "path": name, "value": "Other"}]})
-        }
-        _ if of_users => {
-            json!({"schemas": [USER], "userName": new, "emails": [{"value": "new@example.org"}]})
-        }
-        _ => json!({"schemas": [GROUP], "displayName": new}),
     }
 }
 

@@ -207,7 +207,7 @@ impl Games {
             files::rotate_log(&server.folder)?;
             return Ok(None);
         }
-        // A fault of the host is no reason to give a game up: it starts once the fault is mended.
+        // A fault of the host is no reason to give a game up: it starts once the fault is fixed.
         UdpSocket::bind((self.host_settings()?.address, 0))?;
         if server.game.take().is_some() {
             server.stored.crashes = server.stored.crashes.saturating_add(1);

@@ -6,6 +6,7 @@
 mod agent;
 mod catalog;
 mod credential;
+mod escalation;
 mod grant;
 mod group;
 mod module;
@@ -53,6 +54,7 @@ impl Policy {
 
 impl Fold<'_> {
     fn fold(mut self, event: &Event) -> FoldResult {
+        self.note_origins(event);
         match event.area() {
             Area::Installation(InstallationEvent::Created(e)) => self.installation_created(e),
             Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => self.permissions_registered(e),
@@ -99,6 +101,7 @@ impl Fold<'_> {
             Area::Operations(OperationsEvent::ProjectionSkipped(e)) => self.projection_skipped(e),
             Area::Module(event) => self.module_event(event),
             Area::Agent(event) => self.agent_event(event),
+            Area::Escalation(event) => self.escalation_event(event),
             Area::Operations(OperationsEvent::ProjectionRebuilt(_))
             | Area::Operations(OperationsEvent::BackupTaken(_))
             | Area::Operations(OperationsEvent::BackupRestored(_)) => Ok(()),

@@ -3,6 +3,7 @@
 
 mod agents;
 mod catalog;
+pub(crate) mod escalations;
 mod grants;
 mod objects;
 mod users;

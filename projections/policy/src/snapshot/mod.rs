@@ -5,6 +5,7 @@
 //! anything. Only primary data is written, in order of dense indexes. Loading rebuilds every other index, by the same
 //! code as the fold.
 
+mod escalations;
 mod read;
 mod records;
 mod write;
@@ -25,7 +26,7 @@ fn codec_error(error: &dyn std::fmt::Display) -> SnapshotError {
 impl Policy {
     /// The format of the bytes below. It changes with every change to a record. A snapshot of another format is not
     /// read; the log is folded instead.
-    pub const SNAPSHOT_FORMAT: u16 = 7;
+    pub const SNAPSHOT_FORMAT: u16 = 8;
 
     /// Writes the policy as bytes.
     ///

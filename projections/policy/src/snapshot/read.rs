@@ -34,6 +34,7 @@ impl SnapshotBody {
             recorded_at: self.recorded_at,
             installation: self.installation,
             agents: self.agents.into_iter().map(|agent| (agent.id, agent)).collect(),
+            escalations: self.escalations,
             modules: self.modules.into_iter().collect(),
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),
             ..Policy::default()

@@ -33,6 +33,7 @@ pub(super) struct SnapshotBody {
     pub(super) ended_sessions: Vec<(u128, UserIx, Timestamp)>,
     pub(super) skipped: Vec<(Slug, Offset)>,
     pub(super) modules: Vec<(Namespace, crate::InstalledModule)>,
+    pub(super) escalations: crate::state::escalations::Escalations,
     pub(super) agents: Vec<crate::Agent>,
 }
 

@@ -26,6 +26,7 @@ impl SnapshotBody {
             recorded_at: policy.recorded_at,
             installation: policy.installation.clone(),
             agents: policy.agents().cloned().collect(),
+            escalations: policy.escalations.clone(),
             modules: policy.modules.clone().into_iter().collect(),
             keys: keys(policy),
             types: types(policy),

@@ -4,6 +4,7 @@
 pub(crate) mod agents;
 pub(crate) mod catalog;
 pub(crate) mod credentials;
+pub(crate) mod escalations;
 pub(crate) mod grants;
 pub(crate) mod keys;
 pub(crate) mod modules;

@@ -7,6 +7,7 @@
 mod access;
 mod agents;
 mod entry;
+mod escalations;
 mod modules;
 mod objects;
 mod operations;
@@ -66,6 +67,7 @@ fn entry_of<'a>(entry: Entry<'a>, event: &Event) -> Result<Entry<'a>, ApplyError
         Area::Credential(event) => credential_entry(entry, event)?,
         Area::Operations(event) => operations_entry(entry, event),
         Area::Module(event) => entry.module_event(event),
+        Area::Escalation(event) => entry.escalation_event(event),
         Area::Agent(event) => entry.agent_event(event),
     })
 }

@@ -84,6 +84,7 @@ impl Projection for Directory {
                 | CredentialEvent::SessionsEnded(_),
             )
             | Area::Module(_)
+            | Area::Escalation(_)
             | Area::Agent(_)
             | Area::Operations(_) => Ok(()),
         }

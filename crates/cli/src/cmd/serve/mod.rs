@@ -3,6 +3,7 @@
 
 mod accounts;
 mod banner;
+mod escalations;
 mod listening;
 mod logs;
 mod metrics;
@@ -90,6 +91,8 @@ pub(crate) struct Args {
     traces: TracesArgs,
     #[command(flatten)]
     modules: modules::ModuleArgs,
+    #[command(flatten)]
+    escalations: escalations::EscalationArgs,
     /// Subject type in AuthZEN requests that also means a user, besides `user`, such as identity. Can be repeated
     #[arg(long, env = "CHARTER_AUTHZEN_SUBJECT_TYPE", value_name = "TYPE", value_delimiter = ',')]
     authzen_subject_type: Vec<SubjectType>,
@@ -118,6 +121,7 @@ impl Args {
             ("listen", self.listening.refuse_plaintext()),
             ("tls_certificate", self.listening.tls().map(drop)),
             ("trusted_proxy", self.listening.refuse_trust_in_all()),
+            ("webhook_url", self.escalations.webhook().map(drop)),
             ("smtp_url", self.mail.check()),
             ("otlp_endpoint", self.traces.address().map(drop)),
             ("oidc_issuer", self.mail.public_url().map_or(Ok(()), |url| self.oidc.check(url.as_ref()))),
@@ -133,6 +137,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     args.listening.refuse_trust_in_all()?;
     let tls = args.listening.tls()?;
     args.mail.check()?;
+    args.escalations.webhook()?;
     let provider = args.oidc.provider(args.mail.public_url()?.as_ref())?;
     args.accounts.check(&args.oidc)?;
     let location = args.store.location()?;
@@ -182,6 +187,14 @@ async fn serve(
     args.backups.warn_about_old_keys_file(location, control.log_id());
     let parts = async {
         let publishing = start_publishing(bus, &control, args.nats_max_bytes).await?;
+        if let Some(endpoint) = args.escalations.webhook()? {
+            control.spawn(
+                control
+                    .stop_signal()
+                    .clone()
+                    .run_until_cancelled_owned(charter_webhook::deliver(control.clone(), endpoint)),
+            );
+        }
         Ok((publishing, args.modules.start(&control, location).await?))
     };
     let (publishing, modules) = match parts.await {
@@ -223,6 +236,7 @@ async fn serve(
 
 fn config(app: &App, args: &Args, location: &StoreLocation) -> Outcome<Config> {
     let mut config = Config { installation_name: args.installation_name.clone(), ..Config::default() };
+    config.engine.limits.escalation_seconds = args.escalations.escalation_max;
     config.engine.progress = Some(progress(app));
     config.engine.follow_every = location.is_shared().then_some(FOLLOW_EVERY);
     config.engine.stale_decisions = Duration::from_secs(args.stale_decisions);

@@ -235,22 +235,22 @@ async fn only_a_certificate_of_the_installation_is_a_credential() {
     let site = Site::new("minetest", 1).await;
     let (mut agent, address, unused) =
         (Enrolled::new(&site, "eu-1").await, &site.agent_addresses()[0], token(&site, "eu-2"));
-    let mut stranger = connect(address, &unused.authority, None).await.unwrap();
+    let mut anonymous = connect(address, &unused.authority, None).await.unwrap();
     let codes = [
-        probe(&mut stranger).await,
-        stranger.report(JobReport::default()).await.unwrap_err().code(),
-        stranger.answer(CallResult::default()).await.unwrap_err().code(),
-        stranger.rotate(CertificateRequest::default()).await.unwrap_err().code(),
-        stranger.attach(futures_util::stream::pending()).await.unwrap_err().code(),
+        probe(&mut anonymous).await,
+        anonymous.report(JobReport::default()).await.unwrap_err().code(),
+        anonymous.answer(CallResult::default()).await.unwrap_err().code(),
+        anonymous.rotate(CertificateRequest::default()).await.unwrap_err().code(),
+        anonymous.attach(futures_util::stream::pending()).await.unwrap_err().code(),
     ];
     assert_eq!(codes, [Code::Unauthenticated; 5]);
     let session = CertificateRequest {
         public_key: new_key().public_key(),
         secret: site.admin.secret().unwrap().into(),
     };
-    assert_eq!(stranger.enroll(session).await.unwrap_err().code(), Code::Unauthenticated);
+    assert_eq!(anonymous.enroll(session).await.unwrap_err().code(), Code::Unauthenticated);
     let large = CertificateRequest { public_key: Vec::new(), secret: vec![0; 2_000] };
-    assert_eq!(stranger.enroll(large).await.unwrap_err().code(), Code::OutOfRange);
+    assert_eq!(anonymous.enroll(large).await.unwrap_err().code(), Code::OutOfRange);
     assert_eq!(
         Caller::new(site.admin.url(), Some(unused.expose())).get("/api/v1/agents").await.unwrap().status,
         401

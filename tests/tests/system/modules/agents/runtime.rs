@@ -110,13 +110,12 @@ async fn node_keeps_its_servers_when_enrolled_again_but_not_when_removed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn agent_with_a_wrong_clock_enrolls_and_rotates() {
     let site = Site::new("minetest", 1).await;
-    let library =
-        Command::new("faketime").args(["-m", "now", "printenv", "LD_PRELOAD"]).output().unwrap().stdout;
+
     for offset in ["-10m", "+10m", "-20y"] {
-        let launcher = format!(
-            "FAKETIME={offset} FAKETIME_DONT_FAKE_MONOTONIC=1 LD_PRELOAD={}",
-            str::from_utf8(&library).unwrap()
-        );
+        let launcher = charter_tests::wrong_clock(offset)
+            .unwrap()
+            .map(|(name, value)| format!("{name}={value}"))
+            .join(" ");
         let mut node = Node::new(&site, &launcher, "");
         node.enroll(&site, site.agent_addresses());
         node.start(&site).await;

@@ -1,0 +1,99 @@
+//! E-mails about escalations: to approvers when they have to act, and to requesters when others have.
+
+use crate::{
+    accounts::Accounts,
+    email_templates::{greeting, installation_name},
+    mail_port::Email,
+    mail_queue::log_dropped_notice,
+};
+use charter_engine::ClientKey;
+use charter_events::{Area, EscalationEvent, Event, Offset, UserId, duration_text};
+use charter_policy::{Escalation, Policy};
+use std::{collections::BTreeSet, sync::Arc};
+
+const RECIPIENTS_MAX: usize = 50;
+
+/// Returns who hears of an event, the start of the subject, and the verb of the command that they may want to run.
+fn audience(
+    policy: &Policy,
+    it: &Escalation,
+    event: EscalationEvent<'_>,
+) -> Option<(BTreeSet<UserId>, &'static str, &'static str)> {
+    let (rules, requester) = (&it.request.rules, [it.request.user].into());
+    let members = rules.approvers.into_iter().flat_map(|group| policy.members(group));
+    let approvers =
+        members.filter(|user| policy.user(*user).is_some_and(|user| user.is_active())).take(RECIPIENTS_MAX);
+    Some(match event {
+        EscalationEvent::Requested(_) if rules.approvals > 0 => {
+            (approvers.collect(), "Approval needed", "approve")
+        }
+        EscalationEvent::AlarmRaised(_) => {
+            let administrators =
+                policy.permanent_administrators(policy.recorded_at()).into_iter().take(RECIPIENTS_MAX);
+            (approvers.chain(administrators).collect(), "Break-glass", "show")
+        }
+        EscalationEvent::Approved(e) if e.is_final && rules.activation_seconds > 0 => {
+            (requester, "Approved", "activate")
+        }
+        EscalationEvent::Activated(_) => (requester, "Active", "show"),
+        EscalationEvent::Denied(e) if e.is_final => (requester, "Denied", "show"),
+        EscalationEvent::Revoked(_) | EscalationEvent::Cancelled(_) | EscalationEvent::Expired(_) => {
+            (requester, "Ended", "show")
+        }
+        _ => return None,
+    })
+}
+
+impl Accounts {
+    pub(crate) async fn send_escalation_notices(
+        self: Arc<Self>,
+        events: Vec<Event>,
+        version: Offset,
+        actor: Option<UserId>,
+    ) {
+        let Ok(policy) = self.engine.wait_for_version(version).await else {
+            return tracing::warn!("e-mails about an escalation were not sent");
+        };
+        for event in &events {
+            let Area::Escalation(event) = event.area() else { continue };
+            let Some(it) = event.escalation().and_then(|id| policy.escalation(id)) else { continue };
+            let Some((users, headline, verb)) = audience(&policy, it, event) else { continue };
+            let Escalation { id, request, role_name, scope_name, ends_at, .. } = it;
+            let requester = self
+                .profile(request.user)
+                .await
+                .map_or_else(|| request.user.to_string(), |names| names.username.to_string());
+            let subject = format!(
+                "{headline}: {requester} as {role_name} at {}",
+                installation_name(policy.installation())
+            );
+            let text = format!(
+                "The escalation of {requester} {}\n\nRole: {role_name} on {scope_name}\nLength: {}\nReason: {}\n\
+                 Ticket: {}\nState: {}\nEnd: {ends_at}\n\n    charter escalate {verb} {id}\n",
+                event.summary(),
+                duration_text(request.seconds),
+                request.reason,
+                request.ticket.as_deref().unwrap_or("none"),
+                it.state(self.engine.now()).as_str()
+            );
+            for user in users.into_iter().filter(|user| Some(*user) != actor) {
+                let names = self.profile(user).await;
+                let Some(to) = names.as_ref().and_then(|names| names.email.clone()) else { continue };
+                let email = Email {
+                    to,
+                    subject: subject.clone(),
+                    text: format!("{}\n\n{text}", greeting(names.as_ref())).into(),
+                };
+                // A requester who has used up their share of the queue must not silence the alarm.
+                let slot = match event {
+                    EscalationEvent::AlarmRaised(_) => self.mail.reserve(ClientKey::User(user)),
+                    _ => self.mail.reserve_for_notice(ClientKey::User(request.user)),
+                };
+                match slot {
+                    Ok(slot) => self.mail.enqueue(slot, user, None, email),
+                    Err(_) => log_dropped_notice(user),
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! Eligibilities and escalations.
+
+use crate::common::{SubjectRef, UserRef};
+use charter_events::Timestamp;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// The conditions of an eligibility. Responses have every default filled in.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EscalationRules {
+    /// The longest time of one escalation; by default an hour.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_seconds: Option<u32>,
+    /// A regular expression that has to be found in the reason.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason_pattern: Option<String>,
+    /// Whether a request has to name a ticket.
+    #[serde(default)]
+    pub ticket_required: bool,
+    /// The group whose members approve, deny, end and review.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approvers: Option<String>,
+    /// How many approvals a request needs; by default 1 if there are approvers, except for break-glass.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approvals: Option<u32>,
+    /// How many denials end a request; by default 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub denials: Option<u32>,
+    /// How long a request waits for its approvals; by default an hour.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pending_seconds: Option<u32>,
+    /// How long the requester has to activate an approved request. With 0 the last approval activates it.
+    #[serde(default)]
+    pub activation_seconds: u32,
+    /// How long a user has to wait after an escalation.
+    #[serde(default)]
+    pub cooldown_seconds: u32,
+    /// How often an escalation can be extended.
+    #[serde(default)]
+    pub extensions: u32,
+    /// Whether it is for emergencies: no approval, a longer reason, an alarm, and a review.
+    #[serde(default)]
+    pub break_glass: bool,
+}
+
+/// An eligibility to give, or new rules for one.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EligibilityCreate {
+    /// `user:NAME` or `group:NAME`.
+    pub subject: String,
+    /// The slug of the role.
+    pub role: String,
+    /// `global`, or the object as `TYPE:ID`.
+    pub scope: String,
+    /// Its conditions.
+    #[serde(default)]
+    pub rules: EscalationRules,
+}
+
+/// The right to ask for a role for a time.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Eligibility {
+    /// Its id.
+    pub id: Uuid,
+    /// Who may ask.
+    pub subject: SubjectRef,
+    /// The slug of the role.
+    pub role: String,
+    /// `global`, or the object as `TYPE:ID`.
+    pub scope: String,
+    /// Its conditions, with the ceiling that counts.
+    pub rules: EscalationRules,
+}
+
+/// A request of the caller, with either `role` or `extends`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EscalationCreate {
+    /// The role.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// `global` or `TYPE:ID`. It can be left out if the caller is eligible for the role in one place.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope: Option<String>,
+    /// Whether the eligibility for emergencies is meant.
+    #[serde(default)]
+    pub break_glass: bool,
+    /// The active escalation that is to last longer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extends: Option<Uuid>,
+    /// How long, or how much longer. More than the ceiling is shortened.
+    pub seconds: u32,
+    /// Why, in at most 1,000 characters.
+    #[serde(default)]
+    pub reason: String,
+    /// A reference to another system, of at most 200 characters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ticket: Option<String>,
+}
+
+/// What a request would come to.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct EscalationDryRun {
+    /// The slug of the role.
+    pub role: String,
+    /// `global`, or the object as `TYPE:ID`.
+    pub scope: String,
+    /// The length that would count.
+    pub seconds: u32,
+    /// The end, if it were activated now.
+    #[schema(value_type = String, format = DateTime)]
+    pub expires_at: Timestamp,
+    /// The rules that apply.
+    pub rules: EscalationRules,
+    /// Every reason for which it would be refused.
+    pub unmet: Vec<String>,
+}
+
+/// Why a caller acts on an escalation.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EscalationReason {
+    /// At most 1,000 characters. A review needs it, and so does the end of another user's escalation.
+    #[serde(default)]
+    pub reason: String,
+}
+
+/// Who did something to an escalation, and why.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct EscalationNote {
+    /// The user, unless it was the server or a module.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<UserRef>,
+    /// When.
+    #[schema(value_type = String, format = DateTime)]
+    pub at: Timestamp,
+    /// Why.
+    pub reason: String,
+}
+
+/// A request for a role, and what became of it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Escalation {
+    /// Its id.
+    pub id: Uuid,
+    /// The requester.
+    pub user: UserRef,
+    /// The slug of the role.
+    pub role: String,
+    /// `global`, or the object as `TYPE:ID`.
+    pub scope: String,
+    /// `pending`, `approved`, `active`, `denied`, `cancelled`, `lapsed`, `expired`, `revoked` or `extended`.
+    pub state: String,
+    /// When it ended, or ends if nothing else happens. Before its activation, that is when it lapses.
+    #[schema(value_type = String, format = DateTime)]
+    pub ends_at: Timestamp,
+    /// The length that counts.
+    pub seconds: u32,
+    /// The length that was asked for.
+    pub requested_seconds: u32,
+    /// Why it was requested.
+    pub reason: String,
+    /// A reference to another system.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ticket: Option<String>,
+    /// When it was requested.
+    #[schema(value_type = String, format = DateTime)]
+    pub requested_at: Timestamp,
+    /// When it began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub activated_at: Option<Timestamp>,
+    /// Its grant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grant: Option<Uuid>,
+    /// The escalation that it continues.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extends: Option<Uuid>,
+    /// The rules as they were when it was requested.
+    pub rules: EscalationRules,
+    /// Its approvals.
+    pub approvals: Vec<EscalationNote>,
+    /// Its denials.
+    pub denials: Vec<EscalationNote>,
+    /// Its revocation or cancellation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub early_end: Option<EscalationNote>,
+    /// Whether it is a break-glass escalation without a review.
+    pub needs_review: bool,
+    /// Its review.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub review: Option<EscalationNote>,
+}

@@ -1,0 +1,147 @@
+//! The Access Request and Approval Profile: a denial that an eligibility would lift can be requested as an escalation.
+
+use crate::{
+    dto::RequestHint,
+    names,
+    request_dto::{Approval, Submission, Task, TaskResponse, TaskResult},
+};
+use axum::http::StatusCode;
+use charter_commands::{EscalationTarget, RequestEscalation};
+use charter_events::{Eligibility, EscalationId, Hash, ObjectId, PermissionKey, Scope, Timestamp, UserId};
+use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
+use charter_policy::EscalationState;
+use hmac::{Hmac, KeyInit, Mac};
+use sha2::Sha256;
+
+const HINT_SECONDS: u32 = 600;
+const DEFAULT_SECONDS: u32 = 3_600;
+
+/// What an evaluation asked about.
+pub(crate) struct Access {
+    pub(crate) user: UserId,
+    pub(crate) key: PermissionKey,
+    pub(crate) object: ObjectId,
+}
+
+impl Access {
+    fn eligibility<'r>(&self, request: &'r AuthenticatedRequest) -> Option<&'r Eligibility> {
+        request.policy.eligibility_allowing(self.user, &self.key, Scope::Object(self.object), request.now)
+    }
+
+    fn binding(&self, request: &AuthenticatedRequest, expires_at: Timestamp) -> Option<Hmac<Sha256>> {
+        let Self { user, key, object } = self;
+        Some(
+            Hmac::new_from_slice(request.app.control.cursor_key())
+                .ok()?
+                .chain_update(format!("access request {user} {key} {object} {expires_at}")),
+        )
+    }
+
+    pub(crate) fn hint(&self, request: &AuthenticatedRequest) -> Option<RequestHint> {
+        let expires_at = self.eligibility(request).map(|_| request.now.plus_seconds(HINT_SECONDS))?;
+        Some(RequestHint {
+            expires_at,
+            binding_token: Hash::new(self.binding(request, expires_at)?.finalize().into_bytes().into())
+                .to_string(),
+        })
+    }
+}
+
+fn problem(status: StatusCode, code: &'static str, detail: &str) -> Problem {
+    Problem::new(status, code, detail).with_type(format!("urn:openid:authzen:access-request:error:{code}"))
+}
+
+fn denied_access(
+    request: &AuthenticatedRequest,
+    Submission { action, resource, denial, .. }: &Submission,
+) -> Option<Access> {
+    let access = Access {
+        user: request.user,
+        key: names::permission(&request.policy, &resource.kind, &action.name)?,
+        object: request.app.control.resolve_object_of(&request.policy, &resource.kind, &resource.id)?,
+    };
+    let token: Hash = denial.binding_token.as_ref()?.parse().ok()?;
+    access.binding(request, denial.expires_at)?.verify_slice(token.as_bytes()).is_ok().then_some(access)
+}
+
+pub(crate) fn command(
+    request: &AuthenticatedRequest,
+    submission: Submission,
+) -> Result<RequestEscalation, Problem> {
+    if !names::is_user(&request.app.config, &submission.subject.kind)
+        || request.find_user(&submission.subject.id) != Some(request.user)
+    {
+        return Err(Problem::new(
+            StatusCode::FORBIDDEN,
+            "forbidden",
+            "only the subject can request their access",
+        ));
+    }
+    let access = denied_access(request, &submission).ok_or_else(|| {
+        problem(StatusCode::BAD_REQUEST, "invalid_denial_binding", "the denial is not about this access")
+    })?;
+    if request.now >= submission.denial.expires_at {
+        return Err(problem(StatusCode::GONE, "expired_denial", "the denial has expired: evaluate again"));
+    }
+    let eligibility = access
+        .eligibility(request)
+        .ok_or_else(|| problem(StatusCode::BAD_REQUEST, "not_requestable", "you are no longer eligible"))?;
+    let (until, break_glass) = submission
+        .requested_access
+        .map(|wanted| (wanted.requested_until, wanted.emergency))
+        .unwrap_or_default();
+    let (reason, ticket) = submission
+        .context
+        .map(|context| (context.business_justification, context.ticket))
+        .unwrap_or_default();
+    let seconds_until = |end: Timestamp| {
+        u32::try_from((end.as_micros() - request.now.as_micros()).max(0) / 1_000_000).unwrap_or(u32::MAX)
+    };
+    Ok(RequestEscalation {
+        target: EscalationTarget::Role {
+            role: eligibility.role,
+            scope: Some(eligibility.scope),
+            break_glass,
+        },
+        seconds: until.map_or(DEFAULT_SECONDS, seconds_until),
+        reason: reason.unwrap_or_default(),
+        ticket,
+    })
+}
+
+pub(crate) fn task(
+    request: &AuthenticatedRequest,
+    id: Option<EscalationId>,
+    endpoint: &str,
+) -> Result<TaskResponse, Problem> {
+    let known = id
+        .and_then(|id| request.policy.escalation(id))
+        .filter(|it| request.policy.can_see_escalation(&request.caller, &it.request, request.now));
+    let it = known.ok_or_else(|| {
+        problem(StatusCode::NOT_FOUND, "unknown_task", "no such request, or you can't see it")
+    })?;
+    let (status, expires_at) = match it.state(request.now) {
+        EscalationState::Pending | EscalationState::Approved => ("pending", Some(it.ends_at)),
+        EscalationState::Denied => ("denied", None),
+        EscalationState::Cancelled => ("cancelled", None),
+        EscalationState::Lapsed => ("expired", None),
+        EscalationState::Active
+        | EscalationState::Expired
+        | EscalationState::Revoked
+        | EscalationState::Extended => ("approved", None),
+    };
+    let approval = it.activation.map(|(approved_at, grant)| Approval {
+        id: grant.to_string(),
+        approved_at,
+        approved_until: it.ends_at,
+    });
+    Ok(TaskResponse {
+        task: Task {
+            id: it.id.to_string(),
+            status,
+            status_endpoint: format!("{endpoint}/{}", it.id),
+            expires_at,
+        },
+        result: approval.map(|approval| TaskResult { mode: "reevaluate", approval }),
+    })
+}

@@ -1,0 +1,36 @@
+# Prometheus rules. Every server reports the same numbers, so they take the maximum and not the sum.
+groups:
+  - name: charter-escalations
+    rules:
+      - alert: CharterBreakGlass
+        expr: >-
+          max by (user, role, namespace) (charter_escalations_unreviewed) > 0
+          and max by (user, role, namespace) (charter_escalations_active) > 0
+        for: 0m
+        labels: {severity: critical}
+        annotations:
+          summary: "Break-glass is in use: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
+      - alert: CharterReviewOverdue
+        expr: max by (user, role, namespace) (charter_escalations_unreviewed) > 0
+        for: 24h
+        labels: {severity: warning}
+        annotations:
+          summary: "No review for a day: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
+      - alert: CharterApprovalWaiting
+        expr: max by (user, role, namespace) (charter_escalations_pending) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A request waits: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
+      - alert: CharterAlwaysEscalated
+        expr: max by (user, role, namespace) (charter_escalations_active) > 0
+        for: 25h
+        labels: {severity: warning}
+        annotations:
+          summary: "Escalated for over a day: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
+      - alert: CharterWebhookFailing
+        expr: max(charter_webhook_failing) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Events of escalations do not reach the webhook"

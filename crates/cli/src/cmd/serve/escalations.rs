@@ -1,0 +1,34 @@
+//! The options for escalations: their ceiling and their webhook.
+
+use crate::{
+    cmd::{duration::parse_seconds, store::SecretArg},
+    exit::{Failure, Outcome},
+};
+use charter_webhook::Endpoint;
+
+#[derive(Debug, clap::Args)]
+pub(super) struct EscalationArgs {
+    /// The longest escalation, whatever its eligibility says
+    #[arg(long, env = "CHARTER_ESCALATION_MAX", value_name = "DURATION", default_value = "24h")]
+    #[arg(value_parser = parse_seconds)]
+    pub(super) escalation_max: u32,
+    /// URL that gets the events of escalations
+    #[arg(long, env = "CHARTER_WEBHOOK_URL", hide_env_values = true, value_name = "URL")]
+    webhook_url: Option<SecretArg>,
+    /// Key that signs the requests to the webhook: 24 to 64 bytes in Base64
+    #[arg(long, env = "CHARTER_WEBHOOK_SECRET", hide_env_values = true, value_name = "SECRET")]
+    webhook_secret: Option<SecretArg>,
+    /// Let the webhook have a private address, and use HTTP
+    #[arg(long, env = "CHARTER_WEBHOOK_ALLOW_PRIVATE")]
+    webhook_allow_private: bool,
+}
+
+impl EscalationArgs {
+    pub(super) fn webhook(&self) -> Outcome<Option<Endpoint>> {
+        let [url, secret] =
+            [&self.webhook_url, &self.webhook_secret].map(|arg| arg.as_ref().and_then(SecretArg::given));
+        url.map(|url| Endpoint::new(url, secret.unwrap_or_default(), self.webhook_allow_private))
+            .transpose()
+            .map_err(|error| Failure::usage(error.to_string()))
+    }
+}

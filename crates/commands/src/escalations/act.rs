@@ -1,0 +1,200 @@
+//! Approves, denies, activates, ends or reviews an escalation.
+//!
+//! Refusals: `not_found`; `forbidden`; `token_too_narrow`; `not_held`; `outlives_holder`; `separation_of_duties`;
+//! `invalid_state`; `unmet_condition`.
+
+use super::{
+    PERMANENT, REASON_CHARS_MAX,
+    activation::{activate, independent_approvers},
+    consequences::early_end,
+    require_role_held, require_token_covers, single_line, visible,
+};
+use crate::{
+    Code, CommandEvents, Context, Guard, Refusal,
+    authorize::{core_key, require_permission, require_token_permission},
+    command::Decide,
+    delegation::require_held,
+};
+use charter_events::{
+    EscalationApproved, EscalationDenied, EscalationId, EscalationRequest, EscalationReviewed, Event, Reach,
+    Scope, UserId,
+};
+use charter_policy::{Escalation, EscalationState as State, Policy, RequiredDuration};
+
+const APPROVE: &str = "core.escalation.approve";
+const REVOKE: &str = "core.escalation.revoke";
+
+/// What a user does with an escalation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EscalationAction {
+    /// An approver agrees to a pending request.
+    Approve,
+    /// An approver objects to a pending request.
+    Deny,
+    /// The requester begins an approved escalation.
+    Activate,
+    /// Ends an escalation early, or cancels a request.
+    Revoke,
+    /// Closes the review of a break-glass escalation that has ended.
+    Review,
+}
+
+/// Acts on an escalation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ActOnEscalation {
+    /// The escalation.
+    pub escalation: EscalationId,
+    /// What the caller does.
+    pub action: EscalationAction,
+    /// Why. A review needs it, and so does the end of another user's escalation.
+    pub reason: String,
+}
+
+impl Decide for ActOnEscalation {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let it = visible(policy, ctx, self.escalation)?;
+        let by = ctx.caller.user().ok_or_else(|| Refusal::new(Code::Forbidden, "only a user can do this"))?;
+        self.authorize(policy, ctx, &it.request, by)?;
+        let (reason, state) = (single_line("reason", &self.reason, REASON_CHARS_MAX)?, it.state(ctx.now));
+        let events = match (self.action, state) {
+            (EscalationAction::Approve | EscalationAction::Deny, State::Pending) => {
+                self.vote(policy, ctx, it, (by, reason))?
+            }
+            (EscalationAction::Activate, State::Approved) if has_approvals(policy, ctx, it, None) => {
+                activate(policy, ctx, it.id, &it.request)
+            }
+            (EscalationAction::Activate, State::Approved) => {
+                return Err(invalid_state(
+                    "an approver has lost the right to approve: revoke it, and ask again",
+                ));
+            }
+            (EscalationAction::Revoke, _) if state.is_open() => {
+                vec![early_end(it, ctx, if by == it.request.user { reason } else { required(reason)? })]
+            }
+            (EscalationAction::Review, _) if !it.needs_review() => {
+                return Err(invalid_state("the escalation has no open review"));
+            }
+            (EscalationAction::Review, _) if !state.is_open() => {
+                vec![EscalationReviewed { escalation: it.id, by, reason: required(reason)? }.into()]
+            }
+            _ => {
+                let word = if state.is_open() { "until" } else { "since" };
+                return Err(invalid_state(&format!(
+                    "the escalation is {} {word} {}",
+                    state.as_str(),
+                    it.ends_at
+                )));
+            }
+        };
+        Ok(CommandEvents::new(events))
+    }
+}
+
+impl ActOnEscalation {
+    fn authorize(
+        &self,
+        policy: &Policy,
+        ctx: &Context<'_>,
+        request: &EscalationRequest,
+        by: UserId,
+    ) -> Result<(), Refusal> {
+        let is_approver = policy.is_approver(request, by);
+        match self.action {
+            EscalationAction::Activate | EscalationAction::Revoke if by == request.user => {
+                require_token_covers(policy, ctx, request.role)
+            }
+            EscalationAction::Activate => {
+                Err(Refusal::new(Code::Forbidden, "only its requester can activate an escalation"))
+            }
+            EscalationAction::Revoke if is_approver => require_token_permission(ctx, &core_key(REVOKE)?),
+            EscalationAction::Revoke => {
+                require_permission(policy, ctx, &core_key(REVOKE)?, request.scope)?;
+                ctx.guard(Guard::HoldToRevoke, || {
+                    require_role_held(policy, ctx, (request.role, request.scope), RequiredDuration::Now)
+                })
+            }
+            EscalationAction::Approve | EscalationAction::Deny | EscalationAction::Review => {
+                require_independent(policy, ctx, request, by, request.user)?;
+                if is_approver {
+                    return require_token_permission(ctx, &core_key(APPROVE)?);
+                }
+                if self.action != EscalationAction::Review {
+                    return Err(Refusal::new(
+                        Code::Forbidden,
+                        "you are not in the group that approves this request",
+                    ));
+                }
+                // A review must stay possible after its object is gone.
+                let scope = match request.scope {
+                    Scope::Object(object) if policy.object(object).is_none() => Scope::Global,
+                    scope => scope,
+                };
+                require_held(policy, ctx, &[core_key(APPROVE)?.into()], scope, Reach::ALL, PERMANENT)
+            }
+        }
+    }
+
+    fn vote(
+        &self,
+        policy: &Policy,
+        ctx: &mut Context<'_>,
+        it: &Escalation,
+        (by, reason): (UserId, String),
+    ) -> Result<Vec<Event>, Refusal> {
+        let (escalation, rules) = (it.id, &it.request.rules);
+        for other in it.approvals.iter().chain(&it.denials).filter_map(|vote| vote.by) {
+            if other == by {
+                return Err(invalid_state(
+                    "you have already decided on this request; you can still revoke it",
+                ));
+            }
+            require_independent(policy, ctx, &it.request, by, other)?;
+        }
+        if self.action == EscalationAction::Deny {
+            let is_final = it.denials.len() + 1 >= rules.denials as usize;
+            return Ok(vec![EscalationDenied { escalation, by, reason, is_final }.into()]);
+        }
+        let is_final = has_approvals(policy, ctx, it, Some(by));
+        let mut events = vec![EscalationApproved { escalation, by, reason, is_final }.into()];
+        if is_final && rules.activation_seconds == 0 {
+            events.extend(activate(policy, ctx, escalation, &it.request));
+        }
+        Ok(events)
+    }
+}
+
+/// An approval counts only while its approver could still give it.
+fn has_approvals(policy: &Policy, ctx: &Context<'_>, it: &Escalation, new: Option<UserId>) -> bool {
+    independent_approvers(
+        policy,
+        &it.request,
+        it.approvals.iter().filter_map(|vote| vote.by).chain(new),
+        ctx.now,
+    ) >= it.request.rules.approvals
+}
+
+fn require_independent(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    request: &EscalationRequest,
+    by: UserId,
+    other: UserId,
+) -> Result<(), Refusal> {
+    ctx.guard(Guard::SeparationOfDuties, || {
+if policy.is_independent(request, by, other, ctx.now) { return Ok(()); }
+let detail = if by == other { "you can't decide on your own escalation" } else { "only independent people decide: no service, and no two users of whom one made the other's credential" };
+Err(Refusal::new(Code::SeparationOfDuties, detail))
+})
+}
+
+fn required(reason: String) -> Result<String, Refusal> {
+    if reason.is_empty() {
+        Err(Refusal::for_field(Code::UnmetCondition, "reason", "a reason is required"))
+    } else {
+        Ok(reason)
+    }
+}
+
+fn invalid_state(detail: &str) -> Refusal {
+    Refusal::new(Code::InvalidState, detail)
+}

@@ -1,0 +1,140 @@
+//! Gives, changes and withdraws an eligibility. It has no end, so it takes what a grant without an end takes.
+//!
+//! Refusals: `forbidden` without `core.escalation.configure`; `not_held`; `outlives_holder`; `not_found`; `role_scope`;
+//! `owner_grant`; `invalid_rules`; `limit_exceeded`.
+
+use super::{PERMANENT, reason_pattern, require_role_held};
+use crate::{
+    Code, CommandEvents, Context, Guard, Refusal,
+    authorize::{core_key, object_with_permission, require_global},
+    command::Decide,
+    delegation::require_held,
+    grants::require_role_applicable,
+    users::find_existing_user,
+};
+use charter_events::{
+    Eligibility, EligibilityGiven, EligibilityId, EligibilityWithdrawn, EscalationRules, Reach, RoleId,
+    Scope, Subject,
+};
+use charter_policy::{Policy, RequiredDuration};
+
+const CONFIGURE: &str = "core.escalation.configure";
+const PER_SCOPE_MAX: usize = 1_000;
+const MONTH_SECONDS: u32 = 30 * 86_400;
+
+/// Lets a subject escalate to a role. If it has that eligibility already, its rules are replaced.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GiveEligibility {
+    /// Who may ask.
+    pub subject: Subject,
+    /// For which role.
+    pub role: RoleId,
+    /// Where.
+    pub scope: Scope,
+    /// On which conditions.
+    pub rules: EscalationRules,
+}
+
+/// Withdraws an eligibility, which ends its escalations.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct WithdrawEligibility {
+    /// The eligibility.
+    pub eligibility: EligibilityId,
+}
+
+fn require_configure(policy: &Policy, ctx: &Context<'_>, field: &str, scope: Scope) -> Result<(), Refusal> {
+    match scope {
+        Scope::Global => require_global(policy, ctx, CONFIGURE),
+        Scope::Object(object) => object_with_permission(policy, ctx, field, object, CONFIGURE).map(drop),
+    }
+}
+
+impl Decide for GiveEligibility {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let Self { subject, role, scope, rules } = self.clone();
+        require_configure(policy, ctx, "scope", scope)?;
+        require_role_applicable(ctx, &policy.role(role).ok_or_else(|| Refusal::not_found("role"))?, scope)?;
+        ctx.guard(Guard::HoldToMakeEligible, || {
+            require_held(policy, ctx, &[core_key(CONFIGURE)?.into()], scope, Reach::ALL, PERMANENT)?;
+            require_role_held(policy, ctx, (role, scope), PERMANENT)
+        })?;
+        let exists = match subject {
+            Subject::User(user) => find_existing_user(policy, user).is_ok(),
+            Subject::Group(group) => policy.group(group).is_some(),
+        };
+        if !exists {
+            return Err(Refusal::not_found("subject"));
+        }
+        if rules.approvers.is_some_and(|group| policy.group(group).is_none()) {
+            return Err(Refusal::not_found("approvers"));
+        }
+        validate(&rules)?;
+        let id = match policy
+            .eligibilities_at(scope)
+            .find(|it| (it.subject, it.role, it.rules.break_glass) == (subject, role, rules.break_glass))
+        {
+            Some(known) if known.rules == rules => {
+                return Ok(CommandEvents::created(known.id.as_uuid(), Vec::new()));
+            }
+            Some(known) => known.id,
+            None if policy.eligibilities_at(scope).count() >= PER_SCOPE_MAX => {
+                return Err(Refusal::limit("scope", "eligibilities on one scope", PER_SCOPE_MAX));
+            }
+            None => ctx.ids.next().into(),
+        };
+        Ok(CommandEvents::created(
+            id.as_uuid(),
+            vec![EligibilityGiven { eligibility: Eligibility { id, subject, role, scope, rules } }.into()],
+        ))
+    }
+}
+
+fn validate(rules: &EscalationRules) -> Result<(), Refusal> {
+    let faults = [
+        (
+            "max_seconds",
+            !(1..=MONTH_SECONDS).contains(&rules.max_seconds),
+            "an escalation lasts 1 second to 30 days",
+        ),
+        (
+            "pending_seconds",
+            !(1..=MONTH_SECONDS).contains(&rules.pending_seconds),
+            "a request waits 1 second to 30 days",
+        ),
+        (
+            "activation_seconds",
+            rules.activation_seconds > MONTH_SECONDS,
+            "the activation window is at most 30 days",
+        ),
+        ("cooldown_seconds", rules.cooldown_seconds > MONTH_SECONDS, "the cool-down is at most 30 days"),
+        ("approvals", rules.approvals > 10, "a request needs at most 10 approvals"),
+        ("denials", !(1..=10).contains(&rules.denials), "1 to 10 denials end a request"),
+        ("extensions", rules.extensions > 100, "an escalation has at most 100 extensions"),
+        ("approvals", rules.break_glass && rules.approvals > 0, "break-glass needs no approval"),
+        (
+            "approvers",
+            rules.approvals > 0 && rules.approvers.is_none(),
+            "approvals need a group of approvers",
+        ),
+        (
+            "activation_seconds",
+            rules.approvals == 0 && rules.activation_seconds > 0,
+            "an activation window needs approvals",
+        ),
+    ];
+    if let Some((field, _, detail)) = faults.into_iter().find(|(_, applies, _)| *applies) {
+        return Err(Refusal::for_field(Code::InvalidRules, field, detail));
+    }
+    rules.reason_pattern.as_deref().map(reason_pattern).transpose().map(drop)
+}
+
+impl Decide for WithdrawEligibility {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let known = policy.eligibility(self.eligibility).ok_or_else(|| Refusal::not_found("eligibility"))?;
+        require_configure(policy, ctx, "eligibility", known.scope)?;
+        ctx.guard(Guard::HoldToRevoke, || {
+            require_role_held(policy, ctx, (known.role, known.scope), RequiredDuration::Now)
+        })?;
+        Ok(CommandEvents::single(EligibilityWithdrawn { eligibility: known.id }))
+    }
+}

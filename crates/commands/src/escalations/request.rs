@@ -1,0 +1,260 @@
+//! Asks for a role for a time, or for more time. The requester is always the caller.
+//!
+//! Refusals: `not_eligible`; `token_too_narrow`; `invalid_time`; `unmet_condition`; `invalid_state`; `not_found`;
+//! `limit_exceeded`.
+
+use super::{
+    REASON_CHARS_MAX,
+    activation::{activate, end_if_activated, independent_approvers},
+    reason_pattern, require_token_covers, single_line, visible,
+};
+use crate::{Code, CommandEvents, Context, Limits, Refusal, command::Decide};
+use charter_events::{
+    Eligibility, EligibilityId, EscalationClamped, EscalationId, EscalationRequest, EscalationRequested,
+    EscalationRules, RoleId, Scope, Timestamp, UserId,
+};
+use charter_policy::{Escalation, EscalationState, Policy};
+use std::cmp::Reverse;
+
+const TICKET_CHARS_MAX: usize = 200;
+const BREAK_GLASS_REASON_CHARS_MIN: usize = 30;
+const REQUESTS_PER_DAY_MAX: usize = 100;
+
+/// What a request is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EscalationTarget {
+    /// A new escalation.
+    Role {
+        /// The role.
+        role: RoleId,
+        /// Where. It can be left out if the user is eligible for the role in one place.
+        scope: Option<Scope>,
+        /// Whether the eligibility for emergencies is meant.
+        break_glass: bool,
+    },
+    /// More time for an active escalation, under the rules as they are now.
+    Extension(EscalationId),
+}
+
+/// Requests an escalation for the caller.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RequestEscalation {
+    /// What it is for.
+    pub target: EscalationTarget,
+    /// How long. More than the ceiling is shortened.
+    pub seconds: u32,
+    /// Why.
+    pub reason: String,
+    /// A reference to another system.
+    pub ticket: Option<String>,
+}
+
+/// What a request would come to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EscalationPlan {
+    /// The request as it would be recorded.
+    pub request: EscalationRequest,
+    /// Its end, if it were activated now.
+    pub expires_at: Timestamp,
+    /// Every reason for which it would be refused.
+    pub unmet: Vec<Refusal>,
+}
+
+/// Returns the eligibility that counts if a user has several like this one: that with the most approvals. Its rules get
+/// the lowest ceiling of them all.
+pub fn effective_rules(
+    policy: &Policy,
+    user: UserId,
+    one: &Eligibility,
+    limits: &Limits,
+) -> (EligibilityId, EscalationRules) {
+    let target = |it: &Eligibility| (it.role, it.scope, it.rules.break_glass);
+    let alike = || policy.eligibilities_of(user).filter(|it| target(it) == target(one));
+    let strictest =
+        alike().min_by_key(|it| (Reverse(it.rules.approvals), it.rules.max_seconds, it.id)).unwrap_or(one);
+    let max_seconds = alike().map(|it| it.rules.max_seconds).fold(limits.escalation_seconds, u32::min);
+    (strictest.id, EscalationRules { max_seconds, ..strictest.rules.clone() })
+}
+
+impl RequestEscalation {
+    /// Works out the request without stopping at its first unmet condition.
+    ///
+    /// # Errors
+    /// If the request is malformed, or the caller is not eligible.
+    pub fn plan(&self, policy: &Policy, ctx: &Context<'_>) -> Result<EscalationPlan, Refusal> {
+        let user =
+            ctx.caller.user().ok_or_else(|| Refusal::new(Code::NotEligible, "only a user can escalate"))?;
+        if self.seconds == 0 {
+            return Err(Refusal::for_field(
+                Code::InvalidTime,
+                "seconds",
+                "an escalation lasts at least a second",
+            ));
+        }
+        let (eligible, earlier) = self.eligibility(policy, ctx, user)?;
+        require_token_covers(policy, ctx, eligible.role)?;
+        let (eligibility, rules) = effective_rules(policy, user, eligible, ctx.limits);
+        let ticket = self
+            .ticket
+            .as_deref()
+            .map(|ticket| single_line("ticket", ticket, TICKET_CHARS_MAX))
+            .transpose()?;
+        let request = EscalationRequest {
+            user,
+            eligibility,
+            role: eligible.role,
+            scope: eligible.scope,
+            seconds: self.seconds.min(rules.max_seconds),
+            requested_seconds: self.seconds,
+            reason: single_line("reason", &self.reason, REASON_CHARS_MAX)?,
+            ticket: ticket.filter(|ticket| !ticket.is_empty()).or_else(|| earlier?.request.ticket.clone()),
+            extends: earlier.map(|earlier| earlier.id),
+            rules,
+        };
+        let unmet = [unmet_in_text(&request)?, unmet_in_state(policy, &request, earlier, ctx.now)].concat();
+        Ok(EscalationPlan { expires_at: end_if_activated(policy, &request, ctx.now), request, unmet })
+    }
+
+    /// Also returns the escalation that is to be extended.
+    fn eligibility<'p>(
+        &self,
+        policy: &'p Policy,
+        ctx: &Context<'_>,
+        user: UserId,
+    ) -> Result<(&'p Eligibility, Option<&'p Escalation>), Refusal> {
+        let (role, scope, break_glass, earlier) = match self.target {
+            EscalationTarget::Role { role, scope, break_glass } => (role, scope, break_glass, None),
+            EscalationTarget::Extension(id) => {
+                let earlier = visible(policy, ctx, id)?;
+                if earlier.request.user != user {
+                    return Err(Refusal::new(Code::Forbidden, "only its requester can extend an escalation"));
+                }
+                (
+                    earlier.request.role,
+                    Some(earlier.request.scope),
+                    earlier.request.rules.break_glass,
+                    Some(earlier),
+                )
+            }
+        };
+        let for_role = policy
+            .eligibilities_of(user)
+            .filter(|it| it.role == role && scope.is_none_or(|scope| scope == it.scope));
+        let (fitting, others): (Vec<_>, Vec<_>) =
+            for_role.partition(|it| it.rules.break_glass == break_glass);
+        // A role or an object that does not exist is refused in the same words.
+        let detail = match fitting.first() {
+            Some(first) if fitting.iter().all(|it| it.scope == first.scope) => return Ok((first, earlier)),
+            Some(_) => {
+                return Err(Refusal::for_field(
+                    Code::UnmetCondition,
+                    "scope",
+                    "you are eligible for this role in several places: name one",
+                ));
+            }
+            None if others.is_empty() => "you are not eligible for this role there, or it does not exist",
+            None if break_glass => "you are eligible for this role, but not by break-glass",
+            None => "you are eligible for this role only by break-glass",
+        };
+        Err(Refusal::new(Code::NotEligible, detail))
+    }
+}
+
+fn unmet_in_text(
+    EscalationRequest { reason, ticket, rules, .. }: &EscalationRequest,
+) -> Result<Vec<Refusal>, Refusal> {
+    let mut unmet = Vec::new();
+    if rules.break_glass && reason.chars().count() < BREAK_GLASS_REASON_CHARS_MIN {
+        unmet.push((
+            "reason",
+            format!("break-glass needs a reason of at least {BREAK_GLASS_REASON_CHARS_MIN} characters"),
+        ));
+    } else if reason.is_empty() {
+        unmet.push(("reason", "a reason is required".to_owned()));
+    }
+    if let Some(pattern) = &rules.reason_pattern
+        && !reason_pattern(pattern)?.is_match(reason)
+    {
+        unmet.push(("reason", format!("the reason must match `{pattern}`")));
+    }
+    if rules.ticket_required && ticket.is_none() {
+        unmet.push(("ticket", "a ticket is required".to_owned()));
+    }
+    Ok(unmet
+        .into_iter()
+        .map(|(field, detail)| Refusal::for_field(Code::UnmetCondition, field, detail))
+        .collect())
+}
+
+fn unmet_in_state(
+    policy: &Policy,
+    request: &EscalationRequest,
+    earlier: Option<&Escalation>,
+    now: Timestamp,
+) -> Vec<Refusal> {
+    let (rules, mut unmet) = (&request.rules, Vec::new());
+    // Ordinary requests never use up those for an emergency.
+    let own =
+        || policy.escalations_of(request.user).filter(|it| it.request.rules.break_glass == rules.break_glass);
+    let alike = || own().filter(|it| (it.request.role, it.request.scope) == (request.role, request.scope));
+    let rested_at = alike()
+        .filter(|it| it.activation.is_some())
+        .map(|it| it.ends_at.plus_seconds(rules.cooldown_seconds))
+        .max();
+    let open = alike().find(|it| it.state(now).is_open() && Some(it.id) != request.extends);
+    unmet.extend(match (earlier, open) {
+        (Some(earlier), _) if earlier.state(now) != EscalationState::Active => Some(format!(
+            "only an active escalation can be extended, and this one is {}",
+            earlier.state(now).as_str()
+        )),
+        (_, Some(open)) => Some(format!(
+            "your escalation {} to this role is {} until {}",
+            open.id,
+            open.state(now).as_str(),
+            open.ends_at
+        )),
+        (Some(earlier), _) if earlier.extension >= rules.extensions => {
+            Some(format!("no extension is left: the limit is {}", rules.extensions))
+        }
+        (Some(earlier), _) => (end_if_activated(policy, request, now) <= earlier.ends_at)
+            .then(|| "the escalation already lasts as long as its ceiling allows".to_owned()),
+        (None, None) => {
+            rested_at.filter(|end| now < *end).map(|end| format!("the cool-down lasts until {end}"))
+        }
+    });
+    let approvers = independent_approvers(
+        policy,
+        request,
+        rules.approvers.into_iter().flat_map(|group| policy.members(group)),
+        now,
+    );
+    if approvers < rules.approvals {
+        let needed = rules.approvals;
+        unmet.push(format!("too few approvers are active and independent of you: {approvers} of {needed}"));
+    }
+    if own().filter(|it| now < it.requested_at.plus_seconds(86_400)).count() >= REQUESTS_PER_DAY_MAX {
+        unmet.push(format!("a user can make {REQUESTS_PER_DAY_MAX} requests in 24 hours"));
+    }
+    unmet.into_iter().map(|detail| Refusal::new(Code::InvalidState, detail)).collect()
+}
+
+impl Decide for RequestEscalation {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let EscalationPlan { request, unmet, .. } = self.plan(policy, ctx)?;
+        if let Some(all) = unmet
+            .into_iter()
+            .reduce(|all, next| Refusal { detail: format!("{}; {}", all.detail, next.detail), ..all })
+        {
+            return Err(all);
+        }
+        let escalation = EscalationId::new(ctx.ids.next());
+        let mut events = vec![EscalationRequested { escalation, request: request.clone() }.into()];
+        if request.seconds < request.requested_seconds {
+            events.push(EscalationClamped { escalation, seconds: request.seconds }.into());
+        }
+        if request.rules.approvals == 0 {
+            events.extend(activate(policy, ctx, escalation, &request));
+        }
+        Ok(CommandEvents::created(escalation.as_uuid(), events))
+    }
+}

@@ -1,0 +1,180 @@
+//! Attempts to approve oneself, to become eligible, and to keep something of an escalation.
+
+use crate::{escalation::*, fixture::*};
+use charter_commands::{EscalationAction::*, *};
+use charter_events::{
+    Actor, Affects, ChildTypes, Content, Effect, EscalationRules, Scope, Subject, Timestamp,
+};
+use charter_testkit::{at, history::parsed, ids, to_user};
+
+pub(crate) fn pass_on(to: Subject, role: &str, expires_at: Option<Timestamp>) -> IssueGrant {
+    IssueGrant {
+        subject: to,
+        content: Content::Role(ids::role(role)),
+        scope: Scope::Global,
+        effect: Effect::Allow,
+        not_before: None,
+        expires_at,
+        affects: Affects::All,
+        child_types: ChildTypes::All,
+    }
+}
+
+pub(crate) fn new_server() -> CreateObject {
+    CreateObject { object_type: parsed("server"), external_id: None, name: parsed("New"), parent: None }
+}
+
+fn join(group: &str, name: &str) -> AddMember {
+    AddMember { group: ids::group(group), user: user(name) }
+}
+
+/// The maker sets a password, and then changes it in the account's own name.
+fn take_over(w: &mut World, maker: &str, account: &str) {
+    for by in [maker, account] {
+        w.apply_by(&password(account).into(), &Actor::User(user(by)));
+    }
+}
+
+cases! {
+    fn only_independent_members_approve() {
+        let mut w = world(rules());
+        w.given(|h| h.service("bot").joined("leads", "bot"));
+        let id = w.request(ask(60));
+        w.accepts("b", act(id, Approve));
+        w.refused("d", act(id, Approve), Code::NotFound);
+        w.refused("root", act(id, Approve), Code::Forbidden);
+        w.refused("module:core", act(id, Approve), Code::Forbidden);
+        w.refused_as(&limited_token("b", &["core.escalation.read"]), act(id, Approve), Code::TokenTooNarrow);
+        take_over(&mut w, "a", "b");
+        take_over(&mut w, "c", "a");
+        for who in ["a", "bot", "b", "c"] {
+            w.refused(who, act(id, Approve), Code::SeparationOfDuties);
+        }
+        take_over(&mut w, "root", "b");
+        w.accepts("b", act(id, Approve));
+        w.given(|h| allow(h, "a", &["core.user.suspend"]));
+        w.ok("a", SuspendUser { user: user("b") });
+        w.ok("a", ReactivateUser { user: user("b") });
+        take_over(&mut w, "b", "b");
+        w.accepts("b", act(id, Approve));
+    }
+
+    fn approval_counts_once_and_only_while_its_approver_has_the_right() {
+        let mut w = world(EscalationRules { approvals: 2, denials: 2, activation_seconds: 60, ..rules() });
+        w.given(|h| h.user("e").user("twin").joined("leads", "twin"));
+        w.given(|h| h.joined("leads", "d").joined("leads", "e").joined("leads", "x"));
+        take_over(&mut w, "b", "twin");
+        let id = w.request(ask(60));
+        w.ok("x", act(id, Deny));
+        w.ok("b", act(id, Approve));
+        w.refused("b", act(id, Approve), Code::InvalidState);
+        w.refused("twin", act(id, Approve), Code::SeparationOfDuties);
+        w.given(|h| h.left("leads", "b"));
+        w.ok("c", act(id, Approve));
+        assert_eq!(w.state(id), "pending");
+        w.ok("d", act(id, Approve));
+        w.accepts("a", act(id, Activate));
+        w.refused("d", act(id, Activate), Code::Forbidden);
+        w.given(|h| h.suspended("d"));
+        w.refused("a", act(id, Activate), Code::InvalidState);
+        let add = patterns(&["srv.server.delete"]);
+        w.ok("root", ChangeRole { role: ids::role("fixer"), name: None, add, remove: Vec::new() });
+        assert_eq!(w.state(id), "cancelled");
+    }
+
+    fn eligibility_is_guarded_like_a_grant() {
+        let mut w = world(unattended());
+        let keys = ["core.group.manage", "core.user.edit", "core.escalation.configure", "core.escalation.revoke"];
+        w.given(|h| allow(h, "x", &keys));
+        let eligibility = w.policy.eligibilities().next().unwrap().id;
+        let reset = |name| ChangePassword { user: user(name), has_password: true };
+        let commands: [Command; 6] = [
+            give("fixer", rules()).into(),
+            WithdrawEligibility { eligibility }.into(),
+            join("ops", "x").into(),
+            join("leads", "x").into(),
+            reset("a").into(),
+            reset("b").into(),
+        ];
+        for command in commands {
+            w.accepts("root", command.clone());
+            w.refused("x", command, Code::NotHeld);
+        }
+        let id = w.request(ask(60));
+        w.refused("x", act(id, Revoke), Code::NotHeld);
+        w.ok("x", reset("d"));
+        assert_eq!(w.ok("root", join("ops", "d")).ended_credentials, 1);
+    }
+
+    fn eligibility_reaches_no_further_by_a_role_change_or_a_move() {
+        let mut w = world(rules());
+        let keys = ["core.role.edit", "core.object.move", "core.grant.manage", "srv.server.create", "srv.server.read"];
+        w.given(|h| allow(h, "x", &keys).object("server", "o", None, None));
+        w.given(|h| h.grant("no", to_user("x").deny().keys(["srv.server.read"]).on("folder", "f")));
+        let add = patterns(&["srv.server.read"]);
+        let commands: [Command; 2] = [
+            ChangeRole { role: ids::role("fixer"), name: None, add, remove: Vec::new() }.into(),
+            MoveObject { object: server("o"), parent: Some(ids::folder("f")) }.into(),
+        ];
+        commands.iter().for_each(|command| w.accepts("x", command.clone()));
+        w.ok("root", GiveEligibility { scope: on_folder("f"), ..give("fixer", rules()) });
+        for command in commands {
+            w.refused("x", command, Code::NotHeld);
+        }
+    }
+
+    fn escalated_administrator_leaves_nothing_lasting_and_is_not_the_last_one() {
+        let mut w = world(rules());
+        w.given(|h| h.event(password("a")).service("bot").administrator("bot"));
+        w.ok("root", give("administrator", unattended()));
+        w.refused("root", SendResetLink { user: user("a"), show_link: false }, Code::InvalidState);
+        w.request(ask_for("administrator", false, 3_600));
+        let (token, expires_at) = (ids::token("t"), Some(w.now.plus_seconds(60)));
+        let lasting: [Command; 6] = [
+            IssueToken { token, user: user("bot"), name: parsed("t"), expires_at, permissions: None }.into(),
+            give("administrator", EscalationRules { extensions: 99, ..unattended() }).into(),
+            pass_on(Subject::User(user("a")), "fixer", Some(at(TOMORROW))).into(),
+            join("leads", "x").into(),
+            new_server().into(),
+            ChangePassword { user: user("b"), has_password: true }.into(),
+        ];
+        for command in lasting {
+            w.refused("a", command, Code::OutlivesHolder);
+        }
+        w.refused("a", SuspendUser { user: user("root") }, Code::LastAdministrator);
+    }
+
+    fn early_end_takes_back_what_was_passed_on_but_nothing_else() {
+        let mut w = world(unattended());
+        let standing = ["core.grant.manage", "srv.server.read"];
+        w.given(|h| allow(h, "a", &standing).role("reader", "both", ["srv.server.read"]));
+        let (first, expires_at) = (w.request(ask(600)), Some(w.now.plus_seconds(600)));
+        let to = |name, role| pass_on(Subject::User(user(name)), role, expires_at);
+        let middle = w.ok("a", to("d", "fixer")).created.unwrap().into();
+        w.ok("d", to("x", "fixer"));
+        w.ok("d", RevokeGrant { grant: middle });
+        w.ok("a", to("x", "reader"));
+        let deny = IssueGrant { effect: Effect::Deny, content: Content::Keys(vec![key(START)]), ..to("c", "fixer") };
+        let deny = w.ok("a", deny).created.unwrap().into();
+        let token = ids::token("t");
+        w.ok("a", IssueToken { token, user: user("a"), name: parsed("t"), expires_at, permissions: None });
+        w.request(extend(first, 60));
+        w.ok("root", SuspendUser { user: user("a") });
+        w.ok("root", ReactivateUser { user: user("a") });
+        assert!(!w.can("a", START, Scope::Global) && !w.can("x", START, Scope::Global));
+        assert!(w.can("x", "srv.server.read", Scope::Global) && w.policy.token(token).is_none());
+        assert!(w.policy.grant(deny).is_none());
+    }
+
+    fn end_of_an_escalation_takes_nothing_outside_its_scope() {
+        let mut w = world(unattended());
+        let (subject, scope, end) = (Subject::User(user("x")), on_folder("f"), Some(w.now.plus_seconds(60)));
+        w.ok("root", GiveEligibility { subject, scope, ..give("fixer", unattended()) });
+        let narrow = w.ok("x", ask(600)).created.unwrap().into();
+        w.ok("x", IssueGrant { scope, ..pass_on(Subject::User(user("a")), "fixer", end) });
+        w.request(ask(600));
+        w.ok("a", pass_on(Subject::User(user("d")), "fixer", end));
+        w.ok("x", act(narrow, Revoke));
+        assert!(w.can("d", START, Scope::Global));
+    }
+}

@@ -1,0 +1,274 @@
+//! Time-boxed escalation: who is eligible for a role, and what becomes of each request.
+
+use super::payload;
+use crate::{
+    EligibilityId, EscalationId, GrantId, GroupId, Offset, RoleId, Scope, Subject, Timestamp, UserId,
+    duration_text,
+};
+
+payload! {
+    /// The conditions of an eligibility.
+    EscalationRules {
+        /// The longest time of one escalation.
+        max_seconds: u32,
+        /// A regular expression that has to be found in the reason.
+        reason_pattern: Option<String>,
+        /// Whether a request has to name a ticket.
+        ticket_required: bool,
+        /// The group whose members approve, deny, end and review.
+        approvers: Option<GroupId>,
+        /// How many approvals a request needs.
+        approvals: u32,
+        /// How many denials end a request.
+        denials: u32,
+        /// How long a request waits for its approvals.
+        pending_seconds: u32,
+        /// How long the requester has to activate an approved request. With 0 the last approval activates it.
+        activation_seconds: u32,
+        /// How long a user has to wait after an escalation.
+        cooldown_seconds: u32,
+        /// How often an escalation can be extended.
+        extensions: u32,
+        /// Whether it is for emergencies: no approval, a longer reason, an alarm, and a review.
+        break_glass: bool,
+    }
+}
+
+payload! {
+    /// The right to ask for a role for a time. It allows nothing by itself.
+    Eligibility {
+        /// Its id.
+        id: EligibilityId,
+        /// Who may ask.
+        subject: Subject,
+        /// For which role.
+        role: RoleId,
+        /// Where.
+        scope: Scope,
+        /// On which conditions.
+        rules: EscalationRules,
+    }
+}
+
+payload! {
+    /// What a user asked for.
+    EscalationRequest {
+        /// The requester, who gets the role.
+        user: UserId,
+        /// The eligibility.
+        eligibility: EligibilityId,
+        /// The role.
+        role: RoleId,
+        /// Where.
+        scope: Scope,
+        /// The length that counts.
+        seconds: u32,
+        /// The length that they asked for.
+        requested_seconds: u32,
+        /// Why.
+        reason: String,
+        /// A reference to another system.
+        ticket: Option<String>,
+        /// The escalation that it is to continue.
+        extends: Option<EscalationId>,
+        /// The rules as they were, with the lowest ceiling as `max_seconds`.
+        rules: EscalationRules,
+    }
+}
+
+payload! {
+    /// A subject may escalate to a role. If the id is known, its rules change, for later requests.
+    EligibilityGiven {
+        /// The eligibility.
+        eligibility: Eligibility,
+    }
+}
+
+payload! {
+    /// A user asked for a role for a time. A request never changes.
+    EscalationRequested {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The request.
+        request: EscalationRequest,
+    }
+}
+
+payload! {
+    /// A request was longer than its ceiling, and was shortened.
+    EscalationClamped {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The length that counts.
+        seconds: u32,
+    }
+}
+
+payload! {
+    /// An approver denied a request.
+    EscalationDenied {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The approver.
+        by: UserId,
+        /// Why; it may be empty.
+        reason: String,
+        /// Whether this denial ends the request.
+        is_final: bool,
+    }
+}
+
+payload! {
+    /// An approver approved a request.
+    EscalationApproved {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The approver.
+        by: UserId,
+        /// Why; it may be empty.
+        reason: String,
+        /// Whether the request has all its approvals now.
+        is_final: bool,
+    }
+}
+
+payload! {
+    /// An escalation began. The same command issued its grant.
+    EscalationActivated {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The grant.
+        grant: GrantId,
+        /// The end of both.
+        expires_at: Timestamp,
+    }
+}
+
+payload! {
+    /// A break-glass escalation began. Its review is open from now on.
+    EscalationAlarmRaised {
+        /// The escalation.
+        escalation: EscalationId,
+    }
+}
+
+payload! {
+    /// An extension replaced an escalation.
+    EscalationExtended {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The extension.
+        successor: EscalationId,
+    }
+}
+
+payload! {
+    /// An active escalation ended early.
+    EscalationRevoked {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The user whose command ended it; null for the server or a module.
+        by: Option<UserId>,
+        /// Why.
+        reason: String,
+    }
+}
+
+payload! {
+    /// A request ended before its activation.
+    EscalationCancelled {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The user whose command ended it; null for the server or a module.
+        by: Option<UserId>,
+        /// Why.
+        reason: String,
+    }
+}
+
+payload! {
+    /// The time of an escalation, or of a request, has passed. This is a record, and changes no decision.
+    EscalationExpired {
+        /// The escalation.
+        escalation: EscalationId,
+    }
+}
+
+payload! {
+    /// A break-glass escalation was reviewed.
+    EscalationReviewed {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The reviewer.
+        by: UserId,
+        /// What they found.
+        reason: String,
+    }
+}
+
+payload! {
+    /// An eligibility is gone. The same command ends its escalations.
+    EligibilityWithdrawn {
+        /// The eligibility.
+        eligibility: EligibilityId,
+    }
+}
+
+payload! {
+    /// The webhook needs no event up to an offset any more.
+    EscalationNotified {
+        /// The last event that it got.
+        through: Offset,
+    }
+}
+
+impl crate::EscalationEvent<'_> {
+    /// Returns the escalation that the event is about.
+    pub const fn escalation(&self) -> Option<EscalationId> {
+        Some(match self {
+            Self::Requested(e) => e.escalation,
+            Self::Clamped(e) => e.escalation,
+            Self::Denied(e) => e.escalation,
+            Self::Approved(e) => e.escalation,
+            Self::Activated(e) => e.escalation,
+            Self::AlarmRaised(e) => e.escalation,
+            Self::Extended(e) => e.escalation,
+            Self::Revoked(e) => e.escalation,
+            Self::Cancelled(e) => e.escalation,
+            Self::Expired(e) => e.escalation,
+            Self::Reviewed(e) => e.escalation,
+            Self::EligibilityGiven(_) | Self::EligibilityWithdrawn(_) | Self::Notified(_) => return None,
+        })
+    }
+
+    /// Returns what happened, in words that follow "the escalation" or "the eligibility".
+    pub fn summary(&self) -> String {
+        let (what, reason) = match self {
+            Self::EligibilityGiven(e) => {
+                return format!("was given, for up to {}", duration_text(e.eligibility.rules.max_seconds));
+            }
+            Self::Requested(e) => {
+                return format!(
+                    "was requested for {}: {}",
+                    duration_text(e.request.requested_seconds),
+                    e.request.reason
+                );
+            }
+            Self::Clamped(e) => return format!("was shortened to {}", duration_text(e.seconds)),
+            Self::Activated(e) => return format!("is active until {}", e.expires_at),
+            Self::EligibilityWithdrawn(_) => ("was withdrawn", ""),
+            Self::Approved(e) => {
+                (if e.is_final { "was approved" } else { "got an approval" }, e.reason.as_str())
+            }
+            Self::Denied(e) => (if e.is_final { "was denied" } else { "got a denial" }, e.reason.as_str()),
+            Self::AlarmRaised(_) => ("is break-glass, and needs a review", ""),
+            Self::Extended(_) => ("was extended", ""),
+            Self::Revoked(e) => ("was ended early", e.reason.as_str()),
+            Self::Cancelled(e) => ("was cancelled", e.reason.as_str()),
+            Self::Expired(_) => ("expired", ""),
+            Self::Reviewed(e) => ("was reviewed", e.reason.as_str()),
+            Self::Notified(_) => ("was sent to the webhook", ""),
+        };
+        if reason.is_empty() { what.to_owned() } else { format!("{what}: {reason}") }
+    }
+}

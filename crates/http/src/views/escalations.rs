@@ -1,0 +1,92 @@
+//! Eligibilities and escalations as the API shows them.
+
+use charter_api_types as dto;
+use charter_events::{Eligibility, EscalationRules};
+use charter_http_core::{
+    request_context::AuthenticatedRequest,
+    views::{UserNames, as_user, subject_ref},
+};
+use charter_policy::{Escalation, EscalationNote, Policy};
+
+pub(crate) fn rules(policy: &Policy, rules: &EscalationRules) -> dto::EscalationRules {
+    dto::EscalationRules {
+        approvers: rules
+            .approvers
+            .map(|id| policy.group(id).map_or_else(|| id.to_string(), |group| group.slug.to_string())),
+        reason_pattern: rules.reason_pattern.clone(),
+        max_seconds: Some(rules.max_seconds),
+        ticket_required: rules.ticket_required,
+        approvals: Some(rules.approvals),
+        denials: Some(rules.denials),
+        pending_seconds: Some(rules.pending_seconds),
+        activation_seconds: rules.activation_seconds,
+        cooldown_seconds: rules.cooldown_seconds,
+        extensions: rules.extensions,
+        break_glass: rules.break_glass,
+    }
+}
+
+pub(crate) async fn eligibilities(
+    request: &AuthenticatedRequest,
+    all: &[Eligibility],
+) -> Vec<dto::Eligibility> {
+    let (names, policy) =
+        (UserNames::of(request, all.iter().filter_map(|it| as_user(it.subject))).await, &request.policy);
+    all.iter()
+        .map(|it| {
+            let max_seconds = Some(it.rules.max_seconds.min(request.app.control.limits().escalation_seconds));
+            dto::Eligibility {
+                id: it.id.as_uuid(),
+                subject: subject_ref(request, it.subject, &names),
+                role: policy.role_name(it.role),
+                scope: policy.scope_name(it.scope),
+                rules: dto::EscalationRules { max_seconds, ..rules(policy, &it.rules) },
+            }
+        })
+        .collect()
+}
+
+pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalation]) -> Vec<dto::Escalation> {
+    let mut users = Vec::new();
+    for it in all {
+        users.extend(
+            it.approvals
+                .iter()
+                .chain(&it.denials)
+                .chain(&it.early_end)
+                .chain(&it.review)
+                .filter_map(|note| note.by)
+                .chain([it.request.user]),
+        );
+    }
+    let names = UserNames::of(request, users).await;
+    let note = |note: &EscalationNote| dto::EscalationNote {
+        by: note.by.map(|user| names.user(user)),
+        at: note.at,
+        reason: note.reason.clone(),
+    };
+    all.iter()
+        .map(|it| dto::Escalation {
+            id: it.id.as_uuid(),
+            user: names.user(it.request.user),
+            role: it.role_name.clone(),
+            scope: it.scope_name.clone(),
+            state: it.state(request.now).as_str().to_owned(),
+            ends_at: it.ends_at,
+            seconds: it.request.seconds,
+            requested_seconds: it.request.requested_seconds,
+            reason: it.request.reason.clone(),
+            ticket: it.request.ticket.clone(),
+            requested_at: it.requested_at,
+            activated_at: it.activation.map(|(time, _)| time),
+            grant: it.grant().map(|id| id.as_uuid()),
+            extends: it.request.extends.map(|id| id.as_uuid()),
+            rules: rules(&request.policy, &it.request.rules),
+            approvals: it.approvals.iter().map(note).collect(),
+            denials: it.denials.iter().map(note).collect(),
+            early_end: it.early_end.as_ref().map(note),
+            needs_review: it.needs_review(),
+            review: it.review.as_ref().map(note),
+        })
+        .collect()
+}

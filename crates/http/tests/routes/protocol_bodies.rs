@@ -1,0 +1,38 @@
+//! Valid bodies for the routes of AuthZEN and SCIM.
+
+use crate::scim::{GROUP, PATCH, SEARCH, USER};
+use serde_json::{Value, json};
+
+pub(crate) fn authzen_body(path: &str, n: usize) -> Value {
+    let (subject, action) =
+        (json!({"type": "user", "id": "nobody"}), json!({"name": "minecraft.server.read"}));
+    let resource = json!({"type": "server", "id": format!("t{n}")});
+    let question = json!({"subject": subject, "action": action, "resource": resource});
+    match path {
+        "/access/v1/evaluation" => question,
+        "/access/v1/evaluations" => json!({"evaluations": [question]}),
+        "/access/v1/search/subject" => {
+            json!({"subject": {"type": "user"}, "action": action, "resource": resource})
+        }
+        "/access/v1/search/resource" => {
+            json!({"subject": subject, "action": action, "resource": {"type": "server"}})
+        }
+        "/access/v1/search/action" => json!({"subject": subject, "resource": resource}),
+        _ => panic!("no body is known for {path}"),
+    }
+}
+
+pub(crate) fn scim_body(method: &str, path: &str, n: usize) -> Value {
+    let of_users = path.contains("/Users");
+    let (new, name) = (format!("new{n}"), if of_users { "displayName" } else { "externalId" });
+    match (method, path.rsplit('/').next().unwrap()) {
+        (_, ".search") => json!({"schemas": [SEARCH]}),
+        ("PATCH", _) => {
+            json!({"schemas": [PATCH], "Operations": [{"op": "replace", "path": name, "value": "Other"}]})
+        }
+        _ if of_users => {
+            json!({"schemas": [USER], "userName": new, "emails": [{"value": "new@example.org"}]})
+        }
+        _ => json!({"schemas": [GROUP], "displayName": new}),
+    }
+}

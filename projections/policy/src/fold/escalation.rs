@@ -1,0 +1,170 @@
+//! Applies the events of escalations, and notes what other events mean for them.
+
+use super::{Fold, FoldResult};
+use crate::{
+    Escalation, EscalationNote, EscalationState as State, UserStatus, state::escalations::subject_uuid,
+};
+use charter_events::{
+    Actor, Effect, EscalationEvent, EscalationId, EscalationRequested, Event, Timestamp, UserId,
+};
+use std::sync::Arc;
+
+impl Fold<'_> {
+    pub(super) fn escalation_event(&mut self, event: EscalationEvent<'_>) -> FoldResult {
+        let (now, before, state) = (self.meta.recorded_at, self.policy.version, &mut self.policy.escalations);
+        let note =
+            |by: Option<UserId>, reason: &str| EscalationNote { by, at: now, reason: reason.to_owned() };
+        state.unnotified = match event {
+            EscalationEvent::Notified(e) => state
+                .unnotified
+                .filter(|(_, last)| *last > e.through)
+                .map(|(after, last)| (after.max(e.through), last)),
+            _ => Some((state.unnotified.map_or(before, |(after, _)| after), self.meta.offset)),
+        };
+        match event {
+            EscalationEvent::EligibilityGiven(e) => {
+                state.put_eligibility(Arc::new(e.eligibility.clone()));
+                Ok(())
+            }
+            EscalationEvent::EligibilityWithdrawn(e) => state
+                .remove_eligibility(e.eligibility)
+                .ok_or_else(|| self.missing("eligibility", &e.eligibility)),
+            EscalationEvent::Requested(e) => self.escalation_requested(e),
+            EscalationEvent::Approved(e) => self.change_escalation(e.escalation, |it| {
+                it.approvals.push(note(Some(e.by), &e.reason));
+                if e.is_final {
+                    (it.recorded, it.ends_at) =
+                        (State::Approved, now.plus_seconds(it.request.rules.activation_seconds));
+                }
+            }),
+            EscalationEvent::Denied(e) => self.change_escalation(e.escalation, |it| {
+                it.denials.push(note(Some(e.by), &e.reason));
+                if e.is_final {
+                    (it.recorded, it.ends_at) = (State::Denied, now);
+                }
+            }),
+            EscalationEvent::Activated(e) => self.change_escalation(e.escalation, |it| {
+                (it.recorded, it.ends_at, it.activation) =
+                    (State::Active, e.expires_at, Some((now, e.grant)));
+            }),
+            EscalationEvent::Extended(e) => {
+                let inherited = state.derived.take(e.escalation.as_uuid());
+                state.derived.0.extend(inherited.into_iter().map(|id| (e.successor.as_uuid(), id)));
+                self.change_escalation(e.escalation, |it| (it.recorded, it.ends_at) = (State::Extended, now))
+            }
+            EscalationEvent::Revoked(e) => self.change_escalation(e.escalation, |it| {
+                (it.recorded, it.ends_at, it.early_end) = (State::Revoked, now, Some(note(e.by, &e.reason)));
+            }),
+            EscalationEvent::Cancelled(e) => self.change_escalation(e.escalation, |it| {
+                (it.recorded, it.ends_at, it.early_end) =
+                    (State::Cancelled, now, Some(note(e.by, &e.reason)));
+            }),
+            EscalationEvent::Expired(e) => {
+                self.change_escalation(e.escalation, |it| it.recorded = it.state(Timestamp::MAX))
+            }
+            EscalationEvent::Reviewed(e) => {
+                self.change_escalation(e.escalation, |it| it.review = Some(note(Some(e.by), &e.reason)))
+            }
+            EscalationEvent::Clamped(_) | EscalationEvent::AlarmRaised(_) | EscalationEvent::Notified(_) => {
+                Ok(())
+            }
+        }
+    }
+
+    fn escalation_requested(&mut self, e: &EscalationRequested) -> FoldResult {
+        let (policy, request, now) = (&*self.policy, e.request.clone(), self.meta.recorded_at);
+        if policy.escalation(e.escalation).is_some() {
+            return Err(self.already_exists("escalation", &e.escalation));
+        }
+        let escalation = Escalation {
+            id: e.escalation,
+            role_name: policy.role_name(request.role),
+            scope_name: policy.scope_name(request.scope),
+            requested_at: now,
+            extension: request
+                .extends
+                .and_then(|id| policy.escalation(id))
+                .map_or(0, |earlier| earlier.extension.saturating_add(1)),
+            ends_at: now.plus_seconds(request.rules.pending_seconds),
+            activation: None,
+            approvals: Vec::new(),
+            denials: Vec::new(),
+            early_end: None,
+            review: None,
+            recorded: State::Pending,
+            request,
+        };
+        self.policy.escalations.put(Arc::new(escalation));
+        Ok(())
+    }
+
+    fn change_escalation(&mut self, id: EscalationId, change: impl FnOnce(&mut Escalation)) -> FoldResult {
+        let mut escalation =
+            self.policy.escalation(id).ok_or_else(|| self.missing("escalation", &id))?.clone();
+        change(&mut escalation);
+        self.policy.escalations.put(Arc::new(escalation));
+        Ok(())
+    }
+
+    /// Notes who may know a password, and what may rest on an escalation.
+    pub(super) fn note_origins(&mut self, event: &Event) {
+        let actor = match self.meta.actor {
+            Actor::User(user) | Actor::Service(user) => Some(user),
+            Actor::Module(_) | Actor::System => None,
+        };
+        self.note_password_maker(event, actor);
+        let (policy, now, Some(actor)) = (&*self.policy, self.meta.recorded_at, actor) else { return };
+        let links: Vec<_> = match event {
+            Event::GrantIssued(e) if e.expires_at.is_some() => {
+                let ids = (e.effect == Effect::Allow)
+                    .then(|| subject_uuid(e.subject))
+                    .into_iter()
+                    .chain([e.grant.as_uuid()]);
+                policy
+                    .escalations_behind_grant(actor, e.scope, now)
+                    .flat_map(|source| ids.clone().map(|id| (source.id.as_uuid(), id)))
+                    .collect()
+            }
+            Event::CredentialTokenIssued(e) => policy
+                .escalations_behind(actor, now)
+                .filter(|source| {
+                    source.request.user == actor && e.expires_at.is_some_and(|end| end <= source.ends_at)
+                })
+                .map(|source| (source.id.as_uuid(), e.token.as_uuid()))
+                .collect(),
+            _ => return,
+        };
+        self.policy.escalations.derived.0.extend(links);
+    }
+
+    fn note_password_maker(&mut self, event: &Event, actor: Option<UserId>) {
+        // A link is issued with an invitation, or with the end of the sessions of a user who is not suspended.
+        let may_get_link = |user| {
+            self.policy
+                .user(user)
+                .is_some_and(|user| matches!(user.status, UserStatus::Active | UserStatus::Invited))
+        };
+        let (user, has_password) = match event {
+            Event::UserInvited(e) => (e.user, None),
+            Event::CredentialSessionsEnded(e) if may_get_link(e.user) => (e.user, None),
+            Event::CredentialPasswordChanged(e) => (e.user, Some(e.has_password)),
+            _ => return,
+        };
+        let (state, id) = (&mut self.policy.escalations, user.as_uuid());
+        let (link_makers, other) = (
+            state.link_makers.take(id),
+            actor.filter(|actor| *actor != user).map(|other| (id, other.as_uuid())),
+        );
+        match has_password {
+            None => state.link_makers.0.extend(other),
+            // The maker of the last password could have made this change in the user's name, so they stay.
+            Some(_) if other.is_none() => {
+                state.password_makers.0.extend(link_makers.into_iter().map(|maker| (id, maker)))
+            }
+            Some(has_password) => {
+                state.password_makers.take(id);
+                state.password_makers.0.extend(other.filter(|_| has_password));
+            }
+        }
+    }
+}

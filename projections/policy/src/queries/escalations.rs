@@ -1,0 +1,272 @@
+//! Queries for eligibilities and escalations.
+
+use crate::{
+    AccessControl, Caller, ContentView, Escalation, EscalationState, GrantView, Policy, Position,
+    RequiredDuration,
+    state::escalations::{scope_uuid, subject_uuid},
+};
+use charter_events::{
+    Actor, Affects, ChildTypes, Content, Effect, Eligibility, EligibilityId, EscalationId, EscalationRequest,
+    EventMeta, GrantId, GrantIssued, Offset, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId,
+    UserKind,
+};
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// Returns the grant of an escalation.
+pub const fn escalation_grant(
+    grant: GrantId,
+    user: UserId,
+    role: RoleId,
+    scope: Scope,
+    end: Timestamp,
+) -> GrantIssued {
+    GrantIssued {
+        grant,
+        subject: Subject::User(user),
+        content: Content::Role(role),
+        scope,
+        effect: Effect::Allow,
+        not_before: None,
+        expires_at: Some(end),
+        affects: Affects::All,
+        child_types: ChildTypes::All,
+    }
+}
+
+fn potential_grant(subject: Subject, role: RoleId, scope: Scope) -> GrantView<'static> {
+    GrantView {
+        id: GrantId::UNKNOWN,
+        subject,
+        content: ContentView::Role(role),
+        scope,
+        effect: Effect::Allow,
+        not_before: None,
+        expires_at: None,
+        reach: Reach::ALL,
+        issued_at: Timestamp::MIN,
+        issued_by: &Actor::System,
+        changed_at: Offset::ZERO,
+        is_owner_grant: false,
+        position: Position::new(0),
+    }
+}
+
+/// Returns the grants that an eligibility is as good as, for guards: one to its subject, and one to its approvers.
+pub fn potential_grants(eligibility: &Eligibility) -> impl Iterator<Item = GrantView<'_>> {
+    let subjects = eligibility.rules.approvers.map(Subject::Group).into_iter().chain([eligibility.subject]);
+    subjects.map(|subject| potential_grant(subject, eligibility.role, eligibility.scope))
+}
+
+impl Policy {
+    /// Returns an eligibility.
+    pub fn eligibility(&self, id: EligibilityId) -> Option<&Eligibility> {
+        self.escalations.eligibilities.get(&id).map(Arc::as_ref)
+    }
+
+    /// Returns all eligibilities, ordered by id.
+    pub fn eligibilities(&self) -> impl Iterator<Item = &Eligibility> {
+        self.escalations.eligibilities.values().map(Arc::as_ref)
+    }
+
+    /// Returns the eligibilities that name a user, a group, a role or an object.
+    pub fn eligibilities_naming(&self, id: Uuid) -> impl Iterator<Item = &Eligibility> {
+        self.escalations.eligibilities_by_part.of(id).filter_map(|id| self.eligibility(id.into()))
+    }
+
+    /// Returns the eligibilities on a scope.
+    pub fn eligibilities_at(&self, scope: Scope) -> impl Iterator<Item = &Eligibility> {
+        self.eligibilities_naming(scope_uuid(scope))
+    }
+
+    /// Returns the eligibilities of a user and of their groups.
+    pub fn eligibilities_of(&self, user: UserId) -> impl Iterator<Item = &Eligibility> {
+        self.subjects_of(user).flat_map(|subject| {
+            self.eligibilities_naming(subject_uuid(subject)).filter(move |it| it.subject == subject)
+        })
+    }
+
+    /// Returns a user and their groups.
+    pub fn subjects_of(&self, user: UserId) -> impl Iterator<Item = Subject> {
+        self.groups_of(user).map(Subject::Group).chain([Subject::User(user)])
+    }
+
+    /// Returns a subject's [potential grants](potential_grants). An open request keeps the approvers that it had.
+    pub fn potential_grants_of(&self, subject: Subject) -> impl Iterator<Item = GrantView<'_>> {
+        let requests = self.unfinished_escalations().map(|it| &it.request);
+        let of_requests = requests
+            .filter_map(|it| Some(potential_grant(Subject::Group(it.rules.approvers?), it.role, it.scope)));
+        self.eligibilities_naming(subject_uuid(subject))
+            .flat_map(potential_grants)
+            .chain(of_requests)
+            .filter(move |grant| grant.subject == subject)
+    }
+
+    /// Returns an eligibility, other than for emergencies, whose grant would allow a user something.
+    pub fn eligibility_allowing(
+        &self,
+        user: UserId,
+        key: &PermissionKey,
+        scope: Scope,
+        now: Timestamp,
+    ) -> Option<&Eligibility> {
+        let meta =
+            EventMeta { offset: self.version.plus(1)?, recorded_at: self.recorded_at, actor: Actor::System };
+        let has_key =
+            |role| self.role(role).is_some_and(|role| role.permissions.iter().any(|item| item.matches(key)));
+
+        let would_allow = |it: &&Eligibility| {
+            let (mut after, grant) = (
+                self.clone(),
+                escalation_grant(Uuid::max().into(), user, it.role, it.scope, now.plus_seconds(1)),
+            );
+            after.apply(&meta, &grant.into()).is_ok() && after.check(user, key, scope, now).allowed()
+        };
+        self.eligibilities_of(user)
+            .filter(|it| !it.rules.break_glass && has_key(it.role) && self.is_within(scope, it.scope))
+            .filter(would_allow)
+            .min_by_key(|it| (it.scope == Scope::Global, it.scope != scope))
+    }
+
+    /// Returns an escalation.
+    pub fn escalation(&self, id: EscalationId) -> Option<&Escalation> {
+        self.escalations.all.get(&id).map(Arc::as_ref)
+    }
+
+    /// Returns all escalations there ever were, ordered by id.
+    pub fn escalations(&self) -> impl DoubleEndedIterator<Item = &Escalation> {
+        self.escalations.all.values().map(Arc::as_ref)
+    }
+
+    /// Returns all escalations that a user has requested.
+    pub fn escalations_of(&self, user: UserId) -> impl Iterator<Item = &Escalation> {
+        self.escalations.by_user.of(user.as_uuid()).filter_map(|id| self.escalation(id.into()))
+    }
+
+    /// Returns the escalations whose end has not been recorded. It may have passed.
+    pub fn unfinished_escalations(&self) -> impl Iterator<Item = &Escalation> {
+        self.escalations.unfinished.iter().filter_map(|id| self.escalation(*id))
+    }
+
+    /// Whether a grant is that of an unfinished escalation.
+    pub fn is_escalation_grant(&self, grant: GrantId) -> bool {
+        self.unfinished_escalations().any(|it| it.grant() == Some(grant))
+    }
+
+    /// Returns the active escalations that a user may have permissions from: their own, and those passed on to them.
+    pub fn escalations_behind(&self, user: UserId, now: Timestamp) -> impl Iterator<Item = &Escalation> {
+        self.unfinished_escalations().filter(move |it| {
+            let was_passed_on =
+                |subject| self.escalations.derived.0.contains(&(it.id.as_uuid(), subject_uuid(subject)));
+            it.state(now) == EscalationState::Active
+                && (it.request.user == user || self.subjects_of(user).any(was_passed_on))
+        })
+    }
+
+    /// Returns the active escalations that a user's grant on a scope may rest on.
+    pub fn escalations_behind_grant(
+        &self,
+        issuer: UserId,
+        scope: Scope,
+        now: Timestamp,
+    ) -> impl Iterator<Item = &Escalation> {
+        self.escalations_behind(issuer, now)
+            .filter(move |it| self.is_within(scope, it.request.scope) && !self.holds_everything(issuer, now))
+    }
+
+    fn is_within(&self, scope: Scope, outer: Scope) -> bool {
+        match (scope, outer) {
+            (Scope::Object(object), Scope::Object(outer)) => {
+                object == outer || self.ancestors(object).any(|folder| folder == outer)
+            }
+            _ => outer == Scope::Global,
+        }
+    }
+
+    /// Returns the ids of grants and tokens that may rest on an escalation, among others.
+    pub fn derived_from(&self, escalation: EscalationId) -> impl Iterator<Item = Uuid> {
+        self.escalations.derived.of(escalation.as_uuid())
+    }
+
+    /// Whether a user is in the approver group of a request.
+    pub fn is_approver(&self, request: &EscalationRequest, user: UserId) -> bool {
+        request.rules.approvers.is_some_and(|group| self.is_member(group, user))
+    }
+
+    /// Whether a caller may know of an escalation: as its requester or approver, or by a permission for escalations.
+    pub fn can_see_escalation(&self, caller: &Caller, request: &EscalationRequest, now: Timestamp) -> bool {
+        let scope = match request.scope {
+            Scope::Object(object) if self.object(object).is_none() => Scope::Global,
+            scope => scope,
+        };
+        let is_approver = caller.user().is_some_and(|user| self.is_approver(request, user));
+        let mut keys = ["core.escalation.read", "core.escalation.approve", "core.escalation.revoke"]
+            .into_iter()
+            .flat_map(str::parse);
+        caller.user() == Some(request.user)
+            || keys.any(|key| {
+                (is_approver && caller.token_allows(&key))
+                    || self.at(now).require(caller, &key, scope).is_ok()
+            })
+    }
+
+    /// Whether `user` is an active person who is not `other`, as far as the log can tell: neither made a credential of
+    /// the other. A maker who has the requested role for good has nothing to gain, and does not count.
+    pub fn is_independent(
+        &self,
+        request: &EscalationRequest,
+        user: UserId,
+        other: UserId,
+        now: Timestamp,
+    ) -> bool {
+        let has_role = |maker| {
+            self.role(request.role).is_some_and(|role| {
+                self.require_held(
+                    &Caller::of(maker),
+                    role.permissions,
+                    request.scope,
+                    Reach::ALL,
+                    RequiredDuration::Until(None),
+                    now,
+                )
+                .is_ok()
+            })
+        };
+        let controls = |maker: UserId, account: UserId| {
+            let is_maker = [self.identity_set_by(account), self.address_set_by(account)]
+                .contains(&Some(maker))
+                || self.credentials_made_by_others(account).any(|(_, known)| known == maker)
+                || self
+                    .escalations
+                    .password_makers
+                    .of(account.as_uuid())
+                    .any(|known| known == maker.as_uuid());
+            is_maker && !self.holds_everything(maker, now) && !has_role(maker)
+        };
+        self.user(user).is_some_and(|user| user.is_active() && user.kind == UserKind::Person)
+            && user != other
+            && !controls(user, other)
+            && !controls(other, user)
+    }
+
+    /// Returns the range of the log with the escalation events that the webhook has not got: after one offset, up to
+    /// another.
+    pub const fn unnotified_escalation_events(&self) -> Option<(Offset, Offset)> {
+        self.escalations.unnotified
+    }
+
+    /// Returns the slug of a role, or its id if it is gone.
+    pub fn role_name(&self, role: RoleId) -> String {
+        self.role(role).map_or_else(|| role.to_string(), |role| role.slug.to_string())
+    }
+
+    /// Returns a scope as users type it.
+    pub fn scope_name(&self, scope: Scope) -> String {
+        let Scope::Object(id) = scope else { return "global".to_owned() };
+        match self.object(id).map(|object| (object.object_type, object.external_id)) {
+            Some((kind, Some(external))) => format!("{kind}:{external}"),
+            Some((kind, None)) => format!("{kind}:{id}"),
+            None => id.to_string(),
+        }
+    }
+}

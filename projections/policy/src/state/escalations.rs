@@ -1,0 +1,217 @@
+//! Eligibilities and escalations. No decision depends on them: an active escalation has an ordinary grant.
+
+use charter_events::{
+    Eligibility, EligibilityId, EscalationId, EscalationRequest, GrantId, Offset, Scope, Subject, Timestamp,
+    UserId,
+};
+use imbl::{OrdMap, OrdSet};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// How far an escalation has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum EscalationState {
+    /// It waits for approvals.
+    Pending,
+    /// It waits for its requester to activate it.
+    Approved,
+    /// Its grant counts.
+    Active,
+    /// Approvers denied it.
+    Denied,
+    /// It was ended before its activation.
+    Cancelled,
+    /// It was not approved, or not activated, in time.
+    Lapsed,
+    /// It ran to its end.
+    Expired,
+    /// It was ended early.
+    Revoked,
+    /// An extension replaced it.
+    Extended,
+}
+
+impl EscalationState {
+    /// All states.
+    pub const ALL: [Self; 9] = [
+        Self::Pending,
+        Self::Approved,
+        Self::Active,
+        Self::Denied,
+        Self::Cancelled,
+        Self::Lapsed,
+        Self::Expired,
+        Self::Revoked,
+        Self::Extended,
+    ];
+
+    /// Returns the name that the API uses.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Pending => "pending",
+            Self::Approved => "approved",
+            Self::Active => "active",
+            Self::Denied => "denied",
+            Self::Cancelled => "cancelled",
+            Self::Lapsed => "lapsed",
+            Self::Expired => "expired",
+            Self::Revoked => "revoked",
+            Self::Extended => "extended",
+        }
+    }
+
+    /// Whether it has not ended.
+    pub const fn is_open(self) -> bool {
+        matches!(self, Self::Pending | Self::Approved | Self::Active)
+    }
+}
+
+/// Who did something to an escalation, and why.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EscalationNote {
+    /// The user, unless it was the server or a module.
+    pub by: Option<UserId>,
+    /// When.
+    pub at: Timestamp,
+    /// Why.
+    pub reason: String,
+}
+
+/// A request for a role, and what became of it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Escalation {
+    /// Its id.
+    pub id: EscalationId,
+    /// The request.
+    pub request: EscalationRequest,
+    /// The slug of the role, which may be gone by now.
+    pub role_name: String,
+    /// `global`, or the type and external id that the object had.
+    pub scope_name: String,
+    /// When it was requested.
+    pub requested_at: Timestamp,
+    /// How many extensions led to it.
+    pub extension: u32,
+    /// When it ended, or ends if nothing else happens.
+    pub ends_at: Timestamp,
+    /// When it began, and its grant.
+    pub activation: Option<(Timestamp, GrantId)>,
+    /// Its approvals.
+    pub approvals: Vec<EscalationNote>,
+    /// Its denials.
+    pub denials: Vec<EscalationNote>,
+    /// Its revocation or cancellation.
+    pub early_end: Option<EscalationNote>,
+    /// Its review.
+    pub review: Option<EscalationNote>,
+    pub(crate) recorded: EscalationState,
+}
+
+impl Escalation {
+    /// Returns its state at a time, whether its expiry has been recorded or not.
+    pub fn state(&self, now: Timestamp) -> EscalationState {
+        match self.recorded {
+            EscalationState::Pending | EscalationState::Approved if now >= self.ends_at => {
+                EscalationState::Lapsed
+            }
+            EscalationState::Active if now >= self.ends_at => EscalationState::Expired,
+            recorded => recorded,
+        }
+    }
+
+    /// Whether it is a break-glass escalation that has no review yet.
+    pub const fn needs_review(&self) -> bool {
+        self.request.rules.break_glass && self.review.is_none()
+    }
+
+    /// Returns its grant, which may have ended.
+    pub fn grant(&self) -> Option<GrantId> {
+        self.activation.map(|(_, grant)| grant)
+    }
+}
+
+/// Pairs of ids, found by the first. Ids of different kinds never collide.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Links(pub(crate) OrdSet<(Uuid, Uuid)>);
+
+impl Links {
+    pub(crate) fn of(&self, id: Uuid) -> impl Iterator<Item = Uuid> {
+        self.0.range((id, Uuid::nil())..=(id, Uuid::max())).map(|(_, other)| *other)
+    }
+
+    pub(crate) fn take(&mut self, id: Uuid) -> Vec<Uuid> {
+        let others: Vec<_> = self.of(id).collect();
+        for other in &others {
+            self.0.remove(&(id, *other));
+        }
+        others
+    }
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Escalations {
+    pub(crate) eligibilities: OrdMap<EligibilityId, Arc<Eligibility>>,
+    /// From a subject, an approver group, a role or a scope to its eligibilities.
+    pub(crate) eligibilities_by_part: Links,
+    pub(crate) all: OrdMap<EscalationId, Arc<Escalation>>,
+    pub(crate) by_user: Links,
+    /// Those whose end has not been recorded.
+    pub(crate) unfinished: OrdSet<EscalationId>,
+    /// From an active escalation to the grants and tokens that may rest on it, and to the subjects of those grants.
+    pub(crate) derived: Links,
+    /// From a user to the others who may know their password, because they set it or had a link to it.
+    pub(crate) password_makers: Links,
+    /// From a user to the other one who may have a link to their next password.
+    pub(crate) link_makers: Links,
+    /// The webhook needs the events after the first offset, up to the second.
+    pub(crate) unnotified: Option<(Offset, Offset)>,
+}
+
+pub(crate) const fn subject_uuid(subject: Subject) -> Uuid {
+    match subject {
+        Subject::User(user) => user.as_uuid(),
+        Subject::Group(group) => group.as_uuid(),
+    }
+}
+
+pub(crate) const fn scope_uuid(scope: Scope) -> Uuid {
+    match scope {
+        Scope::Global => Uuid::nil(),
+        Scope::Object(object) => object.as_uuid(),
+    }
+}
+
+fn links_of(eligibility: &Eligibility) -> impl Iterator<Item = (Uuid, Uuid)> {
+    let Eligibility { id, subject, role, scope, rules } = eligibility;
+    let parts = [subject_uuid(*subject), role.as_uuid(), scope_uuid(*scope)].into_iter();
+    parts.chain(rules.approvers.map(|group| group.as_uuid())).map(|part| (part, id.as_uuid()))
+}
+
+impl Escalations {
+    pub(crate) fn put_eligibility(&mut self, eligibility: Arc<Eligibility>) {
+        self.remove_eligibility(eligibility.id);
+        self.eligibilities_by_part.0.extend(links_of(&eligibility));
+        self.eligibilities.insert(eligibility.id, eligibility);
+    }
+
+    pub(crate) fn remove_eligibility(&mut self, id: EligibilityId) -> Option<()> {
+        let removed = self.eligibilities.remove(&id)?;
+        for link in links_of(&removed) {
+            self.eligibilities_by_part.0.remove(&link);
+        }
+        Some(())
+    }
+
+    pub(crate) fn put(&mut self, escalation: Arc<Escalation>) {
+        let id = escalation.id;
+        if escalation.recorded.is_open() {
+            self.unfinished.insert(id);
+        } else {
+            self.unfinished.remove(&id);
+            self.derived.take(id.as_uuid());
+        }
+        self.by_user.0.insert((escalation.request.user.as_uuid(), id.as_uuid()));
+        self.all.insert(id, escalation);
+    }
+}

@@ -1,0 +1,51 @@
+//! The entries of events of escalations. Each names its subject, role and scope, and has a `summary` for people.
+
+use super::entry::Entry;
+use charter_events::{Eligibility, EscalationEvent, EscalationRequest, Subject};
+
+impl Entry<'_> {
+    pub(super) fn escalation_event(self, event: EscalationEvent<'_>) -> Self {
+        let before = self.before;
+        let (entry, noun) = match event {
+            EscalationEvent::Notified(e) => return self.new_value("through", e.through.get()),
+            EscalationEvent::EligibilityGiven(e) => (self.eligibility(Some(&e.eligibility)), "eligibility"),
+            EscalationEvent::EligibilityWithdrawn(e) => {
+                (self.eligibility(before.eligibility(e.eligibility)), "eligibility")
+            }
+            EscalationEvent::Requested(e) => (self.request(Some(&e.request)), "escalation"),
+            _ => (
+                self.request(event.escalation().and_then(|id| Some(&before.escalation(id)?.request))),
+                "escalation",
+            ),
+        };
+        let (summary, id) =
+            (format!("the {noun} {}", event.summary()), event.escalation().map(|id| id.to_string()));
+        entry
+            .search_term(id.as_deref().unwrap_or_default())
+            .optional_new_value("escalation", id)
+            .search_term(&summary)
+            .new_value("summary", summary)
+    }
+
+    fn eligibility(self, eligibility: Option<&Eligibility>) -> Self {
+        let Some(Eligibility { id, subject, role, scope, rules }) = eligibility else { return self };
+        let entry = match *subject {
+            Subject::User(user) => self.user(user),
+            Subject::Group(group) => self.group(group),
+        };
+        entry
+            .role(*role)
+            .scope(*scope)
+            .new_value("eligibility", id.to_string())
+            .new_value("rules", serde_json::json!(rules))
+    }
+
+    fn request(self, request: Option<&EscalationRequest>) -> Self {
+        let Some(EscalationRequest { user, role, scope, ticket, .. }) = request else { return self };
+        self.user(*user)
+            .role(*role)
+            .scope(*scope)
+            .search_term(ticket.as_deref().unwrap_or_default())
+            .optional_new_value("ticket", ticket.clone())
+    }
+}

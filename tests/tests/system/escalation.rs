@@ -1,0 +1,339 @@
+//! Escalations with real servers: their end under wrong clocks, their notifications, and their metrics.
+#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
+
+use axum::http::{HeaderMap, StatusCode};
+use charter_control::{Clock, SystemClock};
+use charter_events::Timestamp;
+use charter_tests::{Caller, DatabaseKind, Fleet, Installation, Metrics, PASSWORD, eventually, python};
+use serde_json::{Value, json};
+use std::{
+    process::Command,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+const SECRET: &str = "whsec_YSBrZXkgdGhhdCBvbmx5IHRoaXMgdGVzdCB1c2Vz";
+const MONITORING: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/cli/deploy/monitoring");
+
+async fn post(caller: &Caller, path: &str, body: Value) -> Value {
+    let response = caller.post(&format!("/api/v1/{path}"), &body).await.unwrap();
+    assert!(response.status < 300, "{path}: {}", response.body);
+    response.body
+}
+
+/// Returns nina, who is eligible for `viewer` also by break-glass, and the approver lea.
+async fn team(fleet: &Fleet) -> (Caller, Caller) {
+    let admin = fleet.admin(0).unwrap();
+    let user = async |name: &str| {
+        post(
+            &admin,
+            "users",
+            json!({"username": name, "password": PASSWORD, "email": format!("{name}@example.org")}),
+        )
+        .await;
+        fleet.server(0).unwrap().sign_in(name, PASSWORD).await.unwrap()
+    };
+    let team = (user("nina").await, user("lea").await);
+    post(&admin, "groups", json!({"slug": "leads"})).await;
+    admin
+        .send(admin.request(reqwest::Method::PUT, "/api/v1/groups/leads/members/lea"))
+        .await
+        .unwrap()
+        .expect(204)
+        .unwrap();
+    for break_glass in [false, true] {
+        let rules = json!({"approvers": "leads", "break_glass": break_glass});
+        post(
+            &admin,
+            "eligibilities",
+            json!({"subject": "user:nina", "role": "viewer", "scope": "global", "rules": rules}),
+        )
+        .await;
+    }
+    team
+}
+
+async fn escalate(user: &Caller, seconds: u32, break_glass: bool) -> Value {
+    let reason = "the lobby is down for all players";
+    post(
+        user,
+        "escalations",
+        json!({"role": "viewer", "seconds": seconds, "reason": reason, "break_glass": break_glass}),
+    )
+    .await
+}
+
+async fn act(user: &Caller, escalation: &Value, action: &str) {
+    post(
+        user,
+        &format!("escalations/{}/{action}", escalation["id"].as_str().unwrap()),
+        json!({"reason": "seen"}),
+    )
+    .await;
+}
+
+fn time(value: &Value) -> Timestamp {
+    value.as_str().unwrap().parse().unwrap()
+}
+
+/// The database runs on this host, so the test's clock is the database's.
+#[tokio::test(flavor = "multi_thread")]
+async fn nothing_is_allowed_after_the_end_on_servers_an_hour_apart() {
+    let installation =
+        Installation::new(DatabaseKind::Postgres).unwrap().with_clock_offsets(&["-30m", "+30m"]);
+    let fleet = Fleet::start(installation, 2).await.unwrap();
+    let (nina, _) = team(&fleet).await;
+    let at_servers = [0, 1].map(|number| nina.with_url(&fleet.server(number).unwrap().url));
+    for (number, skew) in [(0, -1_800.0), (1, 1_800.0)] {
+        let measured =
+            Metrics::fetch(&fleet.admin(number).unwrap()).await.unwrap().value("charter_clock_skew_seconds");
+        assert!((measured.unwrap() - skew).abs() < 60.0, "{measured:?}");
+        let end = time(&escalate(&at_servers[number], 3, true).await["ends_at"]);
+        let check = json!({"user": "nina", "permission": "core.user.read"});
+        let watch = async |user: &Caller| {
+            let mut last_allowed = None;
+            loop {
+                let (sent, decision) = (SystemClock.now(), post(user, "check", check.clone()).await);
+                assert!(
+                    time(&decision["at"]) >= sent.saturating_add_micros(-1_000),
+                    "the server is behind the database"
+                );
+                if decision["allowed"] == true {
+                    assert!(sent < end && time(&decision["at"]) < end);
+                    last_allowed = Some(sent);
+                } else if sent > end.saturating_add_micros(100_000) {
+                    return end.as_micros() - last_allowed.unwrap().as_micros();
+                }
+            }
+        };
+        eprintln!(
+            "the last allowed checks were sent {:?} µs before the end",
+            tokio::join!(watch(&at_servers[0]), watch(&at_servers[1]))
+        );
+        for (server, micros) in
+            [0, 1].into_iter().flat_map(|server| [-1_000, 0, 1_000].map(|micros| (server, micros)))
+        {
+            let path = format!("check?as_of={}", end.saturating_add_micros(micros));
+            assert_eq!(
+                post(&fleet.admin(server).unwrap(), &path, check.clone()).await["allowed"],
+                micros < 0
+            );
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn open_stream_on_another_server_gets_nothing_after_the_end() {
+    let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
+    let ((nina, lea), admin) = (team(&fleet).await, fleet.admin(0).unwrap());
+    let nina = nina.with_url(&fleet.server(1).unwrap().url);
+    for end in ["expiry", "revocation", "suspension"] {
+        let escalation = escalate(&nina, if end == "expiry" { 4 } else { 600 }, true).await;
+        let stream = nina
+            .request(reqwest::Method::GET, "/api/v1/events")
+            .header("accept", "text/event-stream")
+            .send()
+            .await
+            .unwrap();
+        assert_eq!(stream.status(), 200);
+        match end {
+            "expiry" => eventually("it ends", 30, async || SystemClock.now() > time(&escalation["ends_at"]))
+                .await
+                .unwrap(),
+            "revocation" => act(&lea, &escalation, "revoke").await,
+            _ => assert_eq!(
+                admin
+                    .send(admin.request(reqwest::Method::POST, "/api/v1/users/nina/suspend"))
+                    .await
+                    .unwrap()
+                    .status,
+                200
+            ),
+        }
+        post(&admin, "groups", json!({"slug": format!("after-{end}")})).await;
+        let received = tokio::time::timeout(Duration::from_secs(5), stream.text()).await.unwrap().unwrap();
+        assert!(!received.contains(&format!("after-{end}")));
+        assert_eq!(
+            nina.get("/api/v1/events").await.unwrap().status,
+            if end == "suspension" { 401 } else { 403 }
+        );
+    }
+}
+
+/// Records every request, and redirects all of them until it is up.
+#[derive(Default)]
+struct Receiver {
+    is_up: bool,
+    requests: Vec<(String, Value, String)>,
+}
+
+async fn with_webhook(kind: DatabaseKind, scheme: &str) -> (Installation, Arc<Mutex<Receiver>>) {
+    let (listener, receiver) =
+        (tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::<Mutex<Receiver>>::default());
+    let (url, shared) = (
+        format!("{scheme}://localhost:{}/hook", listener.local_addr().unwrap().port()),
+        Arc::clone(&receiver),
+    );
+    let router =
+        axum::Router::new().fallback(async move |uri: axum::http::Uri, headers: HeaderMap, body: String| {
+            let mut receiver = shared.lock().unwrap();
+            receiver.requests.push((
+                uri.to_string(),
+                headers.iter().map(|(name, value)| (name.as_str(), value.to_str().unwrap())).collect(),
+                body,
+            ));
+            (if receiver.is_up { StatusCode::OK } else { StatusCode::FOUND }, [("location", "/elsewhere")])
+        });
+    tokio::spawn(axum::serve(listener, router).into_future());
+    (
+        Installation::new(kind)
+            .unwrap()
+            .with_env("CHARTER_WEBHOOK_URL", url)
+            .with_env("CHARTER_WEBHOOK_SECRET", SECRET),
+        receiver,
+    )
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn alarm_reaches_people_and_a_webhook_that_was_down_while_the_server_died() {
+    let (mail, (installation, receiver)) =
+        (crate::secret_leaks::MailServer::start().await, with_webhook(DatabaseKind::Postgres, "http").await);
+    let installation = installation
+        .with_env("CHARTER_WEBHOOK_ALLOW_PRIVATE", "true")
+        .with_env("CHARTER_SMTP_URL", format!("smtp://127.0.0.1:{}", mail.port))
+        .with_env("CHARTER_MAIL_FROM", "charter@example.org")
+        .with_env("CHARTER_PUBLIC_URL", "https://charter.example.org");
+    let mut fleet = Fleet::start(installation, 1).await.unwrap();
+    let (nina, lea) = team(&fleet).await;
+    act(&lea, &escalate(&nina, 600, false).await, "deny").await;
+    escalate(&nina, 600, true).await;
+    for (to, subject) in [("lea", "Approval needed"), ("nina", "Denied"), ("lea", "Break-glass")] {
+        let head = format!("To: {to}@example.org\nSubject: {subject}: nina as viewer");
+        eventually(&head, 60, async || mail.messages.lock().unwrap().contains(&head)).await.unwrap();
+    }
+    eventually("a request is repeated", 60, async || receiver.lock().unwrap().requests.len() > 1)
+        .await
+        .unwrap();
+    fleet.kill(0).unwrap();
+    receiver.lock().unwrap().is_up = true;
+    fleet.restart(0).await.unwrap();
+    eventually("the position is recorded", 60, async || {
+        nina.get_text("/api/v1/events").await.unwrap().contains("escalation.notified")
+    })
+    .await
+    .unwrap();
+
+    let mut requests = std::mem::take(&mut receiver.lock().unwrap().requests);
+    assert!(requests.iter().all(|(path, ..)| path == "/hook"));
+    requests.dedup_by_key(|(_, headers, _)| headers["webhook-id"].clone());
+    let verify = "import json, sys, standardwebhooks\nfor _, headers, body in json.loads(sys.argv[2]):\n \
+        print(standardwebhooks.Webhook(sys.argv[1]).verify(body, headers)['type'].split('.')[1], end=' ')";
+    let output =
+        Command::new(python()).args(["-c", verify, SECRET, &json!(requests).to_string()]).output().unwrap();
+    assert_eq!(
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
+        "eligibility_given eligibility_given requested denied requested activated alarm_raised "
+    );
+    assert!(requests.last().unwrap().2.contains(r#""username":"nina""#));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn webhook_whose_name_has_a_private_address_is_not_called() {
+    let fleet = Fleet::start(with_webhook(DatabaseKind::Sqlite, "https").await.0, 1).await.unwrap();
+    team(&fleet).await;
+    let output = || fleet.server(0).unwrap().output();
+    eventually("the address is refused", 60, async || output().contains("has a private address"))
+        .await
+        .unwrap();
+    assert!(!output().contains("/hook") && !output().contains(SECRET));
+}
+
+/// Has Prometheus evaluate every alert and every panel on series that begin at 0 and then stay as they were scraped.
+fn assert_alerts_fire_and_panels_have_data(scraped: &[String]) {
+    let read = |name| std::fs::read_to_string(format!("{MONITORING}/{name}")).unwrap();
+    let series: Vec<_> = scraped
+        .iter()
+        .filter_map(|line| line.rsplit_once(' '))
+        .map(|(series, value)| json!({"series": series, "values": format!("0 {value}x60")}))
+        .collect();
+    let (dashboard, rules): (Value, _) =
+        (serde_json::from_str(&read("escalations-dashboard.json")).unwrap(), read("escalations-alerts.yaml"));
+    let panels = dashboard["panels"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|panel| panel["targets"][0]["expr"].as_str().unwrap().replace("$__range", "3d"));
+    let alerts = rules
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("- alert: "))
+        .map(|name| format!("max_over_time(ALERTS{{alertname='{name}', alertstate='firing'}}[3d])"));
+    let samples = json!([{"labels": "{}", "value": 1}]);
+    let tests: Vec<_> = panels.chain(alerts).map(|query| json!({"expr": format!("group(({query}) > 0)"), "eval_time": "30h", "exp_samples": samples})).collect();
+    assert!(tests.len() > 10);
+    let suite = json!({
+        "rule_files": [format!("{MONITORING}/escalations-alerts.yaml")], "evaluation_interval": "1h",
+        "tests": [{"interval": "1h", "input_series": series, "promql_expr_test": tests}],
+    });
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, suite.to_string()).unwrap();
+    assert!(Command::new("promtool").args(["test", "rules"]).arg(file.path()).status().unwrap().success());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn metrics_outlast_a_crash_and_feed_the_dashboard_and_the_alerts() {
+    let installation =
+        with_webhook(DatabaseKind::Sqlite, "http").await.0.with_env("CHARTER_WEBHOOK_ALLOW_PRIVATE", "true");
+    let mut fleet = Fleet::start(installation.with_env("CHARTER_ESCALATION_MAX", "20m"), 1).await.unwrap();
+    let ((nina, lea), admin) = (team(&fleet).await, fleet.admin(0).unwrap());
+    escalate(&nina, 1, true).await;
+    eventually("the expiry is recorded", 60, async || {
+        admin.get_text("/api/v1/events").await.unwrap().contains("escalation.expired")
+    })
+    .await
+    .unwrap();
+    act(&lea, &escalate(&nina, 600, true).await, "revoke").await;
+    assert_eq!(escalate(&nina, 3_000, true).await["seconds"], 1_200);
+    escalate(&nina, 600, false).await;
+    let scrape = async |caller: &Caller, prefix: &str| {
+        let mut lines: Vec<_> = caller
+            .get_text("/metrics")
+            .await
+            .unwrap()
+            .lines()
+            .filter(|line| line.starts_with(prefix))
+            .map(str::to_owned)
+            .collect();
+        lines.sort();
+        lines
+    };
+    let before = scrape(&admin, "charter_escalation").await;
+    for (name, value) in [
+        ("s_active", 1),
+        ("s_pending", 1),
+        ("s_unreviewed", 3),
+        ("s_total", 3),
+        ("s_expired_total", 1),
+        ("s_revoked_total", 1),
+        ("_duration_seconds_count", 2),
+    ] {
+        assert!(
+            before.contains(&format!(
+                r#"charter_escalation{name}{{user="nina",role="viewer",namespace="global"}} {value}"#
+            )),
+            "{before:?}"
+        );
+    }
+    assert_alerts_fire_and_panels_have_data(
+        &[before.clone(), scrape(&admin, "charter_webhook").await].concat(),
+    );
+    fleet.kill(0).unwrap();
+    fleet.restart(0).await.unwrap();
+    assert_eq!(scrape(&admin, "charter_escalation").await, before);
+    post(
+        &admin,
+        "grants",
+        json!({"subject": "user:lea", "permissions": ["core.projection.read"], "scope": "global"}),
+    )
+    .await;
+    assert!(scrape(&lea, "charter_escalation").await.is_empty());
+}
