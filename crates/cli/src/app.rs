@@ -51,7 +51,7 @@ pub(crate) struct Globals {
     #[arg(hide_env_values = true)]
     pub(crate) config: Option<PathBuf>,
     /// Record why you make a change
-    #[arg(long, global = true, value_name = "TEXT")]
+    #[arg(long, global = true, value_name = "TEXT", value_parser = single_line())]
     pub(crate) reason: Option<String>,
     /// Show what a change would do, without making it
     #[arg(long, global = true)]
@@ -228,6 +228,12 @@ impl App {
 /// Parses a path. An empty path is accepted and counts as not set, because a variable may be set to an empty text.
 pub(crate) fn path_or_empty() -> impl TypedValueParser<Value = PathBuf> {
     clap::builder::OsStringValueParser::new().map(PathBuf::from)
+}
+
+/// Pasted text may have line breaks, which a header can't.
+fn single_line() -> impl TypedValueParser<Value = String> {
+    clap::builder::StringValueParser::new()
+        .map(|text| text.replace("\r\n", " ").replace(['\n', '\r', '\t'], " "))
 }
 
 fn secret_from_file(path: &std::path::Path) -> Outcome<Secret> {
