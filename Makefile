@@ -40,10 +40,14 @@ GO := GO111MODULE=off CGO_ENABLED=0 GOPATH=$(CURDIR)/target/go:/usr/share/gocode
 GO_PACKAGES := golang-go golang-github-hashicorp-go-plugin-dev golang-google-grpc-dev
 # says that what the tests check the API with is there
 CHECKS := .venv/checks
+# says that the dashboard's libraries and tools are installed
+DASHBOARD_TOOLS := dashboard/node_modules/.package-lock.json
+DASHBOARD := npm --prefix dashboard run --silent
 CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services test compat check fmt schemas bench lint-api \
-  package test-package need-oldest-nats need-modules minetest \
+  package test-package dashboard pictures lint-dashboard test-dashboard \
+  need-chromium need-oldest-nats need-modules minetest \
   need-cargo need-nextest need-cc need-npm need-postgres need-nats need-checks need-provider need-none need-sqlite
 
 help: ## what there is
@@ -76,18 +80,43 @@ minetest: need-cargo need-cc ## build the Minetest module, its runtime and the a
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
 	@$(SERVICES)
 
-test: need-oldest-nats need-modules
+test: need-oldest-nats need-modules need-chromium
 test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-provider ## everything CI runs
 	$(CARGO) fmt --all --check
+	@$(MAKE) --no-print-directory lint-dashboard
 	$(CARGO) clippy $(FLAGS) --workspace --all-targets -- -D warnings
 	@# programs and tests in one build: apart, they would have other features, and everything would compile twice
 	$(CARGO) build $(FLAGS) $(TESTED) --bins --tests
 	@# some tests open two thousand connections
 	ulimit -Sn 4096 2>/dev/null; $(SERVICES) run -- $(CARGO) nextest run $(FLAGS) $(TESTED) --profile $(PROFILE)
+	@$(MAKE) --no-print-directory test-dashboard
 	$(CARGO) test $(FLAGS) $(TESTED) --doc --quiet
 	@$(MAKE) --no-print-directory lint-api
 	@if command -v dpkg >/dev/null; then $(MAKE) --no-print-directory test-package; \
 	  else echo "NOT TESTED: the package, because this system has no dpkg"; fi
+
+dashboard: $(DASHBOARD_TOOLS) ## build the dashboard again, into dashboard/dist, which is committed
+	$(DASHBOARD) format
+	$(DASHBOARD) build
+
+# The server is built from the committed files, so they have to be what the sources give.
+lint-dashboard: $(DASHBOARD_TOOLS)
+	$(DASHBOARD) lint
+	$(DASHBOARD) build -- --logLevel warn --emptyOutDir --outDir $(abspath $(BUILT))/dashboard
+	@diff -rq dashboard/dist $(BUILT)/dashboard || { echo "dashboard/dist is outdated: run 'make dashboard'" >&2; exit 1; }
+
+# drives the programs that `test` has built; TESTS="sharing --project mouse" selects some
+test-dashboard: $(DASHBOARD_TOOLS) need-chromium
+	$(DASHBOARD) test -- $(TESTS)
+
+# takes the pictures of docs/dashboard.md
+pictures:
+	PICTURES=$(CURDIR)/docs/pictures $(MAKE) --no-print-directory test-dashboard TESTS="quickstart --project mouse"
+
+$(DASHBOARD_TOOLS): dashboard/package.json dashboard/package-lock.json
+	@$(MAKE) --no-print-directory need-npm
+	npm --prefix dashboard ci --silent
+	@touch $@
 
 package: need-cargo need-cc $(CARGO_DEB) ## build Debian packages and archives, in target/packages
 	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest --package charter-agent
@@ -163,6 +192,10 @@ need-nextest:
 
 need-npm:
 	@command -v npm >/dev/null || $(call debian,nodejs npm)
+
+need-chromium:
+	@[ -n "$${CHARTER_TEST_CHROMIUM:-}" ] || command -v chromium chromium-browser google-chrome >/dev/null || \
+	  $(call debian,chromium fonts-liberation)
 
 need-sqlite need-none:
 

@@ -82,6 +82,10 @@ start
 password='correct horse battery staple'
 charter setup -q --code "$(sed -n 's/ *setup code: *//p' "$work/banner")" --username ada --password-stdin <<<"$password"
 [ "$(charter check ada core.user.read)" = yes ]
+echo "the package has the dashboard"
+printf 'GET /assets/dashboard.js HTTP/1.0\r\n\r\n' |
+  openssl s_client -quiet -connect "${CHARTER_SERVER#https://}" >"$work/response" 2>/dev/null
+tail -c "$(wc -c <dashboard/dist/assets/dashboard.js)" "$work/response" | cmp - dashboard/dist/assets/dashboard.js
 echo "the Minetest module of the package starts"
 charter module install "$root/usr/libexec/charter/charter-module-minetest"
 

@@ -2,12 +2,12 @@
 
 use crate::{
     catalog::Permission,
-    common::{GroupRef, ObjectRef, SubjectRef, UserRef},
+    common::{GroupRef, ObjectRef, ScopeRef, SubjectRef, UserRef},
     grants::Grant,
-    questions::PermissionState,
+    questions::{DecisionReason, PermissionState},
     roles::Role,
 };
-use charter_events::PermissionKey;
+use charter_events::{GrantId, PermissionKey};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -18,6 +18,10 @@ pub struct ObjectAccess {
     pub object: ObjectRef,
     /// Whether the object takes the grants of the folders above it.
     pub inherits: bool,
+    /// The scopes whose grants apply: the object, its folders, the platform. They end early where inheritance is off.
+    /// Hidden folders in a row are one entry.
+    #[serde(default)]
+    pub scopes: Vec<ScopeRef>,
     /// The grants on the object itself, oldest first: one page.
     pub own: Vec<Grant>,
     /// The grants that the object inherits, nearest scope first: one page. Grants on scopes where the caller may not
@@ -51,6 +55,25 @@ pub struct PermissionEntry {
     pub permission: PermissionKey,
     /// Whether the permission is allowed, denied, or not set.
     pub state: PermissionState,
+    /// Where the state comes from. Present if the request names one `subject`, and the caller may know it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<PermissionSource>,
+}
+
+/// The grants behind the state of a permission.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PermissionSource {
+    /// Why the permission has its state.
+    pub reason_code: DecisionReason,
+    /// The scope of the deciding grants. Absent if none decides, or a platform-wide wildcard does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope: Option<ScopeRef>,
+    /// The ids of the grants that decide.
+    #[schema(value_type = Vec<Uuid>)]
+    pub grants: Vec<GrantId>,
+    /// The ids of the grants that the caller may see, that apply too, and that did not decide.
+    #[schema(value_type = Vec<Uuid>)]
+    pub overruled: Vec<GrantId>,
 }
 
 /// What the caller can grant on an object, and to whom.

@@ -71,6 +71,12 @@ pub struct Eligibility {
     pub role: String,
     /// `global`, or the object as `TYPE:ID`.
     pub scope: String,
+    /// The name of the role for people. Absent if the role is deleted or hidden.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role_display_name: Option<String>,
+    /// The name of the object for people. Absent for the platform, and if the object is deleted or hidden.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope_display_name: Option<String>,
     /// Its conditions, with the ceiling that counts.
     pub rules: EscalationRules,
 }
@@ -152,6 +158,16 @@ pub struct Escalation {
     pub role: String,
     /// `global`, or the object as `TYPE:ID`.
     pub scope: String,
+    /// The name of the role for people. Absent if the role is deleted or hidden.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role_display_name: Option<String>,
+    /// The name of the object for people. Absent for the platform, and if the object is deleted or hidden.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope_display_name: Option<String>,
+    /// The permissions and wildcards that the role has now, so that an approver knows what they give. After the
+    /// end, this and the display names need the permissions to read the role and the object.
+    #[serde(default)]
+    pub role_permissions: Vec<String>,
     /// `pending`, `approved`, `active`, `denied`, `cancelled`, `lapsed`, `expired`, `revoked` or `extended`.
     pub state: String,
     /// When it ended, or ends if nothing else happens. Before its activation, that is when it lapses.
@@ -188,6 +204,9 @@ pub struct Escalation {
     /// Its revocation or cancellation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub early_end: Option<EscalationNote>,
+    /// Whether the caller is one of its approvers.
+    #[serde(default)]
+    pub approver: bool,
     /// Whether it is a break-glass escalation without a review.
     pub needs_review: bool,
     /// Its review.

@@ -47,6 +47,9 @@ pub struct Grant {
     pub active: bool,
     /// Whether this is the grant of the object's owner. It can't be revoked, and moves when the object is transferred.
     pub owner_grant: bool,
+    /// Present if this is the grant of an escalation, which ends when the grant is revoked.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub escalation_grant: bool,
     /// When the grant was issued.
     #[schema(value_type = String, format = DateTime)]
     pub issued_at: Timestamp,
@@ -99,4 +102,25 @@ pub struct GrantCreate {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<ChildTypesSchema>)]
     pub child_types: Option<ChildTypes>,
+}
+
+/// Grants to issue and to revoke as one change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GrantBatch {
+    /// The grants to issue, at most 100.
+    #[serde(default)]
+    #[schema(max_items = 100)]
+    pub issue: Vec<GrantCreate>,
+    /// The ids of the grants to revoke, at most 100.
+    #[serde(default)]
+    #[schema(value_type = Vec<Uuid>, max_items = 100)]
+    pub revoke: Vec<GrantId>,
+}
+
+/// The result of a batch of grants.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct GrantBatchResponse {
+    /// The new grants, in the order of the request. One that another change has ended since is missing.
+    pub issued: Vec<Grant>,
 }

@@ -37,6 +37,9 @@ pub struct ObjectRow {
     /// Present if the object is in a folder that the caller may not see.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub parent_hidden: bool,
+    /// The number of grants on the object itself, with that of its owner. Absent if the caller may not read them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grant_count: Option<u64>,
 }
 
 /// An object to create. The caller becomes its owner.

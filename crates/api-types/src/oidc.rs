@@ -75,4 +75,7 @@ pub struct DeviceTokenRequest {
     /// The `device_handle` of the sign-in. It is required.
     #[serde(rename = "handle", alias = "device_handle")]
     pub device_handle: Secret,
+    /// Whether the secret of the session is set as a cookie, for a page of this installation, and not returned.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub cookie: bool,
 }

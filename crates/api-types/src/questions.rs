@@ -143,6 +143,14 @@ pub struct Explanation {
     pub decision: Decision,
     /// The deciding grants that the caller may see. `decision` has the ids of all of them.
     pub grants: Vec<Grant>,
+    /// The grants that the caller may see, that apply to the user and the permission too, and that did not decide.
+    /// The nearest scope comes first.
+    #[serde(default)]
+    pub overruled: Vec<Grant>,
+    /// The scopes in the order of their evaluation: the object, its folders, the platform. They end early where
+    /// inheritance is off. Hidden folders in a row are one entry.
+    #[serde(default)]
+    pub scopes: Vec<ScopeRef>,
     /// The decision as a sentence.
     pub summary: String,
     /// Whether the token of this request allows the permission. Present if callers ask about themselves with a token
@@ -187,6 +195,9 @@ pub struct UserAccess {
     /// The kind of subject that the deciding grants are for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<SubjectKind>,
+    /// The scope of the deciding grants. Absent if a platform-wide wildcard decides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope: Option<ScopeRef>,
     /// The groups through which the user has the permission.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub through: Vec<GroupRef>,

@@ -85,6 +85,9 @@ pub struct CurrentUser {
     /// The permissions that the caller has platform-wide, in byte order. A user interface can hide actions by it; the
     /// server checks every request again.
     pub permissions: Vec<String>,
+    /// The object types of the catalog, with the permissions that reading, creating and managing their objects take.
+    #[serde(default)]
+    pub object_types: Vec<super::ObjectTypeInfo>,
     /// The policy version that was evaluated.
     #[schema(value_type = u64)]
     pub policy_version: Offset,

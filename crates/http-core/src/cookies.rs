@@ -132,7 +132,7 @@ pub fn require_own_site(config: &HttpConfig, method: &Method, headers: &HeaderMa
 /// Whether an origin is this installation: its public address or, if that is not configured, the host of the request.
 fn is_own_origin(config: &HttpConfig, origin: &str, headers: &HeaderMap) -> bool {
     match &config.public_url {
-        Some(url) => url.as_str().eq_ignore_ascii_case(origin),
+        Some(url) => url.origin().eq_ignore_ascii_case(origin),
         None => {
             let host = headers.get(header::HOST).and_then(|host| host.to_str().ok());
             let of = origin.strip_prefix("http://").or_else(|| origin.strip_prefix("https://"));

@@ -101,8 +101,10 @@ access_table! {
     read   GET    "/metrics", Key("core.projection.read"), [], health::metrics;
     read   GET    "/api/openapi.json", Public, [], health::openapi_json;
 
+    read   GET    "/", Public, ["*"], pages::dashboard;
     read   GET    "/invitation", Public, [], pages::invitation;
     read   GET    "/reset-password", Public, [], pages::reset_password;
+    read   GET    "/assets/{file}", Public, [], pages::asset;
     read   GET    "/assets/links.js", Public, [], pages::script;
     read   GET    "/assets/links.css", Public, [], pages::style;
 
@@ -127,7 +129,7 @@ access_table! {
     write  POST   "/api/v1/user/me/identity/confirm", SignedIn, [], me::confirm_identity;
 
     read   GET    "/api/v1/users", Key("core.user.read"),
-           ["limit", "cursor", "q", "sort", "kind", "status"], users::list;
+           ["limit", "cursor", "q", "sort", "kind", "status", "as_of"], users::list;
     write  POST   "/api/v1/users", Key("core.user.create"), [], users::create;
     read   GET    "/api/v1/users/{id}", Key("core.user.read"), ["as_of"], users::get;
     write  PATCH  "/api/v1/users/{id}", Key("core.user.edit"), [], users::patch;
@@ -154,7 +156,7 @@ access_table! {
     read   POST   "/api/v1/password/reset", Public, [], invitations::reset_password;
 
     read   GET    "/api/v1/permissions", Key("core.permission.read"),
-           ["limit", "cursor", "shape", "namespace", "object_type", "scope"], permissions::list;
+           ["limit", "cursor", "shape", "namespace", "object_type", "scope", "as_of"], permissions::list;
     write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"), [], permissions::apply;
     write DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
 
@@ -201,7 +203,8 @@ access_table! {
     change PATCH  "/api/v1/roles/{id}", Key("core.role.edit"), [], roles::patch;
     change DELETE "/api/v1/roles/{id}", Key("core.role.delete"), [], roles::delete;
 
-    read   GET    "/api/v1/groups", Key("core.group.read"), ["limit", "cursor", "q", "sort"], groups::list;
+    read   GET    "/api/v1/groups", Key("core.group.read"),
+           ["limit", "cursor", "q", "sort", "as_of"], groups::list;
     write  POST   "/api/v1/groups", Key("core.group.create"), [], groups::create;
     read   GET    "/api/v1/groups/{id}", Key("core.group.read"), ["as_of"], groups::get;
     change PATCH  "/api/v1/groups/{id}", Key("core.group.edit"), [], groups::patch;
@@ -212,7 +215,7 @@ access_table! {
     write  DELETE "/api/v1/groups/{id}/members/{user}", SignedIn, [], groups::remove_member;
 
     read   GET    "/api/v1/objects", SignedIn,
-           ["limit", "cursor", "q", "sort", "type", "parent", "owner"], objects::list;
+           ["limit", "cursor", "q", "sort", "type", "parent", "owner", "as_of"], objects::list;
     write  POST   "/api/v1/objects", SignedIn, [], objects::create;
     read   GET    "/api/v1/objects/{type}/{id}", READS, ["as_of"], objects::get;
     change PATCH  "/api/v1/objects/{type}/{id}", MANAGES, [], objects::patch;
@@ -221,12 +224,13 @@ access_table! {
     write  POST   "/api/v1/objects/{type}/{id}/move", Key("core.object.move"), [], objects::move_to_folder;
     write  POST   "/api/v1/objects/{type}/{id}/inheritance", Key("core.grant.manage"), [], objects::set_inheritance;
     read   GET    "/api/v1/objects/{type}/{id}/access", Key("core.grant.read"),
-           ["limit", "cursor", "as_of"], object_access::get;
+           ["limit", "cursor", "subject", "as_of"], object_access::get;
     read   GET    "/api/v1/objects/{type}/{id}/sharing", Key("core.grant.manage"), ["q"], sharing::options;
 
     read   GET    "/api/v1/grants", Key("core.grant.read"),
-           ["limit", "cursor", "subject", "scope", "role", "as_of"], grants::list;
+           ["limit", "cursor", "subject", "scope", "role", "expires_before", "as_of"], grants::list;
     write  POST   "/api/v1/grants", Key("core.grant.manage"), [], grants::issue;
+    write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch;
     read   GET    "/api/v1/grants/{id}", Key("core.grant.read"), ["as_of"], grants::get;
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke;
 

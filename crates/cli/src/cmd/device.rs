@@ -49,7 +49,7 @@ async fn poll_until_signed_in(client: &Client, device: &DeviceAuthorization) -> 
     let mut interval = device.interval.max(1);
     while began.elapsed() < Duration::from_secs(device.expires_in) {
         tokio::time::sleep(Duration::from_secs(interval)).await;
-        let request = DeviceTokenRequest { device_handle: device.device_handle.clone() };
+        let request = DeviceTokenRequest { device_handle: device.device_handle.clone(), cookie: false };
         match client.post("/session/device/token", &request).await {
             Ok(answer) => return answer.parse(),
             Err(failure) => match next_step(&failure) {

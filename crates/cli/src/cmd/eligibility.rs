@@ -38,7 +38,7 @@ pub(super) const TARGET: TableLayout = TableLayout {
 };
 
 fn in_words(row: &Value) -> Cow<'_, Value> {
-    let Ok(Eligibility { id, subject, role, scope, rules }) = Eligibility::deserialize(row) else {
+    let Ok(Eligibility { id, subject, role, scope, rules, .. }) = Eligibility::deserialize(row) else {
         return Cow::Borrowed(row);
     };
     let user =

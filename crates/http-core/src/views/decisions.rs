@@ -8,7 +8,8 @@ use charter_policy::{
     AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, SubjectKind, Verdict,
 };
 
-const fn to_reason(reason: DecisionReason) -> dto::DecisionReason {
+/// Converts the reason of a decision.
+pub const fn decision_reason(reason: DecisionReason) -> dto::DecisionReason {
     match reason {
         DecisionReason::Administrator => dto::DecisionReason::Administrator,
         DecisionReason::Grant => dto::DecisionReason::Grant,
@@ -43,7 +44,7 @@ pub fn decision(request: &AuthenticatedRequest, decision: &Decision) -> dto::Dec
             Verdict::Allow => dto::Verdict::Allow,
             Verdict::Deny => dto::Verdict::Deny,
         },
-        reason_code: to_reason(decision.because),
+        reason_code: decision_reason(decision.because),
         scope: decision.scope.map(|scope| scope_ref(request, scope)),
         subject: decision.subject.map(to_subject_kind),
         grants: decision.grants.to_vec(),
@@ -63,7 +64,7 @@ pub fn effective_permission(
         permission: entry.key.clone(),
         does_not_apply: !request.policy.permission_applies(&entry.key, scope),
         state: permission_state(entry.state),
-        reason_code: to_reason(entry.decision.because),
+        reason_code: decision_reason(entry.decision.because),
         scope: entry.decision.scope.map(|scope| scope_ref(request, scope)),
         subject: entry.decision.subject.map(to_subject_kind),
         grants: entry.decision.grants.to_vec(),
@@ -83,7 +84,7 @@ pub fn allowed_user(
         user: names.user(user.user),
         by_wildcard: user.how.because == DecisionReason::Administrator
             && !request.policy.is_administrator(user.user, request.now),
-        reason_code: to_reason(user.how.because),
+        reason_code: decision_reason(user.how.because),
         subject: user.how.subject.map(to_subject_kind),
         through: user
             .through
@@ -91,6 +92,7 @@ pub fn allowed_user(
             .filter_map(|id| request.policy.group(*id))
             .map(|g| group_ref(&g))
             .collect(),
+        scope: user.how.scope.map(|scope| scope_ref(request, scope)),
         grants: user.how.grants.to_vec(),
     }
 }

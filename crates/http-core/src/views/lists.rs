@@ -6,7 +6,7 @@ use crate::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
 };
-use charter_events::{PermissionKey, RoleId, Scope, Subject};
+use charter_events::{PermissionKey, RoleId, Scope, Subject, Timestamp};
 use charter_policy::{AccessControl, ContentView, GrantView, ObjectView, Page, Position};
 use std::collections::HashMap;
 
@@ -22,6 +22,11 @@ pub fn objects<'a>(
     type_name: Option<&str>,
     page: &PageRequest,
 ) -> Rows<ObjectView<'a>> {
+    if request.as_of.is_some() {
+        let is_of_type =
+            |view: &ObjectView<'a>| type_name.is_none_or(|name| name == view.object_type.as_str());
+        return scan(page, request.policy.objects_after(page.after()), |view| view.position, is_of_type);
+    }
     let at = request.policy.at(request.now);
     let request_page = Page { after: page.after(), limit: page.limit.saturating_add(1) };
     let mut rows: Vec<ObjectView<'a>> = Vec::new();
@@ -117,6 +122,8 @@ pub struct GrantFilter {
     pub scope: Option<Scope>,
     /// Selects the grants of this role.
     pub role: Option<RoleId>,
+    /// Selects the grants that expire before this time.
+    pub expires_before: Option<Timestamp>,
 }
 
 /// Returns the grants the caller may see, in the order they were issued. The rule is the same as for a single grant.
@@ -145,6 +152,7 @@ pub fn grants<'a>(
     let fits = |view: &GrantView<'a>| {
         filter.scope.is_none_or(|scope| view.scope == scope)
             && filter.role.is_none_or(|role| view.content == ContentView::Role(role))
+            && filter.expires_before.is_none_or(|time| view.expires_at.is_some_and(|end| end < time))
             && can_see_grant_if(request, view, |scope| {
                 *may_read_grants
                     .entry(scope)

@@ -5,7 +5,9 @@ mod evaluate;
 mod lists;
 mod resources;
 
-pub use decisions::{allowed_user, decision, effective_permission, permission_state, summary};
+pub use decisions::{
+    allowed_user, decision, decision_reason, effective_permission, permission_state, summary,
+};
 pub use evaluate::{
     decision_without_token, effective, evaluate, evaluate_on_object, question_object, question_subject,
     require_in_catalog,

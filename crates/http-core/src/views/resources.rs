@@ -166,6 +166,9 @@ pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &Use
         parent_hidden: view.parent.is_some() && parent.is_none(),
         owner: view.owner.map(|owner| names.user(owner)),
         inherits: view.inherits,
+        grant_count: request
+            .has_core_permission("core.grant.read", Scope::Object(view.id))
+            .then(|| request.policy.grant_count_at(Scope::Object(view.id)) as u64),
         permissions: allowed
             .iter()
             .filter(|entry| entry.state == EffectiveState::Allowed && fits(entry.key.as_str()))
@@ -232,6 +235,7 @@ pub fn grant(request: &AuthenticatedRequest, view: &GrantView<'_>, names: &UserN
                 .is_none_or(|user| user.is_active()),
         warnings: Vec::new(),
         owner_grant: view.is_owner_grant,
+        escalation_grant: view.expires_at.is_some() && request.policy.is_escalation_grant(view.id),
         issued_at: view.issued_at,
         issued_by: view.issued_by.clone(),
         changed_at: view.changed_at,

@@ -6,4 +6,4 @@ mod request;
 mod trace;
 
 pub(crate) use authorize::authorize;
-pub(crate) use request::{method_not_allowed, no_route, wrap_request};
+pub(crate) use request::{Revalidated, method_not_allowed, no_route, wrap_request};

@@ -34,6 +34,10 @@ const HSTS: HeaderValue = HeaderValue::from_static("max-age=31536000");
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct LoggedUser(pub(crate) UserId);
 
+/// Marks a response that a browser may store, if it asks the server before each use. All others are never stored.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Revalidated;
+
 /// The client's address, as far as it is known.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ClientAddress(pub(super) IpAddr);
@@ -114,6 +118,7 @@ fn complete_response(app: &App, response: &mut Response, id: HeaderValue) {
     if response.status().is_client_error() || response.status().is_server_error() {
         ensure_problem(response);
     }
+    let caching = if response.extensions().get::<Revalidated>().is_some() { "no-cache" } else { "no-store" };
     let headers = response.headers_mut();
     headers.insert(REQUEST_ID, id);
     if !headers.contains_key(POLICY_VERSION) {
@@ -123,7 +128,7 @@ fn complete_response(app: &App, response: &mut Response, id: HeaderValue) {
         headers.insert(POLICY_STALE, HeaderValue::from(seconds));
     }
     for (name, value) in [
-        (header::CACHE_CONTROL, "no-store"),
+        (header::CACHE_CONTROL, caching),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::REFERRER_POLICY, "no-referrer"),
     ] {

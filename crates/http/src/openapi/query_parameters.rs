@@ -30,6 +30,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("error", "", "The error code of the identity provider, if the sign-in failed"),
     ("every_place", "", "Whether a change that applies everywhere is listed once for each scope"),
     ("excludedAttributes", "", "The attributes to leave out, separated by commas"),
+    ("expires_before", "", "Only grants that expire before this RFC 3339 time"),
     ("filter", "", "The filter that the resources must match (RFC 7644, 3.4.2.2)"),
     ("from", "/audit", "Only changes from this offset or RFC 3339 time on"),
     ("from", "", "The earlier version, as an offset or RFC 3339 time. It is required"),

@@ -1,54 +1,110 @@
-//! The pages that links in e-mails lead to. Each page is a static file, the same for all visitors. The secret of a link
-//! is behind `#` in its address, which browsers do not send. It reaches the server only in the body of the request that
-//! the page's script sends.
+//! Serves the dashboard. Its files are static, and the same for all visitors: it gets its data from the API, as every
+//! client does. `build.rs` takes them from `dashboard/dist`.
 //!
-//! A page has no inline code and loads nothing from other servers. [`PAGE_CSP`] makes browsers enforce that.
+//! The links in e-mails open it too. The secret of a link is behind `#` in its address, which browsers do not send.
+//!
+//! The page has no inline code and loads nothing from other servers. [`PAGE_CSP`] makes browsers enforce that.
 
+use crate::middleware::Revalidated;
 use axum::{
-    http::{HeaderName, HeaderValue, header},
+    Extension,
+    http::{HeaderMap, HeaderName, StatusCode, header},
     response::{IntoResponse, Response},
 };
-use charter_http_core::request_context::PublicRequest;
+use charter_http_core::{problem::Problem, request_context::PublicRequest};
 
 /// The content security policy of a page, which may load from and talk to this server alone and may submit no form.
-const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; \
-                         form-action 'none'; frame-ancestors 'none'; base-uri 'none'";
+const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
+                         connect-src 'self'; form-action 'none'; frame-ancestors 'none'; base-uri 'none'";
 
-const HTML: &str = "text/html; charset=utf-8";
+/// A built file of the dashboard.
+struct File {
+    name: &'static str,
+    content_type: &'static str,
+    tag: &'static str,
+    plain: &'static [u8],
+    gzip: &'static [u8],
+}
+
+include!(concat!(env!("OUT_DIR"), "/dashboard.rs"));
+
+/// Returns the dashboard.
+#[utoipa::path(get, path = "/", operation_id = "dashboard_page", tag = "pages",
+    responses((status = 200, description = "The page", body = String, content_type = "text/html")))]
+pub(crate) async fn dashboard(_: PublicRequest) -> Response {
+    page()
+}
 
 /// Returns the page on which an invited person sets a password.
 #[utoipa::path(get, path = "/invitation", operation_id = "invitation_page", tag = "pages",
     responses((status = 200, description = "The page", body = String, content_type = "text/html")))]
 pub(crate) async fn invitation(_: PublicRequest) -> Response {
-    static_file(HTML, include_str!("invitation.html"))
+    page()
 }
 
 /// Returns the page on which a user sets a new password.
 #[utoipa::path(get, path = "/reset-password", operation_id = "reset_password_page", tag = "pages",
     responses((status = 200, description = "The page", body = String, content_type = "text/html")))]
 pub(crate) async fn reset_password(_: PublicRequest) -> Response {
-    static_file(HTML, include_str!("reset-password.html"))
+    page()
 }
 
-/// Returns the script of these pages.
+/// Returns a script, a stylesheet or another file of the dashboard.
+#[utoipa::path(get, path = "/assets/{file}", operation_id = "dashboard_asset", tag = "pages",
+    params(("file" = String, Path, description = "The name of the file", example = "dashboard.js")),
+    responses((status = 200, description = "The file", content((String = "text/javascript"), (String = "text/css"),
+                   (String = "text/plain"), (String = "image/svg+xml"))),
+              (status = 304, description = "The file has the tag in `If-None-Match`")))]
+pub(crate) async fn asset(PublicRequest(request): PublicRequest) -> Result<Response, Problem> {
+    let name = request.path_param("file");
+    let file = ASSETS.iter().find(|file| file.name == name).ok_or_else(Problem::not_found)?;
+    // The names stay the same in every build, so a page of one server finds its files on all others in an upgrade.
+    let caching = (Extension(Revalidated), [(header::ETAG, file.tag), (header::VARY, "accept-encoding")]);
+    if items(&request.headers, header::IF_NONE_MATCH).any(|tag| tag == file.tag) {
+        return Ok((StatusCode::NOT_MODIFIED, caching).into_response());
+    }
+    let content_type = [(header::CONTENT_TYPE, file.content_type)];
+    Ok(if accepts_gzip(&request.headers) {
+        (caching, content_type, [(header::CONTENT_ENCODING, "gzip")], file.gzip).into_response()
+    } else {
+        (caching, content_type, file.plain).into_response()
+    })
+}
+
+/// Returns the script of the link pages of earlier builds, whose servers still send these pages during an upgrade.
 #[utoipa::path(get, path = "/assets/links.js", operation_id = "pages_script", tag = "pages",
     responses((status = 200, description = "The script", body = String, content_type = "text/javascript")))]
 pub(crate) async fn script(_: PublicRequest) -> Response {
-    static_file("text/javascript; charset=utf-8", include_str!("links.js"))
+    static_file("text/javascript; charset=utf-8", include_bytes!("links.js"))
 }
 
-/// Returns the stylesheet of these pages.
+/// Returns the stylesheet of the link pages of earlier builds.
 #[utoipa::path(get, path = "/assets/links.css", operation_id = "pages_style", tag = "pages",
     responses((status = 200, description = "The stylesheet", body = String, content_type = "text/css")))]
 pub(crate) async fn style(_: PublicRequest) -> Response {
-    static_file("text/css; charset=utf-8", include_str!("links.css"))
+    static_file("text/css; charset=utf-8", include_bytes!("links.css"))
+}
+
+fn page() -> Response {
+    static_file(PAGE.content_type, PAGE.plain)
 }
 
 /// Returns a static file. `middleware::request` adds the headers that every response has.
-fn static_file(content_type: &'static str, text: &'static str) -> Response {
-    let headers: [(HeaderName, HeaderValue); 2] = [
-        (header::CONTENT_TYPE, HeaderValue::from_static(content_type)),
-        (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(PAGE_CSP)),
-    ];
-    (headers, text).into_response()
+fn static_file(content_type: &'static str, bytes: &'static [u8]) -> Response {
+    ([(header::CONTENT_TYPE, content_type), (header::CONTENT_SECURITY_POLICY, PAGE_CSP)], bytes)
+        .into_response()
+}
+
+/// Returns the items of a header that holds a list.
+fn items(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
+    let lines = headers.get_all(name).into_iter().filter_map(|line| line.to_str().ok());
+    lines.flat_map(|line| line.split(',')).map(str::trim)
+}
+
+fn accepts_gzip(headers: &HeaderMap) -> bool {
+    items(headers, header::ACCEPT_ENCODING).any(|item| {
+        let (coding, weight) = item.split_once(';').unwrap_or((item, ""));
+        let is_refused = weight.trim().strip_prefix("q=").is_some_and(|number| number.parse() == Ok(0.0));
+        coding.trim().eq_ignore_ascii_case("gzip") && !is_refused
+    })
 }

@@ -1,8 +1,8 @@
 //! Permission checks and searches. All of them use the same evaluation of the policy.
 
-use crate::views::{self, UserNames};
+use crate::views::{self, UserNames, subject_access};
 use charter_api_types as dto;
-use charter_events::{ObjectType, PermissionKey, Scope};
+use charter_events::{ObjectType, PermissionKey, Scope, Subject};
 use charter_http_core::{
     body::Body,
     problem::Problem,
@@ -66,7 +66,8 @@ pub(crate) async fn check_batch(
 
 /// Checks a permission and explains the decision.
 ///
-/// The response has the names and the grants behind the decision.
+/// The response has the names and the grants behind the decision, the grants that lost, and the scopes in the order of
+/// their evaluation.
 #[utoipa::path(post, path = "/api/v1/explain", operation_id = "explain", tag = "questions",
     request_body = dto::CheckRequest,
     responses((status = 200, description = "The decision with its explanation", body = dto::Explanation)))]
@@ -107,7 +108,16 @@ pub(crate) async fn explain(
             summary.push_str(&format!("; {cause}"));
         }
     }
+    let deciding = &unlimited.as_ref().unwrap_or(&result).grants;
+    let candidates = subject
+        .user
+        .filter(|_| !deciding.is_empty())
+        .map_or_else(Vec::new, |user| subject_access::active_grants(&request, Subject::User(user), scope));
+    let overruled: Vec<_> =
+        subject_access::overruled(&request, &candidates, &question.permission, deciding).cloned().collect();
     let explanation = dto::Explanation {
+        scopes: views::evaluated_scopes(&request, scope),
+        overruled: views::grants(&request, &overruled).await,
         user: known_user.map(|id| names.user(id)),
         permission: question.permission,
         object,

@@ -2,7 +2,7 @@
 
 use crate::views::{self, GrantFilter, filters};
 use charter_api_types as dto;
-use charter_commands::{IssueGrant, RevokeGrant};
+use charter_commands::{Command, CommandBatch, IssueGrant, RevokeGrant};
 use charter_events::{Content, GrantId, RoleId, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
@@ -12,10 +12,13 @@ use charter_http_core::{
 };
 use charter_policy::GrantView;
 
+/// The most grants that one batch issues, and the most that it revokes.
+const BATCH_GRANTS_MAX: usize = 100;
+
 /// Lists the grants that the caller may see, oldest first.
 ///
-/// `subject`, `scope` and `role` limit the list. A name that does not exist is refused with 404. Callers who may not
-/// know which users, groups or roles exist get an empty list instead.
+/// `subject`, `scope`, `role` and `expires_before` limit the list. A name that does not exist is refused with 404.
+/// Callers who may not know which users, groups or roles exist get an empty list instead.
 #[utoipa::path(get, path = "/api/v1/grants", operation_id = "list_grants", tag = "grants",
     responses((status = 200, description = "One page of grants", body = dto::List<dto::Grant>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Grant>> {
@@ -39,16 +42,7 @@ pub(crate) async fn issue(
     body: Body<dto::GrantCreate>,
 ) -> ApiResult<dto::Grant> {
     let Body { value: new, hash } = body;
-    let command = IssueGrant {
-        scope: request.scope_ref(&new.scope, "scope", &RequiredPermission::Core("core.grant.manage"))?,
-        subject: resolve_subject(&request, &new.subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),
-        content: content(&request, &new)?,
-        effect: new.effect.unwrap_or_default(),
-        not_before: new.not_before,
-        expires_at: new.expires_at,
-        affects: new.affects.unwrap_or_default(),
-        child_types: new.child_types.unwrap_or_default(),
-    };
+    let command = to_command(&request, &new)?;
     let receipt = request.submit(command, hash).await.map_err(|problem| {
         let (kind, name) = new.subject.split_once(':').unwrap_or(("subject", new.subject.as_str()));
         let problem = problem.naming("subject", kind, name);
@@ -83,13 +77,53 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Grant> 
     params(("id" = String, Path, description = "The grant's id")),
     responses((status = 204, description = "The grant was revoked")))]
 pub(crate) async fn revoke(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    // A caller who may revoke a grant may know that it exists, even if they may not read it.
-    let may_know = |request: &AuthenticatedRequest, view: &GrantView<'_>| {
-        views::can_see_grant(request, view) || request.has_core_permission("core.grant.manage", view.scope)
-    };
-    let grant = path_grant(&request, may_know)?.id;
+    let grant = path_grant(&request, may_know_to_revoke)?.id;
     let receipt = request.submit(RevokeGrant { grant }, body.hash).await?;
     Ok(ApiResponse::no_content(receipt.last))
+}
+
+/// Issues and revokes several grants as one change.
+///
+/// Either all of it happens or nothing, and one preview or undo covers it. This is how a grant is changed: its
+/// successor is issued, and it is revoked. The grants are issued first, and each step needs what it would need alone.
+#[utoipa::path(post, path = "/api/v1/grants/batch", operation_id = "change_grants", tag = "grants",
+    request_body = dto::GrantBatch,
+    responses((status = 200, description = "The grants that were issued", body = dto::GrantBatchResponse)))]
+pub(crate) async fn batch(
+    request: AuthenticatedRequest,
+    body: Body<dto::GrantBatch>,
+) -> ApiResult<dto::GrantBatchResponse> {
+    let Body { value: batch, hash } = body;
+    for (field, count) in [("issue", batch.issue.len()), ("revoke", batch.revoke.len())] {
+        if count > BATCH_GRANTS_MAX {
+            let detail = format!("must have at most {BATCH_GRANTS_MAX} grants");
+            return Err(Problem::invalid_member("limit_exceeded", field, detail));
+        }
+    }
+    let issues: Vec<_> = batch.issue.iter().map(|new| to_command(&request, new)).collect::<Result<_, _>>()?;
+    // The command finds the grants, and hides those that the caller may not know. A repeated request never reaches it.
+    let revocations = batch.revoke.iter().map(|grant| RevokeGrant { grant: *grant }.into());
+    let commands = issues.iter().cloned().map(Command::from).chain(revocations);
+    let receipt = request.submit(CommandBatch::of(commands), hash).await?;
+    let after = request.after_version(receipt.last).await?;
+    let mut issued: Vec<_> = issues
+        .iter()
+        .flat_map(|issue| after.policy.grants_at_for(issue.scope, issue.subject))
+        .filter(|view| (receipt.first..=receipt.last).contains(&view.changed_at))
+        .filter(|view| !receipt.repeated || views::can_see_grant(&after, view))
+        .collect();
+    issued.sort_by_key(|view| view.changed_at);
+    issued.dedup_by_key(|view| view.id);
+    let mut response = dto::GrantBatchResponse { issued: views::grants(&after, &issued).await };
+    for (grant, view) in response.issued.iter_mut().zip(&issued) {
+        grant.warnings = views::warnings::for_grant(&after, view, "").await;
+    }
+    Ok(ApiResponse::ok(receipt.last, response))
+}
+
+/// A caller who may revoke a grant may know that it exists, even if they may not read it.
+fn may_know_to_revoke(request: &AuthenticatedRequest, view: &GrantView<'_>) -> bool {
+    views::can_see_grant(request, view) || request.has_core_permission("core.grant.manage", view.scope)
 }
 
 /// Returns the grant of the path. The error is the same for a grant that does not exist and one the caller may not
@@ -117,11 +151,21 @@ pub(super) fn resolve_subject(
     match text.split_once(':') {
         Some(("user", name)) => Ok(request.find_user(name).map(Subject::User)),
         Some(("group", name)) => Ok(control.resolve_group(&request.policy, name).map(Subject::Group)),
-        _ => {
-            let detail = "must be `user:<id, username or external id>` or `group:<id or slug>`";
-            Err(Problem::invalid_member("invalid_reference", "subject", detail))
-        }
+        _ => Err(filters::invalid_subject()),
     }
+}
+
+fn to_command(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<IssueGrant, Problem> {
+    Ok(IssueGrant {
+        scope: request.scope_ref(&new.scope, "scope", &RequiredPermission::Core("core.grant.manage"))?,
+        subject: resolve_subject(request, &new.subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),
+        content: content(request, new)?,
+        effect: new.effect.unwrap_or_default(),
+        not_before: new.not_before,
+        expires_at: new.expires_at,
+        affects: new.affects.unwrap_or_default(),
+        child_types: new.child_types.unwrap_or_default(),
+    })
 }
 
 fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<Content, Problem> {
@@ -142,18 +186,14 @@ fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<Con
 
 /// Returns the filters of the list. `None` means that the list is empty.
 fn filter(request: &AuthenticatedRequest) -> Result<Option<GrantFilter>, Problem> {
-    let mut filter = GrantFilter::default();
+    let mut filter =
+        GrantFilter { expires_before: request.params.get("expires_before")?, ..GrantFilter::default() };
     if let Some(text) = request.params.text("scope") {
         filter.scope =
             Some(request.scope_ref(text, "scope", &RequiredPermission::Core("core.grant.read"))?);
     }
     if let Some(text) = request.params.text("subject") {
-        let subject = match text.split_once(':') {
-            Some(("user", name)) => filters::user(request, "subject", name)?.map(Subject::User),
-            Some(("group", name)) => filters::group(request, "subject", name)?.map(Subject::Group),
-            _ => resolve_subject(request, text)?,
-        };
-        let Some(subject) = subject else { return Ok(None) };
+        let Some(subject) = filters::subject(request, text)? else { return Ok(None) };
         filter.subject = Some(subject);
     }
     if let Some(text) = request.params.text("role") {

@@ -34,6 +34,7 @@ pub(crate) async fn me(request: AuthenticatedRequest) -> ApiResult<dto::CurrentU
             .filter(|entry| entry.state == EffectiveState::Allowed)
             .map(|entry| entry.key.to_string())
             .collect(),
+        object_types: super::permissions::object_types(&request),
         policy_version: request.policy.version(),
         valid_until: request.policy.valid_until(request.user, request.now),
         token_permissions: request.caller.token_permissions().map(<[_]>::to_vec),

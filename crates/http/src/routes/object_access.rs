@@ -1,8 +1,8 @@
 //! The route that lists who has access to an object.
 
-use crate::views;
+use crate::views::{self, filters};
 use charter_api_types as dto;
-use charter_events::Scope;
+use charter_events::{Scope, Subject, UserId};
 use charter_http_core::{
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -12,6 +12,10 @@ use charter_http_core::{
 ///
 /// The response has the grants on the object, the grants that it inherits, and the permissions of each subject of these
 /// grants.
+///
+/// With `subject`, it has that subject alone, and says for each permission which grants decide. For a user, and for a
+/// subject without grants, that takes `core.decision.read` on the object, and `core.grant.manage` there or
+/// `core.user.read`.
 #[utoipa::path(get, path = "/api/v1/objects/{type}/{id}/access", operation_id = "object_access", tag = "objects",
     params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's id or external id")),
@@ -21,5 +25,10 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ObjectA
     let object = request.path_object(&RequiredPermission::Core("core.grant.read"))?;
     request.require("core.grant.read", Scope::Object(object.id))?;
     let page = request.page_from_query()?;
-    Ok(ApiResponse::ok(request.policy.version(), views::object_access(&request, &object, &page).await))
+    // A name that the caller may not know to be unknown is treated as a user without grants.
+    let only = match request.params.text("subject") {
+        Some(text) => Some(filters::subject(&request, text)?.unwrap_or(Subject::User(UserId::UNKNOWN))),
+        None => None,
+    };
+    Ok(ApiResponse::ok(request.policy.version(), views::object_access(&request, &object, only, &page).await))
 }

@@ -204,7 +204,9 @@ async fn object_after(
 
 /// Refuses a token that can read no type of object: its empty list would read as "the user has none".
 fn require_token_reads_objects(request: &AuthenticatedRequest) -> Result<(), Problem> {
-    if request.policy.object_types().any(|of| request.caller.token_allows(&of.definition.read)) {
+    if request.as_of.is_some()
+        || request.policy.object_types().any(|of| request.caller.token_allows(&of.definition.read))
+    {
         Ok(())
     } else {
         Err(Problem::token_too_narrow("core.folder.read"))

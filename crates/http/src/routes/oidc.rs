@@ -14,6 +14,7 @@ use charter_http_core::{
         unix_seconds,
     },
     problem::Problem,
+    public_url::PublicUrl,
     request_context::PublicRequest,
     response::{ApiResponse, ApiResult},
 };
@@ -31,6 +32,25 @@ const FLOW_SECONDS_MAX: i64 = 600;
         headers(("Location" = String, description = "The URL of the identity provider"),
                 ("Set-Cookie" = String, description = "A cookie that belongs to this sign-in")))))]
 pub(crate) async fn begin(request: PublicRequest) -> ApiResult<()> {
+    redirect_to_provider(&request).await.or_else(|problem| show_failure(&request, problem))
+}
+
+/// Sends a browser that would display the problem document to the dashboard, which explains the failure. Other clients
+/// get the problem.
+fn show_failure(request: &PublicRequest, problem: Problem) -> ApiResult<()> {
+    if request.headers.get("sec-fetch-dest").is_none_or(|destination| destination != "document") {
+        return Err(problem);
+    }
+    // The access log has only the redirect.
+    tracing::info!(code = problem.code(), "a sign-in at the identity provider failed");
+    let base = request.app.config.public_url.as_ref().map_or("", PublicUrl::as_str);
+    Ok(ApiResponse::see_other(
+        request.policy.version(),
+        format!("{base}/#/?sign_in_error={}", problem.code()),
+    ))
+}
+
+async fn redirect_to_provider(request: &PublicRequest) -> ApiResult<()> {
     let oidc = request.app.require_oidc()?;
     cookies::require_own_site(&request.app.config, &Method::GET, &request.headers)?;
     let return_to = request.params.get("return_to")?.unwrap_or_default();
@@ -87,6 +107,8 @@ async fn start_flow(
 /// The identity provider sends the browser here. The user whose account is linked to the identity is signed in; names
 /// and e-mail addresses are not compared. If no account is linked, or the account is not active, the sign-in is refused
 /// with 403 `identity_unknown`. Each sign-in can be completed once, in the browser that started it.
+///
+/// After a failure, a browser that opens this as a page is sent to the dashboard, with the code in `sign_in_error`.
 #[utoipa::path(get, path = "/api/v1/session/oidc/callback", operation_id = "finish_oidc", tag = "me",
     responses((status = 303, description = "The user is signed in",
         headers(("Location" = String, description = "The page that the browser continues at"),
@@ -96,6 +118,7 @@ pub(crate) async fn callback(request: PublicRequest) -> ApiResult<()> {
     // The flow cookie is cleared whether or not the sign-in succeeds, because it works only once.
     handle_callback(&request)
         .await
+        .or_else(|problem| show_failure(&request, problem))
         .map(|answer| answer.cookie(cookies::clear_flow(config)))
         .map_err(|problem| problem.cookie(cookies::clear_flow(config)))
 }
@@ -175,7 +198,10 @@ pub(crate) async fn finish_device(
     body: Body<dto::DeviceTokenRequest>,
 ) -> ApiResult<dto::SessionStarted> {
     let (oidc, control) = (request.app.require_oidc()?, &request.app.control);
-    let handle = body.value.device_handle.into_inner();
+    let (handle, in_cookie) = (body.value.device_handle.into_inner(), body.value.cookie);
+    if in_cookie {
+        cookies::require_own_site(&request.app.config, &Method::POST, &request.headers)?;
+    }
     let flow: DeviceFlow = oidc.cipher.decrypt(&handle, request.now).ok_or_else(Problem::device_expired)?;
     let code = flow.code();
     let id = digest(&[b"device", code.expose().as_bytes()]);
@@ -205,7 +231,8 @@ pub(crate) async fn finish_device(
                     &to_identity(&subject)?,
                 )
                 .await;
-            session::session_created(&request, session.map_err(Problem::from_identity_sign_in)?).await
+            session::session_created(&request, session.map_err(Problem::from_identity_sign_in)?, in_cookie)
+                .await
         }
     }
 }

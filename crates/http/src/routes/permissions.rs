@@ -139,7 +139,7 @@ fn resource(keys: &[PermissionView<'_>]) -> dto::ResourceNode {
     }
 }
 
-fn object_types(request: &AuthenticatedRequest) -> Vec<dto::ObjectTypeInfo> {
+pub(super) fn object_types(request: &AuthenticatedRequest) -> Vec<dto::ObjectTypeInfo> {
     request
         .policy
         .object_types()

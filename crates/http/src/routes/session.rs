@@ -37,24 +37,22 @@ pub(crate) async fn sign_in(
         .accounts()
         .sign_in_from(Some(request.sign_in_origin(SignInMethod::Password)), &credentials.username, password)
         .await?;
-    if !credentials.cookie {
-        return session_created(&request, session).await;
-    }
-    let now = request.app.control.now();
-    let cookie = cookies::set_session(&config, session.secret.expose(), now, session.expires_at);
-    Ok(session_created(&request, session)
-        .await?
-        .map(|started| dto::SessionStarted { secret: None, ..started })
-        .cookie(cookie))
+    session_created(&request, session, credentials.cookie).await
 }
 
-/// Responds to a successful sign-in.
+/// Responds to a successful sign-in. The secret is in a cookie or in the body, never in both.
 pub(crate) async fn session_created(
     request: &PublicRequest,
     session: SignedIn,
+    in_cookie: bool,
 ) -> ApiResult<dto::SessionStarted> {
-    let location = format!("/api/v1/user/me/sessions/{}", session.session);
-    Ok(ApiResponse::created(request.policy.version(), location, with_secret(&request.app, session).await))
+    let (app, location) = (&request.app, format!("/api/v1/user/me/sessions/{}", session.session));
+    let set =
+        || cookies::set_session(&app.config, session.secret.expose(), app.control.now(), session.expires_at);
+    let cookie = in_cookie.then(set).flatten();
+    let mut started = with_secret(app, session).await;
+    started.secret.take_if(|_| in_cookie);
+    Ok(ApiResponse::created(request.policy.version(), location, started).cookie(cookie))
 }
 
 /// Converts a new session, with the secret that is shown only once.

@@ -28,8 +28,13 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     } else {
         page.take_page(request.policy.users_after(page.after()), |user| user.position)
     };
-    let names = UserNames::of(&request, views.iter().map(|view| view.id)).await;
-    let items = views.iter().map(|view| views::user(&request, view, &names)).collect();
+    // The log, which is all that a historical request needs, does not show profiles.
+    let items = if request.has_core_permission_now("core.user.read") {
+        let names = UserNames::of(&request, views.iter().map(|view| view.id)).await;
+        views.iter().map(|view| views::user(&request, view, &names)).collect()
+    } else {
+        views.iter().map(views::user_without_profile).collect()
+    };
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
 }
 

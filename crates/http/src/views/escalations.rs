@@ -1,12 +1,12 @@
 //! Eligibilities and escalations as the API shows them.
 
 use charter_api_types as dto;
-use charter_events::{Eligibility, EscalationRules};
+use charter_events::{Eligibility, EscalationRules, Scope};
 use charter_http_core::{
     request_context::AuthenticatedRequest,
     views::{UserNames, as_user, subject_ref},
 };
-use charter_policy::{Escalation, EscalationNote, Policy};
+use charter_policy::{Escalation, EscalationNote, ObjectView, Policy};
 
 pub(crate) fn rules(policy: &Policy, rules: &EscalationRules) -> dto::EscalationRules {
     dto::EscalationRules {
@@ -40,6 +40,8 @@ pub(crate) async fn eligibilities(
                 subject: subject_ref(request, it.subject, &names),
                 role: policy.role_name(it.role),
                 scope: policy.scope_name(it.scope),
+                role_display_name: policy.role(it.role).map(|role| role.name.to_string()),
+                scope_display_name: object_of(policy, it.scope).map(|object| object.name.to_string()),
                 rules: dto::EscalationRules { max_seconds, ..rules(policy, &it.rules) },
             }
         })
@@ -65,12 +67,25 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
         at: note.at,
         reason: note.reason.clone(),
     };
+    // Those who decide about a request have to know what it is about. Afterwards, it shows no later names or changes.
+    let is_current = |it: &Escalation| it.state(request.now).is_open() || it.needs_review();
+    let may_read_roles = request.has_core_permission("core.role.read", Scope::Global);
+    let role =
+        |it: &Escalation| request.policy.role(it.request.role).filter(|_| may_read_roles || is_current(it));
+    let scope_name = |it: &Escalation| {
+        let object = object_of(&request.policy, it.request.scope)?;
+        (is_current(it) || request.can_see(&object)).then(|| object.name.to_string())
+    };
     all.iter()
         .map(|it| dto::Escalation {
             id: it.id.as_uuid(),
             user: names.user(it.request.user),
             role: it.role_name.clone(),
             scope: it.scope_name.clone(),
+            role_display_name: role(it).map(|role| role.name.to_string()),
+            scope_display_name: scope_name(it),
+            role_permissions: role(it)
+                .map_or_else(Vec::new, |role| role.permissions.iter().map(ToString::to_string).collect()),
             state: it.state(request.now).as_str().to_owned(),
             ends_at: it.ends_at,
             seconds: it.request.seconds,
@@ -85,8 +100,14 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
             approvals: it.approvals.iter().map(note).collect(),
             denials: it.denials.iter().map(note).collect(),
             early_end: it.early_end.as_ref().map(note),
+            approver: request.policy.is_approver(&it.request, request.user),
             needs_review: it.needs_review(),
             review: it.review.as_ref().map(note),
         })
         .collect()
+}
+
+fn object_of(policy: &Policy, scope: Scope) -> Option<ObjectView<'_>> {
+    let Scope::Object(id) = scope else { return None };
+    policy.object(id)
 }

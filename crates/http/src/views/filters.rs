@@ -4,7 +4,7 @@
 //! callers who may not know which users, groups or roles exist, such a name looks like one without entries: the list is
 //! empty for both. The functions return `None` then.
 
-use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, UserId};
+use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, core_key},
@@ -47,6 +47,21 @@ pub(crate) fn group(
 ) -> Result<Option<GroupId>, Problem> {
     let found = request.app.control.resolve_group(&request.policy, name);
     found_or_hidden(request, found, "core.group.read", ("group", name, parameter))
+}
+
+/// Finds the user or group that the parameter `subject` names.
+pub(crate) fn subject(request: &AuthenticatedRequest, text: &str) -> Result<Option<Subject>, Problem> {
+    match text.split_once(':') {
+        Some(("user", name)) => Ok(user(request, "subject", name)?.map(Subject::User)),
+        Some(("group", name)) => Ok(group(request, "subject", name)?.map(Subject::Group)),
+        _ => Err(invalid_subject()),
+    }
+}
+
+/// Returns the problem of a subject that names neither a user nor a group.
+pub(crate) fn invalid_subject() -> Problem {
+    let detail = "must be `user:<id, username or external id>` or `group:<id or slug>`";
+    Problem::invalid_member("invalid_reference", "subject", detail)
 }
 
 /// Finds the role that a parameter names by id or slug.

@@ -8,7 +8,9 @@ pub(crate) mod filters;
 mod object_access;
 mod operations;
 mod preview_events;
+mod reach;
 pub(crate) mod search;
+pub(crate) mod subject_access;
 pub(crate) mod warnings;
 mod why_not_set;
 
@@ -18,4 +20,5 @@ pub(crate) use charter_http_core::views::*;
 pub(crate) use object_access::object_access;
 pub(crate) use operations::{operation, projection, server};
 pub(crate) use preview_events::VisibleEvents;
+pub(crate) use reach::evaluated_scopes;
 pub(crate) use why_not_set::why_not_set;

@@ -64,12 +64,18 @@ const fn default_order(searches: bool) -> &'static str {
     if searches { "name" } else { "created" }
 }
 
+/// Refuses a search in a historical state: the tables and the names of users are those of today.
+fn require_current(request: &AuthenticatedRequest) -> Result<(), Problem> {
+    if request.as_of.is_some() {
+        let detail = "can't be combined with a search, a filter or a sort order";
+        return Err(Problem::invalid_parameter("as_of", detail));
+    }
+    Ok(())
+}
+
 impl Search {
     fn of(request: &AuthenticatedRequest, orders: Orders) -> Result<Self, Problem> {
-        if request.as_of.is_some() {
-            let detail = "can't be combined with a search, a filter or a sort order";
-            return Err(Problem::invalid_parameter("as_of", detail));
-        }
+        require_current(request)?;
         let names: Vec<&'static str> = orders.iter().map(|(name, _)| *name).collect();
         let text = text(request)?;
         let (name, descending) = sort(request, &names)?.unwrap_or((default_order(text.is_some()), false));
@@ -271,6 +277,7 @@ pub(crate) async fn users<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
 ) -> Result<(Vec<UserView<'a>>, Option<String>), Problem> {
+    require_current(request)?;
     let search = text(request)?;
     let (name, descending) = sort(request, &USER_ORDERS)?.unwrap_or((default_order(search.is_some()), false));
     let order = match name {

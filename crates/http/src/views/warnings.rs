@@ -3,7 +3,7 @@
 
 use super::{
     UserNames, can_see_grant,
-    object_access::{grants_reaching, matches_key},
+    reach::{grants_reaching, matches_key},
 };
 use charter_events::{
     Effect, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId, unicode::transliterated,

@@ -2,7 +2,7 @@
 
 use super::{
     can_see_grant, external_id,
-    object_access::{grants_reaching, matches_key},
+    reach::{grants_reaching, matches_key},
 };
 use charter_events::{PermissionKey, Scope, Subject, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;

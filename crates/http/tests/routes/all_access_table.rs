@@ -46,6 +46,7 @@ fn filled_path(row: &RouteRule, grant: &str) -> String {
         .replace("{id}", id)
         .replace("{user}", "ada")
         .replace("{token}", "00000000-0000-7000-8000-000000000000")
+        .replace("{file}", "icon.svg")
         .replace("{type}", "folder")
         .replace("{namespace}", "game")
         .replace("{*tile}", "0/000.p/1")

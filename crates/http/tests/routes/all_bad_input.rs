@@ -266,7 +266,7 @@ async fn secret_or_unknown_parameter_in_query_is_refused() {
         let reply = api.admin("GET", &format!("/users?{query}"), Value::Null).await;
         reply.refused(400, "credential_in_query");
     }
-    for query in ["as_of=5", "order=name", "search=x", "Limit=5"] {
+    for query in ["owner=ada", "order=name", "search=x", "Limit=5"] {
         let reply = api.admin("GET", &format!("/users?{query}"), Value::Null).await;
         reply.refused(400, "unsupported_parameter");
     }

@@ -48,6 +48,7 @@ fn bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/objects/server/s1/move", json!({"parent": null})),
         ("POST", "/objects/server/s1/inheritance", json!({"inherits": true})),
         ("POST", "/grants", grant(json!({}))),
+        ("POST", "/grants/batch", json!({})),
         ("POST", "/check", json!({"permission": "a.b.c"})),
         ("POST", "/check/batch", json!({"checks": []})),
         ("POST", "/explain", json!({"permission": "a.b.c"})),

@@ -5,13 +5,15 @@ use charter_http::ACCESS_TABLE;
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 25] = [
+const MISSPELT: [(&str, &str, &str, u16); 27] = [
     ("/escalations", "user", "alicia", 404),
     ("/escalations", "state", "activ", 400),
     ("/grants", "subject", "user:alicia", 404),
     ("/grants", "subject", "group:opps", 404),
     ("/grants", "scope", "server:s11", 404),
     ("/grants", "role", "vewer", 404),
+    ("/grants", "expires_before", "soon", 400),
+    ("/objects/{type}/{id}/access", "subject", "user:alicia", 404),
     ("/objects", "type", "servr", 404),
     ("/objects", "parent", "folder:ue", 404),
     ("/objects", "owner", "alicia", 404),
@@ -43,6 +45,7 @@ async fn misspelt_name_in_filter_is_an_error() {
     let from = format!("from={}&", api.head());
     for (path, parameter, name, status) in MISSPELT {
         let from = if path == "/history/diff" { from.as_str() } else { "" };
+        let path = path.replace("{type}/{id}", "server/s1");
         let reply = api.admin("GET", &format!("{path}?{from}{parameter}={name}"), Value::Null).await;
         assert_eq!(reply.status, status, "{path} {parameter}={name}: {}", reply.text);
         // An earlier client looks this way whether a namespace is registered.

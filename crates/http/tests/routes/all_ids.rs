@@ -110,9 +110,9 @@ fn missing_value(segment: &str) -> &'static str {
 }
 
 fn names_resource(row: &RouteRule) -> bool {
-    // Resources that the SCIM standard defines exist for every caller.
-    let defined_by_scim = ["/scim/v2/Schemas/", "/scim/v2/ResourceTypes/"];
-    row.path.contains('{') && !defined_by_scim.iter().any(|path| row.path.starts_with(path))
+    // The files of the dashboard, and resources that the SCIM standard defines, exist for every caller.
+    let public = ["/assets/", "/scim/v2/Schemas/", "/scim/v2/ResourceTypes/"];
+    row.path.contains('{') && !public.iter().any(|path| row.path.starts_with(path))
 }
 
 /// Returns the secrets of two callers who may read nothing that the fixture creates: one has no permissions, the other
@@ -167,7 +167,7 @@ const NAMING_PARAMETERS: [(&str, &str, &str); 8] = [
     ("actor", "olga", "ghost"),
 ];
 /// Query parameters that name no resource, or one that every permitted caller knows.
-const OTHER_PARAMETERS: [&str; 36] = [
+const OTHER_PARAMETERS: [&str; 37] = [
     "limit",
     "cursor",
     "q",
@@ -182,6 +182,7 @@ const OTHER_PARAMETERS: [&str; 36] = [
     "from",
     "to",
     "permission",
+    "expires_before",
     "every_place",
     "rows",
     "after",

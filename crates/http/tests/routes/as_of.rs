@@ -70,6 +70,29 @@ async fn check_as_of_version_returns_decision_of_that_version() {
 }
 
 #[tokio::test]
+async fn lists_as_of_a_version_show_an_auditor_that_version_without_profiles() {
+    let (api, granted, _) = prepared().await;
+    api.admin("DELETE", "/objects/server/s2", Value::Null).await.ok(204);
+    api.admin("DELETE", "/groups/ops", Value::Null).await.ok(204);
+    let auditor = api.user("audrey").await;
+    api.grant("user:audrey", &["core.audit.read"], "global").await;
+    let list = async |secret: &str, path: &str, member: &str| {
+        let reply = api.by(secret, "GET", &format!("{path}as_of={granted}"), Value::Null).await;
+        reply.ok(200).texts("items", member)
+    };
+
+    assert_eq!(list(&auditor, "/objects?", "external_id").await, ["eu", "s1", "s2"]);
+    assert_eq!(list(&auditor, "/objects?parent=none&type=server&", "external_id").await, ["s2"]);
+    assert_eq!(list(&auditor, "/groups?", "slug").await, ["ops"]);
+    assert_eq!(list(&auditor, "/permissions?namespace=minecraft&", "key").await.len(), 5);
+    assert_eq!(list(&auditor, "/users?", "username").await, ["", ""]);
+    assert_eq!(list(&api.admin, "/users?", "username").await, ["ada", "bob"]);
+    for path in ["/users", "/groups", "/objects"] {
+        api.admin("GET", &format!("{path}?q=o&as_of={granted}"), Value::Null).await.ok(400);
+    }
+}
+
+#[tokio::test]
 async fn every_read_as_of_a_version_uses_that_version() {
     let (api, granted, _) = prepared().await;
     let restart = "minecraft.server.restart";
@@ -130,7 +153,7 @@ async fn read_as_of_version_needs_current_permission_to_read_log() {
         api.by(&limited, row.method, &path, body).await.refused(403, "token_too_narrow");
         api.call(row.method, &path).send().await.refused(401, "unauthenticated");
     }
-    assert_eq!(rows.count(), 15);
+    assert_eq!(rows.count(), 19);
     api.admin("GET", "/user/me?as_of=5", Value::Null).await.refused(400, "unsupported_parameter");
 }
 

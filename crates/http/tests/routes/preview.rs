@@ -203,6 +203,12 @@ async fn preview_of_every_change_agrees_with_its_effect() {
     let grant = api.grant("user:robot", &["minecraft.server.restart"], "server:s1").await;
     assert_preview_agrees(&api, &admin, "DELETE", &format!("/grants/{grant}"), Value::Null).await;
     note("DELETE", "/grants/{id}");
+    let grant = api.grant("user:robot", &["minecraft.server.restart"], "server:s1").await;
+    let issue =
+        json!({"subject": "user:robot", "permissions": ["minecraft.server.read"], "scope": "server:s1"});
+    let batch = json!({"issue": [issue], "revoke": [grant]});
+    assert_preview_agrees(&api, &admin, "POST", "/grants/batch", batch).await;
+    note("POST", "/grants/batch");
     api.grant("user:robot", &["minecraft.server.restart"], "server:s1").await;
     assert_preview_agrees(&api, &admin, "POST", "/history/undo", json!({"offset": api.head()})).await;
     note("POST", "/history/undo");

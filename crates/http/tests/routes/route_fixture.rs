@@ -245,6 +245,7 @@ impl RouteFixture {
                 prepared.set("{namespace}", "typo");
             }
             "catalog" => prepared.set("{namespace}", "minecraft"),
+            "assets" => prepared.set("{file}", "icon.svg"),
             "log" => prepared.set("{*tile}", "0/000.p/1"),
             "projections" if row.method == "POST" => self.prepare_projection(path, &mut prepared).await,
             "operations" if path.contains("{id}") => {
@@ -509,6 +510,7 @@ impl RouteFixture {
             ("POST", "/objects/{type}/{id}/move") => json!({"parent": null}),
             ("POST", "/objects/{type}/{id}/inheritance") => json!({"inherits": false}),
             ("POST", "/grants") => grant,
+            ("POST", "/grants/batch") => json!({"issue": [grant]}),
             ("POST", "/check" | "/explain" | "/who-can") => check,
             ("POST", "/check/batch") => json!({"checks": [check]}),
             ("POST", "/effective") => json!({"object": object}),

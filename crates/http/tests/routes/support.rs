@@ -178,7 +178,7 @@ impl Api {
     pub(crate) fn call(&self, method: &str, path: &str) -> Call<'_> {
         let roots =
             ["/api", "/access", "/.well-known", "/scim", "/healthz", "/readyz", "/metrics", "/assets"];
-        let pages = ["/invitation", "/reset-password"];
+        let pages = ["/", "/invitation", "/reset-password"];
         let rooted = roots.iter().any(|root| path.starts_with(root))
             || pages.contains(&path.split('?').next().unwrap());
         let path = if rooted { path.to_owned() } else { format!("/api/v1{path}") };

@@ -79,8 +79,10 @@ async fn list_nodes(servers: &Servers, request: &Request) -> Result<Vec<Value>> 
 
 async fn list_servers(servers: &Servers, request: &Request) -> Result<Vec<Value>> {
     let (mut items, mut silent_nodes) = (Vec::new(), HashSet::new());
+    let nodes = servers.nodes().await?;
     for object in request.host.allowed_objects(READ, SERVER).await? {
         let node = servers.node_of(&object.id).await?;
+        let node_name = nodes.iter().find(|known| known.id == node).map(|known| known.name.as_str());
         // The route of one server says why its state is unknown.
         let status = if silent_nodes.contains(&node) {
             None
@@ -88,7 +90,10 @@ async fn list_servers(servers: &Servers, request: &Request) -> Result<Vec<Value>
             timeout(LIST_WAIT, servers.status(&object.id)).await.ok().and_then(Result::ok)
         };
         silent_nodes.extend(status.is_none().then_some(node));
-        items.push(summary(&object, status.map(|status| status.address.is_some())));
+        let running = status.map(|status| status.address.is_some());
+        items.push(
+            json!({"id": object.external_id, "name": object.name, "running": running, "node": node_name}),
+        );
     }
     Ok(items)
 }

@@ -1,0 +1,43 @@
+import { defineConfig } from "@playwright/test";
+import { findChromium } from "./tests/support/programs";
+import type { Options } from "./tests/support/test";
+
+const SCREENS = "screens/*.spec.ts";
+
+// Every test of a screen runs twice, so that each screen is used with both inputs, both databases and both themes.
+export default defineConfig<Options>({
+  testDir: "tests",
+  fullyParallel: true,
+  forbidOnly: true,
+  workers: 2,
+  timeout: 240_000,
+  expect: { timeout: 20_000 },
+  reporter: "list",
+  use: {
+    actionTimeout: 20_000,
+    locale: "en-US",
+    timezoneId: "Europe/Berlin",
+    viewport: { width: 1440, height: 900 },
+    screenshot: "only-on-failure",
+    launchOptions: {
+      executablePath: findChromium(),
+      // No name resolves, so the browser can reach nothing but the servers of the tests.
+      args: [
+        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+        "--disable-quic",
+        "--disable-gpu",
+        "--disable-lcd-text",
+      ],
+    },
+  },
+  projects: [
+    { name: "units", testMatch: "units.spec.ts" },
+    { name: "mouse", testMatch: SCREENS, use: { input: "mouse", store: "sqlite", colorScheme: "light" } },
+    {
+      name: "keyboard",
+      testMatch: SCREENS,
+      use: { input: "keyboard", store: "postgres", prefix: "/tools/charter", colorScheme: "dark" },
+    },
+    { name: "routes", testMatch: "routes.spec.ts", dependencies: ["mouse", "keyboard"] },
+  ],
+});

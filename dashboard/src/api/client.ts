@@ -1,0 +1,92 @@
+// Sends requests with the session cookie. The only file that calls `fetch`, besides the event stream.
+
+import { type ApiRequest, entityTag } from "./requests";
+import type { Schema } from "./types";
+
+/** How long reads insist on the version of the user's last change. Other servers have it long before. */
+const OWN_CHANGE_MILLISECONDS = 10_000;
+
+/** A refusal of the server, or with status 0 no response at all. */
+export class ApiError extends Error {
+  constructor(readonly problem: Pick<Schema<"ProblemBody">, "status" | "code"> & Partial<Schema<"ProblemBody">>) {
+    super(problem.detail ?? problem.code);
+  }
+}
+
+export function problemOf(error: unknown): ApiError["problem"] | undefined {
+  return error instanceof ApiError ? error.problem : undefined;
+}
+
+/** Returns the URL of a route. The page is at the root of the installation, which may be below a path of a proxy. */
+export function urlOf({ path, query = {} }: Pick<ApiRequest, "path" | "query">): URL {
+  const url = new URL(`.${path}`, document.baseURI);
+  for (const [name, value] of Object.entries(query)) {
+    if (value !== undefined && value !== "") url.searchParams.set(name, String(value));
+  }
+  return url;
+}
+
+export interface Receipt<Response> {
+  response: Response;
+  version: number;
+  requestId: string;
+  credentialsEnded: number;
+}
+
+let ownChange = { version: 0, until: 0 };
+
+export async function read<Response>(request: ApiRequest<Response>, signal?: AbortSignal): Promise<Response> {
+  return (await exchange(request, new Headers(), signal)).response;
+}
+
+/** Sends a change. With the same `idempotencyKey`, a repetition after a lost response changes nothing again. */
+export async function send<Response>(
+  request: ApiRequest<Response>,
+  { reason = "", idempotencyKey }: { reason?: string; idempotencyKey?: string } = {},
+): Promise<Receipt<Response>> {
+  const headers = new Headers();
+  const line = reason.replace(/[\p{Cc}\s]+/gu, " ").trim();
+  // A header is a string of bytes, and the server reads them as UTF-8.
+  if (line) headers.set("x-reason", Array.from(new TextEncoder().encode(line), (b) => String.fromCharCode(b)).join(""));
+  if (idempotencyKey && request.method === "POST") headers.set("idempotency-key", idempotencyKey);
+  const receipt = await exchange(request, headers);
+  ownChange = { version: receipt.version, until: Date.now() + OWN_CHANGE_MILLISECONDS };
+  return receipt;
+}
+
+async function exchange<T>(request: ApiRequest<T>, headers: Headers, signal?: AbortSignal): Promise<Receipt<T>> {
+  headers.set("x-charter-request", "dashboard");
+  const tag = entityTag(request.version);
+  if (tag) headers.set("if-match", tag);
+  if (Date.now() < ownChange.until) headers.set("policy-version-min", String(ownChange.version));
+  const body = request.body === undefined ? undefined : JSON.stringify(request.body);
+  const isMergePatch = request.method === "PATCH" && !request.path.includes("/modules/");
+  if (body) headers.set("content-type", isMergePatch ? "application/merge-patch+json" : "application/json");
+
+  let response: Response, text: string;
+  try {
+    response = await fetch(urlOf(request), { method: request.method, headers, body, signal });
+    text = await response.text();
+  } catch (error) {
+    if (signal?.aborted) throw error;
+    throw new ApiError({ status: 0, code: "unreachable" });
+  }
+  const isJson = response.headers.get("content-type")?.includes("json") === true && text !== "";
+  const content: unknown = isJson ? JSON.parse(text) : text;
+  if (!response.ok) {
+    // A proxy sends errors of its own.
+    const fallback = { status: response.status, code: response.status >= 500 ? "unreachable" : "refused" };
+    throw new ApiError({ ...fallback, ...(isJson ? (content as object) : {}) });
+  }
+  return {
+    response: content as T,
+    version: Number(response.headers.get("policy-version")),
+    requestId: response.headers.get("x-request-id") ?? "",
+    credentialsEnded: Number(response.headers.get("credentials-ended")),
+  };
+}
+
+/** Returns the server's policy version without using the session, which so still ends when it is idle. */
+export async function currentVersion(signal: AbortSignal): Promise<number> {
+  return (await exchange({ method: "GET", path: "/healthz" }, new Headers(), signal)).version;
+}

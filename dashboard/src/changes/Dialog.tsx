@@ -1,0 +1,56 @@
+// The frame of all dialogs. It keeps the focus inside, closes with Escape, and gives the focus back.
+
+import type { ReactNode } from "react";
+import { Dialog as AriaDialog, Heading, Modal, ModalOverlay } from "react-aria-components";
+import { Copy } from "../components/Copy";
+import { t } from "../i18n/texts";
+import { dialog } from "./feedback";
+
+export const closeDialog = () => dialog.set(undefined);
+
+export function Dialog({
+  title,
+  isAlert,
+  isLocked,
+  children,
+}: {
+  title: string;
+  isAlert?: boolean;
+  isLocked?: boolean;
+  children: ReactNode;
+}) {
+  return (
+    <ModalOverlay className="overlay" isOpen isKeyboardDismissDisabled={isLocked} onOpenChange={closeDialog}>
+      <Modal className="modal">
+        <AriaDialog role={isAlert ? "alertdialog" : "dialog"}>
+          <Heading slot="title">{title}</Heading>
+          {children}
+        </AriaDialog>
+      </Modal>
+    </ModalOverlay>
+  );
+}
+
+export interface Secret {
+  label: string;
+  text: string;
+  about: ReactNode;
+}
+
+/** Shows a secret until the user says that they have it. */
+export function ShownOnce({ label, text, about }: Secret) {
+  return (
+    <>
+      <p>{about}</p>
+      <p>
+        <strong className="marked">{t("It is shown only now.")}</strong>
+      </p>
+      <Copy label={label} text={text} />
+      <p className="actions">
+        <button className="btn btn--main" autoFocus onClick={closeDialog}>
+          {t("I have copied it")}
+        </button>
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,80 @@
+// Says that the last change was made, with its warnings, and offers to undo it.
+
+import { useQuery } from "@tanstack/react-query";
+import type { ReactNode } from "react";
+import { useRead } from "../api/queries";
+import { type ApiRequest, get, post } from "../api/requests";
+import type { AuditEntry } from "../api/types";
+import { Command } from "../components/auditEntries";
+import { Icon } from "../components/Icon";
+import { asSentence } from "../components/states";
+import { t } from "../i18n/texts";
+import { useCaller } from "../shell/caller";
+import { Change } from "./Change";
+import { previewQuery } from "./Consequences";
+import { type Notice, notice, useNotice } from "./feedback";
+
+export const undoRequest = (offset: number) => post("/history/undo", { body: { offset } });
+
+/** A module has data of its own behind its changes, which an undo in the log would leave behind. */
+export const isUndoneHere = (entry: AuditEntry) => entry.via !== "module";
+
+export function Undo({ request, about, of }: { request: ApiRequest; about: ReactNode; of?: string }) {
+  return (
+    <Change
+      label={t("Undo")}
+      of={of}
+      title={t("Undo this change")}
+      about={about}
+      done={t("The change is undone.")}
+      request={() => request}
+    />
+  );
+}
+
+function warningsOf(response: unknown): string[] {
+  const { warnings = [], issued = [] } = (response ?? {}) as { warnings?: string[]; issued?: unknown[] };
+  return [...warnings, ...issued.flatMap(warningsOf)];
+}
+
+function LastChange({ message, receipt, inverse }: Notice) {
+  const offset = String(receipt.version);
+  const entries = useRead(useCaller().can("core.audit.read") && get("/audit", { query: { from: offset, to: offset } }));
+  // A request that had nothing to change has the version of an earlier change, which is not the user's to undo here.
+  const entry = entries.data?.items[0];
+  const isOwn = entry?.request_id === receipt.requestId && isUndoneHere(entry);
+  const undo = isOwn ? undoRequest(receipt.version) : entries.isLoading ? undefined : inverse;
+  const undoable = useQuery({ ...previewQuery(undo ?? undoRequest(0)), enabled: undo !== undefined });
+  const count = receipt.credentialsEnded;
+  const ended =
+    count > 0
+      ? [
+          t(
+            "{count} credential that another user made has ended.|{count} credentials that other users made have ended.",
+            { count },
+          ),
+        ]
+      : [];
+  const warnings = [...warningsOf(receipt.response).map(asSentence), ...ended];
+  return (
+    <div className="note">
+      <Icon name={warnings.length > 0 ? "warn" : "ok"} />
+      <p>
+        <strong>{message}</strong> {warnings.join(" ")}
+      </p>
+      {undo && undoable.isSuccess && <Undo request={undo} about={isOwn ? <Command entry={entry} /> : message} />}
+      <button className="btn btn--bare" onClick={() => notice.set(undefined)}>
+        {t("Dismiss")}
+      </button>
+    </div>
+  );
+}
+
+export function NoticeBar() {
+  const last = useNotice();
+  return (
+    <div className="notice" role="status" aria-label={t("Last change")}>
+      {last && <LastChange key={last.receipt.requestId} {...last} />}
+    </div>
+  );
+}

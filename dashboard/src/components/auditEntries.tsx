@@ -1,0 +1,189 @@
+// An entry of the audit history in words: what happened, and the values before and after.
+
+import type { ReactNode } from "react";
+import { parseReference } from "../api/references";
+import { useRead } from "../api/queries";
+import { get } from "../api/requests";
+import type { AuditEntry, Schema, UserRef } from "../api/types";
+import { usePermissions } from "./catalog";
+import { Loaded } from "./states";
+import { GroupLink, objectPage, RoleLink, UserLink, userName } from "./names";
+import { shortTime } from "../i18n/format";
+import { rich, t, type Text } from "../i18n/texts";
+import { Link } from "../shell/address";
+
+/** Events without a sentence here have a summary of the server's, or are shown by their type. */
+const SENTENCES: Partial<Record<string, Text>> = {
+  "catalog.object_types_registered": "{actor} registered object types",
+  "catalog.object_types_removed": "{actor} removed object types",
+  "catalog.permissions_deprecated": "{actor} deprecated permissions",
+  "catalog.permissions_registered": "{actor} registered permissions",
+  "catalog.permissions_removed": "{actor} removed permissions",
+  "credential.password_changed": "{actor} changed the password of {user}",
+  "credential.session_ended": "{actor} ended a session of {user}",
+  "credential.sessions_ended": "{actor} ended all sessions of {user}",
+  "credential.token_issued": "{actor} issued a token for {user}",
+  "credential.token_renewed": "{actor} renewed a token of {user}",
+  "credential.token_revoked": "{actor} revoked a token of {user}",
+  "escalation.activated": "{user} took the role {role} on {scope} for a time",
+  "escalation.alarm_raised": "{user} used break-glass for {role} on {scope}",
+  "escalation.approved": "{actor} approved {role} on {scope} for {user}",
+  "escalation.denied": "{actor} refused {role} on {scope} to {user}",
+  "escalation.requested": "{user} asked for {role} on {scope}",
+  "grant.ended": "A grant to {subject} on {scope} ended: {content}",
+  "grant.expired": "A grant to {subject} on {scope} expired: {content}",
+  "grant.issued": "{actor} gave {subject} the role {role} on {scope}",
+  "grant.keys_removed": "A grant to {subject} on {scope} lost permissions",
+  "grant.revoked": "{actor} revoked a grant to {subject} on {scope}: {content}",
+  "group.created": "{actor} created {group}",
+  "group.deleted": "{actor} deleted {group}",
+  "group.external_id_changed": "{actor} changed the external id of {group}",
+  "group.member_added": "{actor} added {user} to {group}",
+  "group.member_removed": "{actor} removed {user} from {group}",
+  "group.renamed": "{actor} renamed {group}",
+  "group.slug_changed": "{actor} renamed {group}",
+  "installation.created": "The installation was created",
+  "object.created": "{actor} created {scope}",
+  "object.deleted": "{actor} deleted {scope}",
+  "object.inheritance_changed": "{actor} changed the inheritance of {scope}",
+  "object.moved": "{actor} moved {scope}",
+  "object.renamed": "{actor} renamed {scope}",
+  "object.transferred": "{actor} transferred {scope} to {user}",
+  "operations.backup_restored": "A backup was restored",
+  "operations.backup_taken": "A backup was taken",
+  "operations.projection_rebuilt": "A projection was rebuilt",
+  "operations.projection_skipped": "{actor} let a projection skip an event",
+  "role.created": "{actor} created the role {role}",
+  "role.deleted": "{actor} deleted the role {role}",
+  "role.permissions_changed": "{actor} changed the role {role}",
+  "role.renamed": "{actor} renamed the role {role}",
+  "user.deletion_cancelled": "{actor} restored {user}",
+  "user.deletion_scheduled": "{actor} scheduled the deletion of {user}",
+  "user.erased": "{user} was erased",
+  "user.invited": "{actor} invited {user}",
+  "user.profile_changed": "{actor} changed the profile of {user}",
+  "user.reactivated": "{actor} reactivated {user}",
+  "user.registered": "{user} got an active account",
+  "user.suspended": "{actor} suspended {user}",
+};
+
+type Members = Partial<Record<string, unknown>>;
+
+/** A deleted resource keeps its last name, and has no page. */
+function named(
+  resource: Schema<"AuditResource"> | null | undefined,
+  link: (named: { id: string; name: string; reference: string }) => ReactNode,
+) {
+  if (!resource) return undefined;
+  const { id, reference, historical_name } = resource;
+  const name = resource.name ?? id;
+  return (
+    <>
+      {reference ? link({ id, name, reference }) : <span className="name">{name}</span>}
+      {historical_name && ` (${t("then “{name}”", { name: historical_name })})`}
+    </>
+  );
+}
+
+export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (key: string) => string }) {
+  const after: Members = entry.new ?? {};
+  const user = entry.user && <UserLink user={entry.user} />;
+  const group = named(entry.group, (it) => <GroupLink group={it} />);
+  const role = named(entry.role, (it) => <RoleLink role={it} />);
+  const object = named(entry.object, ({ id, name, reference }) => (
+    <Link to={objectPage({ ...parseReference(reference), id })}>{name}</Link>
+  ));
+  const actor = entry.actor.user ? (
+    <UserLink user={entry.actor.user} />
+  ) : (
+    <span className="name">{entry.actor.module ?? "Charter"}</span>
+  );
+  const sentence =
+    entry.type !== "grant.issued" || role
+      ? SENTENCES[entry.type]
+      : after.effect === "deny"
+        ? "{actor} denied {subject} {content} on {scope}"
+        : "{actor} allowed {subject} {content} on {scope}";
+  if (sentence) {
+    const { permissions }: Members = { ...entry.old, ...after };
+    const keys = Array.isArray(permissions) ? permissions.map((key) => `“${describe(String(key))}”`).join(", ") : "";
+    return rich(sentence, {
+      actor,
+      user,
+      group,
+      role,
+      subject: user ?? group,
+      content: role ?? keys,
+      scope: object ?? t("the platform"),
+    });
+  }
+  const about = [user, group, role, object].filter(Boolean);
+  return (
+    <>
+      {actor}: {typeof after.summary === "string" ? valueText(after.summary) : entry.type}
+      {about.map((name, index) => (
+        <span key={index}> · {name}</span>
+      ))}
+    </>
+  );
+}
+
+function valueText(value: unknown): string {
+  if (Array.isArray(value)) return value.map(valueText).join(", ");
+  if (typeof value === "boolean") return value ? t("yes") : t("no");
+  if (typeof value === "string") return value.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => shortTime(time));
+  if (value === null || value === undefined) return t("none");
+  if (typeof value !== "object") return JSON.stringify(value);
+  if ("kind" in value) return valueText(value.kind);
+  return "id" in value
+    ? userName(value as UserRef)
+    : Object.entries(value)
+        .map(([name, it]) => `${name} ${valueText(it)}`)
+        .join(", ");
+}
+
+/** Ids say nothing to people. */
+const UNSHOWN = ["parent", "escalation", "eligibility", "agent", "job", "token", "session", "asked_by", "server"];
+
+export function Values({ entry }: { entry: AuditEntry }) {
+  const [before, after]: [Members, Members] = [entry.old ?? {}, entry.new ?? {}];
+  const isInSentence = (name: string) =>
+    name === "summary"
+      ? !SENTENCES[entry.type]
+      : entry.type === "grant.issued" && (name === "effect" || name === "permissions");
+  const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
+    (name) => !UNSHOWN.includes(name) && !isInSentence(name),
+  );
+  return names.map((name) => (
+    <span className="value" key={name}>
+      <span className="quiet">{name.replace("parent_name", "folder").replaceAll("_", " ")}</span>{" "}
+      {name in before && <del>{valueText(before[name])}</del>}
+      {name in before && name in after && " → "}
+      {name in after && <ins>{valueText(after[name])}</ins>}
+    </span>
+  ));
+}
+
+const EVENTS_SHOWN = 10;
+
+/** All that the command of an entry did, because it is undone as a whole. */
+export function Command({ entry }: { entry: AuditEntry }) {
+  const [first, { describe }] = [entry.offset - entry.command_index, usePermissions()];
+  const query = useRead(get("/audit", { query: { from: String(first), to: String(first + EVENTS_SHOWN) } }));
+  return (
+    <Loaded query={query}>
+      {({ items }) => (
+        <ul>
+          {items
+            .filter((it) => it.command_id === entry.command_id)
+            .toReversed()
+            .map((it) => (
+              <li key={it.offset}>
+                {it.command_index < EVENTS_SHOWN ? <Sentence entry={it} describe={describe} /> : "…"}
+              </li>
+            ))}
+        </ul>
+      )}
+    </Loaded>
+  );
+}

@@ -1,0 +1,71 @@
+// The permissions of the catalog, as far as the caller may know them.
+
+import { pathOf } from "../api/references";
+import { useRead } from "../api/queries";
+import { get } from "../api/requests";
+import type { CharterObject, Permission } from "../api/types";
+import { t } from "../i18n/texts";
+import { useMoment } from "../shell/address";
+import { useCaller } from "../shell/caller";
+
+export function useCatalog() {
+  const [caller, as_of] = [useCaller(), useMoment()];
+  const query = useRead(
+    caller.canRead("core.permission.read") && get("/permissions", { query: { shape: "tree", as_of } }),
+  );
+  const namespaces = query.data?.tree ?? [];
+  // Charter's own permissions come last: most questions are about those of modules.
+  const tree = namespaces.toSorted((a, b) => Number(a.namespace === "core") - Number(b.namespace === "core"));
+  const permissions = tree.flatMap((namespace) => namespace.resources.flatMap((resource) => resource.permissions));
+  return { query, tree, permissions };
+}
+
+/** Returns what the caller can grant on an object. Owners get it without the permission to read the catalog. */
+export function useSharingOptions(object: CharterObject | undefined, q?: string) {
+  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
+  const mayShare = !isPast && object !== undefined && caller.can("core.grant.manage", object);
+  const request =
+    mayShare && get("/objects/{type}/{id}/sharing", { path: pathOf(object), query: { q: q || undefined } });
+  return useRead(request, { keepPrevious: q !== undefined });
+}
+
+/** Returns the permissions that mean something on an object, or all of them, and a function that describes one. */
+export function usePermissions(object?: CharterObject) {
+  const [catalog, sharing, caller] = [useCatalog(), useSharingOptions(object), useCaller()];
+  const applies = ({ object_types: types }: Permission) =>
+    !object || types.includes(object.type) || types.includes("any") || (object.type === "folder" && types.length > 0);
+  const undescribed = (key: string) => ({ key, description: key, object_types: [], deprecated: false });
+  const known = catalog.query.data ? catalog.permissions.filter(applies) : sharing.data?.permissions;
+  const permissions: Permission[] = (known ?? (object ?? caller).permissions.map(undescribed)).toSorted(
+    (a, b) => Number(isCore(a.key)) - Number(isCore(b.key)),
+  );
+  const descriptions = new Map([...catalog.permissions, ...permissions].map((it) => [it.key, it.description]));
+  const describe = (key: string) => {
+    if (key === "*") return t("Everything");
+    return key.endsWith(".*")
+      ? t("All of “{name}”, now and later", { name: key.slice(0, -2) })
+      : (descriptions.get(key) ?? key);
+  };
+  return { permissions, describe, isLoading: catalog.query.isLoading || sharing.isLoading };
+}
+
+export const isCore = (key: string) => key.startsWith("core.");
+
+/** Whether a key or a wildcard of a role stands for a permission. */
+export function covers(pattern: string, key: string): boolean {
+  return pattern === key || (pattern.endsWith("*") && key.startsWith(pattern.slice(0, -1)));
+}
+
+export const capitalized = (word: string) => word.charAt(0).toUpperCase() + word.slice(1);
+
+/** Groups permissions by `namespace.resource`, in their order. */
+export function byResource<Item extends { key: string }>(items: Item[]) {
+  const groups = new Map<string, { namespace: string; resource: string; items: Item[] }>();
+  for (const item of items) {
+    const [namespace = "", resource = ""] = item.key.split(".");
+    const group = groups.get(`${namespace}.${resource}`) ?? { namespace, resource, items: [] };
+    group.items.push(item);
+    groups.set(`${namespace}.${resource}`, group);
+  }
+  return [...groups.values()];
+}

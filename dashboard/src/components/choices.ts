@@ -1,0 +1,115 @@
+// Where pickers get their choices. Each is a hook of the typed text.
+
+import { objectReference } from "../api/references";
+import { useRead } from "../api/queries";
+import { get } from "../api/requests";
+import type { CharterObject, Permission, Schema } from "../api/types";
+import { t } from "../i18n/texts";
+import { useMoment } from "../shell/address";
+import { useCaller } from "../shell/caller";
+import { useSharingOptions } from "./catalog";
+import { userName } from "./names";
+import type { Choice, Choices } from "./Picker";
+
+export const PLATFORM: Choice = { id: "global", name: t("Platform"), hint: t("everything that inherits") };
+
+export function matching(choices: Choice[], text: string): Choice[] {
+  const words = text.toLowerCase().split(/\s+/);
+  return choices.filter(({ name, hint = "" }) => words.every((word) => `${name} ${hint}`.toLowerCase().includes(word)));
+}
+
+/** The server does not search the past. There, the first page is searched here, and a longer list says so. */
+function useSearch(text: string) {
+  const as_of = useMoment();
+  return {
+    query: as_of ? { as_of, limit: 500 } : { q: text.slice(0, 128) || undefined, limit: 20 },
+    result<Item>(
+      read: { data?: { items: Item[]; next?: string | null }; isFetching: boolean; error: unknown },
+      toChoice: (item: Item) => Choice,
+    ): Choices {
+      const choices = (read.data?.items ?? []).map(toChoice);
+      const partial = as_of && read.data?.next ? t("In the past, only the first 500 are searched.") : undefined;
+      return {
+        choices: as_of ? matching(choices, text) : choices,
+        isLoading: read.isFetching,
+        error: read.error ?? partial,
+      };
+    },
+  };
+}
+
+const KEEP = { keepPrevious: true };
+
+export const userChoice = (user: Schema<"UserRef">): Choice => ({
+  id: user.id,
+  name: userName(user),
+  hint: user.username ?? undefined,
+});
+const groupChoice = (group: Schema<"GroupRef">): Choice => ({ id: group.id, name: group.name, hint: t("group") });
+
+export function useUsers(text: string, object?: CharterObject): Choices {
+  const [search, mayRead] = [useSearch(text), useCaller().canRead("core.user.read")];
+  const all = useRead(mayRead && get("/users", { query: search.query }), KEEP);
+  const shared = useSharingOptions(mayRead ? undefined : object, text);
+  if (mayRead) return search.result(all, userChoice);
+  // A caller who can't search still knows usernames.
+  if (!object) return { choices: text ? [{ id: text, name: text }] : [] };
+  return { choices: (shared.data?.users ?? []).map(userChoice), isLoading: shared.isFetching, error: shared.error };
+}
+
+export function useGroups(text: string, object?: CharterObject): Choices {
+  const [search, mayRead] = [useSearch(text), useCaller().canRead("core.group.read")];
+  const all = useRead(mayRead && get("/groups", { query: search.query }), KEEP);
+  const shared = useSharingOptions(mayRead ? undefined : object, text);
+  if (mayRead) return search.result(all, groupChoice);
+  return { choices: (shared.data?.groups ?? []).map(groupChoice), isLoading: shared.isFetching, error: shared.error };
+}
+
+export function prefixed(prefix: string, { choices, ...rest }: Choices): Choices {
+  return { choices: choices.map((choice) => ({ ...choice, id: prefix + choice.id })), ...rest };
+}
+
+export function joined(...all: Choices[]): Choices {
+  return {
+    choices: all.flatMap((it) => it.choices),
+    isLoading: all.some((it) => it.isLoading),
+    error: all.find((it) => it.error)?.error,
+  };
+}
+
+export function useSubjects(text: string, object?: CharterObject): Choices {
+  return joined(prefixed("group:", useGroups(text, object)), prefixed("user:", useUsers(text, object)));
+}
+
+export function useObjects(text: string, type?: string): Choices {
+  const search = useSearch(text);
+  return search.result(useRead(get("/objects", { query: { ...search.query, type } }), KEEP), (object) => ({
+    id: objectReference(object),
+    name: object.name,
+    hint: object.parent ? t("{type} in {folder}", { type: object.type, folder: object.parent.name }) : object.type,
+  }));
+}
+
+export function useScopes(text: string, type?: string): Choices {
+  return joined({ choices: matching([PLATFORM], text) }, useObjects(text, type));
+}
+
+export function useRoles(text: string, scope?: "global" | "object", object?: CharterObject): Choices {
+  const [search, mayRead] = [useSearch(text), useCaller().canRead("core.role.read")];
+  const all = useRead(mayRead && !object && get("/roles", { query: { ...search.query, scope } }), KEEP);
+  const shared = useSharingOptions(object);
+  const toChoice = (role: Schema<"Role">) => ({ id: role.slug, name: role.name, hint: role.slug });
+  if (object) return { choices: matching((shared.data?.roles ?? []).map(toChoice), text), isLoading: shared.isLoading };
+  const found = search.result(all, toChoice);
+  // The role of owners can't be granted.
+  return { ...found, choices: found.choices.filter((choice) => choice.id !== "owner") };
+}
+
+export function permissionChoices(permissions: Permission[], text: string): Choices {
+  return {
+    choices: matching(
+      permissions.map(({ key, description }) => ({ id: key, name: description, hint: key })),
+      text,
+    ),
+  };
+}

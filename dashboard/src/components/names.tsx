@@ -1,0 +1,58 @@
+// How users, groups, roles and scopes are named for people, and linked.
+
+import type { Grant, ObjectRef, Schema, ScopeRef, SubjectRef, UserRef } from "../api/types";
+import { t } from "../i18n/texts";
+import { Link } from "../shell/address";
+import { useCaller } from "../shell/caller";
+
+type AnyUser = Pick<UserRef, "id" | "username" | "display_name">;
+type AnyObject = Pick<ObjectRef, "type" | "id">;
+
+export const userName = (user: AnyUser) =>
+  user.display_name ?? user.username ?? t("User {id}", { id: user.id.slice(-6) });
+export const subjectName = ({ user, group }: SubjectRef) => (user ? userName(user) : (group?.name ?? ""));
+export const objectPage = (object: AnyObject) => `/objects/${object.type}/${encodeURIComponent(object.id)}`;
+
+export function scopeName(scope: ScopeRef | Schema<"ChangeScope">): string {
+  if (scope.kind === "object") return scope.object.name;
+  return { global: t("Platform"), hidden: t("A hidden folder"), everywhere: t("Everywhere") }[scope.kind];
+}
+
+/** Returns a scope as a part of a sentence. */
+export function onScope(scope: ScopeRef): string {
+  if (scope.kind === "object") return t("on {object}", { object: scope.object.name });
+  return scope.kind === "global" ? t("platform-wide") : t("on a folder that you can't see");
+}
+
+/** Returns what a grant gives: its role, or its permissions. */
+export function grantContent(grant: Grant, describe: (key: string) => string): string {
+  return grant.role?.name ?? (grant.permissions ?? []).map(describe).join(", ");
+}
+
+/** A name, which is a link if the caller may open its page. */
+function Name({ name, to, needs }: { name: string; to: string; needs: string }) {
+  return useCaller().canRead(needs) ? <Link to={to}>{name}</Link> : <span className="name">{name}</span>;
+}
+
+export function UserLink({ user }: { user: AnyUser }) {
+  return <Name name={userName(user)} to={`/people/${user.id}`} needs="core.user.read" />;
+}
+
+export function GroupLink({ group }: { group: { id: string; name: string } }) {
+  return <Name name={group.name} to={`/groups/${group.id}`} needs="core.group.read" />;
+}
+
+export function RoleLink({ role }: { role: { id: string; name: string } }) {
+  return <Name name={role.name} to={`/roles/${role.id}`} needs="core.role.read" />;
+}
+
+export function SubjectLink({ subject: { user, group } }: { subject: SubjectRef }) {
+  return user ? <UserLink user={user} /> : group && <GroupLink group={group} />;
+}
+
+export function ScopeLink({ scope }: { scope: ScopeRef }) {
+  if (scope.kind === "hidden") return scopeName(scope);
+  return (
+    <Link to={scope.kind === "object" ? `${objectPage(scope.object)}/sharing` : "/objects"}>{scopeName(scope)}</Link>
+  );
+}

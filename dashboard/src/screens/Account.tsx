@@ -1,0 +1,213 @@
+// The caller's own account, and how the dashboard looks in this browser.
+
+import { useMutation } from "@tanstack/react-query";
+import { useState } from "react";
+import { send } from "../api/client";
+import { useRead } from "../api/queries";
+import { get, post, put, remove } from "../api/requests";
+import type { Schema } from "../api/types";
+import { Change } from "../changes/Change";
+import { Field } from "../components/form";
+import { Heading, Option, Section, Table, Tabs } from "../components/layout";
+import { userName } from "../components/names";
+import { Failure, Loaded } from "../components/states";
+import { shortTime } from "../i18n/format";
+import { LANGUAGES, t } from "../i18n/texts";
+import { useCaller } from "../shell/caller";
+import { preferences } from "../shell/preferences";
+import { Tokens } from "./people/Tokens";
+import { NewPassword } from "./sign-in/Entry";
+
+const METHODS: Record<Schema<"BeganBy">, string> = {
+  password: t("Password"),
+  identity_provider: t("Identity provider"),
+  device_code: t("Code on another device"),
+  link: t("Link"),
+};
+
+function SettingsHeading({ title }: { title: string }) {
+  // Loading the page again leaves nothing of the session in memory.
+  const signOut = useMutation({
+    mutationFn: () => send(remove("/session")),
+    onSuccess: () => location.assign(location.pathname),
+  });
+  return (
+    <>
+      <Heading title={title}>
+        <button className="btn" onClick={() => signOut.mutate()}>
+          {t("Sign out")}
+        </button>
+      </Heading>
+      {signOut.error && <Failure error={signOut.error} />}
+      <Tabs
+        label={t("Settings")}
+        tabs={[
+          ["/account", t("Your account")],
+          ["/settings", t("Appearance")],
+        ]}
+      />
+    </>
+  );
+}
+
+function Sessions() {
+  const end = (session: Schema<"Session">) =>
+    !session.current && (
+      <Change
+        label={t("End")}
+        of={shortTime(session.began_at)}
+        title={t("End a session")}
+        about={session.user_agent}
+        done={t("The session has ended.")}
+        preview="none"
+        withoutReason
+        request={() => remove("/user/me/sessions/{id}", { path: { id: session.id } })}
+      />
+    );
+  const endAll = (
+    <Change
+      label={t("End all")}
+      title={t("End all your sessions")}
+      about={t("You are signed out here too.")}
+      done={t("All your sessions have ended.")}
+      preview="none"
+      withoutReason
+      request={() => remove("/user/me/sessions")}
+    />
+  );
+  return (
+    <Section title={t("Sessions")} actions={endAll}>
+      <Loaded query={useRead(get("/user/me/sessions"))}>
+        {({ items }) => (
+          <Table
+            label={t("Sessions")}
+            rows={items}
+            rowKey={(it) => it.id}
+            empty={t("None")}
+            columns={[
+              {
+                head: t("Began"),
+                cell: (it) => (
+                  <>
+                    {shortTime(it.began_at)}
+                    {it.current && <small>{t("This session")}</small>}
+                  </>
+                ),
+              },
+              { head: t("Signed in with"), cell: (it) => it.began_by && METHODS[it.began_by] },
+              {
+                head: t("From"),
+                cell: (it) => (
+                  <>
+                    {it.address}
+                    <small>{it.user_agent}</small>
+                  </>
+                ),
+              },
+              { head: t("Last used"), cell: (it) => it.last_used && shortTime(it.last_used) },
+              { head: t("Actions"), actions: true, cell: end },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Section>
+  );
+}
+
+export function Account() {
+  const { user, email, identity } = useCaller();
+  return (
+    <>
+      <SettingsHeading title={userName(user)} />
+      <ul className="options">
+        <Option title={t("Password")} about={[user.username, email].filter(Boolean).join(" · ")}>
+          <Change
+            label={t("Change password")}
+            title={t("Change your password")}
+            about={t("Your other sessions end.")}
+            done={t("Your password is changed")}
+            preview="none"
+            withoutReason
+            required={["current", "new"]}
+            fields={
+              <>
+                <Field name="current" type="password" autoComplete="current-password" label={t("Current password")} />
+                <NewPassword name="new" />
+              </>
+            }
+            request={(values) => put("/user/me/password", { body: { current: values.current, new: values.new } })}
+          />
+        </Option>
+        {identity && (
+          <Option title={t("Identity at a provider")} about={`${identity.issuer}, ${identity.subject}`}>
+            <Change
+              label={t("Confirm")}
+              title={t("Confirm your identity")}
+              about={t(
+                "If another user linked it, you confirm that it is yours. Sign in with your own password first.",
+              )}
+              done={t("The identity is confirmed.")}
+              preview="none"
+              request={() => post("/user/me/identity/confirm")}
+            />
+          </Option>
+        )}
+      </ul>
+      <Sessions />
+      <Tokens />
+    </>
+  );
+}
+
+function Preference({
+  name,
+  label,
+  options,
+}: {
+  name: Parameters<typeof preferences.get>[0];
+  label: string;
+  options: Record<string, string>;
+}) {
+  const [value, setValue] = useState(preferences.get(name));
+  const choose = (chosen: string) => {
+    setValue(chosen);
+    preferences.set(name, chosen);
+    // Texts are translated once, when the page loads.
+    if (name === "language") location.reload();
+  };
+  return (
+    <label>
+      <span className="label">{label}</span>
+      <select className="in" value={value} onChange={(event) => choose(event.target.value)}>
+        {Object.entries(options).map(([option, text]) => (
+          <option key={option} value={option}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+export function Appearance() {
+  return (
+    <>
+      <SettingsHeading title={t("Appearance")} />
+      <div className="filters">
+        <Preference
+          name="theme"
+          label={t("Theme")}
+          options={{ "": t("As the system"), light: t("Light"), dark: t("Dark") }}
+        />
+        <Preference name="density" label={t("Tables")} options={{ "": t("With details"), compact: t("Compact") }} />
+        <Preference name="language" label={t("Language")} options={{ "": t("As the browser"), ...LANGUAGES }} />
+      </div>
+      <p className="hint">
+        {t("This browser remembers these choices. The server's own options are in its configuration file.")}
+      </p>
+      <p className="hint">
+        <a href="assets/licenses.txt">{t("Licenses of the dashboard's libraries")}</a>
+      </p>
+    </>
+  );
+}

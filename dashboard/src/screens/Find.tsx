@@ -1,0 +1,57 @@
+// Finds objects, people, groups and roles by name.
+
+import { parseReference } from "../api/references";
+import { useGroups, useObjects, useRoles, useUsers } from "../components/choices";
+import { SearchBox } from "../components/form";
+import { useSettled } from "../components/hooks";
+import { Heading, Section } from "../components/layout";
+import { objectPage } from "../components/names";
+import type { Choices } from "../components/Picker";
+import { Failure, Note } from "../components/states";
+import { t } from "../i18n/texts";
+import { Link, useAddress } from "../shell/address";
+import { useCaller } from "../shell/caller";
+
+function Results({ text }: { text: string }) {
+  const [caller, users] = [useCaller(), useUsers(text)];
+  const kinds: [string, Choices, (id: string) => string][] = [
+    [t("Objects"), useObjects(text), (id) => objectPage(parseReference(id))],
+    [t("People and services"), caller.canRead("core.user.read") ? users : { choices: [] }, (id) => `/people/${id}`],
+    [t("Groups"), useGroups(text), (id) => `/groups/${id}`],
+    [t("Roles"), useRoles(text), (id) => `/roles/${id}`],
+  ];
+  const found = kinds.filter(([, { choices, error }]) => choices.length > 0 || error);
+  if (found.length === 0 && !kinds.some(([, { isLoading }]) => isLoading))
+    return <Note icon="find">{t("Nothing that you may see matches.")}</Note>;
+  return found.map(([title, { choices, error }, page]) => (
+    <Section key={title} title={title}>
+      {!!error && <Failure error={error} />}
+      <ul className="lines">
+        {choices.map(({ id, name, hint }) => (
+          <li key={id}>
+            <Link to={page(id)}>{name}</Link> <span className="small">{hint}</span>
+          </li>
+        ))}
+      </ul>
+    </Section>
+  ));
+}
+
+export function Find() {
+  const [{ q }, setAddress] = useAddress();
+  const text = useSettled(q, 80);
+  return (
+    <>
+      <Heading title={t("Find")} />
+      <div className="filters">
+        <SearchBox
+          autoFocus
+          label={t("An object, a person, a group or a role")}
+          value={q}
+          onChange={(q) => setAddress({ q })}
+        />
+      </div>
+      {text && <Results text={text} />}
+    </>
+  );
+}

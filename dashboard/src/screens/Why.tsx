@@ -1,0 +1,318 @@
+// Answers whether a user may do something, and why: the verdict, the line of scopes, and the grants that won and lost.
+
+import { changeGrants } from "../api/grants";
+import { objectReference, scopeReference, subjectReference } from "../api/references";
+import { useRead } from "../api/queries";
+import { post } from "../api/requests";
+import type { CharterObject, Grant, Schema } from "../api/types";
+import { Change } from "../changes/Change";
+import { usePermissions } from "../components/catalog";
+import {
+  isAt,
+  type Outcome,
+  SHAPES,
+  State,
+  stateOfDecision,
+  stateOfGrant,
+  stopName,
+  toStops,
+} from "../components/decisions";
+import { PermissionFilter, ScopeFilter, useObject, UserFilter } from "../components/filters";
+import { period } from "../components/grants";
+import { Mark } from "../components/Icon";
+import { Heading, Option, Section, Table, useTitle } from "../components/layout";
+import {
+  grantContent,
+  objectPage,
+  onScope,
+  RoleLink,
+  ScopeLink,
+  scopeName,
+  SubjectLink,
+  subjectName,
+  userName,
+} from "../components/names";
+import { asSentence, current, Loaded } from "../components/states";
+import { rich, t } from "../i18n/texts";
+import { address, Link, useAddress, useMoment } from "../shell/address";
+import { useCaller } from "../shell/caller";
+
+type Explanation = Schema<"Explanation">;
+
+interface Answer {
+  explanation: Explanation;
+  outcome: Outcome;
+  /** The user as the request named them, and for people. */
+  user: { id: string; name: string };
+  object?: CharterObject;
+}
+
+const saying = (grant: Grant) =>
+  grant.effect === "allow"
+    ? t("Allowed to {subject}", { subject: subjectName(grant.subject) })
+    : t("Denied to {subject}", { subject: subjectName(grant.subject) });
+
+function Verdict({ explanation, outcome, user, object }: Answer) {
+  const {
+    state,
+    reason,
+    scope,
+    grants: [grant],
+  } = outcome;
+  const where = onScope(explanation.object ? { kind: "object", object: explanation.object } : { kind: "global" });
+  const values = { user: user.name, permission: usePermissions(object).describe(explanation.permission), where };
+  const shown = explanation.decision.does_not_apply ? "not_set" : state;
+  const title = explanation.decision.does_not_apply
+    ? t("“{permission}” means nothing {where}.", values)
+    : {
+        allowed: t("Yes, {user} has “{permission}” {where}.", values),
+        denied: t("No, {user} is denied “{permission}” {where}.", values),
+        not_set: t("No, {user} does not have “{permission}” {where}.", values),
+      }[state];
+  useTitle(title);
+  const because = () => {
+    if (reason === "inactive_subject") return t("The account is not active, so no grant counts.");
+    if (reason === "administrator")
+      return rich("{role} is granted platform-wide with a wildcard. No scope is checked, and no deny counts.", {
+        role: <span className="marked">{grant?.role?.name ?? t("A role")}</span>,
+      });
+    if (!scope) return t("No grant allows or denies it, so the answer is no.");
+    const rule = (
+      <span className="marked">{`${grant ? saying(grant) : state === "allowed" ? t("Allowed") : t("Denied")} ${onScope(scope)}`}</span>
+    );
+    return grant?.subject.group
+      ? rich("{rule}, and {user} is a member. No nearer scope says anything.", { rule, user: user.name })
+      : rich("{rule}. No nearer scope says anything.", { rule });
+  };
+  // What follows the first clause of the server's summary says why a grant does not reach the object.
+  const causes = reason === "not_set" ? explanation.summary.split("; ").slice(1) : [];
+  return (
+    <>
+      <h1 className="verdict">
+        <span className={SHAPES[shown]}>
+          <Mark name={SHAPES[shown]} />
+        </span>
+        {title}
+      </h1>
+      <p className="because">
+        {because()} {causes.map(asSentence).join(" ")}
+      </p>
+    </>
+  );
+}
+
+function Chain({ explanation: { scopes = [] }, outcome }: Answer) {
+  const stops = toStops(scopes, [outcome]);
+  const deciding = stops.findIndex((stop) => isAt(stop, outcome.scope));
+  return (
+    <ol className="chain" aria-label={t("Scopes, nearest first")}>
+      {stops.map((stop, index) => {
+        const [isDeciding, isLater, isLast] = [
+          index === deciding,
+          deciding >= 0 && index > deciding,
+          index === stops.length - 1,
+        ];
+        const grant = isDeciding ? outcome.grants[0] : outcome.overruled.find((it) => isAt(stop, it.scope));
+        const state = isDeciding ? outcome.state : grant && stateOfGrant(grant);
+        const words = grant
+          ? saying(grant)
+          : isDeciding
+            ? t("A grant that you can't see")
+            : isLater
+              ? ""
+              : t("Says nothing");
+        return (
+          <li key={index} className={`stop ${isDeciding ? "stop--end" : isLater ? "stop--rest" : ""}`}>
+            <span className={`stop-dot ${isDeciding ? SHAPES[outcome.state] : ""}`}>
+              <Mark name={state ? SHAPES[state] : "ring"} />
+            </span>
+            <p className="stop-n">
+              {isDeciding ? t("Decides") : isLater ? t("Not checked") : index === 0 ? t("Checked first") : t("Then")}
+            </p>
+            <h2>{stop.length === 1 && stop[0] ? <ScopeLink scope={stop[0]} /> : stopName(stop)}</h2>
+            <p className="stop-say">
+              <span className={isDeciding ? "marked" : undefined}>{words}</span>
+            </p>
+            {isLast && stop.at(-1)?.kind !== "global" && <p className="small">{t("Inheritance is off here")}</p>}
+          </li>
+        );
+      })}
+    </ol>
+  );
+}
+
+function whyLost(grant: Grant, { reason, scope, grants: [winner] }: Outcome): string {
+  if (reason === "administrator" || !scope) return t("A platform-wide wildcard comes first");
+  if (scopeReference(scope) !== scopeReference(grant.scope)) return t("{scope} is nearer", { scope: scopeName(scope) });
+  return grant.subject.group && winner?.subject.user
+    ? t("A user's own grant comes before those of groups")
+    : t("A deny beats an allow");
+}
+
+function Rules({ outcome, object }: Answer) {
+  const { describe } = usePermissions(object);
+  const decides = (grant: Grant) => outcome.grants.includes(grant);
+  return (
+    <Section title={t("Every grant that applies")}>
+      <Table
+        label={t("Grants")}
+        rows={[...outcome.grants, ...outcome.overruled]}
+        rowKey={(grant) => grant.id}
+        isMarked={decides}
+        empty={outcome.reason === "grant" ? t("You may not see the grants that decide.") : t("No grant applies.")}
+        columns={[
+          {
+            head: t("Counts?"),
+            cell: (grant) =>
+              decides(grant) ? (
+                <strong>{t("Decides")}</strong>
+              ) : (
+                <>
+                  {stateOfGrant(grant) === outcome.state ? t("Says the same") : t("Overruled")}
+                  <small>{whyLost(grant, outcome)}</small>
+                </>
+              ),
+          },
+          { head: t("On"), cell: (grant) => <ScopeLink scope={grant.scope} /> },
+          { head: t("To"), cell: (grant) => <SubjectLink subject={grant.subject} /> },
+          { head: t("Effect"), cell: (grant) => <State state={stateOfGrant(grant)} /> },
+          {
+            head: t("What"),
+            cell: (grant) => (grant.role ? <RoleLink role={grant.role} /> : grantContent(grant, describe)),
+          },
+          { head: t("Time"), cell: (grant) => period(grant) || t("no end") },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Remedies({ explanation: { permission }, outcome, user, object }: Answer) {
+  const scope = object ? objectReference(object) : "global";
+  const denies = outcome.grants.filter((grant) => grant.effect === "deny");
+  // An allow for the user does not beat their own deny on the same scope.
+  const isOwnDeny = denies.some((grant) => grant.subject.user && scopeReference(grant.scope) === scope);
+  const allow = changeGrants([{ subject: `user:${user.id}`, permissions: [permission], scope }], []);
+  const title = t("Allow it to {user} here", { user: user.name });
+  return (
+    <Section title={t("What would change the answer")}>
+      <ul className="options">
+        {!isOwnDeny && (
+          <Option title={title} about={t("A grant to the user on the nearest scope comes first.")}>
+            <Change
+              label={t("Prepare")}
+              of={title}
+              title={title}
+              submit={t("Allow it")}
+              done={t("The grant is added.")}
+              object={object}
+              request={() => allow.request}
+              inverse={allow.inverse}
+            />
+          </Option>
+        )}
+        {denies.map(
+          ({ id, subject, scope }) =>
+            scope.kind === "object" && (
+              <Option
+                key={id}
+                title={t("Lift the deny for {subject}", { subject: subjectName(subject) })}
+                about={onScope(scope)}
+              >
+                <Link
+                  className="btn"
+                  to={address(`${objectPage(scope.object)}/sharing`, { subject: subjectReference(subject) })}
+                >
+                  {t("Open sharing")}
+                </Link>
+              </Option>
+            ),
+        )}
+      </ul>
+    </Section>
+  );
+}
+
+export function Why() {
+  const [caller, as_of, [parameters, setAddress]] = [useCaller(), useMoment(), useAddress()];
+  const { user = caller.user.id, permission, object: scope = "global" } = parameters;
+  const object = current(useObject(scope));
+  const body = { user, permission: permission ?? "", object: scope === "global" ? undefined : scope };
+  const query = useRead(!!permission && post("/explain", { body, query: { as_of } }), { keepPrevious: true });
+  // Owners may not read users. The grants of the answer, or the picker, still have the name.
+  const known = query.data?.user ?? query.data?.grants.find((grant) => grant.subject.user?.id === user)?.subject.user;
+  const name = known ? userName(known) : undefined;
+  return (
+    <>
+      <div className="question" role="group" aria-label={t("Question")}>
+        {rich("Does {user} have {permission} on {scope} ?", {
+          user: (
+            <UserFilter
+              inline
+              label={t("Person")}
+              value={user}
+              name={name}
+              object={object}
+              onChange={(user) => setAddress({ user })}
+            />
+          ),
+          permission: (
+            <PermissionFilter
+              inline
+              label={t("Permission")}
+              placeholder={t("a permission")}
+              value={permission}
+              object={object}
+              onChange={(permission) => setAddress({ permission })}
+            />
+          ),
+          scope: <ScopeFilter inline label={t("Scope")} value={scope} onChange={(object) => setAddress({ object })} />,
+        })}
+      </div>
+      {!permission || query.error ? (
+        <div className="sec">
+          <Heading title={t("Ask why")} />
+        </div>
+      ) : null}
+      {!permission ? (
+        <p className="because">
+          {t(
+            "Choose a person, a permission and a scope. The answer names the grant that decides, and those that lost.",
+          )}
+        </p>
+      ) : (
+        <div aria-live="polite">
+          <Loaded query={query}>
+            {(explanation) => {
+              const { decision, grants, overruled = [] } = explanation;
+              const outcome = {
+                state: stateOfDecision(decision),
+                reason: decision.reason_code,
+                scope: decision.scope,
+                grants,
+                overruled,
+              };
+              const answer = { explanation, outcome, object, user: { id: user, name: name ?? t("this user") } };
+              const hasLine = outcome.reason === "grant" || outcome.reason === "not_set";
+              const mayChange =
+                !as_of &&
+                !query.isPlaceholderData &&
+                hasLine &&
+                !decision.allowed &&
+                !decision.does_not_apply &&
+                caller.can("core.grant.manage", object);
+              return (
+                <>
+                  <Verdict {...answer} />
+                  {hasLine && <Chain {...answer} />}
+                  <Rules {...answer} />
+                  {mayChange && <Remedies {...answer} />}
+                </>
+              );
+            }}
+          </Loaded>
+        </div>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,156 @@
+// The audit history: every change with its author, its reason, and the values before and after.
+
+import { usePages } from "../../api/queries";
+import { get } from "../../api/requests";
+import type { AuditEntry } from "../../api/types";
+import { isUndoneHere, Undo, undoRequest } from "../../changes/NoticeBar";
+import { Command, Sentence, Values } from "../../components/auditEntries";
+import { usePermissions } from "../../components/catalog";
+import { ScopeFilter, SubjectFilter, TimeFilter, UserFilter } from "../../components/filters";
+import { SearchBox } from "../../components/form";
+import { useSettled } from "../../components/hooks";
+import { Heading, PagedTable, Tabs } from "../../components/layout";
+import { exactTime } from "../../i18n/format";
+import { t } from "../../i18n/texts";
+import { address, Link, useAddress, useMoment } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+
+type Filter = Partial<Record<"actor" | "subject" | "object" | "type" | "from" | "to" | "q", string>>;
+
+const AREAS = {
+  "": t("Everything"),
+  grant: t("Grants"),
+  role: t("Roles"),
+  group: t("Groups"),
+  user: t("Accounts"),
+  credential: t("Credentials"),
+  object: t("Objects"),
+  escalation: t("Requests"),
+  catalog: t("Catalog"),
+  module: t("Modules"),
+  agent: t("Agents"),
+  operations: t("System"),
+};
+
+export function HistoryHeading({ title }: { title: string }) {
+  const isPast = useMoment() !== undefined;
+  return (
+    <>
+      <Heading title={title} />
+      <Tabs
+        label={t("History")}
+        tabs={[
+          ["/history", t("Changes")],
+          ["/history/compare", t("Then and now")],
+          !isPast && ["/history/proofs", t("Proofs")],
+        ]}
+      />
+    </>
+  );
+}
+
+export function AuditList({ filter }: { filter: Filter }) {
+  const [moment, mayReadAll, { describe }] = [useMoment(), useCaller().can("core.audit.read"), usePermissions()];
+  const query = usePages(
+    (cursor) => get("/audit", { query: { ...filter, to: filter.to ?? moment, cursor, limit: 50 } }),
+    { keepPrevious: true },
+  );
+  const entries = query.data?.pages.flatMap((page) => page.items) ?? [];
+  // The events of a command are undone together, so one of them has the buttons: the first that is no mere consequence.
+  const ranked = entries.toSorted((a, b) => Number(b.type === "grant.ended") - Number(a.type === "grant.ended"));
+  const withButtons = new Map(ranked.map((entry) => [entry.command_id, entry.offset]));
+  const actions = (entry: AuditEntry) => {
+    if (withButtons.get(entry.command_id) !== entry.offset) return null;
+    const [of, before] = [
+      t("event {offset}", { offset: String(entry.offset) }),
+      entry.offset - entry.command_index - 1,
+    ];
+    return (
+      <>
+        {before > 0 && (
+          <Link
+            className="btn btn--bare"
+            aria-label={`${t("Before")}: ${of}`}
+            to={address("/objects", { at: String(before) })}
+          >
+            {t("Before")}
+          </Link>
+        )}
+        {isUndoneHere(entry) && <Undo of={of} request={undoRequest(entry.offset)} about={<Command entry={entry} />} />}
+      </>
+    );
+  };
+  return (
+    <div className="audit">
+      <PagedTable
+        label={t("Changes")}
+        query={query}
+        rowKey={(entry) => entry.offset}
+        empty={t("No change matches. The whole history was searched.")}
+        columns={[
+          {
+            head: t("When"),
+            cell: (entry) => (
+              <>
+                {exactTime(entry.recorded_at)}
+                <small className="key">
+                  {entry.offset} {entry.type}
+                </small>
+              </>
+            ),
+          },
+          {
+            head: t("What"),
+            cell: (entry) => (
+              <>
+                <Sentence entry={entry} describe={describe} />
+                <small>
+                  <Values entry={entry} />
+                </small>
+              </>
+            ),
+          },
+          { head: t("Reason"), cell: (entry) => entry.reason },
+          mayReadAll && { head: t("Actions"), actions: true, cell: actions },
+        ]}
+      />
+    </div>
+  );
+}
+
+export function Audit() {
+  const [{ actor, subject, object, type, from, to, q }, setAddress] = useAddress();
+  return (
+    <>
+      <HistoryHeading title={t("History")} />
+      <div className="filters" role="search">
+        <UserFilter label={t("Made by")} value={actor} onChange={(actor) => setAddress({ actor })} />
+        <SubjectFilter
+          label={t("About a person or group")}
+          value={subject}
+          onChange={(subject) => setAddress({ subject })}
+        />
+        <ScopeFilter
+          objectsOnly
+          label={t("About an object")}
+          value={object}
+          onChange={(object) => setAddress({ object })}
+        />
+        <label>
+          <span className="label">{t("Kind")}</span>
+          <select className="in" value={type ?? ""} onChange={(event) => setAddress({ type: event.target.value })}>
+            {Object.entries({ [type ?? ""]: type, ...AREAS }).map(([area, name]) => (
+              <option key={area} value={area}>
+                {name}
+              </option>
+            ))}
+          </select>
+        </label>
+        <TimeFilter label={t("Since")} value={from} onChange={(from) => setAddress({ from })} />
+        <TimeFilter label={t("Until")} value={to} onChange={(to) => setAddress({ to })} />
+        <SearchBox label={t("Find in names and reasons")} value={q} onChange={(q) => setAddress({ q })} />
+      </div>
+      <AuditList filter={{ actor, subject, object, type, from, to, q: useSettled(q, 120) }} />
+    </>
+  );
+}

@@ -1,0 +1,120 @@
+// The tree of objects beside the selected one, or beside the platform.
+
+import { type ReactNode, useState } from "react";
+import { objectReference } from "../../api/references";
+import { post } from "../../api/requests";
+import type { CharterObject } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { Field, SearchBox, SelectField } from "../../components/form";
+import { AddGrant, Grants } from "../../components/grants";
+import { useSettled } from "../../components/hooks";
+import { Mark } from "../../components/Icon";
+import { Heading, Section } from "../../components/layout";
+import { objectPage } from "../../components/names";
+import { current } from "../../components/states";
+import { t } from "../../i18n/texts";
+import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { GAME_SERVER, NewGameServer } from "../operations/Minetest";
+import { useObjectPath } from "./path";
+import { Tree } from "./Tree";
+
+export function Browser({ children }: { children: ReactNode }) {
+  const [moment, goTo, path, { id }] = [useMoment(), useGoTo(), current(useObjectPath()), useSegments()];
+  const [typed, setTyped] = useState("");
+  const settled = useSettled(typed, 120);
+  // The server does not search the past.
+  const search = moment ? undefined : settled || undefined;
+  return (
+    <div className="browse">
+      <section aria-label={t("All objects")}>
+        {!moment && <SearchBox label={t("Find an object")} value={typed} onChange={setTyped} />}
+        <div className="node node--head" aria-hidden="true">
+          <span className="node-name">{t("Scope")}</span>
+          <span className="node-owner">{search ? t("Folder") : t("Owner")}</span>
+          <span className="node-grants">{t("Own grants")}</span>
+        </div>
+        {!search && (
+          <Link className="node node--top" to="/objects" aria-current={id ? undefined : "page"}>
+            <Mark name="own" />
+            {t("Platform")}
+          </Link>
+        )}
+        <Tree
+          key={`${moment ?? ""} ${search ?? ""}`}
+          search={search}
+          path={path ?? []}
+          onSelect={(object) => goTo(objectPage(object))}
+        />
+      </section>
+      <div>{children}</div>
+    </div>
+  );
+}
+
+/** Creates an object of a type that the caller may create in a folder, or at the top. */
+export function NewObject({ folder }: { folder?: CharterObject }) {
+  const [caller, goTo] = [useCaller(), useGoTo()];
+  const creatable = (caller.object_types ?? []).filter((type) => caller.can(type.create, folder));
+  // The module makes its servers itself, with their worlds.
+  const types = creatable.filter((type) => type.name !== GAME_SERVER);
+  const mayNameId = (name?: string) => types.some((type) => type.name === name && caller.can(type.create));
+  return (
+    <>
+      {types.length < creatable.length && <NewGameServer folder={folder} />}
+      {types.length > 0 && (
+        <Change
+          label={t("New object")}
+          title={folder ? t("New object in {folder}", { folder: folder.name }) : t("New object")}
+          submit={t("Create")}
+          done={t("The object is created. You own it.")}
+          object={folder}
+          required={["type", "name"]}
+          initial={{ type: (types.find((type) => type.name === "folder") ?? types[0])?.name }}
+          fields={({ type }) => (
+            <>
+              <Field name="name" label={t("Name")} />
+              <SelectField
+                name="type"
+                label={t("Type")}
+                options={Object.fromEntries(types.map(({ name }) => [name, name]))}
+              />
+              {mayNameId(type) && (
+                <Field
+                  name="external_id"
+                  label={t("External id")}
+                  hint={t("Programs and the command line find the object by it.")}
+                />
+              )}
+            </>
+          )}
+          request={({ type, name, external_id }) =>
+            post("/objects", { body: { type, name, external_id, parent: folder && objectReference(folder) } })
+          }
+          onDone={(object) => goTo(objectPage(object))}
+        />
+      )}
+    </>
+  );
+}
+
+export function Platform() {
+  const caller = useCaller();
+  return (
+    <>
+      <Heading title={t("Platform")}>
+        <NewObject />
+      </Heading>
+      <p className="intro">
+        {t(
+          "Choose an object to see who may do what there. A grant applies to everything below its scope, unless a nearer one says otherwise.",
+        )}
+      </p>
+      {caller.canRead("core.grant.read") && (
+        <Section title={t("Platform-wide grants")} actions={<AddGrant given={{ scope: "global" }} />}>
+          <Grants filter={{ scope: "global" }} empty={t("There is no platform-wide grant.")} />
+        </Section>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,88 @@
+// One object: where it lies, and its tabs.
+
+import { objectReference } from "../../api/references";
+import type { CharterObject } from "../../api/types";
+import { Heading, Tabs } from "../../components/layout";
+import { objectPage } from "../../components/names";
+import { current, Failure, Loading, NoPermission } from "../../components/states";
+import { t } from "../../i18n/texts";
+import { address, Link, useMoment, useSegments } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { AuditList } from "../history/Audit";
+import { Game, GAME_SERVER } from "../operations/Minetest";
+import { NewObject } from "./Browser";
+import { ObjectSettings } from "./ObjectSettings";
+import { useObjectPath } from "./path";
+import { Sharing } from "./Sharing";
+import { OwnAccess, WhoCan } from "./WhoCan";
+
+function Folders({ path: [, ...folders], top }: { path: CharterObject[]; top: CharterObject }) {
+  return (
+    <ol className="place" aria-label={t("Lies in, nearest first")}>
+      {folders.map((folder) => (
+        <li key={folder.id}>
+          <Link to={objectPage(folder)}>{folder.name}</Link>
+        </li>
+      ))}
+      {(top.parent_hidden ?? top.parent) && <li>{top.parent?.name ?? t("A hidden folder")}</li>}
+      <li>
+        <Link to="/objects">{t("Platform")}</Link>
+      </li>
+    </ol>
+  );
+}
+
+export function ObjectPage() {
+  const [{ tab }, caller, isPast, query] = [useSegments(), useCaller(), useMoment() !== undefined, useObjectPath()];
+  const path = current(query);
+  if (!path)
+    return query.error ? (
+      <>
+        <Heading title={t("Object")} />
+        <Failure error={query.error} />
+      </>
+    ) : (
+      <Loading />
+    );
+  const [object] = path;
+  const [page, may] = [objectPage(object), (permission: string) => caller.canRead(permission, object)];
+  const content = () => {
+    switch (tab) {
+      case "sharing":
+        return may("core.grant.read") ? (
+          <Sharing key={object.id} object={object} />
+        ) : (
+          <NoPermission missing={["core.grant.read"]} />
+        );
+      case "history":
+        return <AuditList filter={{ object: objectReference(object) }} />;
+      case "settings":
+        return <ObjectSettings object={object} />;
+      case "game":
+        return <Game object={object} />;
+      default:
+        return may("core.decision.read") ? <WhoCan object={object} /> : <OwnAccess object={object} />;
+    }
+  };
+  return (
+    <>
+      <Heading title={object.name} beside={<Folders path={path} top={path.at(-1) ?? object} />}>
+        {object.type === "folder" && !tab && <NewObject folder={object} />}
+        <Link className="btn" to={address("/why", { object: objectReference(object) })}>
+          {t("Ask why")}
+        </Link>
+      </Heading>
+      <Tabs
+        label={object.name}
+        tabs={[
+          [page, may("core.decision.read") ? t("Who may do what") : t("What you may do")],
+          may("core.grant.read") && [`${page}/sharing`, t("Sharing")],
+          object.type === GAME_SERVER && !isPast && [`${page}/game`, t("Game")],
+          may("core.audit.read") && [`${page}/history`, t("History")],
+          [`${page}/settings`, t("Settings")],
+        ]}
+      />
+      {content()}
+    </>
+  );
+}

@@ -1,0 +1,143 @@
+// What can be done with an object itself: rename, move, inheritance, owner, deletion.
+
+import { pathOf } from "../../api/references";
+import { patch, post, remove } from "../../api/requests";
+import type { CharterObject } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { PLATFORM, useScopes, useUsers } from "../../components/choices";
+import { Field, PickerField } from "../../components/form";
+import { Option } from "../../components/layout";
+import { objectPage, UserLink } from "../../components/names";
+import { t } from "../../i18n/texts";
+import { useGoTo } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { deleteGameServer, GAME_SERVER } from "../operations/Minetest";
+
+const useFolders = (text: string) => useScopes(text, "folder");
+
+export function ObjectSettings({ object }: { object: CharterObject }) {
+  const [caller, goTo] = [useCaller(), useGoTo()];
+  const [path, version, name] = [pathOf(object), object.changed_at, object.name];
+  const type = caller.object_types?.find((it) => it.name === object.type);
+  const [mayManage, mayNameId] = [caller.can(type?.manage ?? "", object), caller.can(type?.create ?? "")];
+  const externalId = object.external_id === object.id ? undefined : object.external_id;
+  const useOwners = (text: string) => useUsers(text, object);
+  return (
+    <ul className="options">
+      <Option
+        title={t("Name")}
+        about={
+          <>
+            {name}{" "}
+            <code>
+              {object.type}:{object.external_id}
+            </code>
+          </>
+        }
+      >
+        {mayManage && (
+          <Change
+            label={t("Rename")}
+            title={t("Rename {name}", { name })}
+            done={t("The object is renamed.")}
+            object={object}
+            required={["name"]}
+            initial={{ name, external_id: externalId }}
+            fields={
+              <>
+                <Field name="name" label={t("Name")} />
+                {mayNameId && (
+                  <Field
+                    name="external_id"
+                    label={t("External id")}
+                    hint={t("Programs and the command line find the object by it.")}
+                  />
+                )}
+              </>
+            }
+            request={({ name, external_id }) =>
+              patch("/objects/{type}/{id}", {
+                path,
+                version,
+                body: { name, external_id: external_id === externalId ? undefined : (external_id ?? null) },
+              })
+            }
+          />
+        )}
+      </Option>
+      <Option
+        title={t("Folder")}
+        about={object.parent?.name ?? (object.parent_hidden ? t("A hidden folder") : t("It lies at the top."))}
+      >
+        {caller.can("core.object.move", object) && (
+          <Change
+            label={t("Move")}
+            title={t("Move {name}", { name })}
+            done={t("The object is moved.")}
+            object={object}
+            required={["parent"]}
+            fields={<PickerField name="parent" label={t("Folder")} useChoices={useFolders} />}
+            request={({ parent }) =>
+              post("/objects/{type}/{id}/move", { path, body: { parent: parent === PLATFORM.id ? null : parent } })
+            }
+          />
+        )}
+      </Option>
+      <Option
+        title={t("Inheritance")}
+        about={
+          object.inherits
+            ? t("On: the grants of its folders and of the platform apply.")
+            : t("Off: only its own grants apply, and administrators.")
+        }
+      >
+        {caller.can("core.grant.manage", object) && (
+          <Change
+            label={object.inherits ? t("Turn off") : t("Turn on")}
+            title={t("Inheritance of {name}", { name })}
+            done={object.inherits ? t("Inheritance is off.") : t("Inheritance is on.")}
+            object={object}
+            request={() => post("/objects/{type}/{id}/inheritance", { path, body: { inherits: !object.inherits } })}
+            inverse={() => post("/objects/{type}/{id}/inheritance", { path, body: { inherits: object.inherits } })}
+          />
+        )}
+      </Option>
+      <Option title={t("Owner")} about={object.owner ? <UserLink user={object.owner} /> : t("No one")}>
+        {caller.can("core.object.transfer", object) && (
+          <Change
+            label={t("Transfer")}
+            title={t("Transfer {name}", { name })}
+            done={t("The object has a new owner.")}
+            object={object}
+            required={["owner"]}
+            fields={<PickerField name="owner" label={t("New owner")} useChoices={useOwners} />}
+            request={({ owner }) => post("/objects/{type}/{id}/transfer", { path, body: { owner } })}
+          />
+        )}
+      </Option>
+      {mayManage && (
+        <Option
+          title={t("Deletion")}
+          about={
+            object.type === GAME_SERVER
+              ? t("The world and its backups are deleted too.")
+              : t("Its grants end with it. A folder must be empty.")
+          }
+        >
+          <Change<unknown>
+            label={t("Delete")}
+            title={t("Delete {name}", { name })}
+            done={t("The object is deleted.")}
+            object={object}
+            confirmName={name}
+            preview={object.type === GAME_SERVER ? "none" : "live"}
+            request={() =>
+              object.type === GAME_SERVER ? deleteGameServer(object) : remove("/objects/{type}/{id}", { path, version })
+            }
+            onDone={() => goTo(object.parent ? objectPage(object.parent) : "/objects")}
+          />
+        </Option>
+      )}
+    </ul>
+  );
+}

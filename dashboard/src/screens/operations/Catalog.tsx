@@ -1,0 +1,107 @@
+// All permissions by namespace, and catalog files for programs that have no module.
+
+import { useQuery } from "@tanstack/react-query";
+import { put, remove } from "../../api/requests";
+import type { Schema } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { useCatalog } from "../../components/catalog";
+import { FileField } from "../../components/form";
+import { Section, Table } from "../../components/layout";
+import { Failure, Loaded } from "../../components/states";
+import { t } from "../../i18n/texts";
+import { useCaller } from "../../shell/caller";
+import { ModulesHeading } from "./Modules";
+import { useModules } from "./status";
+
+/** The server's limit for a request. */
+const FILE_BYTES_MAX = 1024 * 1024;
+
+function ApplyFile() {
+  // The parser is large, and only this screen needs it.
+  const { data: parse, error } = useQuery({
+    queryKey: ["yaml"],
+    queryFn: async () => (await import("./yaml")).parse,
+    staleTime: "static",
+  });
+  if (!parse) return error && <Failure error={error} />;
+  return (
+    <Change
+      label={t("Apply a file")}
+      main
+      title={t("Apply a catalog file")}
+      submit={t("Apply")}
+      about={t("It replaces the earlier file of its namespace. Permissions that it leaves out become deprecated.")}
+      done={t("The catalog is applied.")}
+      required={["file"]}
+      fields={
+        <FileField name="file" label={t("YAML or JSON file")} accept=".yaml,.yml,.json" bytesMax={FILE_BYTES_MAX} />
+      }
+      request={({ file }) => {
+        const body = parse(file) as Schema<"CatalogDocument"> | null;
+        if (typeof body?.namespace !== "string") throw new Error(t("The file has no “namespace”."));
+        return put("/catalog/{namespace}", { path: { namespace: body.namespace }, body });
+      }}
+    />
+  );
+}
+
+export function Catalog() {
+  const [caller, { query, tree }, modules] = [useCaller(), useCatalog(), useModules().data?.items];
+  const isRemovable = (namespace: string) =>
+    caller.can("core.module.uninstall") && namespace !== "core" && !modules?.some((it) => it.name === namespace);
+  return (
+    <>
+      <ModulesHeading title={t("Catalog")}>{caller.can("core.module.install") && <ApplyFile />}</ModulesHeading>
+      <Loaded query={query}>
+        {() =>
+          tree.map(({ namespace, resources }) => (
+            <Section
+              key={namespace}
+              title={namespace}
+              actions={
+                isRemovable(namespace) && (
+                  <Change
+                    label={t("Remove")}
+                    of={namespace}
+                    title={t("Remove {name}", { name: namespace })}
+                    about={t("It must have no objects. Roles and allows lose its permissions.")}
+                    done={t("The namespace is removed.")}
+                    confirmName={namespace}
+                    request={() => remove("/catalog/{namespace}", { path: { namespace } })}
+                  />
+                )
+              }
+            >
+              <div className="catalog">
+                <Table
+                  label={namespace}
+                  rows={resources.flatMap((resource) => resource.permissions)}
+                  rowKey={(it) => it.key}
+                  empty={t("None")}
+                  columns={[
+                    {
+                      head: t("Permission"),
+                      cell: (it) => (
+                        <>
+                          {it.description}
+                          {it.deprecated && <small>{t("Deprecated")}</small>}
+                        </>
+                      ),
+                    },
+                    { head: t("Key"), cell: (it) => <code>{it.key}</code> },
+                    {
+                      head: t("Applies to"),
+                      cell: (it) =>
+                        it.object_types.map((type) => (type === "any" ? t("every object") : type)).join(", ") ||
+                        t("the platform"),
+                    },
+                  ]}
+                />
+              </div>
+            </Section>
+          ))
+        }
+      </Loaded>
+    </>
+  );
+}

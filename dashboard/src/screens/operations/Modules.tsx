@@ -1,0 +1,255 @@
+// Modules: installing, upgrading, and uninstalling with a preview of what goes.
+
+import type { ReactNode } from "react";
+import { useRead } from "../../api/queries";
+import { get, post, remove } from "../../api/requests";
+import type { Schema } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { usePermissions } from "../../components/catalog";
+import { CheckField, Field } from "../../components/form";
+import { Facts, Heading, Resource, Section, Table, Tabs } from "../../components/layout";
+import { grantContent, onScope, subjectName } from "../../components/names";
+import { asSentence, Loaded, Note } from "../../components/states";
+import { fullTime } from "../../i18n/format";
+import { t } from "../../i18n/texts";
+import { Link, useSegments } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { MODULE_STATES, useModules } from "./status";
+
+type Module = Schema<"Module">;
+
+export function ModulesHeading({ title, children }: { title: string; children?: ReactNode }) {
+  const caller = useCaller();
+  return (
+    <>
+      <Heading title={title}>{children}</Heading>
+      <Tabs
+        label={t("Modules")}
+        tabs={[
+          caller.can("core.module.read") && ["/modules", t("Modules")],
+          caller.canRead("core.permission.read") && ["/catalog", t("Catalog")],
+        ]}
+      />
+    </>
+  );
+}
+
+const PATH_FIELD = (
+  <Field
+    name="path"
+    label={t("Program on the server's host")}
+    placeholder="/usr/libexec/charter/charter-module-minetest"
+  />
+);
+
+export function Modules() {
+  return (
+    <>
+      <ModulesHeading title={t("Modules")}>
+        {useCaller().can("core.module.install") && (
+          <Change
+            label={t("Install")}
+            main
+            title={t("Install a module")}
+            about={t(
+              "A module runs as the server's user and can read its files. Install only what you trust as much as Charter.",
+            )}
+            done={t("The module is installed.")}
+            preview="on-submit"
+            required={["path"]}
+            fields={
+              <>
+                {PATH_FIELD}
+                <CheckField
+                  name="take_over"
+                  label={t("Take over the namespace of a catalog file, with its objects and grants")}
+                />
+              </>
+            }
+            request={({ path, take_over }) => post("/modules", { body: { path, take_over: !!take_over } })}
+          />
+        )}
+      </ModulesHeading>
+      <Loaded query={useModules()}>
+        {({ items }) => (
+          <Table
+            label={t("Modules")}
+            rows={items}
+            rowKey={(it) => it.name}
+            isMarked={(it) => !!it.cause}
+            empty={t("No module is installed. A module brings permissions, types of objects, and the work on them.")}
+            columns={[
+              {
+                head: t("Name"),
+                cell: (it) => (
+                  <>
+                    <Link to={`/modules/${it.name}`}>{it.title}</Link>
+                    <small className="key">{it.name}</small>
+                  </>
+                ),
+              },
+              { head: t("Version"), cell: (it) => it.version },
+              {
+                head: t("Status"),
+                cell: (it) => (
+                  <>
+                    {MODULE_STATES[it.status]}
+                    <small>{it.cause}</small>
+                  </>
+                ),
+              },
+            ]}
+          />
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function WhatGoes({ preview }: { preview: Schema<"UninstallPreview"> }) {
+  const { describe } = usePermissions();
+  const grantName = (grant: Schema<"Grant">) =>
+    `${subjectName(grant.subject)} ${onScope(grant.scope)}: ${grantContent(grant, describe)}`;
+  const kinds: [string, number, string[]][] = [
+    [t("Objects that are deleted"), preview.object_count, preview.objects.map((object) => object.name)],
+    [t("Grants that end"), preview.ended_grant_count, preview.ended_grants.map(grantName)],
+    [t("Grants that lose permissions"), preview.reduced_grant_count, preview.reduced_grants.map(grantName)],
+    [
+      t("Roles that lose permissions"),
+      preview.role_count,
+      preview.roles.map((role) => `${role.slug}: ${role.removed.join(", ")}`),
+    ],
+  ];
+  const listed = (count: number, names: string[]) =>
+    count === 0 ? (
+      t("None")
+    ) : (
+      <ul>
+        {names.map((name, index) => (
+          <li key={index}>{name}</li>
+        ))}
+        {count > names.length && <li>{t("and {count} more", { count: count - names.length })}</li>}
+      </ul>
+    );
+  return <Facts facts={kinds.map(([title, count, names]) => [title, listed(count, names)])} />;
+}
+
+function Uninstall({ module: { name, title } }: { module: Module }) {
+  return (
+    <Loaded query={useRead(get("/modules/{name}/uninstall", { path: { name } }))}>
+      {(preview) => {
+        const heading = t(
+          "Uninstalling deletes {count} object for good|Uninstalling deletes {count} objects for good",
+          { count: preview.object_count },
+        );
+        const button = (
+          <Change
+            label={t("Uninstall")}
+            title={t("Uninstall {name}", { name: title })}
+            about={
+              <>
+                {t("The module is asked first, and may refuse. Then it deletes its own data.")}
+                <WhatGoes preview={preview} />
+              </>
+            }
+            done={t("The uninstallation has begun.")}
+            preview="none"
+            confirmName={name}
+            fields={<CheckField name="force" label={t("Don't ask the module, because it no longer starts")} />}
+            request={({ force }) =>
+              post("/modules/{name}/uninstall", {
+                path: { name },
+                body: { name, policy_version: preview.policy_version, force: !!force },
+              })
+            }
+          />
+        );
+        return (
+          <Section title={heading} actions={button}>
+            <WhatGoes preview={preview} />
+          </Section>
+        );
+      }}
+    </Loaded>
+  );
+}
+
+export function ModulePage() {
+  const [{ name = "" }, caller] = [useSegments(), useCaller()];
+  return (
+    <Resource title={t("Module")} query={useModules()}>
+      {({ items }) => {
+        const module = items.find((it) => it.name === name);
+        if (!module)
+          return (
+            <>
+              <Heading title={t("{name} is not installed", { name })} />
+              <p>
+                <Link to="/modules">{t("All modules")}</Link>
+              </p>
+            </>
+          );
+        const isUninstalling = module.status === "uninstalling";
+        const abandon = caller.administrator && (
+          <Change
+            label={t("Abandon")}
+            title={t("Abandon the uninstallation")}
+            about={t("What was deleted stays deleted.")}
+            done={t("The uninstallation is abandoned.")}
+            request={() => remove("/modules/{name}/uninstall", { path: { name } })}
+          />
+        );
+        return (
+          <>
+            <Heading
+              title={module.title}
+              beside={
+                <p className="beside">
+                  {module.version} · {MODULE_STATES[module.status]}
+                </p>
+              }
+            >
+              {!isUninstalling && caller.can("core.module.install") && (
+                <Change
+                  label={t("Upgrade")}
+                  title={t("Upgrade {name}", { name: module.title })}
+                  about={t("The server runs a copy of the program, so a new file has no effect until now.")}
+                  done={t("The module is upgraded.")}
+                  preview="on-submit"
+                  required={["path"]}
+                  initial={{ path: module.path }}
+                  fields={PATH_FIELD}
+                  request={({ path }) => post("/modules/{name}/upgrade", { path: { name }, body: { path } })}
+                />
+              )}
+            </Heading>
+            {module.cause && (
+              <Note icon="warn" alert>
+                {asSentence(module.cause)}
+              </Note>
+            )}
+            {module.objection && (
+              <Note icon="warn" alert>
+                <strong>{t("The module refused to be uninstalled.")}</strong> {asSentence(module.objection)}
+              </Note>
+            )}
+            {isUninstalling && (
+              <Note icon="clock" action={abandon}>
+                {t("The uninstallation is running. It continues by itself, also after a restart.")}
+                <progress aria-label={MODULE_STATES.uninstalling} />
+              </Note>
+            )}
+            <Facts
+              facts={[
+                [t("Installed"), fullTime(module.installed_at)],
+                [t("Program"), <code>{module.path}</code>],
+                ["SHA-256", <code>{module.digest}</code>],
+              ]}
+            />
+            {!isUninstalling && caller.can("core.module.uninstall") && <Uninstall module={module} />}
+          </>
+        );
+      }}
+    </Resource>
+  );
+}

@@ -1,0 +1,177 @@
+// The list of groups, and one group with its members and grants.
+
+import { usePages, useRead } from "../../api/queries";
+import { get, patch, post, put, remove } from "../../api/requests";
+import type { Schema, UserRef } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { useUsers } from "../../components/choices";
+import { Field, PickerField, SlugField, slugOf } from "../../components/form";
+import { AddGrant, Grants } from "../../components/grants";
+import { Heading, PagedTable, Resource, Section, Tabs } from "../../components/layout";
+import { GroupLink, UserLink, userName } from "../../components/names";
+import { t } from "../../i18n/texts";
+import { useGoTo, useMoment, useSegments } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { AuditList } from "../history/Audit";
+import { PeopleHeading, useSearchField } from "./Users";
+
+type Group = Schema<"Group">;
+
+export function Groups() {
+  const [caller, as_of, goTo, { q, field }] = [useCaller(), useMoment(), useGoTo(), useSearchField(t("Find by name"))];
+  const query = usePages(
+    (cursor) => get("/groups", { query: as_of ? { as_of, cursor } : { q, sort: "name", cursor } }),
+    { keepPrevious: true },
+  );
+  return (
+    <>
+      <PeopleHeading title={t("Groups")}>
+        {caller.can("core.group.create") && (
+          <Change
+            label={t("New group")}
+            main
+            title={t("New group")}
+            submit={t("Create")}
+            done={t("The group is created.")}
+            required={["name"]}
+            fields={({ name }) => (
+              <>
+                <Field name="name" label={t("Name")} />
+                <SlugField name={name} />
+              </>
+            )}
+            request={({ name, slug = slugOf(name) }) => post("/groups", { body: { name, slug } })}
+            onDone={(group) => goTo(`/groups/${group.id}`)}
+          />
+        )}
+      </PeopleHeading>
+      {field}
+      <PagedTable
+        label={t("Groups")}
+        query={query}
+        rowKey={(group) => group.id}
+        empty={q ? t("Nothing matches.") : t("There is no group yet. A grant to a group applies to all its members.")}
+        columns={[
+          {
+            head: t("Name"),
+            cell: (group) => (
+              <>
+                <GroupLink group={group} />
+                <small className="key">{group.slug}</small>
+              </>
+            ),
+          },
+          { head: t("Members"), cell: (group) => t("{count} member|{count} members", { count: group.members }) },
+        ]}
+      />
+    </>
+  );
+}
+
+export function RemoveMember({ group, user, of }: { group: Schema<"GroupRef">; user: UserRef; of: string }) {
+  const path = { id: group.id, user: user.id };
+  return (
+    <Change
+      label={t("Remove")}
+      of={of}
+      title={t("Remove {user} from {group}", { user: userName(user), group: group.name })}
+      done={t("The member is removed.")}
+      request={() => remove("/groups/{id}/members/{user}", { path })}
+      inverse={() => put("/groups/{id}/members/{user}", { path })}
+    />
+  );
+}
+
+function Members({ group }: { group: Group }) {
+  const [mayManage, as_of, subject] = [useCaller().can("core.group.manage"), useMoment(), `group:${group.id}`];
+  const query = usePages((cursor) => get("/groups/{id}/members", { path: { id: group.id }, query: { as_of, cursor } }));
+  const add = mayManage && (
+    <Change
+      label={t("Add a member")}
+      title={t("Add a member to {group}", { group: group.name })}
+      submit={t("Add")}
+      done={t("The member is added.")}
+      required={["user"]}
+      fields={<PickerField name="user" label={t("Person")} useChoices={useUsers} />}
+      request={({ user }) => put("/groups/{id}/members/{user}", { path: { id: group.id, user } })}
+    />
+  );
+  return (
+    <>
+      <Section title={t("{count} member|{count} members", { count: group.members })} actions={add}>
+        <PagedTable
+          label={t("Members")}
+          query={query}
+          rowKey={(user) => user.id}
+          empty={t("The group has no member yet.")}
+          columns={[
+            { head: t("Name"), cell: (user) => <UserLink user={user} /> },
+            mayManage && {
+              head: t("Actions"),
+              actions: true,
+              cell: (user) => <RemoveMember group={group} user={user} of={userName(user)} />,
+            },
+          ]}
+        />
+      </Section>
+      <Section title={t("Grants")} actions={<AddGrant given={{ subject }} />}>
+        <Grants filter={{ subject }} empty={t("The group has no grant that you may see.")} />
+      </Section>
+    </>
+  );
+}
+
+function GroupActions({ group: { id, name, slug, changed_at: version } }: { group: Group }) {
+  const [caller, goTo] = [useCaller(), useGoTo()];
+  return (
+    <>
+      {caller.can("core.group.edit") && (
+        <Change
+          label={t("Rename")}
+          title={t("Rename {name}", { name })}
+          done={t("The group is renamed.")}
+          required={["name", "slug"]}
+          initial={{ name, slug }}
+          fields={
+            <>
+              <Field name="name" label={t("Name")} />
+              <SlugField />
+            </>
+          }
+          request={({ name, slug }) => patch("/groups/{id}", { path: { id }, version, body: { name, slug } })}
+        />
+      )}
+      {caller.can("core.group.delete") && (
+        <Change
+          label={t("Delete")}
+          title={t("Delete {name}", { name })}
+          about={t("Its grants end with it.")}
+          done={t("The group is deleted.")}
+          request={() => remove("/groups/{id}", { path: { id }, version })}
+          onDone={() => goTo("/groups")}
+        />
+      )}
+    </>
+  );
+}
+
+export function GroupPage() {
+  const [{ id = "", tab }, caller, as_of] = [useSegments(), useCaller(), useMoment()];
+  const page = `/groups/${encodeURIComponent(id)}`;
+  return (
+    <Resource title={t("Group")} query={useRead(get("/groups/{id}", { path: { id }, query: { as_of } }))}>
+      {(group) => (
+        <>
+          <Heading title={group.name} beside={<p className="beside">{group.slug}</p>}>
+            <GroupActions group={group} />
+          </Heading>
+          <Tabs
+            label={group.name}
+            tabs={[[page, t("Members and grants")], caller.can("core.audit.read") && [`${page}/history`, t("History")]]}
+          />
+          {tab === "history" ? <AuditList filter={{ subject: `group:${group.id}` }} /> : <Members group={group} />}
+        </>
+      )}
+    </Resource>
+  );
+}

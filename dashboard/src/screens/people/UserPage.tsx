@@ -1,0 +1,211 @@
+// One person or service: their groups and grants, what they may do, and their history.
+
+import { objectReference } from "../../api/references";
+import { usePages, useRead } from "../../api/queries";
+import { get, post, put } from "../../api/requests";
+import type { CharterObject, Schema, User } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { usePermissions } from "../../components/catalog";
+import { useGroups } from "../../components/choices";
+import { origin, State } from "../../components/decisions";
+import { PermissionFilter, ScopeFilter, useObject } from "../../components/filters";
+import { PickerField } from "../../components/form";
+import { AddGrant, Grants } from "../../components/grants";
+import { Heading, Resource, Section, Table, Tabs } from "../../components/layout";
+import { GroupLink, ScopeLink, userName } from "../../components/names";
+import { current, Loaded, More, NoPermission, Note } from "../../components/states";
+import { t } from "../../i18n/texts";
+import { address, Link, useAddress, useMoment, useSegments } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { AuditList } from "../history/Audit";
+import { RemoveMember } from "./Groups";
+import { Tokens } from "./Tokens";
+import { STATUS_NAMES } from "./Users";
+import { UserSettings } from "./UserSettings";
+
+function Access({ user }: { user: User }) {
+  const [caller, subject, name] = [useCaller(), `user:${user.id}`, userName(user)];
+  const mayManage = caller.can("core.group.manage");
+  const join = mayManage && (
+    <Change
+      label={t("Add to a group")}
+      title={t("Add {name} to a group", { name })}
+      submit={t("Add")}
+      done={t("The member is added.")}
+      required={["group"]}
+      fields={<PickerField name="group" label={t("Group")} useChoices={useGroups} />}
+      request={({ group }) => put("/groups/{id}/members/{user}", { path: { id: group, user: user.id } })}
+    />
+  );
+  return (
+    <>
+      <Section title={t("Groups")} actions={join}>
+        {user.groups ? (
+          <Table
+            label={t("Groups")}
+            rows={user.groups}
+            rowKey={(group) => group.id}
+            empty={t("{name} is in no group.", { name })}
+            columns={[
+              { head: t("Group"), cell: (group) => <GroupLink group={group} /> },
+              mayManage && {
+                head: t("Actions"),
+                actions: true,
+                cell: (group) => <RemoveMember group={group} user={user} of={group.name} />,
+              },
+            ]}
+          />
+        ) : (
+          <NoPermission missing={["core.group.read"]} />
+        )}
+      </Section>
+      <Section title={t("Own grants")} actions={<AddGrant given={{ subject }} />}>
+        <Grants filter={{ subject }} empty={t("{name} has no grant of their own that you may see.", { name })} />
+      </Section>
+    </>
+  );
+}
+
+function Effective({ user, scope, object }: { user: User; scope: string; object?: CharterObject }) {
+  const [{ describe }, as_of] = [usePermissions(object), useMoment()];
+  const query = useRead(
+    post("/effective", { body: { user: user.id, object: scope === "global" ? undefined : scope }, query: { as_of } }),
+  );
+  const from = ({ state, reason_code: reason, scope, subject }: Schema<"EffectivePermission">) => {
+    const text = origin({ state, reason, scope, grants: [], overruled: [] });
+    return reason === "grant" ? `${subject === "group" ? t("through a group") : t("own grant")}, ${text}` : text;
+  };
+  return (
+    <Loaded query={query}>
+      {({ permissions }) => (
+        <Table
+          label={t("Permissions")}
+          rows={permissions.filter((it) => !it.does_not_apply && it.state !== "not_set")}
+          rowKey={(it) => it.permission}
+          empty={t("Nothing is allowed or denied here.")}
+          columns={[
+            {
+              head: t("Permission"),
+              cell: (it) => (
+                <>
+                  {describe(it.permission)}
+                  <small className="key">{it.permission}</small>
+                </>
+              ),
+            },
+            { head: t("Result"), cell: (it) => <State state={it.state} /> },
+            {
+              head: t("From"),
+              cell: (it) => (
+                <Link to={address("/why", { user: user.id, permission: it.permission, object: scope })}>
+                  {from(it)}
+                </Link>
+              ),
+            },
+          ]}
+        />
+      )}
+    </Loaded>
+  );
+}
+
+function AllowedObjects({ user, permission, type }: { user: User; permission: string; type: string }) {
+  const as_of = useMoment();
+  const query = usePages((cursor) =>
+    post("/allowed-objects", { body: { user: user.id, permission, type, cursor }, query: { as_of } }),
+  );
+  return (
+    <Loaded query={query}>
+      {({ pages }) => (
+        <>
+          <Table
+            label={type}
+            rows={pages.flatMap((page) => page.objects)}
+            rowKey={objectReference}
+            empty={t("On no object of the type {type}.", { type })}
+            columns={[
+              { head: t("Object"), cell: (object) => <ScopeLink scope={{ kind: "object", object }} /> },
+              { head: t("Type"), cell: (object) => object.type },
+            ]}
+          />
+          <More query={query} />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function Permissions({ user }: { user: User }) {
+  const [[{ object: scope = "global", permission }, setAddress], caller, name] = [
+    useAddress(),
+    useCaller(),
+    userName(user),
+  ];
+  const listed = usePermissions().permissions.find((it) => it.key === permission)?.object_types ?? [];
+  const types = listed.includes("any") ? (caller.object_types ?? []).map((type) => type.name) : listed;
+  return (
+    <>
+      <Section
+        title={t("What {name} may do", { name })}
+        actions={<ScopeFilter inline label={t("Scope")} value={scope} onChange={(object) => setAddress({ object })} />}
+      >
+        <Effective user={user} scope={scope} object={current(useObject(scope))} />
+      </Section>
+      <Section
+        title={t("Where {name} has a permission", { name })}
+        actions={
+          <PermissionFilter
+            inline
+            label={t("Permission")}
+            placeholder={t("a permission")}
+            value={permission}
+            onChange={(permission) => setAddress({ permission })}
+          />
+        }
+      >
+        {permission &&
+          types.map((type) => <AllowedObjects key={type} user={user} permission={permission} type={type} />)}
+        {types.length === 0 && <Note>{t("Choose a permission that applies to objects.")}</Note>}
+      </Section>
+    </>
+  );
+}
+
+export function UserPage() {
+  const [{ id = "", tab = "" }, caller, as_of] = [useSegments(), useCaller(), useMoment()];
+  return (
+    <Resource title={t("Person")} query={useRead(get("/users/{id}", { path: { id }, query: { as_of } }))}>
+      {(user) => {
+        const page = `/people/${encodeURIComponent(id)}`;
+        const facts = [
+          user.username,
+          user.kind === "service" && t("Service"),
+          user.administrator && t("Administrator"),
+          user.status !== "active" && STATUS_NAMES[user.status],
+        ];
+        const tabs: Partial<Record<string, React.ReactNode>> = {
+          permissions: <Permissions user={user} />,
+          tokens: <Tokens user={user} />,
+          history: <AuditList filter={{ subject: `user:${user.id}` }} />,
+          settings: <UserSettings user={user} />,
+        };
+        return (
+          <>
+            <Heading title={userName(user)} beside={<p className="beside">{facts.filter(Boolean).join(" · ")}</p>} />
+            <Tabs
+              label={userName(user)}
+              tabs={[
+                [page, t("Access")],
+                caller.canRead("core.decision.read") && [`${page}/permissions`, t("What they may do")],
+                !as_of && caller.can("core.user.edit") && [`${page}/tokens`, t("Tokens")],
+                caller.can("core.audit.read") && [`${page}/history`, t("History")],
+                [`${page}/settings`, t("Account")],
+              ]}
+            />
+            {tabs[tab] ?? <Access user={user} />}
+          </>
+        );
+      }}
+    </Resource>
+  );
+}

@@ -1,0 +1,252 @@
+// The lists of people, services and invitations.
+
+import type { ReactNode } from "react";
+import { usePages } from "../../api/queries";
+import { get, post, remove } from "../../api/requests";
+import type { Schema, User } from "../../api/types";
+import { Change } from "../../changes/Change";
+import type { Secret } from "../../changes/Dialog";
+import { Field, SearchBox, slugOf, suggestSlug } from "../../components/form";
+import { useSettled } from "../../components/hooks";
+import { Heading, PagedTable, Tabs } from "../../components/layout";
+import { UserLink, userName } from "../../components/names";
+import { fullTime, shortTime } from "../../i18n/format";
+import { t } from "../../i18n/texts";
+import { useAddress, useGoTo, useMoment } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+
+export const STATUS_NAMES: Record<User["status"], string> = {
+  active: t("Active"),
+  invited: t("Invited"),
+  suspended: t("Suspended"),
+  awaiting_deletion: t("Awaits deletion"),
+  erased: t("Erased"),
+};
+
+export function PeopleHeading({ title, children }: { title: string; children?: ReactNode }) {
+  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
+  const users = caller.canRead("core.user.read");
+  return (
+    <>
+      <Heading title={title}>{children}</Heading>
+      <Tabs
+        label={t("People")}
+        tabs={[
+          users && ["/people", t("People")],
+          caller.canRead("core.group.read") && ["/groups", t("Groups")],
+          users && ["/services", t("Services")],
+          users && !isPast && ["/invitations", t("Invitations")],
+        ]}
+      />
+    </>
+  );
+}
+
+/** Returns the search text of the address once the user pauses, and its field. The server does not search the past. */
+export function useSearchField(label: string) {
+  const [isPast, [{ q }, setAddress]] = [useMoment() !== undefined, useAddress()];
+  const settled = useSettled(q, 120);
+  return {
+    q: isPast ? undefined : settled,
+    field: !isPast && (
+      <div className="filters">
+        <SearchBox label={label} value={q} onChange={(q) => setAddress({ q })} />
+      </div>
+    ),
+  };
+}
+
+/** Returns a one-time link to show. One that went out by e-mail is not shown. */
+export function linkToPassOn(
+  page: "invitation" | "reset-password",
+  { link, secret, user, expires_at }: Schema<"Invitation">,
+): Secret | undefined {
+  if (!secret) return undefined;
+  return {
+    label: t("Link"),
+    text: link ?? new URL(`${page}#${secret}`, document.baseURI).href,
+    about: t("Pass this link on to {user}. It works once, until {time}.", {
+      user: userName(user),
+      time: fullTime(expires_at),
+    }),
+  };
+}
+
+export function UsernameField({ name }: { name?: string }) {
+  return (
+    <Field
+      name="username"
+      label={t("Username")}
+      placeholder={suggestSlug(name ?? "")}
+      autoCapitalize="none"
+      hint={t("Lower-case letters, digits and hyphens.")}
+    />
+  );
+}
+
+function Invite() {
+  return (
+    <Change
+      label={t("Invite")}
+      main
+      title={t("Invite a person")}
+      about={t("They choose their own password. You can give them access before they accept.")}
+      done={t("The invitation is made.")}
+      required={["display_name"]}
+      fields={({ display_name }) => (
+        <>
+          <Field name="display_name" label={t("Full name")} />
+          <UsernameField name={display_name} />
+          <Field
+            name="email"
+            type="email"
+            label={t("E-mail address")}
+            hint={t("Without an address or a mail server, you get a link to pass on.")}
+          />
+        </>
+      )}
+      preview="none"
+      request={({ display_name, username = slugOf(display_name), email }) =>
+        post("/invitations", { body: { username, display_name, email } })
+      }
+      secret={(invitation) => linkToPassOn("invitation", invitation)}
+    />
+  );
+}
+
+function NewUser({ kind }: { kind: User["kind"] }) {
+  const goTo = useGoTo();
+  const label = kind === "service" ? t("New service") : t("New person");
+  return (
+    <Change
+      label={label}
+      main={kind === "service"}
+      title={label}
+      submit={t("Create")}
+      about={
+        kind === "service"
+          ? t("A service is the account of a program. It calls the API with tokens.")
+          : t("The account is active at once, and has no password yet.")
+      }
+      done={t("The account is created.")}
+      required={["display_name"]}
+      fields={({ display_name }) => (
+        <>
+          <Field name="display_name" label={t("Name")} />
+          <UsernameField name={display_name} />
+        </>
+      )}
+      preview="none"
+      request={({ display_name, username = slugOf(display_name) }) =>
+        post("/users", { body: { username, display_name, kind } })
+      }
+      onDone={(user) => goTo(`/people/${user.id}`)}
+    />
+  );
+}
+
+export function Users({ kind }: { kind: User["kind"] }) {
+  const [caller, as_of, { q, field }] = [useCaller(), useMoment(), useSearchField(t("Find by name"))];
+  const query = usePages(
+    (cursor) => get("/users", { query: as_of ? { as_of, cursor } : { kind, q, sort: "name", cursor } }),
+    { keepPrevious: true },
+  );
+  const title = kind === "person" ? t("People") : t("Services");
+  return (
+    <>
+      <PeopleHeading title={title}>
+        {caller.can("core.user.create") && (
+          <>
+            <NewUser kind={kind} />
+            {kind === "person" && <Invite />}
+          </>
+        )}
+      </PeopleHeading>
+      {field}
+      <PagedTable
+        label={title}
+        query={query}
+        keep={(user) => user.kind === kind}
+        rowKey={(user) => user.id}
+        empty={q ? t("Nothing matches.") : t("There is no service yet. Create one for each program that asks Charter.")}
+        columns={[
+          {
+            head: t("Name"),
+            cell: (user) => (
+              <>
+                <UserLink user={user} />
+                <small className="key">{user.username}</small>
+              </>
+            ),
+          },
+          kind === "person" && { head: t("E-mail address"), cell: (user) => user.email },
+          {
+            head: t("Status"),
+            cell: (user) => (
+              <>
+                {STATUS_NAMES[user.status]}
+                {user.administrator && <small>{t("Administrator")}</small>}
+              </>
+            ),
+          },
+          { head: t("Created"), cell: (user) => user.created_at && shortTime(user.created_at) },
+        ]}
+      />
+    </>
+  );
+}
+
+export function Invitations() {
+  const caller = useCaller();
+  const query = usePages((cursor) => get("/invitations", { query: { cursor } }));
+  const emailStates = { sent: t("Sent"), waiting: t("Waiting"), failed: t("Failed") };
+  const actions = ({ user }: Schema<"PendingInvitation">) => {
+    const [path, name] = [{ id: user.id }, userName(user)];
+    return (
+      <>
+        {caller.can("core.user.create") && (
+          <Change
+            label={t("New link")}
+            of={name}
+            title={t("New link for {name}", { name })}
+            about={t("The earlier link stops working.")}
+            done={t("The new link is made.")}
+            preview="none"
+            request={() => post("/invitations/{id}/resend", { path })}
+            secret={(invitation) => linkToPassOn("invitation", invitation)}
+          />
+        )}
+        {caller.can("core.user.delete") && (
+          <Change
+            label={t("Withdraw")}
+            of={name}
+            title={t("Withdraw the invitation of {name}", { name })}
+            about={t("The account is deleted. It must have no grants or memberships.")}
+            done={t("The invitation is withdrawn.")}
+            request={() => remove("/invitations/{id}", { path })}
+          />
+        )}
+      </>
+    );
+  };
+  return (
+    <>
+      <PeopleHeading title={t("Invitations")}>{caller.can("core.user.create") && <Invite />}</PeopleHeading>
+      <PagedTable
+        label={t("Invitations")}
+        query={query}
+        rowKey={({ user }) => user.id}
+        empty={t("No invitation is open.")}
+        columns={[
+          { head: t("Name"), cell: ({ user }) => <UserLink user={user} /> },
+          { head: t("E-mail"), cell: ({ email_status }) => (email_status ? emailStates[email_status] : t("None")) },
+          {
+            head: t("Link works until"),
+            cell: ({ expires_at }) => (expires_at ? shortTime(expires_at) : t("It no longer works")),
+          },
+          { head: t("Actions"), actions: true, cell: actions },
+        ]}
+      />
+    </>
+  );
+}

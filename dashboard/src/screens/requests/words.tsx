@@ -1,0 +1,67 @@
+// Escalations and their rules in words, and the field for a duration.
+
+import { useAll } from "../../api/queries";
+import { get } from "../../api/requests";
+import type { Escalation, Schema } from "../../api/types";
+import { Field } from "../../components/form";
+import { userName } from "../../components/names";
+import { duration } from "../../i18n/format";
+import { t } from "../../i18n/texts";
+
+export const STATE_NAMES: Partial<Record<string, string>> = {
+  pending: t("Waits for approval"),
+  approved: t("Approved, not yet started"),
+  active: t("Active"),
+  denied: t("Refused"),
+  cancelled: t("Cancelled"),
+  lapsed: t("Lapsed"),
+  expired: t("Expired"),
+  revoked: t("Ended early"),
+  extended: t("Extended"),
+};
+
+export const isOpen = ({ state }: Escalation) => ["pending", "approved", "active"].includes(state);
+
+/** The escalations that have not ended or still need a review, of those that the caller may see. */
+export const useOpenEscalations = () =>
+  useAll((cursor) => get("/escalations", { query: { state: "open", cursor, limit: 500 } }));
+
+export function target(it: Escalation | Schema<"Eligibility">): string {
+  const [role, scope] = [it.role_display_name ?? it.role, it.scope_display_name ?? it.scope];
+  return it.scope === "global" ? t("{role} platform-wide", { role }) : t("{role} on {scope}", { role, scope });
+}
+
+export function headline(escalation: Escalation): string {
+  const values = {
+    user: userName(escalation.user),
+    target: target(escalation),
+    duration: duration(escalation.seconds),
+  };
+  if (escalation.rules.break_glass) return t("{user} took {target} by break-glass", values);
+  if (escalation.state === "active") return t("{user} has {target}", values);
+  return isOpen(escalation)
+    ? t("{user} asks for {target} for {duration}", values)
+    : t("{user} asked for {target} for {duration}", values);
+}
+
+export function rulesText(rules: Schema<"EscalationRules">): string {
+  const { approvals = 0, approvers, extensions = 0, cooldown_seconds = 0 } = rules;
+  return [
+    rules.break_glass && t("break-glass"),
+    t("up to {duration}", { duration: duration(rules.max_seconds ?? 0) }),
+    !!approvals &&
+      t("{count} approval from {group}|{count} approvals from {group}", { count: approvals, group: approvers ?? "" }),
+    !approvals && approvers && t("overseen by {group}", { group: approvers }),
+    rules.ticket_required && t("a ticket"),
+    extensions > 0 && t("{count} extension|{count} extensions", { count: extensions }),
+    cooldown_seconds > 0 && t("a pause of {duration}", { duration: duration(cooldown_seconds) }),
+  ]
+    .filter(Boolean)
+    .join(", ");
+}
+
+export function MinutesField(props: { name: string; label: string; hint?: string }) {
+  return <Field type="number" min={1} step={1} inputMode="numeric" {...props} />;
+}
+
+export const toSeconds = (minutes: string) => Math.round(Number(minutes) * 60);

@@ -1,0 +1,172 @@
+// The list of roles, and one role with its tabs.
+
+import { useAll, useRead } from "../../api/queries";
+import { get, patch, post, remove } from "../../api/requests";
+import type { Role } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { Field, SelectField, SlugField, slugOf } from "../../components/form";
+import { AddGrant, Grants } from "../../components/grants";
+import { Heading, Resource, Section, Table, Tabs } from "../../components/layout";
+import { RoleLink } from "../../components/names";
+import { Loaded } from "../../components/states";
+import { t } from "../../i18n/texts";
+import { useGoTo, useMoment, useSegments } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { RoleEditor } from "./RoleEditor";
+
+const SCOPES: Record<Role["scope"], string> = {
+  both: t("On objects and platform-wide"),
+  object: t("On objects"),
+  global: t("Platform-wide"),
+};
+
+function useRoleList() {
+  const as_of = useMoment();
+  return useAll((cursor) => get("/roles", { query: { as_of, cursor, limit: 500 } }));
+}
+
+function NewRole({ copyOf }: { copyOf?: Role }) {
+  const goTo = useGoTo();
+  if (!useCaller().can("core.role.create")) return null;
+  return (
+    <Change
+      label={copyOf ? t("Copy role") : t("New role")}
+      main={!copyOf}
+      title={copyOf ? t("Copy {name}", { name: copyOf.name }) : t("New role")}
+      submit={t("Create")}
+      done={t("The role is created.")}
+      required={["name", "scope"]}
+      initial={{ scope: copyOf?.scope ?? "both" }}
+      fields={({ name }) => (
+        <>
+          <Field name="name" label={t("Name")} />
+          <SlugField name={name} />
+          <SelectField name="scope" label={t("Can be granted")} options={SCOPES} />
+        </>
+      )}
+      request={({ name, slug = slugOf(name), scope }) =>
+        post("/roles", { body: { name, slug, scope: scope as Role["scope"], permissions: copyOf?.permissions } })
+      }
+      onDone={(role) => goTo(`/roles/${role.id}`)}
+    />
+  );
+}
+
+export function Roles() {
+  return (
+    <>
+      <Heading title={t("Roles")}>
+        <NewRole />
+      </Heading>
+      <Loaded query={useRoleList()}>
+        {(roles) => (
+          <Table
+            label={t("Roles")}
+            rows={roles.toSorted((a, b) => Number(!!a.seeded) - Number(!!b.seeded) || a.name.localeCompare(b.name))}
+            rowKey={(role) => role.id}
+            empty={t("There is no role.")}
+            columns={[
+              {
+                head: t("Name"),
+                cell: (role) => (
+                  <>
+                    <RoleLink role={role} />
+                    <small className="key">{role.slug}</small>
+                  </>
+                ),
+              },
+              {
+                head: t("Can be granted"),
+                cell: (role) => (
+                  <>
+                    {SCOPES[role.scope]}
+                    {role.seeded && <small>{t("Built in")}</small>}
+                  </>
+                ),
+              },
+              {
+                head: t("Permissions"),
+                cell: ({ permissions }) => (
+                  <code>
+                    {permissions.slice(0, 4).join(", ")}
+                    {permissions.length > 4 && ` +${permissions.length - 4}`}
+                  </code>
+                ),
+              },
+            ]}
+          />
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function RoleActions({ role }: { role: Role }) {
+  const [caller, goTo, { id, name, changed_at: version }] = [useCaller(), useGoTo(), role];
+  return (
+    <>
+      <NewRole copyOf={role} />
+      {!role.protected && caller.can("core.role.edit") && (
+        <Change
+          label={t("Rename")}
+          title={t("Rename {name}", { name })}
+          done={t("The role is renamed.")}
+          required={["name"]}
+          initial={{ name }}
+          fields={<Field name="name" label={t("Name")} />}
+          request={({ name }) => patch("/roles/{id}", { path: { id }, version, body: { name } })}
+        />
+      )}
+      {!role.protected && caller.can("core.role.delete") && (
+        <Change
+          label={t("Delete")}
+          title={t("Delete {name}", { name })}
+          about={t("Its grants end with it.")}
+          done={t("The role is deleted.")}
+          request={() => remove("/roles/{id}", { path: { id }, version })}
+          onDone={() => goTo("/roles")}
+        />
+      )}
+    </>
+  );
+}
+
+export function RolePage() {
+  const [{ id = "", tab }, as_of, roles] = [useSegments(), useMoment(), useRoleList()];
+  const page = `/roles/${encodeURIComponent(id)}`;
+  return (
+    <Resource title={t("Role")} query={useRead(get("/roles/{id}", { path: { id }, query: { as_of } }))}>
+      {(role) => (
+        <>
+          <Heading
+            title={role.name}
+            beside={
+              <p className="beside">
+                {role.slug} · {SCOPES[role.scope]}
+              </p>
+            }
+          >
+            <RoleActions role={role} />
+          </Heading>
+          <Tabs
+            label={role.name}
+            tabs={[
+              [page, t("Permissions")],
+              [`${page}/grants`, t("Who has it")],
+            ]}
+          />
+          {tab === "grants" ? (
+            <Section
+              title={t("Grants of {role}", { role: role.name })}
+              actions={role.seeded !== "owner" && <AddGrant given={{ role: role.id }} />}
+            >
+              <Grants filter={{ role: role.id }} empty={t("The role has no grant that you may see.")} />
+            </Section>
+          ) : (
+            <RoleEditor key={role.id} role={role} others={(roles.data ?? []).filter((other) => other.id !== role.id)} />
+          )}
+        </>
+      )}
+    </Resource>
+  );
+}

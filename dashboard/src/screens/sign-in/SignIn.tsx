@@ -1,0 +1,216 @@
+// The first-run setup, and signing in: with a password, at the identity provider, or with a code on another device.
+
+import { useMutation } from "@tanstack/react-query";
+import { useState } from "react";
+import { problemOf, send, urlOf } from "../../api/client";
+import { refresh, useRead } from "../../api/queries";
+import { get, post, put } from "../../api/requests";
+import { Field } from "../../components/form";
+import { errorMessage, Loaded, Note } from "../../components/states";
+import { rich, t } from "../../i18n/texts";
+import { useAddress } from "../../shell/address";
+import { Entry, EntryForm, NewPassword } from "./Entry";
+
+export const signIn = (username: string, password: string) =>
+  post("/session", { body: { username, password, cookie: true } });
+
+function Setup() {
+  const start = useMutation({
+    mutationFn: (session: ReturnType<typeof signIn>) => send(session),
+    onSettled: refresh,
+    gcTime: 0,
+  });
+  return (
+    <Entry title={t("Set up Charter")} intro={t("The code that the server printed makes you its first administrator.")}>
+      <EntryForm
+        required={["code", "username", "password"]}
+        submit={t("Become administrator")}
+        request={({ code, username, display_name, password }) =>
+          post("/setup", { body: { code, username, display_name, password } })
+        }
+        onDone={(_, { username, password }) => start.mutate(signIn(username, password))}
+      >
+        <Field name="code" label={t("Setup code")} autoFocus />
+        <Field name="username" label={t("Username")} autoComplete="username" autoCapitalize="none" />
+        <Field name="display_name" label={t("Full name")} autoComplete="name" />
+        <NewPassword label={t("Password")} />
+      </EntryForm>
+    </Entry>
+  );
+}
+
+export function ChoosePassword({ current, onDone }: { current: string; onDone: () => void }) {
+  return (
+    <Entry
+      title={t("Choose your own password")}
+      intro={t("Another user set the one that you typed, so it works only this once.")}
+    >
+      <EntryForm
+        required={["new"]}
+        submit={t("Save the password")}
+        request={(values) => put("/user/me/password", { body: { current, new: values.new } })}
+        onDone={() => refresh().then(onDone)}
+      >
+        <NewPassword name="new" />
+      </EntryForm>
+    </Entry>
+  );
+}
+
+function Forgotten({ onBack }: { onBack: () => void }) {
+  const [isSent, setSent] = useState(false);
+  return (
+    <Entry title={t("Reset your password")} intro={t("You get a link by e-mail. It works once, for an hour.")}>
+      {isSent ? (
+        <Note icon="ok" alert>
+          {t("If the account has an e-mail address, the link is on its way.")}
+        </Note>
+      ) : (
+        <EntryForm
+          required={["username"]}
+          submit={t("Send the link")}
+          request={({ username }) => post("/password/forgotten", { body: { username } })}
+          onDone={() => setSent(true)}
+        >
+          <Field name="username" label={t("Username")} autoComplete="username" autoFocus />
+        </EntryForm>
+      )}
+      <button className="btn btn--bare" onClick={onBack}>
+        {t("Back to sign-in")}
+      </button>
+    </Entry>
+  );
+}
+
+const SLOW_DOWN_SECONDS = 5;
+
+/** Shows a code, and waits until the user has entered it at the provider. */
+function DeviceCode({ provider }: { provider: string }) {
+  const poll = useMutation({
+    gcTime: 0,
+    async mutationFn({ device_handle, interval }: { device_handle: string; interval: number }) {
+      for (let seconds = interval; ;) {
+        await new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
+        try {
+          return await send(post("/session/device/token", { body: { device_handle, cookie: true } }));
+        } catch (error) {
+          const code = problemOf(error)?.code;
+          if (code === "slow_down") seconds += SLOW_DOWN_SECONDS;
+          else if (code !== "authorization_pending") throw error;
+        }
+      }
+    },
+    onSuccess: refresh,
+  });
+  const begin = useMutation({
+    mutationFn: () => send(post("/session/device")),
+    onSuccess: ({ response }) => poll.mutate(response),
+  });
+  const [started, error] = [begin.data?.response, begin.error ?? poll.error];
+  if (started && !error) {
+    return (
+      <Note icon="clock" alert>
+        {rich("On your other device, open {address} and enter {code}. This page continues by itself.", {
+          address: <strong>{started.verification_uri}</strong>,
+          code: <strong className="marked">{started.user_code}</strong>,
+        })}
+      </Note>
+    );
+  }
+  return (
+    <>
+      {error && (
+        <Note icon="warn" alert>
+          {errorMessage(error)}
+        </Note>
+      )}
+      <button className="btn btn--bare" onClick={() => begin.mutate()}>
+        {t("Use {provider} on another device", { provider })}
+      </button>
+    </>
+  );
+}
+
+/** The server sends only a code: a text from the address would let any site write on this page. */
+function providerFailure(code: string): string {
+  if (code === "identity_unknown")
+    return t("No active account is linked to your identity at the provider. Ask an administrator for an invitation.");
+  if (code === "oidc_unavailable") return t("The identity provider did not respond. Try again in a moment.");
+  return t("The sign-in at the identity provider failed. Try again.");
+}
+
+/** Returns the page to come back to from the provider. The server takes no more than a short, plain path. */
+function returnTo(): string {
+  const page = location.pathname + location.hash.replace(/[?&]sign_in_error=[^&]*/, "");
+  return page.length <= 512 && !/\/\/|\\/.test(page) ? page : location.pathname;
+}
+
+export function SignIn({
+  hasEnded,
+  onOneTimePassword,
+}: {
+  hasEnded: boolean;
+  onOneTimePassword: (password: string) => void;
+}) {
+  const [setup, methods] = [useRead(get("/setup")), useRead(get("/sign-in"))];
+  const [hasForgotten, setForgotten] = useState(false);
+  const [{ sign_in_error }] = useAddress();
+  if (setup.data?.needed) return <Setup />;
+  if (hasForgotten) return <Forgotten onBack={() => setForgotten(false)} />;
+  if (setup.isPending) return null;
+  return (
+    <Entry
+      title={t("Sign in")}
+      intro={
+        hasEnded
+          ? t("Your session has ended. Sign in to continue where you were.")
+          : t("No password yet? Open the link in your invitation.")
+      }
+    >
+      {sign_in_error && (
+        <Note icon="warn" alert>
+          {providerFailure(sign_in_error)}
+        </Note>
+      )}
+      <Loaded query={methods}>
+        {({ password, oidc }) => (
+          <>
+            {password && (
+              <>
+                <EntryForm
+                  required={["username", "password"]}
+                  submit={t("Sign in")}
+                  request={(values) => signIn(values.username, values.password)}
+                  onDone={(session, values) =>
+                    session.must_change_password ? onOneTimePassword(values.password) : refresh()
+                  }
+                >
+                  <Field
+                    name="username"
+                    label={t("Username")}
+                    autoComplete="username"
+                    autoCapitalize="none"
+                    autoFocus
+                  />
+                  <Field name="password" type="password" label={t("Password")} autoComplete="current-password" />
+                </EntryForm>
+                <button className="btn btn--bare" onClick={() => setForgotten(true)}>
+                  {t("I forgot my password")}
+                </button>
+              </>
+            )}
+            {password && oidc && <p className="or">{t("or")}</p>}
+            {oidc && (
+              <>
+                <a className="btn" href={urlOf(get("/session/oidc", { query: { return_to: returnTo() } })).href}>
+                  {t("Continue with {provider}", { provider: oidc.name })}
+                </a>
+                <DeviceCode provider={oidc.name} />
+              </>
+            )}
+          </>
+        )}
+      </Loaded>
+    </Entry>
+  );
+}

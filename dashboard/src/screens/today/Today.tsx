@@ -1,0 +1,254 @@
+// The first screen: what waits for the caller, what ends this week, what changed, and how the system is.
+
+import { useRead } from "../../api/queries";
+import { get } from "../../api/requests";
+import { Sentence } from "../../components/auditEntries";
+import { usePermissions } from "../../components/catalog";
+import { ChangeEnd } from "../../components/grants";
+import { useNow } from "../../components/hooks";
+import { Icon } from "../../components/Icon";
+import { Heading, Option, Section } from "../../components/layout";
+import { grantContent, onScope, SubjectLink } from "../../components/names";
+import { Failure, Loaded, Loading } from "../../components/states";
+import { clockTime, DAY_MILLISECONDS, fullTime, shortTime, weekday } from "../../i18n/format";
+import { t } from "../../i18n/texts";
+import { Link } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { useAgents, useModules, useOperations, useProjections, useStream } from "../operations/status";
+import { startOfDay, useEndingGrants, useWaiting, type Waiting, WEEK_DAYS } from "./waiting";
+
+const ENDS_SHOWN = 50;
+
+function WaitingItem({ item: { due, title, detail, action }, isFirst }: { item: Waiting; isFirst: boolean }) {
+  return (
+    <li className={isFirst ? "todo todo--next" : "todo"}>
+      <p className="todo-when">
+        {due ? (
+          <>
+            {clockTime(due)}
+            <small>{weekday(due)}</small>
+          </>
+        ) : (
+          <span className="quiet">{t("No date")}</span>
+        )}
+      </p>
+      <div className="todo-what">
+        <h2>{title}</h2>
+        <p>{detail}</p>
+      </div>
+      {"grant" in action ? (
+        <ChangeEnd grant={action.grant} />
+      ) : (
+        <Link className="btn" to={action.to} aria-label={`${action.label}: ${title}`}>
+          {action.label}
+        </Link>
+      )}
+    </li>
+  );
+}
+
+function Week() {
+  const [now, { grants, isComplete }, { describe }] = [useNow(60_000), useEndingGrants(), usePermissions()];
+  const share = (time: number) => `${((time - startOfDay(now)) / (WEEK_DAYS * DAY_MILLISECONDS)) * 100}%`;
+  if (grants.length === 0 && isComplete) return null;
+  return (
+    <Section title={t("Grants that end this week")}>
+      <div className="week">
+        <ol className="week-days" aria-hidden="true">
+          {Array.from({ length: WEEK_DAYS }, (_, day) => (
+            <li key={day}>{weekday(startOfDay(now) + (day + 0.5) * DAY_MILLISECONDS)}</li>
+          ))}
+        </ol>
+        <ul className="ends">
+          {grants.slice(0, ENDS_SHOWN).map((grant) => {
+            const [end, what] = [
+              Date.parse(grant.expires_at ?? ""),
+              `${grantContent(grant, describe)} ${onScope(grant.scope)}`,
+            ];
+            return (
+              <li key={grant.id}>
+                <p title={what}>
+                  <SubjectLink subject={grant.subject} /> <span>{what}</span>
+                </p>
+                <div className="end" style={{ "--now": share(now), "--x": share(end) } as React.CSSProperties}>
+                  <time>
+                    <span className="vh">{weekday(end)} </span>
+                    {clockTime(end)}
+                  </time>
+                </div>
+              </li>
+            );
+          })}
+        </ul>
+      </div>
+      {(!isComplete || grants.length > ENDS_SHOWN) && (
+        <p className="hint">{t("More grants may end than are listed here.")}</p>
+      )}
+    </Section>
+  );
+}
+
+function Recent() {
+  const [today, { describe }] = [startOfDay(useNow(60_000)), usePermissions()];
+  return (
+    <Section
+      title={t("Latest changes")}
+      actions={
+        <Link className="small" to="/history">
+          {t("All changes")}
+        </Link>
+      }
+    >
+      <Loaded query={useRead(get("/audit", { query: { limit: 6 } }))}>
+        {({ items }) => (
+          <ol className="log">
+            {items.map((entry) => (
+              <li key={entry.offset}>
+                <time dateTime={entry.recorded_at}>
+                  {(Date.parse(entry.recorded_at) >= today ? clockTime : weekday)(entry.recorded_at)}
+                </time>
+                <p>
+                  <Sentence entry={entry} describe={describe} />
+                  {entry.reason && <small>{entry.reason}</small>}
+                </p>
+              </li>
+            ))}
+          </ol>
+        )}
+      </Loaded>
+    </Section>
+  );
+}
+
+function Health() {
+  const [projections, modules, agents, operations] = [
+    useProjections().data?.items,
+    useModules().data?.items,
+    useAgents().data?.items,
+    useOperations().data?.items,
+  ];
+  const stream = useStream();
+  const line = (name: string, to: string, isHealthy: boolean, text: string) => (
+    <div className={isHealthy ? "ok" : "warn"}>
+      <dt>
+        <Icon name={isHealthy ? "ok" : "warn"} />
+        <Link to={to}>{name}</Link>
+      </dt>
+      <dd>{text}</dd>
+    </div>
+  );
+  const ratio = <Item,>(name: string, to: string, items: Item[] | undefined, isHealthy: (item: Item) => boolean) =>
+    !!items?.length &&
+    line(
+      name,
+      to,
+      items.every(isHealthy),
+      t("{healthy} of {total} working", { healthy: items.filter(isHealthy).length, total: items.length }),
+    );
+  const backup = operations
+    ?.filter((it) => it.kind === "backup" && it.state === "done")
+    .map((it) => it.updated_at)
+    .sort()
+    .at(-1);
+  return (
+    <Section title={t("System")}>
+      <dl className="sys">
+        {ratio(t("Projections"), "/system", projections, (it) => it.status === "following")}
+        {stream && line(t("Stream on NATS"), "/system", stream.isHealthy, stream.text)}
+        {ratio(t("Modules"), "/modules", modules, (it) => it.status === "running")}
+        {ratio(
+          t("Agents"),
+          "/agents",
+          agents?.filter((it) => it.status !== "revoked" && it.status !== "pending"),
+          (it) => it.status === "connected",
+        )}
+        {operations &&
+          line(t("Backup"), "/system", backup !== undefined, backup ? shortTime(backup) : t("None listed"))}
+      </dl>
+    </Section>
+  );
+}
+
+/** Leads the administrator of an empty installation to its first steps. */
+function FirstSteps() {
+  const caller = useCaller();
+  const isEmpty = useRead(caller.administrator && get("/objects", { query: { limit: 1 } })).data?.items.length === 0;
+  const steps = [
+    [t("Register permissions"), t("Apply a catalog file, or install a module."), "/catalog", t("Catalog")],
+    [t("Invite people"), t("Put them into groups, so that one grant serves many."), "/people", t("People")],
+    [
+      t("Create folders and objects, and share them"),
+      t("A grant on a folder also applies to what is in it."),
+      "/objects",
+      t("Objects"),
+    ],
+  ] as const;
+  return (
+    isEmpty && (
+      <Section title={t("First steps")}>
+        <ul className="options">
+          {steps.map(([title, about, to, label]) => (
+            <Option key={to} title={title} about={about}>
+              <Link className="btn" to={to} aria-label={`${label}: ${title}`}>
+                {label}
+              </Link>
+            </Option>
+          ))}
+        </ul>
+      </Section>
+    )
+  );
+}
+
+export function Today() {
+  const [caller, now, { items, isLoading, error }] = [useCaller(), useNow(), useWaiting()];
+  if (isLoading) return <Loading />;
+  const count = items.length;
+  return (
+    <>
+      <p className="quiet">{fullTime(now)}</p>
+      <Heading
+        title={
+          count > 0
+            ? t("{count} thing waits for you|{count} things wait for you", { count })
+            : error
+              ? t("Today")
+              : t("Nothing waits for you")
+        }
+      />
+      {error && <Failure error={error} />}
+      <div className="cols">
+        <div>
+          {count > 0 && (
+            <ol className="todos">
+              {items.map((item, index) => (
+                <WaitingItem key={item.key} item={item} isFirst={index === 0} />
+              ))}
+            </ol>
+          )}
+          <FirstSteps />
+          <Week />
+          {count === 0 && (
+            <Section title={t("Where to go")}>
+              <ul className="lines">
+                <li>
+                  <Link to="/objects">{t("See and share your objects")}</Link>
+                </li>
+                <li>
+                  <Link to="/why">{t("Ask why something is allowed or not")}</Link>
+                </li>
+                <li>
+                  <Link to="/requests">{t("Ask for a role for a time")}</Link>
+                </li>
+              </ul>
+            </Section>
+          )}
+        </div>
+        <div>
+          {caller.can("core.audit.read") && <Recent />}
+          {caller.can("core.projection.read") && <Health />}
+        </div>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,120 @@
+// What needs the caller: approvals, reviews, grants that end soon, and whatever has failed.
+
+import { useRead } from "../../api/queries";
+import { get } from "../../api/requests";
+import type { Grant } from "../../api/types";
+import { useNow } from "../../components/hooks";
+import { onScope, subjectName } from "../../components/names";
+import { DAY_MILLISECONDS } from "../../i18n/format";
+import { t } from "../../i18n/texts";
+import { useCaller } from "../../shell/caller";
+import { useAgents, useModules, useProjections, useStream } from "../operations/status";
+import { awaitsDecision } from "../requests/Requests";
+import { headline, isOpen, useOpenEscalations } from "../requests/words";
+
+export interface Waiting {
+  key: string;
+  due?: string;
+  title: string;
+  detail: string;
+  action: { label: string; to: string } | { grant: Grant };
+}
+
+export const WEEK_DAYS = 7;
+/** A projection that is this many events behind makes lists and the history wait. */
+const LAG_EVENTS = 1_000;
+
+export const startOfDay = (time: number) => new Date(time).setHours(0, 0, 0, 0);
+
+/** The grants that the caller may see and that end within a week, the first to end first. */
+export function useEndingGrants() {
+  const [caller, now] = [useCaller(), useNow(60_000)];
+  const expires_before = new Date(startOfDay(now) + WEEK_DAYS * DAY_MILLISECONDS).toISOString();
+  const { data } = useRead(caller.can("core.grant.read") && get("/grants", { query: { expires_before, limit: 500 } }));
+  const grants = (data?.items ?? [])
+    .filter((grant) => grant.active)
+    .toSorted((a, b) => Date.parse(a.expires_at ?? "") - Date.parse(b.expires_at ?? ""));
+  return { grants, isComplete: !data?.next };
+}
+
+export function useWaiting() {
+  const [caller, now, stream] = [useCaller(), useNow(60_000), useStream()];
+  const queries = [useOpenEscalations(), useModules(), useAgents(), useProjections()] as const;
+  const [{ data: escalations = [] }, modules, agents, projections] = queries;
+  const items: Waiting[] = [];
+  const open = (to: string, label = t("Look")) => ({ label, to });
+
+  for (const it of escalations) {
+    const [isOwn, page] = [it.user.id === caller.user.id, `/requests/${it.id}`];
+    const item = { key: it.id, title: headline(it), detail: it.reason };
+    if (awaitsDecision(it, caller.user.id)) items.push({ ...item, due: it.ends_at, action: open(page, t("Decide")) });
+    if (isOwn && it.state === "approved")
+      items.push({
+        ...item,
+        due: it.ends_at,
+        detail: t("It is approved, and waits for you to start it."),
+        action: open(page),
+      });
+    if (!isOwn && it.needs_review && (it.approver === true || caller.can("core.escalation.approve")))
+      items.push({ ...item, action: open(page, isOpen(it) ? t("Look") : t("Review")) });
+  }
+  // The grant of an escalation is meant to end.
+  const isDue = (grant: Grant) =>
+    Date.parse(grant.expires_at ?? "") < now + DAY_MILLISECONDS && !grant.escalation_grant;
+  for (const grant of useEndingGrants().grants.filter((grant) => caller.can("core.grant.manage") && isDue(grant))) {
+    const title = t("A grant to {subject} {where} ends", {
+      subject: subjectName(grant.subject),
+      where: onScope(grant.scope),
+    });
+    items.push({
+      key: grant.id,
+      due: grant.expires_at ?? undefined,
+      title,
+      detail: t("It ends by itself if you do nothing."),
+      action: { grant },
+    });
+  }
+  for (const { name, title, cause } of modules.data?.items ?? []) {
+    if (cause)
+      items.push({
+        key: `module ${name}`,
+        title: t("The module {name} is not running", { name: title }),
+        detail: cause,
+        action: open(`/modules/${name}`),
+      });
+  }
+  for (const { id, name, alarm, status } of agents.data?.items ?? []) {
+    if (status === "revoked" || (!alarm && (status === "connected" || status === "pending"))) continue;
+    const detail = alarm
+      ? t("A replaced certificate was used: its key may have been copied.")
+      : t("Its agent is not connected.");
+    items.push({ key: id, title: t("The node {name} needs a look", { name }), detail, action: open("/agents") });
+  }
+  for (const { name, status, behind } of projections.data?.items ?? []) {
+    if (status !== "stopped" && behind < LAG_EVENTS) continue;
+    const title =
+      status === "stopped"
+        ? t("The projection {name} has stopped", { name })
+        : t("The projection {name} is {count} events behind", { name, count: behind });
+    items.push({
+      key: `projection ${name}`,
+      title,
+      detail: t("Lists and the history wait for it. Decisions don't."),
+      action: open("/system"),
+    });
+  }
+  if (stream?.isHealthy === false)
+    items.push({
+      key: "stream",
+      title: t("The stream on NATS needs a look"),
+      detail: stream.text,
+      action: open("/system"),
+    });
+
+  const order = ({ due }: Waiting) => (due ? Date.parse(due) : Number.MAX_SAFE_INTEGER);
+  return {
+    items: items.sort((a, b) => order(a) - order(b)),
+    isLoading: queries.some((it) => it.isLoading),
+    error: queries.find((it) => it.error)?.error,
+  };
+}

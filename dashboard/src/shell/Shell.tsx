@@ -1,0 +1,174 @@
+// What surrounds every screen: the navigation, the bar of the past, notices and dialogs.
+
+import { type ReactNode, useEffect, useEffectEvent, useRef, useState } from "react";
+import { useLiveUpdates } from "../api/live";
+import { dialog, useDialog } from "../changes/feedback";
+import { NoticeBar } from "../changes/NoticeBar";
+import { Brand, Icon } from "../components/Icon";
+import { userName } from "../components/names";
+import { Note } from "../components/states";
+import { t } from "../i18n/texts";
+import { useWaiting } from "../screens/today/waiting";
+import { Link, useAddress, useGoTo, useMoment, usePath } from "./address";
+import { useCaller } from "./caller";
+import { leaveGuard } from "./history";
+import { ChooseMoment, PastBar } from "./Past";
+
+interface Item {
+  name: string;
+  /** The screens of the item, each with its permission. It leads to the first that the caller may open. */
+  screens: Record<string, string | undefined>;
+  presentOnly?: boolean;
+}
+
+const NAVIGATION: Item[][] = [
+  [
+    { name: t("Today"), screens: { "/": undefined }, presentOnly: true },
+    { name: t("Objects"), screens: { "/objects": undefined } },
+    {
+      name: t("People"),
+      screens: {
+        "/people": "core.user.read",
+        "/groups": "core.group.read",
+        "/services": "core.user.read",
+        "/invitations": "core.user.read",
+      },
+    },
+    { name: t("Roles"), screens: { "/roles": "core.role.read" } },
+  ],
+  [
+    { name: t("Why"), screens: { "/why": undefined } },
+    { name: t("History"), screens: { "/history": "core.audit.read" } },
+    { name: t("Requests"), screens: { "/requests": undefined }, presentOnly: true },
+  ],
+  [
+    {
+      name: t("Modules"),
+      screens: { "/modules": "core.module.read", "/catalog": "core.permission.read" },
+      presentOnly: true,
+    },
+    { name: t("Agents"), screens: { "/agents": "core.agent.read" }, presentOnly: true },
+    { name: t("System"), screens: { "/system": "core.projection.read" }, presentOnly: true },
+    { name: t("Settings"), screens: { "/account": undefined, "/settings": undefined }, presentOnly: true },
+  ],
+];
+
+function Navigation() {
+  const [caller, isPast, waiting] = [useCaller(), useMoment() !== undefined, useWaiting().items.length];
+  const section = `/${usePath().split("/")[1] ?? ""}`;
+  const link = ({ name, screens, presentOnly }: Item) => {
+    const to = Object.entries(screens).find(([, permission]) => !permission || caller.canRead(permission))?.[0];
+    if (!to || (isPast && presentOnly)) return [];
+    return (
+      <li key={to}>
+        <Link to={to} aria-current={section in screens ? "page" : undefined}>
+          {name}
+          {to === "/" && waiting > 0 && (
+            <b className="marked-n">
+              {waiting}
+              <span className="vh"> {t("waiting")}</span>
+            </b>
+          )}
+        </Link>
+      </li>
+    );
+  };
+  const groups = NAVIGATION.map((items) => items.flatMap(link)).filter((links) => links.length > 0);
+  return (
+    <nav className="nav" id="navigation" aria-label={t("Main")}>
+      {groups.map((links, index) => (
+        <ul key={index}>{links}</ul>
+      ))}
+    </nav>
+  );
+}
+
+function useShortcuts() {
+  const [goTo, [{ at }, setAddress]] = [useGoTo(), useAddress()];
+  const onKey = useEffectEvent((event: KeyboardEvent) => {
+    const isBusy = event.target instanceof Element && event.target.closest("input, textarea, select, .modal");
+    if (isBusy || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
+    if (event.key === "Escape" && at) setAddress({ at: undefined }, { replace: false });
+    if (event.key === "/") {
+      event.preventDefault();
+      goTo("/find");
+    }
+  });
+  useEffect(() => {
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  }, []);
+}
+
+export function Shell({ children }: { children: ReactNode }) {
+  const [caller, openDialog, path] = [useCaller(), useDialog(), usePath()];
+  const isReachable = useLiveUpdates(caller.can("core.audit.read"));
+  const [menuOpenAt, setMenuOpenAt] = useState<string>();
+  const main = useRef<HTMLElement>(null);
+  useShortcuts();
+
+  // A new screen begins at its top, for the eye and for the keyboard, unless the user is still working in a part of it.
+  useEffect(() => {
+    if (main.current?.contains(document.activeElement)) return;
+    main.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [path]);
+  // The browser's back button leaves the screen that a dialog belongs to.
+  useEffect(() => {
+    const close = () => {
+      if (!leaveGuard.get()) dialog.set(undefined);
+    };
+    addEventListener("popstate", close);
+    return () => removeEventListener("popstate", close);
+  }, []);
+
+  const isMenuOpen = menuOpenAt === path;
+  return (
+    <div className="app">
+      <header className={isMenuOpen ? "side side--open" : "side"}>
+        <button className="skip" onClick={() => main.current?.focus()}>
+          {t("Skip to content")}
+        </button>
+        <Link className="brand" to="/">
+          <Brand />
+        </Link>
+        <Link className="ask" to="/find" aria-label={t("Find")}>
+          <Icon name="find" />
+          <span>{t("Find")}</span>
+          <kbd aria-hidden="true">/</kbd>
+        </Link>
+        <button
+          className="menu"
+          aria-expanded={isMenuOpen}
+          aria-controls="navigation"
+          onClick={() => setMenuOpenAt(isMenuOpen ? undefined : path)}
+        >
+          <Icon name="menu" />
+          {t("Menu")}
+        </button>
+        <Navigation />
+        {caller.can("core.audit.read") && <ChooseMoment />}
+        <p className="me">
+          <strong>{userName(caller.user)}</strong>
+          {caller.administrator && t("Administrator")}
+        </p>
+      </header>
+      <main className="main" ref={main} tabIndex={-1}>
+        <div className="bars">
+          <PastBar />
+          {!isReachable && (
+            <Note icon="warn" alert>
+              <strong>{t("The server does not respond.")}</strong> {t("What you see may be out of date.")}
+            </Note>
+          )}
+        </div>
+        <div className="page">{children}</div>
+        <div className="bottom">
+          <NoticeBar />
+          <div id="dock" />
+        </div>
+      </main>
+      {openDialog}
+    </div>
+  );
+}

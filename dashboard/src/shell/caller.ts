@@ -1,0 +1,22 @@
+// The signed-in user, and what the dashboard offers them. The server checks every request again.
+
+import { createContext, useContext } from "react";
+import type { CharterObject, Schema } from "../api/types";
+import { useMoment } from "./address";
+
+export const CallerContext = createContext<Schema<"CurrentUser"> | undefined>(undefined);
+
+export function useCaller() {
+  const me = useContext(CallerContext);
+  const isPast = useMoment() !== undefined;
+  if (!me) throw new Error("no user is signed in");
+  const can = (permission: string, object?: CharterObject) => (object ?? me).permissions.includes(permission);
+  return {
+    ...me,
+    /** Whether the caller has a permission on an object, or platform-wide. */
+    can,
+    /** Does the same for a permission to read. In the past, reading the log is enough. */
+    canRead: (permission: string, object?: CharterObject) =>
+      isPast ? can("core.audit.read") : can(permission, object),
+  };
+}

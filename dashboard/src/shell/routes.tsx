@@ -1,0 +1,129 @@
+// All screens by their address, each with the platform-wide permission that it needs.
+
+import { Component, type ReactNode } from "react";
+import { Heading } from "../components/layout";
+import { Failure, NoPermission, Note } from "../components/states";
+import { t } from "../i18n/texts";
+import { Account, Appearance } from "../screens/Account";
+import { Find } from "../screens/Find";
+import { Audit } from "../screens/history/Audit";
+import { Compare } from "../screens/history/Compare";
+import { Proofs } from "../screens/history/Proofs";
+import { Browser, Platform } from "../screens/objects/Browser";
+import { ObjectPage } from "../screens/objects/ObjectPage";
+import { Agents } from "../screens/operations/Agents";
+import { Catalog } from "../screens/operations/Catalog";
+import { ModulePage, Modules } from "../screens/operations/Modules";
+import { System } from "../screens/operations/System";
+import { GroupPage, Groups } from "../screens/people/Groups";
+import { UserPage } from "../screens/people/UserPage";
+import { Invitations, Users } from "../screens/people/Users";
+import { Eligibilities } from "../screens/requests/Eligibilities";
+import { RequestPage } from "../screens/requests/RequestPage";
+import { Requests } from "../screens/requests/Requests";
+import { RolePage, Roles } from "../screens/roles/Roles";
+import { Today } from "../screens/today/Today";
+import { Why } from "../screens/Why";
+import { Link, SegmentsContext, useMoment, usePath, useSegments } from "./address";
+import { useCaller } from "./caller";
+import { match } from "./history";
+
+interface Needs {
+  permission?: string;
+  /** Whether the screen shows what is not in the log, or not in the policy, and so has no past. */
+  presentOnly?: boolean;
+}
+
+function Gate({ permission, presentOnly, children }: Needs & { children: ReactNode }) {
+  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
+  if (isPast && presentOnly) {
+    return (
+      <>
+        <Heading title={t("This page shows only the present")} />
+        <Note icon="clock">
+          <Link to="/history">{t("The history has what happened until that moment.")}</Link>
+        </Note>
+      </>
+    );
+  }
+  if (permission === undefined || caller.canRead(permission)) return children;
+  return (
+    <>
+      <Heading title={t("No permission")} />
+      <NoPermission missing={[isPast ? "core.audit.read" : permission]} />
+    </>
+  );
+}
+
+/** Keeps a fault of one screen from taking the navigation with it. */
+class Boundary extends Component<{ children: ReactNode }, { error?: unknown }> {
+  override state: { error?: unknown } = {};
+  static getDerivedStateFromError = (error: unknown) => ({ error });
+
+  override render() {
+    if (!this.state.error) return this.props.children;
+    return (
+      <>
+        <Heading title={t("This page failed")} />
+        <Failure error={this.state.error} />
+      </>
+    );
+  }
+}
+
+function PlatformOrObject() {
+  return useSegments().id ? <ObjectPage /> : <Platform />;
+}
+
+const screen = (pattern: string, element: ReactNode, needs: Needs = {}) => ({ pattern, element, needs });
+const present = (permission?: string): Needs => ({ permission, presentOnly: true });
+
+const SCREENS = [
+  screen("/", <Today />, present()),
+  screen("/find", <Find />),
+  screen(
+    "/objects/:type?/:id?",
+    <Browser>
+      <PlatformOrObject />
+    </Browser>,
+  ),
+  screen("/objects/:type/:id/:tab", <ObjectPage />),
+  screen("/people", <Users kind="person" />, { permission: "core.user.read" }),
+  screen("/services", <Users kind="service" />, { permission: "core.user.read" }),
+  screen("/invitations", <Invitations />, present("core.user.read")),
+  screen("/people/:id/:tab?", <UserPage />, { permission: "core.user.read" }),
+  screen("/groups", <Groups />, { permission: "core.group.read" }),
+  screen("/groups/:id/:tab?", <GroupPage />, { permission: "core.group.read" }),
+  screen("/roles", <Roles />, { permission: "core.role.read" }),
+  screen("/roles/:id/:tab?", <RolePage />, { permission: "core.role.read" }),
+  screen("/why", <Why />),
+  screen("/history", <Audit />, { permission: "core.audit.read" }),
+  screen("/history/compare", <Compare />, { permission: "core.audit.read" }),
+  screen("/history/proofs", <Proofs />, present("core.audit.read")),
+  screen("/requests", <Requests />, present()),
+  screen("/requests/eligibilities", <Eligibilities />, present()),
+  screen("/requests/:id", <RequestPage />, present()),
+  screen("/modules", <Modules />, present("core.module.read")),
+  screen("/modules/:name", <ModulePage />, present("core.module.read")),
+  screen("/catalog", <Catalog />, { permission: "core.permission.read" }),
+  screen("/agents", <Agents />, present("core.agent.read")),
+  screen("/system", <System />, present("core.projection.read")),
+  screen("/account", <Account />, present()),
+  screen("/settings", <Appearance />),
+];
+
+export function Screen() {
+  const path = usePath();
+  for (const { pattern, element, needs } of SCREENS) {
+    const segments = match(pattern, path);
+    if (!segments) continue;
+    return (
+      <SegmentsContext key={pattern} value={segments}>
+        <Boundary>
+          <Gate {...needs}>{element}</Gate>
+        </Boundary>
+      </SegmentsContext>
+    );
+  }
+  return <Heading title={t("There is no such page")} />;
+}

@@ -1,0 +1,33 @@
+// Every route that can change something was used with success by a screen, or is listed here with the reason.
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "@playwright/test";
+import { ROOT } from "./support/programs";
+import { sentChanges } from "./support/test";
+
+const UNUSED: [reason: string, routes: RegExp][] = [
+  ["SCIM and AuthZEN are protocols of other programs", /^\w+ \/(scim|access)\//],
+  ["they change nothing, and `explain` has their answer", /^POST \/api\/v1\/check/],
+  ["only a token can renew itself, and a page has a session", /^POST \/api\/v1\/user\/me\/tokens\/renew/],
+  ["screens revoke by `grants/batch`, whose inverse is an owner's undo", /^DELETE \/api\/v1\/grants\//],
+  ["the screen offers it for a stopped projection, and no request can make an event that stops one", /\/skip$/],
+  ["no screen edits the settings or files of a game", /^(PUT|PATCH) \/api\/v1\/modules\/\{name\}\/api/],
+];
+
+test("every route that changes something is used by a screen's test", () => {
+  const { paths } = JSON.parse(readFileSync(join(ROOT, "crates/http/openapi.json"), "utf8")) as {
+    paths: Record<string, object>;
+  };
+  const routes = Object.entries(paths).flatMap(([path, methods]) =>
+    Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
+  );
+  const sent = readFileSync(sentChanges(test.info().project.outputDir), "utf8");
+  const isUsed = (route: string) =>
+    new RegExp(`^${route.replace("{path}", ".+").replace(/\{\w+\}/g, "[^/\\n]+")}$`, "m").test(sent);
+
+  const unused = routes.filter((route) => !route.startsWith("GET") && !isUsed(route));
+
+  expect(unused.filter((route) => !UNUSED.some(([, listed]) => listed.test(route)))).toEqual([]);
+  expect(UNUSED.filter(([, listed]) => !unused.some((route) => listed.test(route)))).toEqual([]);
+});

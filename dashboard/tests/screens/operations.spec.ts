@@ -1,0 +1,167 @@
+// Modules, agents, catalog files, projections and backups.
+
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { built, freePort } from "../support/programs";
+import { expect, test } from "../support/test";
+
+test("a game server runs on an enrolled node, and its module is uninstalled by its name", async ({ site, ada }) => {
+  await ada.go("Modules");
+  await ada.press("Install");
+  await ada.type("Program on the server's host", built("charter-module-minetest"));
+  await ada.press("Install", ada.dialog);
+  await ada.seesPreview({ gains: "Ada" });
+  await ada.confirm("Install");
+  await expect(ada.row(/Minetest/)).toContainText("Running");
+  await ada.inspect("modules");
+
+  await ada.go("Agents");
+  await ada.press("Enroll a node");
+  await ada.type("Name", "eu-1");
+  const [token, state, port] = [await ada.copySecret("Make its token"), join(site.folder, "node"), await freePort()];
+  await site
+    .run([built("charter-agent"), "enroll", "--state", state, "--server", site.agentAddress], {}, token)
+    .succeeded();
+  await mkdir(join(state, "runtimes/minetest"), { recursive: true });
+  await writeFile(join(state, "runtimes/minetest/host.toml"), `first_port = ${port}\nlast_port = ${port}\n`);
+  site.run([built("charter-agent"), "run", "--state", state]);
+  await expect(ada.row(/eu-1/)).toContainText(/Connected.*minetest/);
+  await ada.change("Rotate key: eu-1");
+
+  await ada.press("New game server");
+  await ada.type("Name", "island");
+  await ada.pick("Node", "eu-1");
+  await ada.confirm("Create");
+  await ada.press("Start");
+  await expect(ada.section("Running")).toContainText(`127.0.0.1:${port}`, { timeout: 60_000 });
+  await ada.type("Command", "time 12:00");
+  await ada.press("Send");
+  await expect(ada.section("Console")).toContainText("Time of day changed.");
+  await ada.inspect("game");
+  await ada.go("Agents");
+  await expect(ada.row(/island/)).toContainText(/eu-1.*Running/);
+  await ada.inspect("agents");
+  await ada.press("New game server");
+  await ada.type("Name", "mistake");
+  await ada.confirm("Create");
+  await ada.follow("Settings");
+  await ada.press("Delete");
+  await ada.type("Type “mistake” to confirm", "mistake");
+  await ada.confirm("Delete");
+
+  await ada.go("Modules");
+  await ada.follow("Minetest");
+  await ada.press("Upgrade");
+  await ada.confirm("Upgrade");
+  await expect(ada.section("Uninstalling deletes 1 object for good")).toContainText("island");
+  await ada.inspect("module");
+  await ada.press("Uninstall");
+  await ada.type("Type “minetest” to confirm", "minetes");
+  await expect(ada.dialog.getByRole("button", { name: "Uninstall" })).toBeDisabled();
+  await ada.inspect("uninstall");
+  await ada.type("Type “minetest” to confirm", "minetest");
+  await ada.confirm("Uninstall");
+  await ada.sees("minetest is not installed");
+
+  await ada.go("Agents");
+  for (const action of ["Revoke", "Remove"]) {
+    await ada.press(`${action}: eu-1`);
+    await ada.type("Type “eu-1” to confirm", "eu-1");
+    await ada.confirm(action);
+  }
+  await expect(ada.main).toContainText("No node is enrolled.");
+});
+
+test("a catalog file is taken as Windows saves it, or refused with the cause", async ({ ada }) => {
+  const file = (buffer: Buffer) => ({ name: "wiki.yaml", mimeType: "text/yaml", buffer });
+  const text = "namespace: wiki\r\npermissions:\r\n  - {key: wiki.page.edit, description: Seiten ändern}\r\n";
+  await ada.go("Modules");
+  await ada.follow("Catalog");
+  await ada.press("Apply a file");
+  await ada.chooseFile("YAML or JSON file", file(Buffer.from("namespace: wiki\npermissions: [\n\t- x")));
+  await expect(ada.dialog.getByRole("alert")).toContainText(/line 3/);
+  await ada.chooseFile("YAML or JSON file", file(Buffer.from(`\uFEFF${text}`, "utf16le")));
+  await ada.seesPreview({ gains: "wiki.page.edit" });
+  await ada.confirm("Apply");
+  await expect(ada.section("wiki")).toContainText("Seiten ändern");
+
+  await ada.press("Remove: wiki");
+  await ada.type("Type “wiki” to confirm", "wiki");
+  await ada.confirm("Remove");
+  await expect(ada.section("wiki")).toBeHidden();
+});
+
+test("an operator rebuilds a projection, takes a backup, and notices an outage", async ({ site, ada, store }) => {
+  await ada.go("System");
+  await expect(ada.section("Stream on NATS")).toContainText(
+    store === "postgres" ? "All events are published" : "Not set up",
+  );
+  await ada.press("Rebuild: directory");
+  await ada.tick("Wait for me to switch to them");
+  await ada.confirm("Rebuild");
+  await ada.change("Switch: directory");
+  await ada.change("Roll back: directory");
+  await ada.change("Take a backup");
+  await expect(ada.row(/^backup/)).toContainText(/Done.*\.backup/);
+  await expect(ada.row(/^projection.rollback/)).toContainText("Done");
+  await ada.inspect("system");
+
+  await site.stopServer();
+  await expect(ada.main.getByRole("alert")).toContainText("The server does not respond.");
+  await expect(ada.row(/^backup/)).toBeVisible();
+  await ada.inspect("outage");
+  await site.startServer();
+  await expect(ada.main.getByRole("alert")).toBeHidden();
+});
+
+test("a module that no longer starts waits on the first screen, and its uninstallation can be abandoned", async ({
+  site,
+  ada,
+}) => {
+  const [path, marker] = [join(site.folder, "charter-module-fragile"), join(site.folder, "broken")];
+  const script = `#!/bin/sh\n[ -e '${marker}' ] && exit 1\necho $$ > '${path}.pid'\nexec '${built("charter-module-notes")}'\n`;
+  await writeFile(path, script, { mode: 0o755 });
+  await site.api("POST", "/modules", { path });
+  await expect.poll(() => site.api("GET", "/modules/notes")).toMatchObject({ status: "running" });
+  await writeFile(marker, "");
+  process.kill(Number(await readFile(`${path}.pid`, "utf8")), "SIGKILL");
+
+  await ada.follow(/^Look: The module .* is not running/);
+  await ada.press("Uninstall");
+  await ada.type("Type “notes” to confirm", "notes");
+  await ada.confirm("Uninstall");
+  await expect(ada.main).toContainText("The uninstallation is running.");
+  await ada.inspect("uninstalling");
+  await ada.change("Abandon");
+  await ada.press("Uninstall");
+  await ada.tick("Don't ask the module, because it no longer starts");
+  await ada.type("Type “notes” to confirm", "notes");
+  await ada.confirm("Uninstall");
+  await ada.sees("notes is not installed");
+});
+
+test("long work shows its progress with an estimate, and is stopped and resumed", async ({ site, ada }) => {
+  await ada.page.goto("about:blank");
+  const grant = (_: unknown, day: number) => ({
+    subject: "user:kofi",
+    role: "builder",
+    scope: "server:lobby",
+    expires_at: new Date(Date.UTC(2099, 0, day)),
+  });
+  for (let round = 0, revoke: string[] = []; round < 400; round++) {
+    const issue = Array.from({ length: 90 }, grant).slice(round % 2 ? 45 : 0, round % 2 ? 90 : 45);
+    const { issued } = await site.api<{ issued: { id: string }[] }>("POST", "/grants/batch", { issue, revoke });
+    revoke = issued.map(({ id }) => id);
+  }
+  await ada.open("/system");
+
+  await ada.change("Rebuild: audit_history");
+  const operation = ada.row(/audit_history\/2/);
+  await expect(operation).toContainText(/Running, [\d,]+ of [\d,]+, about .* left/);
+  await ada.press(/^Stop/, operation);
+  await ada.confirm("Stop");
+  await expect(operation).toContainText("Cancelled");
+  await ada.press(/^Resume/, operation);
+  await ada.confirm("Resume");
+  await expect(operation).toContainText("Done", { timeout: 120_000 });
+});

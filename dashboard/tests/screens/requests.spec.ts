@@ -1,0 +1,103 @@
+// Roles for a time: asking, deciding, extending, ending, and break-glass.
+
+import { expect, test } from "../support/test";
+import type { User } from "../support/user";
+
+async function ask(user: User, button: string | RegExp, reason: string) {
+  await user.press(button);
+  await user.type("Reason", reason);
+  await expect(user.dialog).toContainText(/ends on \w+day, /);
+}
+
+test("a request is approved, started, extended and ended, and each sees the other's step at once", async ({
+  site,
+  ada,
+  browse,
+}) => {
+  const [greta, alice] = [await browse("greta"), await browse("alice")];
+  await ada.go("Requests");
+  await ada.follow("Who may ask");
+  await ada.press("Let someone ask");
+  await ada.pick("Person or group", "Builders of the guild");
+  await ada.pick("Role", "Game operator");
+  await ada.pick("Scope", "Guild events");
+  await ada.pick("Group that approves", "Operations");
+  await ada.type("Extensions", "1");
+  await ada.type("Minutes to start it", "30");
+  await ada.inspect("new-eligibility");
+  await ada.confirm("Save");
+  await expect(ada.row(/Builders/)).toContainText("up to 1 hour, 1 approval from ops, 1 extension");
+  await ada.inspect("eligibilities");
+
+  await greta.go("Requests");
+  await ask(greta, /^Ask/, "Autumn tournament. I need to fix settings between rounds.");
+  await greta.type("Minutes", "600");
+  await expect(greta.dialog).toContainText("The rules shorten it to 1 hour.");
+  await greta.type("Minutes", "30");
+  await greta.inspect("ask");
+  await greta.confirm("Ask");
+  await alice.sees("1 thing waits for you");
+  await alice.follow(/^Decide/);
+  await alice.sees("Greta Grönlund asks for Game operator on Guild events for 30 minutes");
+  await expect(alice.section("If you approve")).toContainText("All of “minecraft.server”");
+  await alice.inspect("request");
+  await alice.change("Approve");
+
+  const mayConfigure = () => site.allows("greta", "minecraft.server.configure", "server:tournament");
+  expect(await mayConfigure()).toBe(false);
+  await greta.press("Start now");
+  await greta.seesPreview({ gains: "Greta Grönlund" });
+  await greta.confirm("Start now");
+  expect(await mayConfigure()).toBe(true);
+  await expect(greta.page.getByRole("list", { name: "Times" })).toContainText(/Access ends\w+day, /);
+
+  await ask(greta, "Extend", "The final takes longer.");
+  await greta.confirm("Extend");
+  await alice.go("Requests");
+  await alice.follow(/Greta/, alice.row(/The final/));
+  await alice.press("Refuse");
+  await alice.type("Reason", "Finish tomorrow.");
+  await alice.confirm("Refuse");
+  await expect(greta.section("Refused")).toContainText("Finish tomorrow.");
+  await greta.go("Requests");
+  await greta.inspect("requests");
+  await greta.follow(/Greta/, greta.section("Open"));
+  await greta.change("End now");
+  expect(await mayConfigure()).toBe(false);
+  await ada.press(/^Withdraw/);
+  await ada.confirm("Withdraw");
+  await expect(ada.main.getByRole("row")).toHaveCount(0);
+});
+
+test("today lists break-glass and grants that end, and leads to what settles them", async ({ site, ada, browse }) => {
+  const rules = { break_glass: true, approvers: "ops" };
+  await site.api("POST", "/eligibilities", { subject: "user:kofi", role: "game-operator", scope: "folder:us", rules });
+  const expires_at = new Date(Date.now() + 2 * 3_600_000).toISOString();
+  await site.api("POST", "/grants", { subject: "user:jun", role: "builder", scope: "folder:guild", expires_at });
+  const kofi = await browse("kofi");
+  await kofi.go("Requests");
+  await ask(kofi, /^Break the glass/, "Megabase is down, and the players are waiting for it.");
+  await kofi.confirm("Break the glass");
+  await kofi.sees(/by break-glass/);
+
+  await ada.sees("2 things wait for you");
+  await expect(ada.section("Grants that end this week").getByRole("listitem")).toContainText(["Kofi", "Jun", "Greta"]);
+  await ada.inspect("today");
+  await ada.press(/^Change end: Jun/);
+  await ada.confirm("Change end");
+  await ada.follow("Kofi Kuffour");
+  await expect(ada.row(/Game operator/).getByRole("button")).toHaveCount(0);
+  await ada.follow("From a request");
+  await ada.go("Today");
+  await ada.follow(/^Look: Kofi/);
+  await ada.press("End now");
+  await ada.type("Reason", "It runs again.");
+  await ada.seesPreview({ loses: "Kofi Kuffour" });
+  await ada.confirm("End now");
+  await ada.press("Close the review");
+  await ada.type("Reason", "Needed, and nothing else was done.");
+  await ada.confirm("Close the review");
+  await ada.inspect("request-ended");
+  await ada.go("Today");
+  await ada.sees("Nothing waits for you");
+});

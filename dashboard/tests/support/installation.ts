@@ -1,0 +1,211 @@
+// A real server for one test, with what it is connected to: a database, NATS, a proxy, a provider and a mail server.
+
+import { chmod, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { createServer as createHttpServer, request } from "node:http";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect } from "@playwright/test";
+import { built, freePort, listen, Process, ROOT } from "./programs";
+
+export const PASSWORD = "correct horse battery staple";
+
+export interface Settings {
+  store: "sqlite" | "postgres";
+  /** The path below which a proxy offers the server. Without it, the browser connects directly. */
+  prefix: string;
+  withProvider: boolean;
+  withMail: boolean;
+}
+
+export class Installation {
+  /** The address of the dashboard, with a slash at its end. */
+  url = "";
+  issuer = "";
+  agentAddress = "";
+  setupCode = "";
+  folder = "";
+  /** The text of each e-mail that the server sent. */
+  readonly mails: string[] = [];
+  private port = 0;
+  private command: string[] = [];
+  private readonly env: Record<string, string> = {};
+  private server?: Process;
+  private session = "";
+  private readonly cleanups: (() => unknown)[] = [];
+
+  get log() {
+    return this.server?.output ?? "";
+  }
+
+  async start({ store, prefix, withProvider, withMail }: Settings) {
+    this.folder = await mkdtemp(join(tmpdir(), "charter-dashboard-"));
+    this.cleanups.push(() => rm(this.folder, { recursive: true }));
+    // PostgreSQL runs as another user if the tests run as root.
+    await chmod(this.folder, 0o755);
+    this.port = await freePort();
+    this.url = `http://127.0.0.1:${prefix ? await this.startProxy(prefix) : this.port}${prefix}/`;
+    this.agentAddress = `127.0.0.1:${await freePort()}`;
+    Object.assign(this.env, {
+      CHARTER_DATA: join(this.folder, "data"),
+      CHARTER_BACKUPS: join(this.folder, "backups"),
+      CHARTER_LISTEN: `127.0.0.1:${this.port}`,
+      CHARTER_AGENT_LISTEN: this.agentAddress,
+      CHARTER_PUBLIC_URL: this.url,
+    });
+    if (withProvider) await this.startProvider();
+    if (withMail) await this.startMailServer();
+    const services = [built("charter-services"), "--folder", join(this.folder, "services"), "run", "--"];
+    this.command =
+      store === "sqlite"
+        ? [built("charter"), "serve"]
+        : [...services, "sh", "-c", '"$0" migrate && exec "$0" serve', built("charter")];
+    this.cleanups.push(() => this.stopServer());
+    await this.startServer();
+    this.setupCode = /setup code: +(\S+)/.exec(this.log)?.[1] ?? "";
+  }
+
+  async startServer() {
+    this.server = new Process(this.command, this.env);
+    await this.server.printed("listening on");
+  }
+
+  async stopServer() {
+    await this.server?.stop();
+  }
+
+  async close() {
+    for (const cleanup of this.cleanups.reverse()) await cleanup();
+  }
+
+  /** Starts a program that ends with the test. */
+  run(...args: ConstructorParameters<typeof Process>): Process {
+    const process = new Process(...args);
+    this.cleanups.push(() => process.stop());
+    return process;
+  }
+
+  private startProxy(prefix: string): Promise<number> {
+    const proxy = createHttpServer((incoming, outgoing) => {
+      const { url = "", method, headers } = incoming;
+      if (!url.startsWith(`${prefix}/`)) return void outgoing.writeHead(404).end();
+      const forwarded = request(
+        { host: "127.0.0.1", port: this.port, path: url.slice(prefix.length), method, headers, agent: false },
+        (response) => {
+          outgoing.writeHead(response.statusCode ?? 502, response.headers).flushHeaders();
+          response.on("error", () => outgoing.destroy()).pipe(outgoing);
+        },
+      );
+      forwarded.on("error", () =>
+        outgoing.headersSent ? outgoing.destroy() : outgoing.writeHead(502).end("Bad Gateway"),
+      );
+      outgoing.on("close", () => forwarded.destroy());
+      incoming.pipe(forwarded);
+    });
+    this.cleanups.push(() => proxy.close().closeAllConnections());
+    return listen(proxy);
+  }
+
+  private async startProvider() {
+    const [port, file] = [await freePort(), join(this.folder, "client-secret")];
+    await writeFile(file, "a secret of the tests", { mode: 0o600 });
+    const command = [
+      "node",
+      join(ROOT, "tests/tools/oidc_provider.mjs"),
+      String(port),
+      `${this.url}api/v1/session/oidc/callback`,
+    ];
+    await this.run(command, { CLIENT_SECRET: await readFile(file, "utf8") }).printed("ready");
+    this.issuer = `http://127.0.0.1:${port}`;
+    Object.assign(this.env, {
+      CHARTER_OIDC_ISSUER: this.issuer,
+      CHARTER_OIDC_CLIENT_ID: "charter",
+      CHARTER_OIDC_CLIENT_SECRET_FILE: file,
+      CHARTER_OIDC_NAME: "Example",
+    });
+  }
+
+  private async startMailServer() {
+    const server = createServer((socket) => {
+      let message: string | undefined;
+      socket.on("error", () => socket.destroy()).write("220 ready\r\n");
+      socket.on("data", (chunk) => {
+        if (message === undefined) {
+          if (String(chunk).startsWith("DATA")) message = "";
+          socket.write(message === "" ? "354 go on\r\n" : "250 ok\r\n");
+        } else if ((message += String(chunk)).endsWith("\r\n.\r\n")) {
+          this.mails.push(message.replaceAll("=\r\n", ""));
+          message = undefined;
+          socket.write("250 ok\r\n");
+        }
+      });
+    });
+    this.cleanups.push(() => server.close());
+    Object.assign(this.env, {
+      CHARTER_SMTP_URL: `smtp://127.0.0.1:${await listen(server)}`,
+      CHARTER_MAIL_FROM: "charter@example.org",
+    });
+  }
+
+  /** Sends a request that has to succeed, by default as the administrator. It bypasses the browser. */
+  async api<Response = { id: string }>(
+    method: string,
+    path: string,
+    body?: unknown,
+    session = this.session,
+  ): Promise<Response> {
+    const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
+    const headers = {
+      "if-match": "*",
+      ...(body ? { "content-type": type } : {}),
+      ...(session ? { authorization: `Bearer ${session}` } : {}),
+    };
+    const response = await fetch(`http://127.0.0.1:${this.port}/api/v1${path}`, {
+      method,
+      headers,
+      body: JSON.stringify(body),
+    });
+    const text = await response.text();
+    expect(response.ok, `${method} ${path}: ${text}`).toBe(true);
+    return JSON.parse(text || "{}") as Response;
+  }
+
+  async signIn(username: string): Promise<string> {
+    return (await this.api<{ secret: string }>("POST", "/session", { username, password: PASSWORD }, "")).secret;
+  }
+
+  /** Makes `ada` the administrator. */
+  async setUp() {
+    await this.api("POST", "/setup", {
+      code: this.setupCode,
+      username: "ada",
+      display_name: "Ada",
+      password: PASSWORD,
+    });
+    await this.useAdministrator();
+  }
+
+  async useAdministrator() {
+    this.session = await this.signIn("ada");
+  }
+
+  /** Adds the example of `charter demo`. */
+  async addDemo() {
+    const env = {
+      CHARTER_SERVER: `http://127.0.0.1:${this.port}`,
+      CHARTER_TOKEN: this.session,
+      CHARTER_CONFIG: join(this.folder, "cli.toml"),
+    };
+    await new Process([built("charter"), "demo"], env).succeeded();
+  }
+
+  /** Lets a user choose the password of the tests. */
+  async givePassword(username: string) {
+    const { secret } = await this.api<{ secret: string }>("POST", `/users/${username}/reset-link`);
+    await this.api("POST", "/password/reset", { secret, password: PASSWORD }, "");
+  }
+
+  async allows(user: string, permission: string, object?: string): Promise<boolean> {
+    return (await this.api<{ allowed: boolean }>("POST", "/check", { user, permission, object })).allowed;
+  }
+}

@@ -1,0 +1,124 @@
+// The parts that need no browser, against naive models.
+
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "@playwright/test";
+import { get } from "../src/api/requests";
+import type { CharterObject, Grant, GrantCreate, PermissionState } from "../src/api/types";
+import { plan, stateIn } from "../src/screens/objects/sharingPlan";
+import { findRow, layOut, type Page, pageKey, rowAt } from "../src/screens/objects/treeLayout";
+import { match } from "../src/shell/history";
+
+const SOURCE = join(import.meta.dirname, "../src");
+
+/** Returns a seeded source of whole numbers below a bound. */
+function random(seed: number) {
+  return (bound: number) => {
+    seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
+    return (seed >>> 8) % bound;
+  };
+}
+
+test("a sharing plan leads to the wanted states, and keeps the terms of everything else", () => {
+  const [below, keys] = [random(1), ["a", "b", "c", "d"]];
+  const states: PermissionState[] = ["allowed", "denied", "not_set"];
+  const terms = (it: Grant | GrantCreate) => [it.effect, it.expires_at, it.affects ?? "all"].join();
+  const termsOf = (grants: Grant[], key: string) =>
+    new Set(grants.filter((it) => it.permissions?.includes(key)).map(terms));
+  for (let round = 0; round < 2_000; round++) {
+    const grant = (_: unknown, id: number) => ({
+      id: String(id),
+      subject: { user: { id: "u" } },
+      scope: { kind: "global" },
+      effect: below(2) ? "allow" : "deny",
+      expires_at: below(2) ? "2099-01-01T00:00:00Z" : undefined,
+      affects: below(2) ? "all" : "self_only",
+      permissions: keys.filter(() => below(2)),
+    });
+    const before = Array.from({ length: below(5) }, grant) as Grant[];
+    const wanted = new Map(keys.filter(() => below(2)).map((key) => [key, states[below(3)] ?? "not_set"]));
+
+    const expires_at = below(2) ? "2099-01-01T00:00:00Z" : undefined;
+
+    const { issue, revoke } = plan(before, wanted, { subject: "user:u", scope: "global", expires_at });
+
+    const after = [...before.filter((it) => !revoke.includes(it)), ...(issue as unknown as Grant[])];
+    const identity = (it: Grant | GrantCreate) => terms(it) + String(it.permissions);
+    const isDuplicate = (it: GrantCreate) =>
+      [...before, ...issue].some((other) => other !== it && identity(other) === identity(it));
+    expect({
+      states: keys.map((key) => stateIn(after, key)),
+      untouched: keys.filter((key) => !wanted.has(key)).map((key) => termsOf(after, key)),
+      outlasting: after.filter((it) => expires_at && !it.expires_at && it.permissions?.some((key) => wanted.has(key))),
+      refused: issue.filter((it) => isDuplicate(it) || !it.permissions?.length),
+    }).toEqual({
+      states: keys.map((key) => wanted.get(key) ?? stateIn(before, key)),
+      untouched: keys.filter((key) => !wanted.has(key)).map((key) => termsOf(before, key)),
+      outlasting: [],
+      refused: [],
+    });
+  }
+});
+
+test("the rows of the tree are those of a plain walk", () => {
+  const below = random(2);
+  for (let round = 0; round < 300; round++) {
+    const [pages, open, expected] = [new Map<string, Page>(), new Set<string>(), [] as string[]];
+    let count = 0;
+    const fill = (parent: string | undefined, depth: number) => {
+      for (let cursor: string | undefined, left = 1 + below(3); left > 0; left--) {
+        if (below(8) === 0) return void expected.push(`${depth} not loaded`);
+        const page: Page = { items: [], folders: [], next: left > 1 ? `c${left}` : undefined };
+        pages.set(pageKey({ parent, cursor }), page);
+        for (let size = below(4); size > 0; size--) {
+          const id = String(count++);
+          expected.push(`${depth} ${id}`);
+          const index = page.items.push({ id, parent: parent && { id: parent } } as CharterObject) - 1;
+          if (depth < 3 && below(2) && page.folders.push(index) && below(2)) fill((open.add(id), id), depth + 1);
+        }
+        cursor = page.next;
+      }
+    };
+    fill(undefined, 0);
+
+    const layout = layOut(pages, open);
+
+    const rows = Array.from({ length: layout.rowCount }, (_, row) => rowAt(layout, row) ?? []).flat();
+    expect(rows.map(({ lines, object }) => `${lines.length} ${object?.id ?? "not loaded"}`)).toEqual(expected);
+    expect(rows.filter(({ object, row }) => object && findRow(layout, object) !== row)).toEqual([]);
+    expect(rows.filter(({ address, parentRow }) => rows[parentRow]?.object?.id !== address.parent)).toEqual([]);
+  }
+});
+
+test("a name from the address stays in its segment of a route", () => {
+  for (const id of ["..", ".", "", "../session", "a?b#c"]) {
+    const { pathname } = new URL(get("/users/{id}", { path: { id } }).path, "http://127.0.0.1");
+    expect(pathname).toMatch(/^\/api\/v1\/users\/[^/]+$/);
+  }
+});
+
+test("an address finds its screen, whatever its segments hold", () => {
+  expect(match("/people/:id/:tab?", "/people/a%2Fb+c&d")).toEqual({ id: "a/b+c&d", tab: undefined });
+  expect(match("/people/:id/:tab?", "/people/100%/history")).toEqual({ id: "100%", tab: "history" });
+  expect([match("/people", "/people/ada"), match("/people/:id", "/people/"), match("/", "/")]).toEqual([
+    undefined,
+    undefined,
+    {},
+  ]);
+});
+
+test("every German text is used, and has the values and forms of the English one", () => {
+  const texts = JSON.parse(readFileSync(join(SOURCE, "i18n/de.json"), "utf8")) as Record<string, string>;
+  const files = readdirSync(SOURCE, { recursive: true, encoding: "utf8" }).filter((name) => /\.tsx?$/.test(name));
+  const source = files.map((name) => readFileSync(join(SOURCE, name), "utf8")).join();
+  const shape = (text: string) =>
+    text
+      .split("|")
+      .map((form) => [...form.matchAll(/\{\w+\}/g)].flat().sort())
+      .join("|");
+
+  const isWrong = ([english, german]: [string, string]) =>
+    !german || shape(english) !== shape(german) || !source.includes(`"${english}"`);
+
+  expect(Object.entries(texts).filter(isWrong)).toEqual([]);
+});
