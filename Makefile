@@ -115,6 +115,8 @@ pictures:
 
 $(DASHBOARD_TOOLS): dashboard/package.json dashboard/package-lock.json
 	@$(MAKE) --no-print-directory need-npm
+	@node -e 'process.exit(process.features.require_module ? 0 : 1)' || { \
+	  echo "Node.js is too old for the dashboard's tools: install 20.19, 22.12 or newer, then try again" >&2; exit 1; }
 	npm --prefix dashboard ci --silent
 	@touch $@
 

@@ -15,6 +15,8 @@ export default defineConfig<Options>({
   reporter: "list",
   use: {
     actionTimeout: 20_000,
+    // A colour in the middle of a transition has another contrast.
+    contextOptions: { reducedMotion: "reduce" },
     locale: "en-US",
     timezoneId: "Europe/Berlin",
     viewport: { width: 1440, height: 900 },

@@ -35,7 +35,7 @@ effective:
     on: server:s1
     expect: {allowed: [], denied: [minecraft.server.restart], not_set: [minecraft.server.console]}
 ---
-name: a user's own entry outranks his groups' at the same scope
+name: a user's own entry outranks their groups' at the same scope
 catalog: [{key: m.s.x, object_types: [server]}]
 users: [a, b]
 groups: {g: [a, b]}

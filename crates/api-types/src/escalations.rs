@@ -107,7 +107,7 @@ pub struct EscalationCreate {
     pub ticket: Option<String>,
 }
 
-/// What a request would come to.
+/// What a request would result in.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct EscalationDryRun {
     /// The slug of the role.

@@ -72,10 +72,10 @@ async fn answer(follower: &Follower, line: &str) -> anyhow::Result<String> {
         ));
     }
     let (check, version) = line.split_once('@').unwrap_or((line, "0"));
-    let version = version.trim().parse().ok().and_then(Offset::new).context("after `@` stands a version")?;
+    let version = version.trim().parse().ok().and_then(Offset::new).context("a version must follow `@`")?;
     let mut words = check.split_whitespace();
     let user = words.next().context("a line begins with a user's id")?.parse()?;
-    let permission = words.next().context("after the user stands a permission")?.parse()?;
+    let permission = words.next().context("a permission must follow the user")?.parse()?;
     let scope = words.next().map(str::parse).transpose()?.map_or(Scope::Global, Scope::Object);
     follower.wait_for_version(version, VERSION_WAIT).await?;
     // One policy for the whole check, so that nothing changes meanwhile. An error is not a `yes`.

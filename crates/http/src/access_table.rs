@@ -181,15 +181,15 @@ access_table! {
     write  POST   "/api/v1/agents/{id}/revoke", Key("core.agent.revoke"), [], agents::revoke;
     write  DELETE "/api/v1/agents/{id}", Key("core.agent.revoke"), [], agents::remove;
 
-    read   GET    "/api/v1/eligibilities", SignedIn, ["limit", "cursor"], eligibilities::list;
+    read   GET    "/api/v1/eligibilities", SignedIn, ["limit", "cursor", "as_of"], eligibilities::list;
     write  POST   "/api/v1/eligibilities", Key("core.escalation.configure"), [], eligibilities::give;
     write  DELETE "/api/v1/eligibilities/{id}", Key("core.escalation.configure"), [], eligibilities::withdraw;
     read   GET    "/api/v1/user/me/eligibilities", SignedIn, ["limit", "cursor"], eligibilities::own;
     // An eligibility, not a permission, lets a user request and approve.
-    read   GET    "/api/v1/escalations", SignedIn, ["limit", "cursor", "state", "user"], escalations::list;
+    read   GET    "/api/v1/escalations", SignedIn, ["limit", "cursor", "state", "user", "as_of"], escalations::list;
     write  POST   "/api/v1/escalations", SignedIn, [], escalations::create;
     read   POST   "/api/v1/escalation-dry-run", SignedIn, [], escalations::dry_run;
-    read   GET    "/api/v1/escalations/{id}", SignedIn, [], escalations::get;
+    read   GET    "/api/v1/escalations/{id}", SignedIn, ["as_of"], escalations::get;
     write  POST   "/api/v1/escalations/{id}/approve", SignedIn, [], escalations::approve;
     write  POST   "/api/v1/escalations/{id}/deny", SignedIn, [], escalations::deny;
     write  POST   "/api/v1/escalations/{id}/activate", SignedIn, [], escalations::activate;

@@ -33,7 +33,7 @@ pub(crate) struct Shared {
     pub(crate) tasks: TaskTracker,
 }
 
-/// How calls reach one connection. Dropping it tells their callers that no result will come.
+/// How calls reach one connection. Dropping it notifies their callers that no result will come.
 pub(crate) struct SessionHandle {
     pub(crate) agent: AgentId,
     pub(crate) calls: mpsc::Sender<Assignment>,

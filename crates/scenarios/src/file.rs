@@ -115,7 +115,7 @@ pub(crate) struct Check {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ExpectedDecision {
     pub(crate) verdict: Option<Verdict>,
-    pub(crate) because: Option<Because>,
+    pub(crate) because: Option<ExpectedReason>,
     pub(crate) scope: Option<ScopeRef>,
     pub(crate) subject: Option<SubjectKind>,
     pub(crate) grants: Option<Vec<GrantName>>,
@@ -130,7 +130,7 @@ pub(crate) enum Verdict {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Because {
+pub(crate) enum ExpectedReason {
     Administrator,
     Grant,
     NotSet,
@@ -320,7 +320,7 @@ impl<'de> Deserialize<'de> for ExpectedDecision {
         #[serde(deny_unknown_fields)]
         struct Long {
             verdict: Option<Verdict>,
-            because: Option<Because>,
+            because: Option<ExpectedReason>,
             scope: Option<ScopeRef>,
             subject: Option<SubjectKind>,
             grants: Option<List<GrantName>>,

@@ -3,7 +3,7 @@
 use crate::{
     build::BuiltScenario,
     error::{PathSegment, format_path},
-    file::{AllowedObjects, Because, Check, Effective, Holds, Scenario, SubjectKind, Verdict, WhoCan},
+    file::{AllowedObjects, Check, Effective, ExpectedReason, Holds, Scenario, SubjectKind, Verdict, WhoCan},
     references::ObjectRef,
     report::{Difference, Outcome, Report},
 };
@@ -272,17 +272,17 @@ const fn subject_kind(subject: Option<policy::SubjectKind>) -> &'static str {
     match subject {
         Some(policy::SubjectKind::User) => "user",
         Some(policy::SubjectKind::Group) => "group",
-        None => "nobody in particular",
+        None => "no subject",
     }
 }
 
-const fn reason_code(because: Because) -> &'static str {
+const fn reason_code(because: ExpectedReason) -> &'static str {
     match because {
-        Because::Administrator => policy::DecisionReason::Administrator.as_str(),
-        Because::Grant => policy::DecisionReason::Grant.as_str(),
-        Because::NotSet => policy::DecisionReason::NotSet.as_str(),
-        Because::InactiveSubject => policy::DecisionReason::InactiveSubject.as_str(),
-        Because::UnknownPermission => policy::DecisionReason::UnknownPermission.as_str(),
+        ExpectedReason::Administrator => policy::DecisionReason::Administrator.as_str(),
+        ExpectedReason::Grant => policy::DecisionReason::Grant.as_str(),
+        ExpectedReason::NotSet => policy::DecisionReason::NotSet.as_str(),
+        ExpectedReason::InactiveSubject => policy::DecisionReason::InactiveSubject.as_str(),
+        ExpectedReason::UnknownPermission => policy::DecisionReason::UnknownPermission.as_str(),
     }
 }
 

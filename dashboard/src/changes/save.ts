@@ -1,4 +1,4 @@
-// Saves a change, and tells the user and the rest of the screen.
+// Saves a change, so that a repetition after a lost response changes nothing again.
 
 import { useMutation } from "@tanstack/react-query";
 import { useRef } from "react";

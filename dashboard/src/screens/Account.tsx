@@ -115,12 +115,12 @@ function Sessions() {
 }
 
 export function Account() {
-  const { user, email, identity } = useCaller();
+  const { user, identity } = useCaller();
   return (
     <>
       <SettingsHeading title={userName(user)} />
       <ul className="options">
-        <Option title={t("Password")} about={[user.username, email].filter(Boolean).join(" · ")}>
+        <Option title={t("Password")} about={t("You sign in as {username}.", { username: user.username ?? "" })}>
           <Change
             label={t("Change password")}
             title={t("Change your password")}

@@ -39,13 +39,12 @@ const NAVIGATION: Item[][] = [
   [
     { name: t("Why"), screens: { "/why": undefined } },
     { name: t("History"), screens: { "/history": "core.audit.read" } },
-    { name: t("Requests"), screens: { "/requests": undefined }, presentOnly: true },
+    { name: t("Requests"), screens: { "/requests": undefined } },
   ],
   [
     {
       name: t("Modules"),
       screens: { "/modules": "core.module.read", "/catalog": "core.permission.read" },
-      presentOnly: true,
     },
     { name: t("Agents"), screens: { "/agents": "core.agent.read" }, presentOnly: true },
     { name: t("System"), screens: { "/system": "core.projection.read" }, presentOnly: true },
@@ -57,7 +56,9 @@ function Navigation() {
   const [caller, isPast, waiting] = [useCaller(), useMoment() !== undefined, useWaiting().items.length];
   const section = `/${usePath().split("/")[1] ?? ""}`;
   const link = ({ name, screens, presentOnly }: Item) => {
-    const to = Object.entries(screens).find(([, permission]) => !permission || caller.canRead(permission))?.[0];
+    const isOpen = ([path, permission]: [string, string | undefined]) =>
+      (!permission || caller.canRead(permission)) && !(isPast && path === "/modules");
+    const to = Object.entries(screens).find(isOpen)?.[0];
     if (!to || (isPast && presentOnly)) return [];
     return (
       <li key={to}>

@@ -100,4 +100,10 @@ test("today lists break-glass and grants that end, and leads to what settles the
   await ada.inspect("request-ended");
   await ada.go("Today");
   await ada.sees("Nothing waits for you");
+
+  await ada.go("History");
+  await ada.follow(/^Before/, ada.row(/Ada gave Jun/).first());
+  await ada.go("Requests");
+  await expect(ada.section("Open")).toContainText(/Kofi Kuffour.*Active/);
+  await ada.inspect("requests-past");
 });

@@ -97,7 +97,7 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
     let events = counted(preview.event_count, "event");
     app.out.note(&match (preview.event_count, preview.changes.len()) {
         (0, _) => "This would change nothing.".to_owned(),
-        (_, 0) => format!("This would append {events}. Nobody's access would change."),
+        (_, 0) => format!("This would append {events}. No user's access would change."),
         (_, changes) => format!("This would append {events}, with {} of access.", counted(changes, "change")),
     });
     if !preview.complete {

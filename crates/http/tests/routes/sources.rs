@@ -131,4 +131,11 @@ async fn escalation_names_its_hidden_object_and_role_only_until_it_ends() {
     assert_eq!(grants.body["items"][0]["escalation_grant"], true);
     let revoke = format!("/escalations/{}/revoke", active.body["id"].as_str().unwrap());
     assert_eq!(details(&api.by(&bob, "POST", &revoke, json!({})).await.ok(200)), json!([null, null, []]));
+    let auditor = api.user("audrey").await;
+    api.grant("user:audrey", &["core.audit.read"], "global").await;
+    let then = |path: &str| format!("{path}?as_of={}", active.header("policy-version"));
+    let escalations = api.by(&auditor, "GET", &then("/escalations"), Value::Null).await.ok(200);
+    assert_eq!(escalations.texts("items", "state"), ["active"], "an auditor sees it as it was");
+    let eligibilities = api.by(&auditor, "GET", &then("/eligibilities"), Value::Null).await.ok(200);
+    assert_eq!(eligibilities.texts("items", "role"), ["restarter"]);
 }

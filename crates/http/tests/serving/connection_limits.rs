@@ -64,7 +64,7 @@ async fn connection_over_address_limit_is_closed_and_counted() {
     }
     assert!(gets_response(&mut server.open_from("127.0.0.3").await).await);
     server.assert_responsive().await;
-    // A closed connection makes room as soon as the server has noticed.
+    // A closed connection frees its place as soon as the server has noticed.
     open.truncate(7);
     let until_admitted = async {
         while !gets_response(&mut server.open_from("127.0.0.2").await).await {

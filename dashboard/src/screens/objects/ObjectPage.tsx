@@ -33,7 +33,12 @@ function Folders({ path: [, ...folders], top }: { path: CharterObject[]; top: Ch
 }
 
 export function ObjectPage() {
-  const [{ tab }, caller, isPast, query] = [useSegments(), useCaller(), useMoment() !== undefined, useObjectPath()];
+  const [{ type = "", id = "", tab }, caller, isPast, query] = [
+    useSegments(),
+    useCaller(),
+    useMoment() !== undefined,
+    useObjectPath(),
+  ];
   const path = current(query);
   if (!path)
     return query.error ? (
@@ -45,7 +50,7 @@ export function ObjectPage() {
       <Loading />
     );
   const [object] = path;
-  const [page, may] = [objectPage(object), (permission: string) => caller.canRead(permission, object)];
+  const [page, may] = [objectPage({ type, id }), (permission: string) => caller.canRead(permission, object)];
   const content = () => {
     switch (tab) {
       case "sharing":

@@ -106,7 +106,7 @@ export function Tree({ search, path, onSelect }: TreeProps) {
   const first = Math.max(0, view.first - MARGIN_ROWS);
   const nearby = rowsIn(first, view.first + view.count + AHEAD_ROWS);
   const drawn = nearby.slice(0, view.count + 2 * MARGIN_ROWS);
-  // The active row stays, because screen readers are told about it by its id.
+  // The active row stays, because screen readers find it by its id.
   if (active >= 0 && !drawn.some(({ row }) => row === active)) drawn.push(...rowsIn(active, active + 1));
   const needed = new Map(
     [...nearby.map((row) => row.address), ...layout.emptyPages].map((address) => [pageKey(address), address]),

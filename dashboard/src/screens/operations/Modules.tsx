@@ -12,21 +12,21 @@ import { grantContent, onScope, subjectName } from "../../components/names";
 import { asSentence, Loaded, Note } from "../../components/states";
 import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
-import { Link, useSegments } from "../../shell/address";
+import { Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { MODULE_STATES, useModules } from "./status";
 
 type Module = Schema<"Module">;
 
 export function ModulesHeading({ title, children }: { title: string; children?: ReactNode }) {
-  const caller = useCaller();
+  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
   return (
     <>
       <Heading title={title}>{children}</Heading>
       <Tabs
         label={t("Modules")}
         tabs={[
-          caller.can("core.module.read") && ["/modules", t("Modules")],
+          !isPast && caller.can("core.module.read") && ["/modules", t("Modules")],
           caller.canRead("core.permission.read") && ["/catalog", t("Catalog")],
         ]}
       />

@@ -9,6 +9,7 @@ import { CheckField, Field, PickerField } from "../../components/form";
 import { PagedTable } from "../../components/layout";
 import { SubjectLink, subjectName } from "../../components/names";
 import { t } from "../../i18n/texts";
+import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { RequestsHeading } from "./Requests";
 import { MinutesField, rulesText, target, toSeconds } from "./words";
@@ -93,7 +94,7 @@ function NewEligibility() {
 }
 
 export function Eligibilities() {
-  const mayConfigure = useCaller().can("core.escalation.configure");
+  const [mayConfigure, as_of] = [useCaller().can("core.escalation.configure"), useMoment()];
   const withdraw = (it: Schema<"Eligibility">) => (
     <Change
       label={t("Withdraw")}
@@ -109,7 +110,7 @@ export function Eligibilities() {
       <RequestsHeading title={t("Who may ask")}>{mayConfigure && <NewEligibility />}</RequestsHeading>
       <PagedTable
         label={t("Who may ask")}
-        query={usePages((cursor) => get("/eligibilities", { query: { cursor } }))}
+        query={usePages((cursor) => get("/eligibilities", { query: { cursor, as_of } }))}
         rowKey={(it) => it.id}
         empty={t("You can see no one who may ask for a role.")}
         columns={[

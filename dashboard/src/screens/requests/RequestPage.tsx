@@ -13,7 +13,7 @@ import { userName } from "../../components/names";
 import { errorMessage, Note } from "../../components/states";
 import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
-import { address, Link, useSegments } from "../../shell/address";
+import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { Ask, awaitsDecision } from "./Requests";
 import { headline, isOpen, rulesText, STATE_NAMES, target } from "./words";
@@ -54,12 +54,14 @@ function Act({
 }
 
 function Times({ escalation: it }: { escalation: Escalation }) {
-  const now = useNow();
+  const [now, isPast] = [useNow(), useMoment() !== undefined];
   const isWaiting = it.state === "pending" || it.state === "approved";
   const steps: [string, string | number, string][] = [
     [t("Asked"), it.requested_at, it.activated_at ? "" : "span-ask"],
     ...(it.activated_at ? [[t("Began"), it.activated_at, ""] as [string, string, string]] : []),
-    ...(isOpen(it) ? [[t("Now"), now, isWaiting ? "span-now span-ask" : "span-now"] as [string, number, string]] : []),
+    ...(isOpen(it) && !isPast
+      ? [[t("Now"), now, isWaiting ? "span-now span-ask" : "span-now"] as [string, number, string]]
+      : []),
     [
       isWaiting ? t("Lapses if nothing happens") : isOpen(it) ? t("Access ends") : (STATE_NAMES[it.state] ?? it.state),
       it.ends_at,
@@ -174,15 +176,15 @@ function notes(all: (Schema<"EscalationNote"> | null | undefined)[]) {
 }
 
 export function RequestPage() {
-  const [{ id = "" }, caller] = [useSegments(), useCaller()];
+  const [{ id = "" }, caller, as_of] = [useSegments(), useCaller(), useMoment()];
   return (
-    <Resource title={t("Request")} query={useRead(get("/escalations/{id}", { path: { id } }))}>
+    <Resource title={t("Request")} query={useRead(get("/escalations/{id}", { path: { id }, query: { as_of } }))}>
       {(it) => (
         <>
           <Heading title={headline(it)} />
           <blockquote className="quote">{it.reason}</blockquote>
           <Times escalation={it} />
-          {awaitsDecision(it, caller.user.id) && <WhatItAdds escalation={it} />}
+          {!as_of && awaitsDecision(it, caller.user.id) && <WhatItAdds escalation={it} />}
           <Section title={STATE_NAMES[it.state] ?? it.state}>
             <Facts
               facts={[

@@ -12,7 +12,7 @@ import { userName } from "../../components/names";
 import { Loaded } from "../../components/states";
 import { duration, fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
-import { Link, useGoTo } from "../../shell/address";
+import { Link, useGoTo, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { isOpen, MinutesField, rulesText, STATE_NAMES, target, toSeconds, useOpenEscalations } from "./words";
 
@@ -25,7 +25,7 @@ export function RequestsHeading({ title, children }: { title: string; children?:
         label={t("Requests")}
         tabs={[
           ["/requests", t("Requests")],
-          (caller.can("core.escalation.read") || caller.can("core.escalation.configure")) && [
+          (caller.canRead("core.escalation.read") || caller.can("core.escalation.configure")) && [
             "/requests/eligibilities",
             t("Who may ask"),
           ],
@@ -102,13 +102,13 @@ export function Ask({
 }
 
 function useColumns() {
-  const now = useNow();
+  const [now, isPast] = [useNow(), useMoment() !== undefined];
   const end = (it: Escalation) => {
     const left = (Date.parse(it.ends_at) - now) / 1_000;
     return (
       <>
         {shortTime(it.ends_at)}
-        {isOpen(it) && left > 0 && (
+        {!isPast && isOpen(it) && left > 0 && (
           <small>{t("in {duration}", { duration: duration(left < 60 ? left : Math.round(left / 60) * 60) })}</small>
         )}
       </>
@@ -149,8 +149,9 @@ export function awaitsDecision(it: Escalation, caller: string): boolean {
 
 export function Requests() {
   const [caller, open, columns] = [useCaller(), useOpenEscalations(), useColumns()];
-  const eligibilities = usePages((cursor) => get("/user/me/eligibilities", { query: { cursor } }));
-  const all = usePages((cursor) => get("/escalations", { query: { cursor } }));
+  const as_of = useMoment();
+  const eligibilities = usePages((cursor) => get("/user/me/eligibilities", { query: { cursor } }), { enabled: !as_of });
+  const all = usePages((cursor) => get("/escalations", { query: { cursor, as_of } }));
   const ask = (it: Schema<"Eligibility">) => (
     <Ask
       label={it.rules.break_glass ? t("Break the glass") : t("Ask")}
@@ -177,19 +178,21 @@ export function Requests() {
           )}
         </Loaded>
       </Section>
-      <Section title={t("What you can ask for")}>
-        <PagedTable
-          label={t("What you can ask for")}
-          query={eligibilities}
-          rowKey={(it) => it.id}
-          empty={t("You are not eligible for any role. An administrator can change that under “Who may ask”.")}
-          columns={[
-            { head: t("Role"), cell: target },
-            { head: t("Rules"), cell: (it) => rulesText(it.rules) },
-            { head: t("Actions"), actions: true, cell: ask },
-          ]}
-        />
-      </Section>
+      {!as_of && (
+        <Section title={t("What you can ask for")}>
+          <PagedTable
+            label={t("What you can ask for")}
+            query={eligibilities}
+            rowKey={(it) => it.id}
+            empty={t("You are not eligible for any role. An administrator can change that under “Who may ask”.")}
+            columns={[
+              { head: t("Role"), cell: target },
+              { head: t("Rules"), cell: (it) => rulesText(it.rules) },
+              { head: t("Actions"), actions: true, cell: ask },
+            ]}
+          />
+        </Section>
+      )}
       <Section title={t("Ended")}>
         <PagedTable
           label={t("Ended")}

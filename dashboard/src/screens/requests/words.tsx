@@ -7,6 +7,7 @@ import { Field } from "../../components/form";
 import { userName } from "../../components/names";
 import { duration } from "../../i18n/format";
 import { t } from "../../i18n/texts";
+import { useMoment } from "../../shell/address";
 
 export const STATE_NAMES: Partial<Record<string, string>> = {
   pending: t("Waits for approval"),
@@ -23,8 +24,10 @@ export const STATE_NAMES: Partial<Record<string, string>> = {
 export const isOpen = ({ state }: Escalation) => ["pending", "approved", "active"].includes(state);
 
 /** The escalations that have not ended or still need a review, of those that the caller may see. */
-export const useOpenEscalations = () =>
-  useAll((cursor) => get("/escalations", { query: { state: "open", cursor, limit: 500 } }));
+export function useOpenEscalations() {
+  const as_of = useMoment();
+  return useAll((cursor) => get("/escalations", { query: { state: "open", cursor, limit: 500, as_of } }));
+}
 
 export function target(it: Escalation | Schema<"Eligibility">): string {
   const [role, scope] = [it.role_display_name ?? it.role, it.scope_display_name ?? it.scope];

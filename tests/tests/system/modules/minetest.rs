@@ -26,7 +26,11 @@ pub(super) async fn use_every_route(site: &Site, olga: Caller, data: &Path) {
     }
     site.call(&site.admin, "POST servers", json!({"name": "other", "node": "local"}), 201).await;
     let listed = site.call(&olga, "GET servers", Value::Null, 200).await;
-    assert_eq!(listed["items"], json!([{"id": "survival", "name": "survival", "running": true}]));
+    let node = if data == site.data() { "local" } else { "eu-1" };
+    assert_eq!(
+        listed["items"],
+        json!([{"id": "survival", "name": "survival", "running": true, "node": node}])
+    );
     assert_eq!(site.call(&olga, "GET servers/survival/files/notes/rules", Value::Null, 200).await, "be kind");
     let backup = site.call(&olga, "POST servers/survival/backups", json!({}), 200).await;
     let folder = fs::read_dir(data.join("servers")).unwrap().next().unwrap().unwrap().path();
