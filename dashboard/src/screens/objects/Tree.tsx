@@ -1,7 +1,8 @@
 // The tree of objects. It loads a folder when it is opened and a page when it is reached, and draws only what is seen.
 
+import { useQuery } from "@tanstack/react-query";
 import { type KeyboardEvent, useEffect, useEffectEvent, useId, useMemo, useRef, useState } from "react";
-import { useRead } from "../../api/queries";
+import { queryOf } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { CharterObject } from "../../api/types";
 import { Icon, Mark } from "../../components/Icon";
@@ -40,12 +41,16 @@ function PageLoader({
   // A caller who can't see all folders may have objects in hidden ones. Those are at the top for them.
   const needsOrphans = !address.parent && !search && !caller.canRead("core.folder.read");
   const parent = address.parent ? `folder:${address.parent}` : search || needsOrphans ? undefined : "none";
-  const query = useRead(get("/objects", { query: { parent, q: search, cursor: address.cursor, limit: 500, as_of } }));
+  const request = get("/objects", { query: { parent, q: search, cursor: address.cursor, limit: 500, as_of } });
+  // The tree keeps what it needs of each page. In a long list, whole responses would fill the memory.
+  const query = useQuery({ ...queryOf(request), ...(address.cursor && { gcTime: 0 }) });
   const [list, key] = [current(query), pageKey(address)];
   const report = useEffectEvent(onLoad);
   useEffect(() => {
     if (!list) return;
-    const items = needsOrphans ? list.items.filter((item) => !item.parent) : list.items;
+    const items = list.items
+      .filter((item) => !needsOrphans || !item.parent)
+      .map((item) => ({ ...item, permissions: [] }));
     const folders = search ? [] : items.flatMap((item, index) => (item.type === "folder" ? index : []));
     report(key, { items, folders, next: list.next ?? undefined });
   }, [list, key, needsOrphans, search]);
