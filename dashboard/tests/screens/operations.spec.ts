@@ -148,7 +148,8 @@ test("long work shows its progress with an estimate, and is stopped and resumed"
     scope: "server:lobby",
     expires_at: new Date(Date.UTC(2099, 0, day)),
   });
-  for (let round = 0, revoke: string[] = []; round < 400; round++) {
+  // 81,000 events, so that the rebuild lasts much longer than the steps that stop it.
+  for (let round = 0, revoke: string[] = []; round < 900; round++) {
     const issue = Array.from({ length: 90 }, grant).slice(round % 2 ? 45 : 0, round % 2 ? 90 : 45);
     const { issued } = await site.api<{ issued: { id: string }[] }>("POST", "/grants/batch", { issue, revoke });
     revoke = issued.map(({ id }) => id);
@@ -163,5 +164,5 @@ test("long work shows its progress with an estimate, and is stopped and resumed"
   await expect(operation).toContainText("Cancelled");
   await ada.press(/^Resume/, operation);
   await ada.confirm("Resume");
-  await expect(operation).toContainText("Done", { timeout: 120_000 });
+  await expect(operation).toContainText("Done", { timeout: 180_000 });
 });
