@@ -34,6 +34,7 @@ const CRATES: &[CrateRule] = &[
     pure("commands", "2", &["events", "policy"]),
     impure("store", "2", &["events", "tables"]),
     pure("scenarios", "2", &["events", "policy"]),
+    pure("acl", "2", &[]),
     impure("store-sqlite", "3 (adapter)", &["events", "store", "tables"]),
     impure("store-postgres", "3 (adapter)", &["events", "store", "tables"]),
     impure("bus-nats", "3 (adapter)", &["events", "store"]),

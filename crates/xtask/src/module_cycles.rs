@@ -13,6 +13,7 @@ use syn::{
 /// The crates that must have no cycle. Add each new one.
 const CRATES: &[&str] = &[
     "accounts",
+    "acl",
     "agent",
     "agent-protocol",
     "api-types",

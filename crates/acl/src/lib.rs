@@ -1,0 +1,16 @@
+//! Declarative access control lists: the language, and what all targets share.
+//!
+//! Files state [`Declaration`]s. A [`Target`] compares a [`Set`] of them with its state and returns a [`Plan`], which
+//! it applies later, exactly as it is or not at all.
+
+mod model;
+mod plan;
+mod reconcile;
+mod target;
+
+pub use model::{
+    Affects, ChildTypes, Declaration, Dialect, Effect, Ensure, Location, Permission, Right, Set,
+};
+pub use plan::{ACCESS_ROWS_MAX, AccessChange, Action, Change, Lockout, Plan, Warning, WarningKind};
+pub use reconcile::{Entry, Reconciled, Rule, reconcile};
+pub use target::{Applied, Cause, Error, Record, Target, apply};
