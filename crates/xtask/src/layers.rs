@@ -35,6 +35,8 @@ const CRATES: &[CrateRule] = &[
     impure("store", "2", &["events", "tables"]),
     pure("scenarios", "2", &["events", "policy"]),
     pure("acl", "2", &[]),
+    pure("security-descriptor", "2", &[]),
+    impure("acl-windows", "3 (adapter)", &["acl", "security-descriptor"]),
     impure("store-sqlite", "3 (adapter)", &["events", "store", "tables"]),
     impure("store-postgres", "3 (adapter)", &["events", "store", "tables"]),
     impure("bus-nats", "3 (adapter)", &["events", "store"]),

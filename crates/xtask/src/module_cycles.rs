@@ -14,6 +14,7 @@ use syn::{
 const CRATES: &[&str] = &[
     "accounts",
     "acl",
+    "acl-windows",
     "agent",
     "agent-protocol",
     "api-types",
@@ -29,6 +30,7 @@ const CRATES: &[&str] = &[
     "plugin",
     "projector",
     "scim",
+    "security-descriptor",
     "webhook",
 ];
 

@@ -1,0 +1,1 @@
+//! Access control lists on Windows file servers, and in files of descriptors.

@@ -1,0 +1,166 @@
+//! Reads SDDL in one pass.
+
+use super::{
+    SDDL_BYTES_MAX,
+    tables::{
+        COMBINED_RIGHTS, DOMAIN_RIDS, FLAGS, GUID_ORDER, LABEL_RIGHTS, NULL_LIST, SINGLE_RIGHTS, TYPES,
+        UNSUPPORTED_TYPES, sid_of, value_of,
+    },
+};
+use crate::{
+    Error,
+    ace::{Ace, AceFlags, AceType, Guid},
+    descriptor::{Acl, Descriptor},
+    sid::{Sid, number},
+};
+
+impl Descriptor {
+    /// Reads an SDDL text. Abbreviations of a domain's accounts, such as `DA`, need the SID of that `domain`.
+    pub fn from_sddl(text: &str, domain: Option<&Sid>) -> Result<Self, Error> {
+        if text.len() > SDDL_BYTES_MAX {
+            return Err(Error::Sddl { column: 1, cause: format!("it has more than {SDDL_BYTES_MAX} bytes") });
+        }
+        let mut parser = Parser { rest: text, domain };
+        let descriptor = parser.descriptor().map_err(|cause| Error::Sddl {
+            column: text.chars().count() - parser.rest.chars().count() + 1,
+            cause,
+        })?;
+        descriptor.to_bytes().map(|_| descriptor)
+    }
+}
+
+/// After an error, `rest` begins with the part that is wrong.
+struct Parser<'a> {
+    rest: &'a str,
+    domain: Option<&'a Sid>,
+}
+
+impl Parser<'_> {
+    /// Skips spaces, and then `word` if it follows.
+    fn accept(&mut self, word: &str) -> bool {
+        self.rest = self.rest.trim_start_matches(' ');
+        self.rest.strip_prefix(word).map(|rest| self.rest = rest).is_some()
+    }
+
+    fn descriptor(&mut self) -> Result<Descriptor, String> {
+        let mut descriptor = Descriptor::default();
+        loop {
+            if descriptor.owner.is_none() && self.accept("O:") {
+                descriptor.owner = Some(self.account()?);
+            } else if descriptor.group.is_none() && self.accept("G:") {
+                descriptor.group = Some(self.account()?);
+            } else if descriptor.dacl.is_none() && self.accept("D:") {
+                descriptor.dacl = Some(self.list()?);
+            } else if descriptor.sacl.is_none() && self.accept("S:") {
+                descriptor.sacl = Some(self.list()?);
+            } else if self.rest.trim_start_matches(' ').is_empty() {
+                return Ok(descriptor);
+            } else {
+                return Err("expected `O:`, `G:`, `D:` or `S:`, each at most once".to_owned());
+            }
+        }
+    }
+
+    /// An owner or a group ends before the letter of the next part, which may be a hexadecimal digit.
+    fn account(&mut self) -> Result<Sid, String> {
+        let end = self.rest.find(':').map_or(self.rest.len(), |colon| colon.saturating_sub(1));
+        let (text, rest) = self.rest.split_at_checked(end).ok_or("expected a SID")?;
+        let sid = self.sid(text.trim_end_matches(' '))?;
+        self.rest = rest;
+        Ok(sid)
+    }
+
+    fn sid(&self, text: &str) -> Result<Sid, String> {
+        let alias = text.trim_matches(' ');
+        if self.domain.is_none() && value_of(DOMAIN_RIDS, alias).is_some() {
+            return Err(format!("`{alias}` is an account of a domain whose SID is not known: write its SID"));
+        }
+        sid_of(alias, self.domain).map_or_else(
+            || {
+                text.trim_start_matches(' ')
+                    .replace("- ", "-")
+                    .parse()
+                    .map_err(|error: Error| error.to_string())
+            },
+            Ok,
+        )
+    }
+
+    fn list(&mut self) -> Result<Acl, String> {
+        let mut acl = Acl { entries: Some(Vec::new()), ..Acl::default() };
+        loop {
+            if self.accept("P") {
+                acl.protected = true;
+            } else if self.accept("AI") {
+                acl.auto_inherited = true;
+            } else if self.accept("AR") {
+                acl.auto_inherit_required = true;
+            } else if self.accept(NULL_LIST) {
+                acl.entries = None;
+            } else {
+                break;
+            }
+        }
+        while self.accept("(") {
+            let (text, rest) = self.rest.split_once(')').ok_or("an entry lacks its `)`")?;
+            acl.entries.as_mut().ok_or("a null list can't have entries")?.push(self.entry(text)?);
+            self.rest = rest;
+        }
+        Ok(acl)
+    }
+
+    fn entry(&self, text: &str) -> Result<Ace, String> {
+        let fields: Vec<&str> = text.splitn(7, ';').map(|field| field.trim_start_matches(' ')).collect();
+        if fields.first().is_some_and(|kind| UNSUPPORTED_TYPES.contains(kind)) {
+            return Err(Error::NotInSddl.to_string());
+        }
+        let [kind, flags, rights, _, _, sid] = fields[..] else {
+            return Err("an entry has six fields, separated by `;`".to_owned());
+        };
+        let kind = AceType(value_of(TYPES, kind).ok_or("unknown type of entry")?);
+        let flags = abbreviations(&[FLAGS], flags).and_then(|bits| u8::try_from(bits).ok());
+        let flags = AceFlags(flags.ok_or("unknown flags")?);
+        let mut ace = Ace::new(kind, flags, mask(rights).ok_or("unknown rights")?, self.sid(sid)?);
+        // Windows accepts no space before a GUID, so these two fields are read as they are.
+        for (field, target) in
+            text.split(';').skip(3).zip([&mut ace.object_type, &mut ace.inherited_object_type])
+        {
+            if !field.trim_matches(' ').is_empty() {
+                *target = Some(guid(field).ok_or("an object type is not a GUID")?);
+                if !kind.has_object_types() {
+                    return Err("this type of entry can't have an object type".to_owned());
+                }
+            }
+        }
+        Ok(ace)
+    }
+}
+
+fn mask(text: &str) -> Option<u32> {
+    if !text.starts_with(|c: char| c.is_ascii_digit()) {
+        return abbreviations(&[SINGLE_RIGHTS, COMBINED_RIGHTS, LABEL_RIGHTS], text);
+    }
+    if text.starts_with('0') && text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return u32::from_str_radix(text, 8).ok();
+    }
+    u32::try_from(number(text)?).ok()
+}
+
+fn abbreviations(tables: &[&[(&str, u32)]], mut text: &str) -> Option<u32> {
+    let mut bits = 0;
+    while !text.is_empty() {
+        let (name, rest) = text.trim_start_matches(' ').split_at_checked(2)?;
+        bits |= tables.iter().find_map(|table| value_of(table, name))?;
+        text = rest;
+    }
+    Some(bits)
+}
+
+fn guid(text: &str) -> Option<Guid> {
+    let digits = text.replace('-', "");
+    if !text.split('-').map(str::len).eq([8, 4, 4, 4, 12]) || digits.starts_with('+') {
+        return None;
+    }
+    let bytes = u128::from_str_radix(&digits, 16).ok()?.to_be_bytes();
+    Some(GUID_ORDER.map(|position| bytes.get(position).copied().unwrap_or_default()))
+}
