@@ -3,11 +3,13 @@
 //! Files state [`Declaration`]s. A [`Target`] compares a [`Set`] of them with its state and returns a [`Plan`], which
 //! it applies later, exactly as it is or not at all.
 
+mod language;
 mod model;
 mod plan;
 mod reconcile;
 mod target;
 
+pub use language::{DECLARATIONS_MAX, FILE_BYTES_MAX, Notation, format, parse, write};
 pub use model::{
     Affects, ChildTypes, Declaration, Dialect, Effect, Ensure, Location, Permission, Right, Set,
 };

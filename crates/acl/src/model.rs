@@ -60,7 +60,7 @@ words! {
     Ensure {
         /// The permissions must exist.
         Present = "present",
-        /// The identities of the permissions must have no explicit entry.
+        /// The identities of the permissions must have no explicit entry; see [`Rule::of`](crate::Rule::of).
         Absent = "absent",
     }
 }

@@ -1,6 +1,6 @@
 //! What `ensure`, `purge` and managed entries mean for the explicit entries of one path, on any target.
 
-use crate::model::{Declaration, Ensure};
+use crate::model::{Declaration, Dialect, Ensure};
 
 /// An explicit entry in a target's own form. Equal entries give the same access.
 pub trait Entry: Clone + PartialEq {
@@ -20,12 +20,15 @@ pub enum Rule {
     Exact,
     /// Their identities must have no entry.
     Absent,
+    /// They must not exist, whatever their rights. Other entries of their identities stay, as in Puppet's module.
+    Listed,
 }
 
 impl Rule {
     /// Returns the rule that a declaration states.
     pub const fn of(declaration: &Declaration) -> Self {
         match (declaration.ensure, declaration.purge) {
+            (Ensure::Absent, _) if matches!(declaration.dialect, Dialect::PuppetlabsAcl) => Self::Listed,
             (Ensure::Absent, _) => Self::Absent,
             (Ensure::Present, true) => Self::Exact,
             (Ensure::Present, false) => Self::Present,
@@ -53,7 +56,7 @@ pub struct Reconciled<E> {
 pub fn reconcile<E: Entry>(rule: Rule, wanted: &[E], existing: &[E], managed: &[E]) -> Reconciled<E> {
     let mut result =
         Reconciled { managed: vec![], add: vec![], adopt: vec![], remove: vec![], unmanaged: vec![] };
-    for entry in wanted.iter().filter(|_| rule != Rule::Absent) {
+    for entry in wanted.iter().filter(|_| matches!(rule, Rule::Present | Rule::Exact)) {
         if result.managed.contains(entry) {
             continue;
         }
@@ -67,7 +70,7 @@ pub fn reconcile<E: Entry>(rule: Rule, wanted: &[E], existing: &[E], managed: &[
     for entry in existing.iter().filter(|entry| !result.managed.contains(entry)) {
         let is_unwanted = match rule {
             Rule::Exact => true,
-            Rule::Present => wanted.iter().any(|wanted| wanted.replaces(entry)),
+            Rule::Present | Rule::Listed => wanted.iter().any(|wanted| wanted.replaces(entry)),
             Rule::Absent => wanted.iter().any(|wanted| wanted.has_same_identity(entry)),
         };
         let list =

@@ -89,6 +89,9 @@ pub enum Error {
     /// The plan would lock its user out. Nothing was changed.
     #[error("{} could no longer change the permissions of {}", .0.user, .0.path)]
     Lockout(Lockout),
+    /// A rule or a limit of the target forbids the change. Nothing was changed.
+    #[error("{0}")]
+    Refused(String),
     /// The target's user lacks a permission. Nothing was changed.
     #[error("{0}")]
     Denied(String),

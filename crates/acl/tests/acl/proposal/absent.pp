@@ -1,0 +1,4 @@
+acl { 'c:/windows/temp/anotherfolder':
+  ensure => absent,
+  permissions => [{identity => 'tim', rights => [read,execute,list]}],
+}

@@ -1,0 +1,13 @@
+acl {'C:/windows/temp':
+  ensure => present,
+  permissions => [
+    {identity => 'tim', rights => [modify,write,read,execute,list]},
+    {identity => 'Administrators', rights => [full]}
+  ],
+}
+
+acl { 'C:/windows/temp/anotherfolder':
+  ensure => present,
+  purge => true,
+  permissions => [{identity => 'tim', rights => [read,execute,list]}],
+}
