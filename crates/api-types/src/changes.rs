@@ -84,7 +84,7 @@ pub struct DiffResponse {
 }
 
 /// A command to preview, described as the request that would send it.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({"method": "POST", "path": "/api/v1/grants",
     "body": {"subject": "group:ops", "role": "operator", "scope": "folder:eu"}}))]
@@ -99,6 +99,14 @@ pub struct PreviewRequest {
     /// The header `If-Match` of the request. Without it, `*` is used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub if_match: Option<String>,
+    /// The most `changes` of the response: 1 to 10,000. The default is 1,000.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 10000)]
+    pub rows: Option<u32>,
+    /// Limits `changes` to this permission of the caller. That shows whether they would lock themselves out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub own_permission: Option<PermissionKey>,
 }
 
 /// An event that the command would append. The ids of new resources are placeholders: the command creates other ones.
@@ -130,7 +138,7 @@ pub struct PreviewResponse {
     pub events: Vec<PreviewEvent>,
     /// The number of all events that the caller may see, including those beyond the first 1,000.
     pub event_count: u64,
-    /// The permissions that users would gain or lose, at most 1,000. Changes that the caller may not read are left out.
+    /// The permissions that users would gain or lose, at most `rows`. Changes that the caller may not read are left out.
     pub changes: Vec<AccessChange>,
     /// Whether `events` and `changes` hold everything that the caller may read. `false` means that there are more than
     /// fit into a response, or that there was more to compare than a preview may.

@@ -105,17 +105,62 @@ pub struct GrantCreate {
 }
 
 /// Grants to issue and to revoke as one change.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GrantBatch {
-    /// The grants to issue, at most 100.
+    /// The grants to issue, at most 400.
+    #[serde(default)]
+    #[schema(max_items = 400)]
+    pub issue: Vec<GrantCreate>,
+    /// The ids of the grants to revoke, at most 400.
+    #[serde(default)]
+    #[schema(value_type = Vec<Uuid>, max_items = 400)]
+    pub revoke: Vec<GrantId>,
+    /// The objects whose inheritance is turned on or off, at most 100.
     #[serde(default)]
     #[schema(max_items = 100)]
-    pub issue: Vec<GrantCreate>,
-    /// The ids of the grants to revoke, at most 100.
+    pub inheritance: Vec<InheritanceChange>,
+    /// The objects that get another owner, at most 100.
     #[serde(default)]
-    #[schema(value_type = Vec<Uuid>, max_items = 100)]
-    pub revoke: Vec<GrantId>,
+    #[schema(max_items = 100)]
+    pub transfers: Vec<OwnerChange>,
+    /// The objects that must be as the caller saw them, at most 1,000. Otherwise the batch is refused with `stale`.
+    #[serde(default)]
+    #[schema(max_items = 1000)]
+    pub unchanged: Vec<ObjectVersion>,
+}
+
+/// Turns the inheritance of an object on or off.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InheritanceChange {
+    /// The object, as `<type>:<id or external id>`.
+    pub object: String,
+    /// Whether the object takes the grants of the folders above it.
+    pub inherits: bool,
+}
+
+/// Gives an object to another owner.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OwnerChange {
+    /// The object, as `<type>:<id or external id>`.
+    pub object: String,
+    /// The id, username or external id of the new owner.
+    pub owner: String,
+}
+
+/// An object and the grants on it, as a caller saw them. The caller needs `core.grant.read` there.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ObjectVersion {
+    /// The object, as `<type>:<id or external id>`.
+    pub object: String,
+    /// The highest `changed_at` of the object and its grants.
+    #[schema(value_type = u64)]
+    pub changed_at: Offset,
+    /// The object's `grant_count`.
+    pub grant_count: u32,
 }
 
 /// The result of a batch of grants.

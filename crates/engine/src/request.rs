@@ -2,7 +2,9 @@
 
 use crate::{credential::CredentialCheck, preview::PreviewSlot};
 use charter_commands::{Command, link_exceeds_issuer};
-use charter_events::{CommandId, GroupId, Hash, Offset, Sealed, Timestamp, TokenId, UserId, Via};
+use charter_events::{
+    CommandId, GroupId, Hash, ObjectId, Offset, Scope, Sealed, Timestamp, TokenId, UserId, Via,
+};
 use charter_policy::{Caller, Policy};
 use charter_store::{CredentialRow, SecretHash, SecretWrite};
 use std::sync::{Arc, atomic::AtomicUsize};
@@ -122,6 +124,9 @@ pub enum Precondition {
         /// When the secret had last been renewed.
         renewed_at: Option<Offset>,
     },
+    /// Objects with their grants: each object, a version after which neither it nor a grant on it has changed, and the
+    /// number of those grants.
+    Objects(Vec<(ObjectId, Offset, usize)>),
 }
 
 impl Precondition {
@@ -150,6 +155,12 @@ impl Precondition {
             Self::Token { token, renewed_at } => {
                 policy.token(*token).is_none_or(|token| token.renewed_at == *renewed_at)
             }
+            Self::Objects(objects) => objects.iter().all(|&(object, version, grant_count)| {
+                let scope = Scope::Object(object);
+                policy.object(object).is_some_and(|object| object.changed_at <= version)
+                    && policy.grant_count_at(scope) == grant_count
+                    && policy.grants_at(scope).all(|grant| grant.changed_at <= version)
+            }),
         }
     }
 }

@@ -30,6 +30,7 @@ impl Client {
             path: format!("/api/v1{path}"),
             body: body.cloned(),
             if_match: current.and_then(|current| current.etag.clone()),
+            ..PreviewRequest::default()
         };
         self.execute(self.request(Method::POST, "/commands/preview").json(&preview)).await
     }

@@ -2,8 +2,9 @@
 
 use crate::views::{self, GrantFilter, filters};
 use charter_api_types as dto;
-use charter_commands::{Command, CommandBatch, IssueGrant, RevokeGrant};
-use charter_events::{Content, GrantId, RoleId, Subject, UserId};
+use charter_commands::{Command, CommandBatch, IssueGrant, RevokeGrant, SetInheritance, TransferObject};
+use charter_control::{Precondition, Request};
+use charter_events::{Content, GrantId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
     problem::Problem,
@@ -13,7 +14,11 @@ use charter_http_core::{
 use charter_policy::GrantView;
 
 /// The most grants that one batch issues, and the most that it revokes.
-const BATCH_GRANTS_MAX: usize = 100;
+const BATCH_GRANTS_MAX: usize = 400;
+/// The most objects whose inheritance one batch changes, and the most that it transfers.
+const BATCH_OBJECTS_MAX: usize = 100;
+/// The most objects that one batch requires to be unchanged.
+const BATCH_UNCHANGED_MAX: usize = 1_000;
 
 /// Lists the grants that the caller may see, oldest first.
 ///
@@ -85,7 +90,8 @@ pub(crate) async fn revoke(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 /// Issues and revokes several grants as one change.
 ///
 /// Either all of it happens or nothing, and one preview or undo covers it. This is how a grant is changed: its
-/// successor is issued, and it is revoked. The grants are issued first, and each step needs what it would need alone.
+/// successor is issued, and it is revoked. The order is `issue`, `revoke`, `inheritance`, `transfers`, and each step
+/// needs what it would need alone.
 #[utoipa::path(post, path = "/api/v1/grants/batch", operation_id = "change_grants", tag = "grants",
     request_body = dto::GrantBatch,
     responses((status = 200, description = "The grants that were issued", body = dto::GrantBatchResponse)))]
@@ -94,17 +100,26 @@ pub(crate) async fn batch(
     body: Body<dto::GrantBatch>,
 ) -> ApiResult<dto::GrantBatchResponse> {
     let Body { value: batch, hash } = body;
-    for (field, count) in [("issue", batch.issue.len()), ("revoke", batch.revoke.len())] {
-        if count > BATCH_GRANTS_MAX {
-            let detail = format!("must have at most {BATCH_GRANTS_MAX} grants");
+    for (field, count, maximum) in [
+        ("issue", batch.issue.len(), BATCH_GRANTS_MAX),
+        ("revoke", batch.revoke.len(), BATCH_GRANTS_MAX),
+        ("inheritance", batch.inheritance.len(), BATCH_OBJECTS_MAX),
+        ("transfers", batch.transfers.len(), BATCH_OBJECTS_MAX),
+        ("unchanged", batch.unchanged.len(), BATCH_UNCHANGED_MAX),
+    ] {
+        if count > maximum {
+            let detail = format!("must have at most {maximum} items");
             return Err(Problem::invalid_member("limit_exceeded", field, detail));
         }
     }
+    let precondition = precondition(&request, &batch.unchanged)?;
     let issues: Vec<_> = batch.issue.iter().map(|new| to_command(&request, new)).collect::<Result<_, _>>()?;
     // The command finds the grants, and hides those that the caller may not know. A repeated request never reaches it.
     let revocations = batch.revoke.iter().map(|grant| RevokeGrant { grant: *grant }.into());
     let commands = issues.iter().cloned().map(Command::from).chain(revocations);
-    let receipt = request.submit(CommandBatch::of(commands), hash).await?;
+    let command = CommandBatch::of(commands.chain(object_changes(&request, &batch)?));
+    let submitted = Request::new(request.caller.clone(), command.into(), request.meta(hash).await?);
+    let receipt = request.app.control.submit(Request { precondition, ..submitted }).await?;
     let after = request.after_version(receipt.last).await?;
     let mut issued: Vec<_> = issues
         .iter()
@@ -119,6 +134,45 @@ pub(crate) async fn batch(
         grant.warnings = views::warnings::for_grant(&after, view, "").await;
     }
     Ok(ApiResponse::ok(receipt.last, response))
+}
+
+/// Returns the commands of a batch that change inheritance and owners.
+fn object_changes(request: &AuthenticatedRequest, batch: &dto::GrantBatch) -> Result<Vec<Command>, Problem> {
+    let mut commands = Vec::new();
+    for change in &batch.inheritance {
+        let needs = RequiredPermission::Core("core.grant.manage");
+        let object = request.object_ref(&change.object, "inheritance", &needs)?;
+        commands.push(SetInheritance { object, inherits: change.inherits }.into());
+    }
+    for change in &batch.transfers {
+        let needs = RequiredPermission::Core("core.object.transfer");
+        let object = request.object_ref(&change.object, "transfers", &needs)?;
+        // The command first checks whether the caller may transfer the object, and only then reports an unknown user.
+        let owner = request.find_user(&change.owner).unwrap_or(UserId::UNKNOWN);
+        commands.push(TransferObject { object, owner }.into());
+    }
+    Ok(commands)
+}
+
+/// Returns what the writer compares before it decides a batch. The result reveals something about an object's grants,
+/// so the caller must be allowed to read them.
+fn precondition(
+    request: &AuthenticatedRequest,
+    unchanged: &[dto::ObjectVersion],
+) -> Result<Option<Precondition>, Problem> {
+    let mut objects = Vec::new();
+    for seen in unchanged {
+        let object =
+            request.object_ref(&seen.object, "unchanged", &RequiredPermission::Core("core.grant.read"))?;
+        request.require("core.grant.read", Scope::Object(object))?;
+        objects.push((object, seen.changed_at, seen.grant_count as usize));
+    }
+    // An object that is named many times would make the writer read its grants as often.
+    objects.sort();
+    if objects.windows(2).any(|pair| matches!(pair, [one, next] if one.0 == next.0)) {
+        return Err(Problem::invalid_member("invalid_value", "unchanged", "must name each object once"));
+    }
+    Ok((!objects.is_empty()).then_some(Precondition::Objects(objects)))
 }
 
 /// A caller who may revoke a grant may know that it exists, even if they may not read it.

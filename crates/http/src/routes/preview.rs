@@ -1,6 +1,6 @@
 //! Previews a change: its events, and who would gain or lose access. Nothing is written.
 
-use super::diff::to_access_changes;
+use super::diff::{DIFF_ROWS_MAX, to_access_changes};
 use crate::{
     preview_router::PreviewRouter,
     views::{BeforeAndAfter, VisibleEvents},
@@ -24,8 +24,8 @@ use charter_http_core::{
 use charter_policy::{DiffFilter, DiffRow};
 use std::sync::Arc;
 
-/// The most access changes in a preview.
-const PREVIEW_CHANGES_MAX: usize = 1_000;
+/// The most access changes in a preview if the request does not set a limit.
+const PREVIEW_CHANGES_DEFAULT: usize = 1_000;
 /// The most events in a preview.
 const PREVIEW_EVENTS_MAX: usize = 1_000;
 
@@ -38,7 +38,7 @@ const PREVIEW_EVENTS_MAX: usize = 1_000;
 ///
 /// What the caller may not read is left out and not counted. This applies to grants, memberships and tokens that would
 /// end, and to the access of other users. Names of users are never shown: `profile` is `[sealed]`. With more than 1,000
-/// events or 1,000 changes, `complete` is `false`.
+/// events, or more changes than `rows`, `complete` is `false`.
 #[utoipa::path(post, path = "/api/v1/commands/preview", operation_id = "preview", tag = "what-if",
     request_body = dto::PreviewRequest,
     responses((status = 200, description = "The effects of the command", body = dto::PreviewResponse)))]
@@ -49,10 +49,20 @@ pub(crate) async fn preview(
 ) -> Result<Response, Problem> {
     // Only the outer router has this extension. A preview of a preview is refused earlier.
     let Some(Extension(commands)) = commands else { return Err(Problem::internal()) };
+    let rows_max = body.value.rows.map_or(PREVIEW_CHANGES_DEFAULT, |rows| rows as usize);
+    if !(1..=DIFF_ROWS_MAX).contains(&rows_max) {
+        return Err(Problem::invalid_member(
+            "invalid_value",
+            "rows",
+            format!("must be 1 to {DIFF_ROWS_MAX}"),
+        ));
+    }
+    let key = body.value.own_permission.clone();
+    let filter = DiffFilter { user: key.is_some().then_some(request.user), key, ..DiffFilter::default() };
     let slot = PreviewSlot::default();
     let response = commands.call(build_request(&request, body.value, &slot)?).await;
     match slot.get() {
-        Some(preview) => Ok(to_preview_response(&request, preview).await?.into_response()),
+        Some(preview) => Ok(to_preview_response(&request, preview, filter, rows_max).await?.into_response()),
         None if response.status().is_success() => {
             let nothing = dto::PreviewResponse {
                 policy_version: request.policy.version(),
@@ -115,6 +125,8 @@ fn build_request(
 async fn to_preview_response(
     request: &AuthenticatedRequest,
     preview: &Preview,
+    filter: DiffFilter,
+    rows_max: usize,
 ) -> ApiResult<dto::PreviewResponse> {
     let states = [&preview.before, &preview.after].map(|policy| (Arc::clone(policy), preview.now));
     let [before, after] = states.clone();
@@ -123,12 +135,8 @@ async fn to_preview_response(
     let sides = Arc::new(BeforeAndAfter { before: before_request, after: after_request });
     let reader = Arc::clone(&sides);
     let readable = move |row: &DiffRow| reader.may_read(row);
-    let filter = DiffFilter::default();
-    let found = request
-        .app
-        .control
-        .diff_where(request.share, before, after, filter, PREVIEW_CHANGES_MAX, readable)
-        .await?;
+    let found =
+        request.app.control.diff_where(request.share, before, after, filter, rows_max, readable).await?;
     let events = visible_events(&sides, preview).await?;
     let version = preview.before.version();
     let answer = dto::PreviewResponse {
