@@ -61,6 +61,9 @@ pub(crate) enum Verb {
     /// Grants: allow or deny permissions
     #[command(subcommand, display_order = MANAGE)]
     Grant(cmd::grant::Verb),
+    /// Keep access in files: plan, apply, and find drift
+    #[command(display_order = MANAGE)]
+    Acl(cmd::acl::Args),
     /// Objects that permissions apply to
     #[command(subcommand, display_order = MANAGE)]
     Object(cmd::object::Verb),
@@ -262,6 +265,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Role(verb) => cmd::role::run(app, verb).await,
         Verb::Group(verb) => cmd::group::run(app, verb).await,
         Verb::Grant(verb) => cmd::grant::run(app, verb).await,
+        Verb::Acl(args) => cmd::acl::run(app, args).await,
         Verb::Object(verb) => cmd::object::run(app, verb).await,
         Verb::Folder(verb) => cmd::folder::run(app, verb).await,
         Verb::Permission(verb) => cmd::permission::run(app, verb).await,

@@ -38,6 +38,8 @@ pub(crate) struct Client {
 pub(crate) struct ApiResponse {
     /// The JSON body; null if the response has none.
     pub(crate) body: Value,
+    /// The version that the response is of. For a change, this is the offset of its last event.
+    pub(crate) policy_version: Option<u64>,
     etag: Option<String>,
 }
 
@@ -85,6 +87,11 @@ impl Client {
     /// Adds a hint that is shown when the server rejects a request as unauthenticated.
     pub(crate) fn with_sign_in_hint(self, why: Option<String>) -> Self {
         Self { sign_in_hint: why, ..self }
+    }
+
+    /// Records this reason with every change, instead of that of `--reason`.
+    pub(crate) fn with_reason(self, reason: Option<String>) -> Self {
+        Self { reason, ..self }
     }
 
     pub(crate) fn server(&self) -> &str {
@@ -206,6 +213,8 @@ impl Client {
         }
         self.notices.print(&response);
         let etag = response.headers().get(header::ETAG).and_then(|v| v.to_str().ok()).map(str::to_owned);
+        let policy_version =
+            response.headers().get("policy-version").and_then(|v| v.to_str().ok()?.parse().ok());
         let bytes = self.read_body(response).await?;
         let body = if bytes.is_empty() {
             Value::Null
@@ -214,7 +223,7 @@ impl Client {
                 Failure::error(format!("{} does not respond like a Charter server", self.server))
             })?
         };
-        Ok(ApiResponse { body, etag })
+        Ok(ApiResponse { body, policy_version, etag })
     }
 
     fn unreachable(&self, error: &reqwest::Error) -> Failure {

@@ -18,6 +18,8 @@ pub(crate) enum Exit {
     NotAuthenticated = 4,
     /// The current state does not allow it: a name is taken, a version is outdated, or a guard refuses it.
     Conflict = 5,
+    /// There are changes to make, and the command was asked to report that in its exit code.
+    Changes = 6,
 }
 
 impl From<Exit> for ExitCode {

@@ -103,6 +103,7 @@ const CRATES: &[CrateRule] = &[
             "commands",
             "store",
             "scenarios",
+            "acl",
             "store-sqlite",
             "store-postgres",
             "bus-nats",

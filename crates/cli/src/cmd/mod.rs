@@ -1,6 +1,7 @@
 //! One file for each area of the command line. Each file parses its own arguments and runs its verbs. What they share
 //! is in `common`.
 
+pub(crate) mod acl;
 pub(crate) mod agent;
 pub(crate) mod audit;
 pub(crate) mod backup;

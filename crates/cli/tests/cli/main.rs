@@ -7,6 +7,7 @@
     reason = "a test that can't go on should stop at once"
 )]
 
+mod acl;
 mod as_of;
 mod audit;
 mod backups;

@@ -129,6 +129,21 @@ fn messages_leave_nothing_out() {
 }
 
 #[test]
+fn access_is_kept_in_files() {
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/acl.md");
+    let [manual, _] = [page, &format!("{FOLDER}/acl.md")].map(|file| {
+        let terminal = Terminal::new();
+        let folder = terminal.home.folder.path();
+        terminal.run(
+            "echo 'correct horse battery staple' | charter setup --username ada --password-stdin",
+            folder,
+        );
+        terminal.check(Path::new(file), folder)
+    });
+    assert!(manual.contains(include_str!("../../src/cmd/acl/charter/default_mapping.yaml")));
+}
+
+#[test]
 fn walkthroughs_work_as_printed() {
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
     let printed = ["docs/minetest.md", "docs/agents.md", "docs/escalation.md", "docs/writing-modules.md"]

@@ -1,0 +1,9 @@
+any:
+  read: [$read]
+  list: []
+  execute: ['*.*.start', '*.*.stop', '*.*.restart', '*.*.run', '*.*.execute']
+  write: ['*.*.create', '*.*.configure', '*.*.edit', '*.*.write']
+  modify: [$manage]
+  full: ['*']
+folder:
+  list: [$read]

@@ -1,0 +1,91 @@
+//! Who gains and loses by a command, and whether its caller is locked out: the server's preview of it.
+
+use super::api::{Api, from_json, name_of, to_error};
+use charter_acl::{ACCESS_ROWS_MAX, AccessChange, Error, Lockout, Plan};
+use charter_api_types::{Change, ChangeScope, CurrentUser, PreviewRequest, PreviewResponse};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+pub(super) const READ_DECISIONS: &str = "core.decision.read";
+const MANAGE_GRANTS: &str = "core.grant.manage";
+
+pub(super) struct Effects {
+    pub(super) access: Vec<AccessChange>,
+    pub(super) lockouts: Vec<Lockout>,
+    /// Whether the server listed all changes that the caller may see.
+    pub(super) is_complete: bool,
+    /// Whether the caller loses the permission to see the access of others somewhere.
+    pub(super) loses_sight: bool,
+}
+
+async fn preview(
+    api: &Api,
+    path: &str,
+    body: &Value,
+    own_permission: Option<&str>,
+) -> Result<PreviewResponse, Error> {
+    let request = PreviewRequest {
+        method: "POST".to_owned(),
+        path: format!("/api/v1{path}"),
+        body: Some(body.clone()),
+        if_match: None,
+        rows: u32::try_from(ACCESS_ROWS_MAX).ok(),
+        own_permission: own_permission.map(|key| from_json(key.into())).transpose()?,
+    };
+    from_json(api.client.post_query("/commands/preview", &[], &request).await.map_err(to_error)?.body)
+}
+
+fn path_of(scope: &ChangeScope) -> String {
+    match scope {
+        ChangeScope::Object { object } => format!("{}:{}", object.object_type, object.external_id),
+        ChangeScope::Global | ChangeScope::Everywhere => "the platform".to_owned(),
+    }
+}
+
+pub(super) async fn of(api: &Api, path: &str, body: &Value) -> Result<Effects, Error> {
+    let caller: CurrentUser = from_json(api.client.get("/user/me", &[]).await.map_err(to_error)?.body)?;
+    let found = preview(api, path, body, None).await?;
+    let mut rows: BTreeMap<_, (Vec<_>, Vec<_>)> = BTreeMap::new();
+    let mut loses_sight = false;
+    for change in found.changes.iter().filter(|change| !change.does_not_apply) {
+        let (gains, loses) = rows.entry((name_of(&change.user), path_of(&change.scope))).or_default();
+        let is_lost = change.change == Change::Lost;
+        if is_lost { loses } else { gains }.push(change.permission.to_string());
+        loses_sight |=
+            is_lost && change.user.id == caller.user.id && change.permission.as_str() == READ_DECISIONS;
+    }
+    let access =
+        rows.into_iter().map(|((user, path), (gains, loses))| AccessChange { user, path, gains, loses });
+    let lockouts = lockouts(api, path, body).await?;
+    Ok(Effects { access: access.collect(), lockouts, is_complete: found.complete, loses_sight })
+}
+
+/// Returns where the caller would lose the permission to change grants. It has its own preview, so that a long list of
+/// other changes can't hide it.
+pub(super) async fn lockouts(api: &Api, path: &str, body: &Value) -> Result<Vec<Lockout>, Error> {
+    let found = preview(api, path, body, Some(MANAGE_GRANTS)).await?;
+    let lost = found.changes.iter().filter(|change| change.change == Change::Lost);
+    let lockouts: Vec<_> =
+        lost.map(|change| Lockout { user: name_of(&change.user), path: path_of(&change.scope) }).collect();
+
+    if lockouts.is_empty() && !found.complete {
+        let cause = "this changes too much to tell whether it locks you out: make it in smaller steps";
+        return Err(Error::Refused(cause.to_owned()));
+    }
+    Ok(lockouts)
+}
+
+impl Effects {
+    /// Describes the first difference to what a plan shows.
+    pub(super) fn difference_to(&self, plan: &Plan) -> Option<String> {
+        let unequal = self.access.iter().zip(&plan.access).find(|(now, planned)| now != planned);
+        let first =
+            unequal.map(|(now, planned)| std::cmp::min_by_key(now, planned, |row| (&row.user, &row.path)));
+        let first = first.or(self.access.get(plan.access.len())).or(plan.access.get(self.access.len()));
+        if let Some(AccessChange { user, path, .. }) = first {
+            return Some(format!("what {user} gains or loses on {path} is no longer what the plan shows"));
+        }
+        let new = self.lockouts.iter().find(|lockout| !plan.lockouts.contains(lockout))?;
+        Some(format!("the plan would now lock {} out of {}", new.user, new.path))
+    }
+}

@@ -1,0 +1,126 @@
+//! The target of Charter's own folders and objects. It is a client of the API like any other: an entry is a grant, an
+//! apply is one batch, and who gains and loses is the server's preview of that batch.
+
+mod api;
+mod catalog;
+mod effects;
+mod entry;
+mod inherited;
+mod ledger;
+mod mapping;
+mod plan;
+mod pull;
+
+use crate::{client::Client, exit::Outcome};
+use api::Api;
+use catalog::Catalog;
+use charter_acl::{Applied, Cause, Declaration, Error, Plan, Record, Set, Target};
+use charter_api_types::{GrantBatch, UndoRequest, UndoResponse};
+use ledger::Ledger;
+use mapping::Mapping;
+use std::path::Path;
+
+/// What users call this target. Its plans name the server's URL.
+pub(super) const ADDRESS: &str = "charter";
+const BATCH_ROUTE: &str = "/grants/batch";
+
+/// Whether an address stands for this target. A plan's URL is only compared with the server in use, never contacted.
+pub(super) fn is_address(address: &str) -> bool {
+    address == ADDRESS || address.starts_with("http://") || address.starts_with("https://")
+}
+
+pub(super) struct Charter {
+    api: Api,
+    mapping: Mapping,
+}
+
+impl Charter {
+    pub(super) fn new(client: Client, mapping: Option<&Path>) -> Outcome<Self> {
+        Ok(Self { api: Api { client }, mapping: Mapping::read(mapping)? })
+    }
+
+    /// Names the first object of a batch that is no longer as it was planned on.
+    async fn require_unmoved(&self, batch: &GrantBatch) -> Result<(), Error> {
+        for seen in &batch.unchanged {
+            let Some(object) = self.api.object(&seen.object).await? else {
+                return Err(Error::Moved(format!(
+                    "{} was deleted, or you can no longer see it",
+                    seen.object
+                )));
+            };
+            if api::version_of(&object, &self.api.grants_on(&object).await?)? != *seen {
+                return Err(Error::Moved(format!(
+                    "{} was changed after the plan was made",
+                    api::path_of(&object)
+                )));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn batch_of(plan: &Plan) -> Result<GrantBatch, Error> {
+    serde_json::from_value(plan.steps.clone())
+        .map_err(|error| Error::Failed(format!("the steps of the plan can't be read: {error}")))
+}
+
+impl Target for Charter {
+    fn address(&self) -> String {
+        self.api.client.server().to_owned()
+    }
+
+    async fn plan(&mut self, set: &Set) -> Result<Plan, Error> {
+        let ledger = Ledger::read(&self.api).await?;
+        let catalog = Catalog::read(&self.api, &self.mapping).await?;
+        let plan = plan::make(&self.api, &catalog, &ledger, set).await?;
+        Ok(Plan { target: self.address(), ..plan })
+    }
+
+    async fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> Result<Applied, Error> {
+        let batch = batch_of(plan)?;
+        let set = Set::parse_name(&plan.set).map_err(Error::Failed)?;
+        self.require_unmoved(&batch).await?;
+        // Members of groups, roles and the folders above may have changed too.
+        let now = effects::of(&self.api, BATCH_ROUTE, &plan.steps).await?;
+        if let Some(difference) = now.difference_to(plan) {
+            return Err(Error::Moved(difference));
+        }
+        let client = self.api.client.clone().with_reason(Some(ledger::reason_of(&set, reason)));
+        let response = client.post(BATCH_ROUTE, &batch).await.map_err(api::to_error)?;
+        let id =
+            response.policy_version.ok_or_else(|| Error::Failed("the server named no version".to_owned()))?;
+        let mut paths: Vec<_> = plan.changes.iter().map(|change| change.path.clone()).collect();
+        paths.dedup();
+        Ok(Applied { id: id.to_string(), paths })
+    }
+
+    async fn undo(&mut self, id: &str, reason: Option<&str>) -> Result<Applied, Error> {
+        let ledger = Ledger::read(&self.api).await?;
+        let (offset, paths) = ledger.find(id).ok_or_else(|| {
+            Error::Failed(format!(
+                "no apply has the id `{id}`: `charter acl history` lists the applies of a set"
+            ))
+        })?;
+        let request = UndoRequest { offset };
+        let lockouts = effects::lockouts(&self.api, "/history/undo", &api::to_json(&request)?).await?;
+        if let Some(lockout) = lockouts.into_iter().next() {
+            return Err(Error::Refused(format!("{}; `charter undo {id}` insists", Error::Lockout(lockout))));
+        }
+        let client = self.api.client.clone().with_reason(reason.map(str::to_owned));
+        let response = client.post("/history/undo", &request).await;
+        let undone: UndoResponse = response.and_then(|response| response.parse()).map_err(api::to_error)?;
+        Ok(Applied { id: undone.last.to_string(), paths })
+    }
+
+    async fn history(&mut self, set: &str) -> Result<Vec<Record>, Error> {
+        Ok(Ledger::read(&self.api).await?.history(set))
+    }
+
+    async fn causes(&mut self, plan: &Plan) -> Result<Vec<Cause>, Error> {
+        Ledger::read(&self.api).await?.causes(&self.api, &plan.set, &batch_of(plan)?).await
+    }
+
+    async fn pull(&mut self, path: &str) -> Result<Vec<Declaration>, Error> {
+        pull::tree(&self.api, &Catalog::read(&self.api, &self.mapping).await?, path).await
+    }
+}

@@ -1,0 +1,111 @@
+//! The files of `charter acl`: declarations and saved plans.
+
+use super::to_failure;
+use crate::{
+    app::App,
+    cmd::common::read_text,
+    exit::{Exit, Failure, Outcome, ResultExt},
+};
+use charter_acl::{FILE_BYTES_MAX, Plan, Set};
+use std::{
+    fs,
+    io::Write,
+    path::{Path, PathBuf},
+};
+
+/// The most files of one run.
+const FILES_MAX: usize = 1_000;
+/// The largest saved plan.
+const PLAN_BYTES_MAX: u64 = 256 * 1024 * 1024;
+/// The files that count in a folder. Plans are `.json`, so they may lie beside them.
+const EXTENSIONS: [&str; 4] = ["pp", "acl", "yaml", "yml"];
+
+pub(super) fn read_set(name: &str, paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Set> {
+    let mut declarations = Vec::new();
+    for file in list(paths, mapping)? {
+        let text = read_text(&file, FILE_BYTES_MAX as u64)?;
+        declarations.extend(charter_acl::parse(&file.display().to_string(), &text).map_err(to_failure)?);
+    }
+    Set::new(name, declarations).map_err(to_failure)
+}
+
+/// Replaces each folder by its files, in the order of their names and without the mapping file.
+fn list(paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Vec<PathBuf>> {
+    let mapping = mapping.and_then(|path| path.canonicalize().ok());
+    let counts = |file: &PathBuf| {
+        let has_extension = |wanted| file.extension().is_some_and(|end| end.eq_ignore_ascii_case(wanted));
+        let is_hidden = file.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
+        let is_mapping = mapping.is_some() && file.canonicalize().ok() == mapping;
+        EXTENSIONS.into_iter().any(has_extension) && !is_hidden && !is_mapping
+    };
+    let mut files = Vec::new();
+    for path in paths {
+        if !path.is_dir() {
+            files.push(path.clone());
+            continue;
+        }
+        let entries = fs::read_dir(path).and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
+        let mut found: Vec<PathBuf> = entries.context(format!("read `{}`", path.display()))?;
+        found.retain(counts);
+        found.sort();
+        if found.is_empty() {
+            // An empty set would remove every managed entry.
+            return Err(Failure::usage(format!("`{}` has no .pp, .acl, .yaml or .yml file", path.display())));
+        }
+        files.extend(found);
+    }
+    if files.len() > FILES_MAX {
+        return Err(Failure::usage(format!("a set has at most {FILES_MAX} files")));
+    }
+    Ok(files)
+}
+
+/// Formats files. If one of them is refused, none is written.
+pub(super) fn format(app: &App, paths: &[PathBuf], mapping: Option<&Path>, check: bool) -> Outcome {
+    let mut changed = Vec::new();
+    for file in list(paths, mapping)? {
+        if file == Path::new("-") {
+            return Err(Failure::usage("`fmt` rewrites files, and can't read stdin"));
+        }
+        let (name, text) = (file.display().to_string(), read_text(&file, FILE_BYTES_MAX as u64)?);
+        let formatted = charter_acl::format(&name, &text).map_err(to_failure)?;
+        // The encoding and the line ends do not count: Git changes them on Windows.
+        if formatted != text {
+            changed.push((file, name, formatted));
+        }
+    }
+    for (file, name, formatted) in &changed {
+        if !check {
+            replace(file, formatted).context(format!("write `{name}`"))?;
+        }
+        app.out.line(name)?;
+    }
+    Ok(if check && !changed.is_empty() { Exit::Changes } else { Exit::Done })
+}
+
+/// Replaces the text of a file in one step, and keeps its permissions and the links to it.
+fn replace(file: &Path, text: &str) -> std::io::Result<()> {
+    let file = file.canonicalize()?;
+    let mut temporary = tempfile::NamedTempFile::new_in(file.parent().unwrap_or(&file))?;
+    temporary.write_all(text.as_bytes())?;
+    temporary.as_file().set_permissions(file.metadata()?.permissions())?;
+    temporary.persist(&file)?;
+    Ok(())
+}
+
+pub(super) fn read_plan(path: &Path) -> Outcome<Plan> {
+    serde_json::from_str(&read_text(path, PLAN_BYTES_MAX)?).map_err(|error| {
+        Failure::usage(format!("`{}` is not a plan: {error}", path.display()))
+            .hint("`charter acl plan FILE --out PLAN` saves one")
+    })
+}
+
+/// Saves a plan. It replaces an earlier plan, and no other file: a slip would cost the declarations.
+pub(super) fn write_plan(path: &Path, plan: &Plan) -> Outcome<()> {
+    let has_content = path.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
+    if has_content && read_plan(path).is_err() {
+        return Err(Failure::usage(format!("`{}` exists and is not a plan", path.display())));
+    }
+    let text = serde_json::to_string_pretty(plan).context("write JSON")?;
+    fs::write(path, text + "\n").context(format!("write `{}`", path.display()))
+}
