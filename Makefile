@@ -47,7 +47,7 @@ CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services test compat check fmt schemas bench lint-api \
   package test-package dashboard pictures lint-dashboard test-dashboard \
-  need-chromium need-oldest-nats need-modules minetest \
+  need-chromium need-oldest-nats need-modules need-samba minetest \
   need-cargo need-nextest need-cc need-npm need-postgres need-nats need-checks need-provider need-none need-sqlite
 
 help: ## what there is
@@ -74,13 +74,14 @@ run-with-services:
 	  $(if $(filter none,$(BUS)),--without-nats) run -- \
 	  bash -c '$(if $(filter postgres,$(STORE)),$(CHARTER) migrate && )exec $(CHARTER) serve $(SERVE)'
 
-minetest: need-cargo need-cc ## build the Minetest module, its runtime and the agent, beside the program of `make run`
-	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-minetest --package charter-agent
+minetest: need-cargo need-cc ## build the modules, their runtimes and the agent, beside the program of `make run`
+	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-minetest --package charter-agent \
+	  --package charter-acl-agent
 
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
 	@$(SERVICES)
 
-test: need-oldest-nats need-modules need-chromium
+test: need-oldest-nats need-modules need-chromium need-samba
 test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-provider ## everything CI runs
 	$(CARGO) fmt --all --check
 	@$(MAKE) --no-print-directory lint-dashboard
@@ -121,7 +122,8 @@ $(DASHBOARD_TOOLS): dashboard/package.json dashboard/package-lock.json
 	@touch $@
 
 package: need-cargo need-cc $(CARGO_DEB) ## build Debian packages and archives, in target/packages
-	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest --package charter-agent
+	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest --package charter-agent \
+	  --package charter-acl-agent
 	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
 	crates/agent/deploy/package.sh $(BUILT)/dist/charter target/packages
 
@@ -129,7 +131,7 @@ package: need-cargo need-cc $(CARGO_DEB) ## build Debian packages and archives, 
 test-package: $(CARGO_DEB)
 	@hash systemd-analyze shellcheck fakeroot openssl dpkg-shlibdeps 2>/dev/null || \
 	  $(call debian,systemd shellcheck fakeroot openssl dpkg-dev)
-	shellcheck .ci/run tests/package.sh crates/*/deploy/package.sh crates/*/deploy/debian/* \
+	shellcheck .ci/run tests/package.sh tests/tools/*.sh crates/*/deploy/package.sh crates/*/deploy/debian/* \
 	  crates/cli/tests/cli/transcripts/company.sh
 	tests/package.sh $(BUILT)/debug/charter
 
@@ -198,6 +200,15 @@ need-npm:
 need-chromium:
 	@[ -n "$${CHARTER_TEST_CHROMIUM:-}" ] || command -v chromium chromium-browser google-chrome >/dev/null || \
 	  $(call debian,chromium fonts-liberation)
+
+# Without Samba or its vectors the tests that need them are skipped, except in CI.
+need-samba:
+	@if [ "$${CI:-}" = true ] && [ "$$(id -u)" = 0 ]; then tests/tools/install-samba.sh; fi
+	@if [ ! -x /usr/sbin/smbd ]; then \
+	  echo "NOT TESTED: file servers. 'sudo tests/tools/install-samba.sh' installs Samba"; \
+	elif [ ! -d target/samba-vectors ]; then \
+	  tests/tools/samba-vectors.sh target/samba-vectors || echo "NOT TESTED: SDDL vectors, which could not be fetched"; \
+	fi
 
 need-sqlite need-none:
 

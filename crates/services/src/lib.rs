@@ -1,4 +1,4 @@
-//! Temporary PostgreSQL and NATS servers on loopback, for development and tests.
+//! Temporary PostgreSQL, NATS, Samba and Kubernetes servers on loopback, for development and tests.
 //!
 //! Owns finding the programs, starting them on free ports in separate folders, and removing everything afterwards, even
 //! if the parent process is killed. Must not know the product: it only handles URLs and folders.
@@ -7,14 +7,18 @@ mod command;
 mod database;
 mod find;
 mod folder;
+mod kubernetes;
 mod nats;
 mod postgres;
 mod process;
+mod samba;
 mod shared;
 
 pub use command::{Arguments, run};
 pub use database::Database;
+pub use kubernetes::{Kubernetes, are_installed, path_with_tools};
 pub use nats::{Nats, NatsSettings};
 pub use postgres::{Postgres, PostgresSettings, StopMode};
 pub use process::{free_port, signal};
+pub use samba::Samba;
 pub use shared::{shared_nats, shared_postgres};

@@ -3,8 +3,8 @@
 use super::{
     SDDL_BYTES_MAX,
     tables::{
-        COMBINED_RIGHTS, DOMAIN_RIDS, FLAGS, GUID_ORDER, LABEL_RIGHTS, NULL_LIST, SINGLE_RIGHTS, TYPES,
-        UNSUPPORTED_TYPES, sid_of, value_of,
+        COMBINED_RIGHTS, DOMAIN_RIDS, FLAGS, GUID_ORDER, LABEL_RIGHTS, NULL_LIST, REGISTRY_RIGHTS,
+        SINGLE_RIGHTS, TYPES, UNSUPPORTED_TYPES, sid_of, value_of,
     },
 };
 use crate::{
@@ -138,7 +138,7 @@ impl Parser<'_> {
 
 fn mask(text: &str) -> Option<u32> {
     if !text.starts_with(|c: char| c.is_ascii_digit()) {
-        return abbreviations(&[SINGLE_RIGHTS, COMBINED_RIGHTS, LABEL_RIGHTS], text);
+        return abbreviations(&[SINGLE_RIGHTS, COMBINED_RIGHTS, REGISTRY_RIGHTS, LABEL_RIGHTS], text);
     }
     if text.starts_with('0') && text.bytes().all(|byte| byte.is_ascii_digit()) {
         return u32::from_str_radix(text, 8).ok();

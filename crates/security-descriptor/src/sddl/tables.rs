@@ -32,6 +32,11 @@ pub(super) const SINGLE_RIGHTS: &[(&str, u32)] = &[
 #[rustfmt::skip]
 pub(super) const COMBINED_RIGHTS: &[(&str, u32)] = &[
     ("FA", FILE_ALL), ("FR", FILE_READ), ("FW", FILE_WRITE), ("FX", FILE_EXECUTE),
+];
+
+/// These are read and never written: they mislead on files, and Samba can't read them.
+#[rustfmt::skip]
+pub(super) const REGISTRY_RIGHTS: &[(&str, u32)] = &[
     ("KA", 0xF_003F), ("KR", 0x2_0019), ("KW", 0x2_0006), ("KX", 0x2_0019),
 ];
 

@@ -1,0 +1,224 @@
+//! The port of targets, for a share or a file of descriptors.
+
+use crate::{
+    accounts::Accounts,
+    apply::{Writer, steps_of},
+    causes::causes,
+    journal::{Journal, Run},
+    path::ObjectPath,
+    plan::{Planner, declaration_of},
+    text::file_error,
+    tree::{Resolved, Scanner},
+    volume::{DescriptorFile, Share, ShareAddress, Volume},
+};
+use charter_acl::{Applied, Cause, Declaration, Error, Location, Plan, Record, Set, Target};
+use charter_security_descriptor::Sid;
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
+
+/// What both kinds of target need from this machine.
+#[derive(Debug, Clone)]
+pub struct Settings {
+    /// The folder of the journals.
+    pub state: PathBuf,
+    /// A CSV file of users and groups that the server can't list.
+    pub accounts: Option<PathBuf>,
+}
+
+/// A share of a file server, or a file of descriptors.
+pub struct WindowsTarget {
+    address: String,
+    user: String,
+    volume: Volume,
+    journal: Journal,
+    /// The accounts that are known without the server.
+    accounts: Accounts,
+}
+
+impl WindowsTarget {
+    /// What the address of a file of descriptors begins with.
+    pub const FILE_SCHEME: &str = "sddl:";
+
+    /// Signs in to a share. It needs a Tokio runtime.
+    pub async fn connect(address: ShareAddress, password: &str, settings: &Settings) -> Result<Self, Error> {
+        Ok(Self {
+            address: address.as_str().to_owned(),
+            user: address.account(),
+            journal: Journal::new(&settings.state, &address.location()),
+            accounts: Accounts::load(settings.accounts.as_deref())?,
+            volume: Volume::Share(Share::connect(address, password).await?.into()),
+        })
+    }
+
+    /// Opens a file of descriptors. The history names `user` as the author of changes.
+    pub fn open(file: &Path, user: &str, settings: &Settings) -> Result<Self, Error> {
+        let file = file.canonicalize().map_err(|error| file_error(file, error))?;
+        let address = format!("{}{}", Self::FILE_SCHEME, file.display());
+        Ok(Self {
+            user: user.to_owned(),
+            journal: Journal::new(&settings.state, &address),
+            accounts: Accounts::load(settings.accounts.as_deref())?,
+            volume: Volume::File(DescriptorFile::open(file)?),
+            address,
+        })
+    }
+
+    /// Returns the SID of each identity of a set. Known names come first, and the server resolves the others.
+    async fn identities<'a>(
+        &self,
+        set: &'a Set,
+        accounts: &mut Accounts,
+    ) -> Result<BTreeMap<&'a str, Sid>, Error> {
+        let (mut sids, mut unknown) = (BTreeMap::new(), BTreeMap::<&str, &Location>::new());
+        for declaration in &set.declarations {
+            let named =
+                declaration.permissions.iter().map(|permission| (&permission.identity, &permission.location));
+            let owners =
+                declaration.owner.iter().chain(&declaration.group).map(|name| (name, &declaration.location));
+            for (name, location) in named.chain(owners) {
+                match accounts.find(name).map_err(|cause| Error::invalid(location, cause))? {
+                    Some(sid) => drop(sids.insert(name.as_str(), sid)),
+                    None => drop(unknown.entry(name).or_insert(location)),
+                }
+            }
+        }
+        let names: Vec<&str> = unknown.keys().copied().collect();
+        for ((name, location), sid) in unknown.into_iter().zip(self.volume.look_up(accounts, &names).await?) {
+            let advice = match self.volume {
+                Volume::Share(_) => "the server has no such user or group",
+                Volume::File(_) => "add it to the file of accounts, or write its SID",
+            };
+            let unknown = || Error::invalid(location, format!("unknown identity `{name}`: {advice}"));
+            sids.insert(name, sid.ok_or_else(unknown)?);
+        }
+        Ok(sids)
+    }
+
+    /// Returns the path of an object, or why a text names none.
+    async fn resolve(
+        &self,
+        scanner: &mut Scanner<'_>,
+        text: &str,
+    ) -> Result<Result<ObjectPath, String>, Error> {
+        let path = match self.volume.path(text) {
+            Ok(path) => path,
+            Err(cause) => return Ok(Err(cause)),
+        };
+        Ok(match scanner.resolve(&path).await? {
+            Resolved::Object(path) => Ok(path),
+            Resolved::Link(link) => Err(format!("{link} is a link: use the path that it leads to")),
+            Resolved::Nothing => Err(format!("{path} does not exist")),
+        })
+    }
+
+    /// Returns the declarations by their objects. An object has one declaration, also among all sets.
+    async fn declarations<'a>(
+        &self,
+        set: &'a Set,
+        scanner: &mut Scanner<'_>,
+    ) -> Result<BTreeMap<ObjectPath, &'a Declaration>, Error> {
+        let (others, mut declarations) = (self.journal.paths_of_others(&set.name)?, BTreeMap::new());
+        for declaration in &set.declarations {
+            let invalid = |cause| Error::invalid(&declaration.location, cause);
+            let path = self.resolve(scanner, &declaration.target).await?.map_err(invalid)?;
+            if let Some(other) = others.get(&path) {
+                return Err(invalid(format!("{path} is managed by the set `{other}`")));
+            }
+            if let Some(first) = declarations.insert(path.clone(), declaration) {
+                return Err(invalid(format!("{path} is already declared at {}", first.location)));
+            }
+        }
+        Ok(declarations)
+    }
+
+    fn writer(&mut self, set: &str, reason: Option<&str>) -> Result<Writer<'_>, Error> {
+        self.volume.refresh()?;
+        let run = Run {
+            set: set.to_owned(),
+            at: chrono::Utc::now().to_rfc3339_opts(chrono::SecondsFormat::Secs, true),
+            by: self.user.clone(),
+            reason: reason.map(str::to_owned),
+            ..Run::default()
+        };
+        Ok(Writer { volume: &mut self.volume, journal: &self.journal, run })
+    }
+}
+
+impl Target for WindowsTarget {
+    fn address(&self) -> String {
+        self.address.clone()
+    }
+
+    async fn plan(&mut self, set: &Set) -> Result<Plan, Error> {
+        self.volume.refresh()?;
+        let mut accounts = self.accounts.clone();
+        let identities = self.identities(set, &mut accounts).await?;
+        let mut scanner = Scanner::new(&self.volume);
+        let declarations = self.declarations(set, &mut scanner).await?;
+        let managed = self.journal.managed(&set.name)?;
+        let tree = scanner.scan(declarations.keys().chain(managed.paths())).await?;
+        if let Some((path, declaration)) =
+            declarations.iter().find(|(path, _)| !tree.nodes.contains_key(path))
+        {
+            let cause = tree.aliases.get(path).map_or_else(
+                || format!("{path} has no descriptor"),
+                |first| format!("{path} is a link to the same object as {first}"),
+            );
+            return Err(Error::invalid(&declaration.location, cause));
+        }
+        let mut sids = tree.sids();
+        sids.extend(identities.values());
+        self.volume.add_accounts(&mut accounts, &sids).await?;
+        let mut plan = Plan { target: self.address(), set: set.name.clone(), ..Plan::default() };
+        let planner = Planner {
+            declarations: &declarations,
+            identities: &identities,
+            accounts: &accounts,
+            managed: &managed,
+        };
+        let steps = planner.run(tree, &mut plan)?;
+        plan.steps = serde_json::to_value(steps).map_err(|error| Error::Failed(error.to_string()))?;
+        Ok(plan)
+    }
+
+    async fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> Result<Applied, Error> {
+        let (_lock, accounts) = (self.journal.lock()?, self.accounts.clone());
+        self.writer(&plan.set, reason)?.apply(plan, accounts).await
+    }
+
+    async fn undo(&mut self, id: &str, reason: Option<&str>) -> Result<Applied, Error> {
+        let _lock = self.journal.lock()?;
+        let id = id.parse().map_err(|_| Error::Failed(format!("`{id}` is not the number of an apply")))?;
+        let undone = self.journal.run(id)?;
+        self.writer(&undone.set, reason)?.undo(&undone).await
+    }
+
+    async fn history(&mut self, set: &str) -> Result<Vec<Record>, Error> {
+        let runs: Vec<Run> = self.journal.runs()?.collect::<Result<_, _>>()?;
+        let record = |run: Run| {
+            let action = run.undoes.map_or_else(|| "apply".to_owned(), |id| format!("undo of {id}"));
+            let objects = if run.changed_objects == 1 { "object" } else { "objects" };
+            let state = if run.is_complete { "" } else { ", interrupted" };
+            let summary = format!("{action}: {} {objects}{state}", run.changed_objects);
+            Record { id: run.id.to_string(), at: run.at, by: run.by, reason: run.reason, summary }
+        };
+        Ok(runs.into_iter().filter(|run| run.set == set).map(record).collect())
+    }
+
+    async fn causes(&mut self, plan: &Plan) -> Result<Vec<Cause>, Error> {
+        causes(&self.journal, &plan.set, &steps_of(plan)?)
+    }
+
+    async fn pull(&mut self, path: &str) -> Result<Vec<Declaration>, Error> {
+        self.volume.refresh()?;
+        let mut scanner = Scanner::new(&self.volume);
+        scanner.enters_protected = true;
+        let root = self.resolve(&mut scanner, path).await?.map_err(Error::Failed)?;
+        let (tree, mut accounts) = (scanner.scan([&root]).await?, self.accounts.clone());
+        self.volume.add_accounts(&mut accounts, &tree.sids()).await?;
+        let inside = tree.nodes.iter().filter(|(_, node)| !node.is_outside);
+        Ok(inside.filter_map(|(path, node)| declaration_of(path, node, &accounts)).collect())
+    }
+}

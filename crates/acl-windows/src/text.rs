@@ -1,0 +1,98 @@
+//! Files as people save them, and descriptors as one line of text.
+
+use charter_acl::Error;
+use charter_security_descriptor::Descriptor;
+use std::{
+    fs::File,
+    io::{self, Read, Write},
+    path::Path,
+};
+
+const FILE_BYTES_MAX: u64 = 256 << 20;
+
+pub(crate) fn file_error(path: &Path, cause: impl std::fmt::Display) -> Error {
+    Error::Failed(format!("{}: {cause}", path.display()))
+}
+
+pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    if File::open(path)?.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)? as u64 > FILE_BYTES_MAX {
+        return Err(io::Error::other(format!("the file has more than {} MiB", FILE_BYTES_MAX >> 20)));
+    }
+    Ok(bytes)
+}
+
+/// Replaces a file completely or not at all, and keeps its mode. A new file can be read only by its owner.
+pub(crate) fn write_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    if bytes.len() as u64 > FILE_BYTES_MAX {
+        return Err(io::Error::other(format!("the file would have more than {} MiB", FILE_BYTES_MAX >> 20)));
+    }
+    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    file.write_all(bytes)?;
+    if let Ok(existing) = path.metadata() {
+        file.as_file().set_permissions(existing.permissions())?;
+    }
+    file.as_file().sync_all()?;
+    file.persist(path)?;
+    File::open(folder)?.sync_all()
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Encoding {
+    Utf8,
+    Utf16Le,
+    Utf16Be,
+}
+
+impl Encoding {
+    /// Returns the encoding and the text, with its byte order mark if it has one. `icacls /save` writes none.
+    pub(crate) fn decode(bytes: &[u8]) -> Result<(Self, String), &'static str> {
+        let first_zero = bytes.iter().position(|byte| *byte == 0);
+        let encoding = match bytes {
+            [0xFF, 0xFE, ..] => Self::Utf16Le,
+            [0xFE, 0xFF, ..] => Self::Utf16Be,
+            _ if first_zero.is_some() => Self::Utf16Le,
+            _ => Self::Utf8,
+        };
+        let (pairs, rest) = bytes.as_chunks();
+        let utf16 = |unit: fn([u8; 2]) -> u16| {
+            char::decode_utf16(pairs.iter().copied().map(unit)).map(Result::ok).collect::<Option<String>>()
+        };
+        let text = match encoding {
+            Self::Utf8 => String::from_utf8(bytes.to_vec()).ok(),
+            Self::Utf16Le => utf16(u16::from_le_bytes).filter(|_| rest.is_empty()),
+            Self::Utf16Be => utf16(u16::from_be_bytes).filter(|_| rest.is_empty()),
+        };
+        text.map(|text| (encoding, text)).ok_or("the file is neither UTF-8 nor UTF-16: save it as UTF-8")
+    }
+
+    pub(crate) fn encode(self, text: &str) -> Vec<u8> {
+        match self {
+            Self::Utf8 => text.as_bytes().to_vec(),
+            Self::Utf16Le => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            Self::Utf16Be => text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        }
+    }
+}
+
+/// Reads SDDL, or the binary form in hexadecimal after `0x`.
+pub(crate) fn parse_descriptor(text: &str) -> Result<Descriptor, String> {
+    let descriptor = match text.strip_prefix("0x") {
+        Some(digits) => Descriptor::from_bytes(&hex::decode(digits).map_err(|error| error.to_string())?),
+        None => Descriptor::from_sddl(text, None),
+    };
+    descriptor.map_err(|error| error.to_string())
+}
+
+/// Writes SDDL, or hexadecimal if SDDL would lose something.
+pub(crate) fn format_descriptor(descriptor: &Descriptor) -> Result<String, String> {
+    match descriptor.to_sddl(None) {
+        Ok(sddl) if descriptor.other_control == 0 => Ok(sddl),
+        _ => format_hex(descriptor),
+    }
+}
+
+pub(crate) fn format_hex(descriptor: &Descriptor) -> Result<String, String> {
+    descriptor.to_bytes().map(|bytes| format!("0x{}", hex::encode(bytes))).map_err(|error| error.to_string())
+}

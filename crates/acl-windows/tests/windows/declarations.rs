@@ -1,0 +1,183 @@
+//! What declarations mean on a real server: the examples of ARM-16, the two dialects, and names.
+
+use crate::{
+    fixture::{Lab, TREE, access, acl, allow, apply, changes, deny, set},
+    server::{BOB, sddl, sid},
+};
+use charter_acl::{
+    Action, Declaration, Dialect, Ensure, Right,
+    Right::{Execute, Full, List, Modify, Read, Write},
+    Target, WarningKind,
+};
+use charter_acl_windows::{Settings, WindowsTarget};
+use charter_security_descriptor::rights::{FILE_READ, FILE_WRITE, READ_DATA};
+
+const RXL: &[Right] = &[Read, Execute, List];
+const FILE: &str = "/temp/tempfile.txt";
+const FOLDER: &str = "/temp/items_dir";
+
+#[tokio::test]
+async fn a_plan_names_people_and_touches_only_what_is_declared() {
+    let Some(lab) = Lab::start().await else { return };
+    lab.setup.set("/temp", sddl("O:bobD:AI(A;;FR;;;SY)(D;;SD;;;BG)(A;OICIID;FA;;;BA)")).await;
+    lab.setup.set(FOLDER, sddl("D:P(A;;FA;;;BA)")).await;
+    let before = lab.descriptors(&TREE).await;
+    let declared = set([acl(r"c:\TEMP", [allow("staff", &[Modify]), deny("tim", &[Full])])]);
+    let mut target = lab.target_at(&lab.samba.address("admin", "c$")).await;
+    let (plan, applied) = apply(&mut target, &declared).await;
+    assert_eq!(
+        changes(&plan),
+        [
+            r"/temp Add allow LAB\staff modify",
+            r"/temp Add deny LAB\tim full",
+            "/temp Set inherited entries of /temp/tempfile.txt"
+        ]
+    );
+    assert_eq!(access(&plan, FILE), [r"LAB\bob +modify -"]);
+    assert_eq!(applied.paths, ["/temp", FILE]);
+    let entries = "(D;OICI;FA;;;tim)(D;;SD;;;BG)(A;OICI;0x1301bf;;;staff)(A;;FR;;;SY)(A;OICIID;FA;;;BA)";
+    lab.assert_entries("/temp", entries).await;
+    let after = lab.descriptors(&TREE).await;
+    assert_eq!(
+        (after[0].owner, after[0].group, &after[1..4]),
+        (Some(sid(BOB)), before[0].group, &before[1..4])
+    );
+
+    let (plan, _) = apply(&mut target, &set([])).await;
+    assert_eq!(plan.warnings[0].kind, WarningKind::Undeclared);
+    lab.assert_entries("/temp", "(D;;SD;;;BG)(A;;FR;;;SY)(A;OICIID;FA;;;BA)").await;
+}
+
+#[tokio::test]
+async fn an_explicit_allow_wins_over_an_inherited_deny() {
+    let Some(lab) = Lab::start().await else { return };
+    let declared = set([acl(FILE, [allow("tim", &[Read, Execute])]), acl("/temp", [deny("tim", &[Modify])])]);
+    apply(&mut lab.target().await, &declared).await;
+    let tim = lab.client("tim").await;
+    assert_eq!([tim.granted(FILE).await, tim.granted(FOLDER).await], [0x12_0029, 0]);
+}
+
+#[tokio::test]
+async fn absent_and_purge_leave_inherited_entries() {
+    let Some(lab) = Lab::start().await else { return };
+    let (mut target, parent) = (lab.target().await, acl("/temp", [allow("tim", &[Modify])]));
+    let inherited = "(A;OICIID;0x1301bf;;;tim)(A;OICIID;FA;;;BA)";
+    lab.setup.set(FOLDER, sddl("D:AI(D;;FW;;;tim)(A;;FR;;;tim)(A;;FR;;;bob)(A;OICIID;FA;;;BA)")).await;
+
+    let absent = Declaration { ensure: Ensure::Absent, ..acl(FOLDER, [allow("tim", &[])]) };
+    let (plan, _) = apply(&mut target, &set([parent.clone(), absent])).await;
+    assert_eq!(plan.warnings[0].kind, WarningKind::StillInherited);
+    lab.assert_entries(FOLDER, &format!("(A;;FR;;;bob){inherited}")).await;
+
+    let narrower = Declaration { purge: true, ..acl(FOLDER, [allow("tim", RXL)]) };
+    let (plan, _) = apply(&mut target, &set([parent.clone(), narrower.clone()])).await;
+    assert!(plan.warnings[0].message.contains(r"cannot be set: LAB\tim keeps write, delete"), "{plan:?}");
+    lab.assert_entries(FOLDER, inherited).await;
+
+    let wider = Declaration { purge: true, ..acl(FOLDER, [allow("tim", &[Full])]) };
+    assert_eq!(apply(&mut target, &set([parent.clone(), wider])).await.0.warnings, []);
+    lab.assert_entries(FOLDER, &format!("(A;OICI;FA;;;tim){inherited}")).await;
+
+    let mut protected = Declaration { inherit_parent_permissions: Some(false), ..narrower };
+    protected.permissions.push(allow("Administrators", &[Full]));
+    apply(&mut target, &set([parent, protected])).await;
+    lab.assert_entries(TREE[3], "(A;ID;0x1200a9;;;tim)(A;ID;FA;;;BA)").await;
+}
+
+#[tokio::test]
+async fn dialects_differ_in_write_deny_order_and_protection() {
+    let Some(lab) = Lab::start().await else { return };
+    let (mut target, tim) = (lab.target().await, lab.client("tim").await);
+    let declared = |dialect| {
+        let permissions = [allow("admin", &[Full]), deny("tim", &[Read]), allow("staff", &[Write])];
+        set([Declaration { dialect, inherit_parent_permissions: Some(false), ..acl(FILE, permissions) }])
+    };
+    let (plan, applied) = apply(&mut target, &declared(Dialect::Arm16)).await;
+    lab.assert_entries(FILE, "(D;;0x89;;;tim)(A;;FA;;;admin)(A;;0x1201bf;;;staff)").await;
+    assert!(plan.warnings.is_empty() && tim.may(FILE, FILE_WRITE).await && !tim.may(FILE, FILE_READ).await);
+    target.undo(&applied.id, None).await.unwrap();
+
+    let (plan, _) = apply(&mut target, &declared(Dialect::PuppetlabsAcl)).await;
+    lab.assert_entries(FILE, "(A;;FA;;;admin)(D;;FR;;;tim)(A;;FW;;;staff)(A;;FA;;;BA)").await;
+    assert!(!tim.may(FILE, FILE_WRITE).await);
+    let warnings: Vec<_> = plan.warnings.iter().map(|warning| &warning.message).collect();
+    assert!(
+        warnings[0].contains("can't open it at all") && warnings[1].contains("an allow comes before a deny")
+    );
+}
+
+#[tokio::test]
+async fn list_does_not_allow_reading_files() {
+    let Some(lab) = Lab::start().await else { return };
+    apply(&mut lab.target().await, &set([acl("/temp", [allow("tim", &[List])])])).await;
+    let tim = lab.client("tim").await;
+    assert!(tim.may(FOLDER, READ_DATA).await && !tim.may(FILE, READ_DATA).await);
+}
+
+#[tokio::test]
+async fn names_in_other_scripts_and_long_paths_work() {
+    let Some(lab) = Lab::start().await else { return };
+    let mut paths = vec!["/temp/Отчёты 📁".to_owned()];
+    for _ in 0..12 {
+        paths.push(format!("{}/{}", paths.last().unwrap(), "long".repeat(50)));
+    }
+    paths.push(format!("{}/報告.txt", paths.last().unwrap()));
+    lab.create(&paths.iter().map(String::as_str).collect::<Vec<_>>()).await;
+    let file = paths.last().unwrap();
+    // The folder is written in another case, and with a combining mark.
+    let declared =
+        [acl("/temp/отче\u{308}ты 📁", [allow("開発", &[Read])]), acl(file, [deny("ЗОЯ", &[Full])])];
+    let (plan, _) = apply(&mut lab.target().await, &set(declared)).await;
+    let gain = "+read,read permissions,synchronize -";
+    assert_eq!(access(&plan, &paths[0]), [format!(r"LAB\bob {gain}"), format!(r"LAB\зоя {gain}")]);
+    assert!(
+        lab.client("bob").await.may(file, READ_DATA).await
+            && !lab.client("зоя").await.may(file, READ_DATA).await
+    );
+}
+
+#[tokio::test]
+async fn a_file_of_accounts_adds_the_members_of_a_domain() {
+    let Some(lab) = Lab::start().await else { return };
+    lab.samba.net(&["groupmap", "addmem", "S-1-5-21-1-2-3-2001", "S-1-5-21-9-9-9-700"]).unwrap();
+    let declared = set([acl(FILE, [allow("開発", &[Modify])])]);
+    let users = async |target: &mut WindowsTarget| -> Vec<String> {
+        target.plan(&declared).await.unwrap().access.into_iter().map(|row| row.user).collect()
+    };
+    assert_eq!(users(&mut lab.target().await).await, [r"LAB\bob", r"LAB\зоя", "S-1-5-21-9-9-9-700"]);
+
+    let file = lab.state.path().join("accounts.csv");
+    let rows = "name,sid,type,member_of\nCORP\\ops,S-1-5-21-9-9-9-700,group,\nCORP\\ann,S-1-5-21-9-9-9-701,user,ops\n";
+    std::fs::write(&file, rows).unwrap();
+    let (address, settings) =
+        (lab.samba.address("admin", "files"), Settings { accounts: Some(file), ..lab.settings() });
+    let mut target =
+        WindowsTarget::connect(address.parse().unwrap(), &lab.samba.password, &settings).await.unwrap();
+    assert_eq!(users(&mut target).await, [r"CORP\ann", r"LAB\bob", r"LAB\зоя"]);
+}
+
+#[tokio::test]
+async fn what_is_pulled_only_needs_adopting() {
+    let Some(lab) = Lab::start().await else { return };
+    let entries = "D:PAI(D;OI;SD;;;bob)(A;OICI;FA;;;BA)(A;CINPIO;0x1200a9;;;staff)(A;OICIIO;FA;;;CO)";
+    lab.create(&["/pulled"]).await;
+    lab.setup.set("/pulled", sddl(entries)).await;
+    lab.create(&["/pulled/a", "/pulled/a/b.txt"]).await;
+    let mut target = lab.target().await;
+    apply(&mut target, &set([acl("/pulled/a/b.txt", [allow("S-1-5-21-7-7-7-7", &[Write])])])).await;
+
+    let pulled = target.pull("/").await.unwrap();
+    let permissions = pulled.iter().skip(1).flat_map(|declaration| &declaration.permissions);
+    assert_eq!(
+        permissions.map(ToString::to_string).collect::<Vec<_>>(),
+        [
+            r"deny LAB\bob 0x10000 (all, objects)",
+            r"allow BUILTIN\Administrators full",
+            r"allow LAB\staff read, execute (direct_children_only, containers)",
+            "allow CREATOR OWNER full (children_only)",
+            "allow S-1-5-21-7-7-7-7 write",
+        ]
+    );
+    let (plan, applied) = apply(&mut target, &set(pulled)).await;
+    assert!(plan.changes.iter().all(|change| change.action == Action::Adopt) && applied.paths.is_empty());
+}

@@ -1,0 +1,140 @@
+//! Files of descriptors and of accounts, as people save them. These tests need no server.
+
+use crate::{
+    fixture::{access, acl, allow, apply, assert_fails, set},
+    random::Random,
+    server::sddl,
+};
+use charter_acl::{Declaration, Error, Right, Target};
+use charter_acl_windows::{Settings, WindowsTarget};
+use charter_security_descriptor::{AceType, Descriptor};
+use std::{fs, path::Path};
+
+const ACCOUNTS: &str = "#TYPE System.Management.Automation.PSCustomObject
+\"name\",\"sid\",\"type\",\"member_of\"
+CORP\\ann,S-1-5-21-9-9-9-1,user,leads
+CORP\\Jörg,S-1-5-21-9-9-9-2,user,
+CORP\\leads,S-1-5-21-9-9-9-3,group,CORP\\staff;leads
+CORP\\staff,S-1-5-21-9-9-9-4,group,
+OTHER\\ann,S-1-5-21-8-8-8-1,user,
+";
+const SAVED: &str = "папка
+D:PAI(A;OICI;0x1f01ff;;;BA)S:AI(AU;SA;FA;;;WD)
+папка\\a.txt
+D:AI(A;ID;FA;;;BA)
+other\\
+D:(A;;0x001F01FF;;;BA)
+";
+
+fn open(folder: &Path, descriptors: &[u8], accounts: &[u8]) -> Result<WindowsTarget, Error> {
+    fs::write(folder.join("acls"), descriptors).unwrap();
+    fs::write(folder.join("accounts.csv"), accounts).unwrap();
+    let settings = Settings { state: folder.join("state"), accounts: Some(folder.join("accounts.csv")) };
+    WindowsTarget::open(&folder.join("acls"), "ann", &settings)
+}
+
+fn staff_may_modify(path: &str) -> charter_acl::Set {
+    set([Declaration { inherit_parent_permissions: None, ..acl(path, [allow("staff", &[Right::Modify])]) }])
+}
+
+#[tokio::test]
+async fn every_encoding_gives_the_same_result_and_is_kept() {
+    let encodings: [fn(&str) -> Vec<u8>; 5] = [
+        |text| text.into(),
+        |text| format!("\u{feff}{}", text.replace('\n', "\r\n")).into(),
+        |text| text.replace('\n', "\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        |text| format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        |text| format!("\u{feff}{text}\n").encode_utf16().flat_map(u16::to_be_bytes).collect(),
+    ];
+    let expected = SAVED
+        .replace("(A;OICI;0x1f01ff;;;BA)", "(A;OICI;0x1301bf;;;S-1-5-21-9-9-9-4)(A;OICI;FA;;;BA)")
+        .replace("D:AI(A;ID", "D:AI(A;ID;0x1301bf;;;S-1-5-21-9-9-9-4)(A;ID");
+    for encode in encodings {
+        let folder = tempfile::tempdir().unwrap();
+        let mut target = open(folder.path(), &encode(SAVED), &encode(ACCOUNTS)).unwrap();
+        let (plan, applied) = apply(&mut target, &staff_may_modify("Папка")).await;
+        assert_eq!(access(&plan, "/папка/a.txt"), [r"CORP\ann +modify -"]);
+        assert_eq!(fs::read(folder.path().join("acls")).unwrap(), encode(&expected));
+        target.undo(&applied.id, None).await.unwrap();
+        assert_eq!(fs::read(folder.path().join("acls")).unwrap(), encode(&SAVED.replace("0x1f01ff", "FA")));
+    }
+}
+
+#[tokio::test]
+async fn a_binary_descriptor_keeps_its_conditions_and_audit_entries() {
+    let mut before = sddl("O:SYD:P(A;;FR;;;WD)(A;;FA;;;BA)S:(AU;SA;FA;;;WD)");
+    let conditional = &mut before.dacl.as_mut().unwrap().entries.as_mut().unwrap()[0];
+    (conditional.kind, conditional.data) = (AceType::new(9).unwrap(), b"artx".to_vec());
+    let (bytes, folder) = (before.to_bytes().unwrap(), tempfile::tempdir().unwrap());
+    for (is_text, saved) in [(true, format!("0x{}\n", hex::encode(&bytes)).into()), (false, bytes)] {
+        let mut target = open(folder.path(), &saved, ACCOUNTS.as_bytes()).unwrap();
+        let (plan, _) = apply(&mut target, &staff_may_modify("/")).await;
+        assert!(plan.warnings[0].message.starts_with("conditional entries are not evaluated"));
+        let read = fs::read(folder.path().join("acls")).unwrap();
+        let read = if is_text { hex::decode(read[2..].trim_ascii()).unwrap() } else { read };
+        let after = Descriptor::from_bytes(&read).unwrap();
+        assert_eq!((&after.entries().unwrap()[1..], &after.sacl), (before.entries().unwrap(), &before.sacl));
+    }
+}
+
+#[tokio::test]
+async fn wrong_files_and_names_are_explained() {
+    let folder = tempfile::tempdir().unwrap();
+    let open = |descriptors: &[u8], accounts: &str| open(folder.path(), descriptors, accounts.as_bytes());
+    for (descriptors, message) in [
+        (&b""[..], "the file is empty"),
+        (b"a\nD:(A;;FA;;;XX)\n", "line 2: invalid SDDL at character 4"),
+        (b"a\nD:\nb\n", "line 3: no descriptor follows"),
+        (b"a\n\nb\nD:\n", "line 2: the descriptor is empty"),
+        (b"a\nD:\na\\\nD:\n", "line 4: /a is listed twice"),
+        (b"a\nD:\nA\\b\nD:\n", "another spelling"),
+        (b"a\nD:\na\\b\\c\nD:\n", "/a/b is missing"),
+        (b"J\xf6rg\nD:\n", "neither UTF-8 nor UTF-16"),
+        (b"\x01\x00\x04\x80", "cut off"),
+    ] {
+        assert_fails(open(descriptors, ACCOUNTS).map(drop), message);
+    }
+    assert_fails(open(b"D:", "name;sid\na;b\n").map(drop), "the columns are name, sid, type and member_of");
+    assert_fails(open(b"D:", &ACCOUNTS.replace("user,leads", "user,x")).map(drop), "`x`, which has no row");
+
+    let mut target = open(SAVED.as_bytes(), ACCOUNTS).unwrap();
+    for (identity, message) in [("ann", "add the domain"), ("tom", "add it to the file of accounts")] {
+        assert_fails(target.plan(&set([acl("other", [allow(identity, &[Right::Read])])])).await, message);
+    }
+    let many = (0..2000).map(|rid| allow(&format!("S-1-5-21-1-1-1-{rid}"), &[Right::Read]));
+    assert_fails(target.plan(&set([acl("other", many.collect::<Vec<_>>())])).await, "Windows allows 65,535");
+    let exact = Declaration { purge: true, ..acl("other", [allow("jörg", &[Right::Full])]) };
+    assert_eq!(target.plan(&set([exact])).await.unwrap().lockouts[0].user, r"BUILTIN\Administrators");
+}
+
+#[tokio::test]
+async fn rows_that_repeat_their_folder_are_left_out_first() {
+    let files = (0..10_050).map(|n| format!("c:\\top\\{n}\nD:AI(A;ID;FA;;;BA)\n"));
+    let last = "c:\\top\\last\nD:AI(D;;SD;;;WD)(A;ID;FA;;;BA)\n";
+    let saved = format!("c:\\top\nD:P(A;OICI;FA;;;BA)\n{}{last}", files.collect::<String>());
+    let folder = tempfile::tempdir().unwrap();
+    let mut target = open(folder.path(), saved.as_bytes(), ACCOUNTS.as_bytes()).unwrap();
+    let plan = target.plan(&staff_may_modify("C:/top")).await.unwrap();
+    assert_eq!(
+        (plan.access.len(), plan.access_omitted, &*plan.access[9999].path),
+        (10_000, 52, "c:/top/last")
+    );
+}
+
+#[tokio::test]
+async fn damaged_files_are_refused_or_can_be_planned() {
+    let (folder, mut planned) = (tempfile::tempdir().unwrap(), 0);
+    for seed in 0..1000 {
+        let (mut random, mut files) = (Random(seed), [SAVED, ACCOUNTS].map(Vec::from));
+        let file = &mut files[random.below(2)];
+        let (position, any) = (random.below(file.len()), random.below(256) as u8);
+        file[position] = random.pick(&[0, b'\n', b'\\', b';', b'"', b'.', any, any]);
+        let Ok(mut target) = open(folder.path(), &files[0], &files[1]) else { continue };
+        let pulled = target.pull("/").await.unwrap();
+        if let Ok(plan) = target.plan(&set(pulled)).await {
+            assert!(!plan.changes.is_empty(), "seed {seed}");
+            planned += 1;
+        }
+    }
+    assert!(planned > 200, "{planned}");
+}

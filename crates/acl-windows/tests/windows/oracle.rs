@@ -1,0 +1,112 @@
+//! The pure model against Samba's library, and against what Samba's authors recorded on Windows.
+
+use crate::{
+    random::{Random, count},
+    server::users,
+};
+use charter_security_descriptor::{AceFlags, Acl, Descriptor, Error, Sid};
+use charter_services::Samba;
+use std::{
+    collections::BTreeMap,
+    io::{Seek, Write},
+    path::Path,
+    process::Command,
+};
+
+#[test]
+fn access_and_both_forms_agree_with_samba() {
+    if !Samba::is_installed().unwrap() {
+        return;
+    }
+    let (mut input, mut cases, users) = (tempfile::tempfile().unwrap(), Vec::new(), users());
+    for seed in 0..count("descriptors", 10_000, 100_000) {
+        let mut random = Random(seed);
+        let mut entries = random.entries(8);
+        entries
+            .iter_mut()
+            .filter(|_| random.one_in(3))
+            .for_each(|ace| ace.flags = ace.flags | AceFlags::INHERITED);
+        let (protected, auto_inherited) = (random.one_in(2), random.one_in(2));
+        let dacl = Acl { protected, auto_inherited, entries: Some(entries), ..Acl::default() };
+        let descriptor =
+            Descriptor { owner: Some(random.account()), dacl: Some(dacl), ..Descriptor::default() };
+        let token = &users[random.below(users.len())].1;
+        let sids: Vec<String> = token.iter().map(Sid::to_string).collect();
+        let (text, bytes) = (descriptor.to_sddl(None).unwrap(), descriptor.to_bytes().unwrap());
+        input.write_all(format!("{text} {} {}\n", hex::encode(bytes), sids.join(" ")).as_bytes()).unwrap();
+        cases.push((descriptor, token));
+    }
+    input.rewind().unwrap();
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/windows/samba_access.py");
+    let output = Command::new("/usr/bin/python3").arg(script).stdin(input).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let answers = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(answers.lines().count(), cases.len());
+    for (answer, (descriptor, token)) in answers.lines().zip(cases) {
+        let (bytes, granted) = answer.split_once(' ').unwrap();
+        assert_eq!(Descriptor::from_bytes(&hex::decode(bytes).unwrap()).unwrap(), descriptor);
+        assert_eq!(descriptor.access(token).to_string(), granted, "{:?} {token:?}", descriptor.to_sddl(None));
+    }
+}
+
+/// Returns a file that `make need-samba` has fetched, or `None` outside CI if it has not.
+fn vectors(name: &str) -> Option<String> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/samba-vectors");
+    if !folder.exists() && std::env::var_os("CI").is_none_or(|value| value != "true") {
+        eprintln!("NOT TESTED: Samba's SDDL vectors are missing: fetch them with 'make need-samba'");
+        return None;
+    }
+    Some(std::fs::read_to_string(folder.join(name)).unwrap())
+}
+
+/// The domain of the machine on which they were recorded.
+fn domain() -> Sid {
+    "S-1-5-21-2457507606-2709100691-398136650".parse().unwrap()
+}
+
+#[test]
+fn sddl_gives_the_bytes_that_windows_gives() {
+    let (mut total, mut padded, domain) = (0, 0, domain());
+    for name in ["short-ordinary-acls", "short-ordinary-acls-v2", "registry-object-rights", "oversize-acls"] {
+        let Some(json) = vectors(&format!("{name}.json")) else { return };
+        for (text, bytes) in serde_json::from_str::<BTreeMap<String, Vec<u8>>>(&json).unwrap() {
+            let read = Descriptor::from_sddl(&text, Some(&domain)).unwrap();
+            assert_eq!(Descriptor::from_bytes(&bytes).unwrap(), read, "{text}");
+            assert_eq!(Descriptor::from_sddl(&read.to_sddl(None).unwrap(), None).unwrap(), read, "{text}");
+            // Windows leaves unused space after a list that has an entry without rights.
+            let written = read.to_bytes().unwrap();
+            assert!(written == bytes || written.len() < bytes.len() && text.contains(";;;;"), "{text}");
+            padded += usize::from(written != bytes);
+            total += 1;
+        }
+    }
+    eprintln!("{total} descriptors, {padded} of them equal but for unused space");
+    assert!(total > 7000 && padded < 20);
+}
+
+#[test]
+fn sddl_is_accepted_and_printed_as_by_windows() {
+    let print = |text: &str| Descriptor::from_sddl(text, Some(&domain()))?.to_sddl(Some(&domain()));
+    for name in ["canonical", "non_canonical", "windows_is_less_fussy", "should_fail", "windows_is_weird"] {
+        let Some(lines) = vectors(&format!("{name}.txt")) else { return };
+        assert!(lines.lines().count() >= 10);
+        for (text, printed) in lines.lines().map(|line| line.split_once(" -> ").unwrap()) {
+            // The weird ones have numbers that Windows silently changes.
+            let expected = (name != "should_fail" && name != "windows_is_weird").then_some(printed);
+            assert_eq!(print(text).as_deref().ok(), expected, "{name}: {text}");
+        }
+    }
+}
+
+#[test]
+fn conditions_survive_in_the_binary_form() {
+    let Some(json) = vectors("short-conditional-and-resource-aces-successes.json") else { return };
+    let cases: BTreeMap<String, Vec<u8>> = serde_json::from_str(&json).unwrap();
+    assert!(cases.len() > 300);
+    for (text, bytes) in cases {
+        let read = Descriptor::from_bytes(&bytes).unwrap();
+        assert_eq!(read.to_bytes().unwrap(), bytes, "{text}");
+        let is_ordinary = Descriptor::from_sddl(&text, Some(&domain())).is_ok();
+        assert_eq!(read.to_sddl(None).err(), (!is_ordinary).then_some(Error::NotInSddl), "{text}");
+    }
+}
