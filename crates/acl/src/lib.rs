@@ -7,6 +7,7 @@ mod language;
 mod model;
 mod plan;
 mod reconcile;
+pub mod remote;
 mod target;
 
 pub use language::{DECLARATIONS_MAX, FILE_BYTES_MAX, Notation, format, parse, write};

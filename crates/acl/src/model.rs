@@ -1,9 +1,10 @@
 //! What the files state, with every default filled in.
 
+use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// A position in a file. Lines and columns count characters from 1. The default stands for no file.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Location {
     /// The file's name as the user gave it.
     pub file: String,

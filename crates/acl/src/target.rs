@@ -73,7 +73,8 @@ pub struct Cause {
 }
 
 /// Why something could not be read, planned or applied. Texts are one line in lower case, without a full stop.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[serde(rename_all = "snake_case")]
 pub enum Error {
     /// A file states something that is wrong, or that the target does not have.
     #[error("{location}: {cause}")]

@@ -13,6 +13,7 @@ rm -rf "$tree"
 mkdir -p "$out" "$tree"/share/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
 install -D --strip "$binary" "$tree/bin/charter"
 install -D --strip "$binary-module-minetest" "$tree/libexec/charter/charter-module-minetest"
+install -D --strip "$binary-module-acl" "$tree/libexec/charter/charter-module-acl"
 install -Dm644 -t "$tree/share/charter/proto" crates/module-protocol/proto/{module,runtime}.proto crates/plugin/proto/*
 install -Dm644 -t "$tree/share/charter/monitoring" "$deploy"/monitoring/*
 install -Dm644 "$deploy/charter.service" "$tree/lib/systemd/system/charter.service"

@@ -37,6 +37,7 @@ const CRATES: &[CrateRule] = &[
     pure("acl", "2", &[]),
     pure("security-descriptor", "2", &[]),
     impure("acl-windows", "3 (adapter)", &["acl", "security-descriptor"]),
+    impure("acl-agent", "aside", &["acl", "acl-windows", "module-sdk"]),
     impure("store-sqlite", "3 (adapter)", &["events", "store", "tables"]),
     impure("store-postgres", "3 (adapter)", &["events", "store", "tables"]),
     impure("bus-nats", "3 (adapter)", &["events", "store"]),

@@ -14,6 +14,7 @@ use syn::{
 const CRATES: &[&str] = &[
     "accounts",
     "acl",
+    "acl-agent",
     "acl-windows",
     "agent",
     "agent-protocol",

@@ -128,19 +128,31 @@ fn messages_leave_nothing_out() {
     in_company("messages.md");
 }
 
-#[test]
-fn access_is_kept_in_files() {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/acl.md");
-    let [manual, _] = [page, &format!("{FOLDER}/acl.md")].map(|file| {
+/// Runs a page of the manual and a transcript of its special cases, each on a new installation. Returns the page.
+fn page_and_transcript(page: &str, transcript: &str) -> String {
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(page);
+    let [page, _] = [page, Path::new(FOLDER).join(transcript)].map(|file| {
         let terminal = Terminal::new();
         let folder = terminal.home.folder.path();
         terminal.run(
             "echo 'correct horse battery staple' | charter setup --username ada --password-stdin",
             folder,
         );
-        terminal.check(Path::new(file), folder)
+        terminal.check(&file, folder)
     });
-    assert!(manual.contains(include_str!("../../src/cmd/acl/charter/default_mapping.yaml")));
+    page
+}
+
+#[test]
+fn access_is_kept_in_files() {
+    let page = page_and_transcript("acl.md", "acl.md");
+    assert!(page.contains(include_str!("../../src/cmd/acl/charter/default_mapping.yaml")));
+}
+
+#[test]
+fn nodes_apply_files_of_access() {
+    let page = page_and_transcript("acl-nodes.md", "acl_nodes.md");
+    assert!(!page.contains("[exit "), "{page}");
 }
 
 #[test]

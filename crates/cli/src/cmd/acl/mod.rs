@@ -2,7 +2,9 @@
 
 mod charter;
 mod files;
+mod node;
 mod report;
+mod windows;
 
 use crate::{
     app::App,
@@ -24,12 +26,14 @@ pub(crate) struct Args {
     /// What to do.
     #[command(subcommand)]
     verb: Verb,
-    /// Where the lists are. The default is `charter`, the folders and objects of your server; `apply` takes the plan's
+    /// Where the lists are: `charter` (the default) for your server's objects, or `acl-target:NODE.NAME`
     #[arg(long, global = true, value_name = "ADDRESS")]
     target: Option<String>,
     /// A file that says which of Charter's permissions and roles the rights stand for
     #[arg(long, global = true, value_name = "FILE")]
     mapping: Option<PathBuf>,
+    #[command(flatten)]
+    windows: windows::Args,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -133,6 +137,13 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         (None, _) => charter::ADDRESS.to_owned(),
     };
     // Targets are chosen here, and nowhere else.
+    if let Some(id) = node::id_in(&address) {
+        return perform(app, node::NodeTarget { client: app.client()?, id }, task).await;
+    }
+    if windows::is_address(&address) {
+        let target = windows::open(app, &address, &args.windows).await?.map_err(to_failure)?;
+        return perform(app, target, task).await;
+    }
     if charter::is_address(&address) {
         return perform(app, charter::Charter::new(app.client()?, args.mapping.as_deref())?, task).await;
     }

@@ -57,7 +57,7 @@ async fn game_runs_its_mod_within_limits_and_is_restarted_as_its_policy_says() {
     site.until_printed("module call NAME GET servers/survival", r#""crashes":1"#).await;
     site.until_game_answers().await;
     let before = game();
-    signal(site.processes("charter-runtime-")[0], "KILL").unwrap();
+    signal(site.processes("charter-runtime-minetest")[0], "KILL").unwrap();
     site.until_game_answers().await;
     assert_ne!(game(), before);
 

@@ -153,7 +153,7 @@ pub(super) fn to_json(value: &impl Serialize) -> Result<Value, Error> {
     serde_json::to_value(value).map_err(|error| Error::Failed(format!("can't write JSON: {error}")))
 }
 
-pub(super) fn to_error(failure: Failure) -> Error {
+pub(in crate::cmd::acl) fn to_error(failure: Failure) -> Error {
     if failure.code.as_deref() == Some("stale") {
         return Error::Moved("another change of one of the objects came first".to_owned());
     }

@@ -20,6 +20,8 @@ use ledger::Ledger;
 use mapping::Mapping;
 use std::path::Path;
 
+pub(super) use api::to_error;
+
 /// What users call this target. Its plans name the server's URL.
 pub(super) const ADDRESS: &str = "charter";
 const BATCH_ROUTE: &str = "/grants/batch";

@@ -1,0 +1,162 @@
+//! The targets of this node, as its `targets.toml` lists them, and the plans that were made for them.
+
+use charter_acl::{
+    Error, Notation, Plan, Set, Target,
+    remote::{self, Request},
+};
+use charter_acl_windows::{Settings, WindowsTarget};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::{self, Read, Write},
+    path::{Path, PathBuf},
+};
+
+const SETTINGS_FILE: &str = "targets.toml";
+const SETTINGS_BYTES_MAX: u64 = 1024 * 1024;
+/// How many plans of a target are kept.
+const PLANS_MAX: usize = 100;
+/// The author in the history of a file of descriptors. A node knows no users; Charter's log has them.
+const AUTHOR: &str = "charter";
+
+/// One table of `targets.toml`. Relative paths begin at the runtime's folder.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Entry {
+    address: String,
+    password_file: Option<PathBuf>,
+    accounts: Option<PathBuf>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Targets {
+    folder: PathBuf,
+}
+
+fn failed(what: &str, error: impl std::fmt::Display) -> Error {
+    Error::Failed(format!("on the node: {what}: {error}"))
+}
+
+fn to_json(value: &impl Serialize) -> Result<Value, Error> {
+    serde_json::to_value(value).map_err(|error| failed("can't write JSON", error))
+}
+
+impl Targets {
+    pub(crate) const fn new(folder: PathBuf) -> Self {
+        Self { folder }
+    }
+
+    pub(crate) async fn perform(&self, name: &str, request: Request) -> Result<Value, Error> {
+        let mut target = self.open(name).await?;
+        let plans = self.folder.join("plans").join(name);
+        match request {
+            Request::Plan { set, declarations } => {
+                let plan = target.plan(&remote::to_set(&set, declarations)?).await?;
+                let digest = keep(&plans, &plan).map_err(|error| failed("can't keep the plan", error))?;
+                to_json(&Plan { steps: digest.into(), ..plan })
+            }
+            Request::Apply { plan, allow_lockout, reason } => {
+                let plan = kept(&plans, &plan)?;
+                match charter_acl::apply(&mut target, &plan, reason.as_deref(), allow_lockout)? {
+                    Some(applying) => to_json(&applying.await?),
+                    None => Err(Error::Failed("the plan has no changes".to_owned())),
+                }
+            }
+            Request::Undo { id, reason } => to_json(&target.undo(&id, reason.as_deref()).await?),
+            Request::History { set } => {
+                to_json(&target.history(&Set::parse_name(&set).map_err(Error::Failed)?).await?)
+            }
+            Request::Causes { plan } => to_json(&target.causes(&kept(&plans, &plan)?).await?),
+            Request::Pull { path } => {
+                Ok(charter_acl::write(Notation::Yaml, &target.pull(&path).await?).into())
+            }
+            Request::Wait { .. } => Err(Error::Failed("waiting is not an operation".to_owned())),
+        }
+    }
+
+    /// Reads the settings for each request, so that a change needs no restart.
+    async fn open(&self, name: &str) -> Result<WindowsTarget, Error> {
+        let text = self.read(Path::new(SETTINGS_FILE))?;
+        let mut entries: BTreeMap<String, Entry> = toml::from_str(&text).map_err(|error| {
+            // The error's own text quotes the line, which may hold a password that was put there by mistake.
+            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+            failed(&format!("{SETTINGS_FILE}:{}", before.split('\n').count()), error.message())
+        })?;
+        let entry = Set::parse_name(name).ok().and_then(|name| entries.remove(&name));
+        let entry = entry.ok_or_else(|| failed(SETTINGS_FILE, format!("it has no target `{name}`")))?;
+        let accounts = entry.accounts.map(|file| self.folder.join(file));
+        let settings = Settings { state: self.folder.join("journals"), accounts };
+        if let Some(file) = entry.address.strip_prefix(WindowsTarget::FILE_SCHEME) {
+            return WindowsTarget::open(&self.folder.join(file), AUTHOR, &settings);
+        }
+        let address = entry.address.parse().map_err(|error| failed(SETTINGS_FILE, error))?;
+        let file =
+            entry.password_file.ok_or_else(|| failed(SETTINGS_FILE, "a share needs `password_file`"))?;
+        WindowsTarget::connect(address, self.read(&file)?.trim_end_matches(['\r', '\n']), &settings).await
+    }
+
+    fn read(&self, file: &Path) -> Result<String, Error> {
+        let (mut text, what) = (String::new(), format!("can't read `{}`", file.display()));
+        let opened = fs::File::open(self.folder.join(file));
+        let count = opened.and_then(|file| file.take(SETTINGS_BYTES_MAX + 1).read_to_string(&mut text));
+        if count.map_err(|error| failed(&what, error))? as u64 > SETTINGS_BYTES_MAX {
+            return Err(failed(&what, format!("it has more than {SETTINGS_BYTES_MAX} bytes")));
+        }
+        Ok(text.trim_start_matches('\u{feff}').to_owned())
+    }
+}
+
+/// Stores a plan under its digest. So only plans of this node are ever applied, and their steps need not travel.
+fn keep(folder: &Path, plan: &Plan) -> io::Result<String> {
+    let bytes = serde_json::to_vec(plan)?;
+    let digest = hex::encode(Sha256::digest(&bytes));
+    fs::create_dir_all(folder)?;
+    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    file.write_all(&bytes)?;
+    file.as_file().sync_all()?;
+    file.persist(folder.join(&digest))?;
+    // Another request may remove a file at any time.
+    let with_time = |entry: fs::DirEntry| Some((entry.metadata().ok()?.modified().ok()?, entry.path()));
+    let mut others: Vec<_> = fs::read_dir(folder)?.flatten().filter_map(with_time).collect();
+    others.retain(|(_, path)| !path.ends_with(&digest));
+    others.sort();
+    for (_, path) in others.iter().rev().skip(PLANS_MAX - 1) {
+        fs::remove_file(path).or_else(|error| if path.exists() { Err(error) } else { Ok(()) })?;
+    }
+    Ok(digest)
+}
+
+fn kept(folder: &Path, digest: &str) -> Result<Plan, Error> {
+    let unknown = || Error::Moved(format!("the node does not have this plan; it keeps the last {PLANS_MAX}"));
+    if !hex::decode(digest).is_ok_and(|bytes| bytes.len() == Sha256::output_size()) {
+        return Err(unknown());
+    }
+    match fs::read(folder.join(digest)) {
+        Ok(bytes) => serde_json::from_slice(&bytes).map_err(|error| failed("can't read the plan", error)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Err(unknown()),
+        Err(error) => Err(failed("can't read the plan", error)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn newest_plans_are_kept_and_found_only_by_their_digest() {
+        let folder = tempfile::tempdir().unwrap();
+        let plans = folder.path().join("plans");
+        for number in 0..=PLANS_MAX {
+            let plan = Plan { access_omitted: number, ..Plan::default() };
+            assert_eq!(kept(&plans, &keep(&plans, &plan).unwrap()), Ok(plan));
+        }
+        assert_eq!(fs::read_dir(&plans).unwrap().count(), PLANS_MAX);
+        fs::write(folder.path().join("other"), serde_json::to_vec(&Plan::default()).unwrap()).unwrap();
+        for digest in ["../other", "", &"0".repeat(64)] {
+            assert!(matches!(kept(&plans, digest), Err(Error::Moved(_))), "{digest}");
+        }
+    }
+}

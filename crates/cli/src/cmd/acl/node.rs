@@ -1,0 +1,106 @@
+//! The targets that a node reaches: each method is a request to the module `acl`, which passes it to the node's agent.
+
+use super::charter::to_error;
+use crate::client::{Client, route};
+use charter_acl::{
+    Applied, Cause, Declaration, Error, Plan, Record, Set, Target,
+    remote::{MODULE, OBJECT_TYPE, Reply, Request, Written},
+};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::time::{Duration, Instant};
+
+/// How long a request may run on the node before this program stops waiting.
+const WAIT_MAX: Duration = Duration::from_secs(6 * 60 * 60);
+
+/// Returns the id of the object that an address such as `acl-target:eu-1.files` names.
+pub(super) fn id_in(address: &str) -> Option<&str> {
+    address.strip_prefix(OBJECT_TYPE)?.strip_prefix(':')
+}
+
+pub(super) struct NodeTarget<'a> {
+    pub(super) client: Client,
+    pub(super) id: &'a str,
+}
+
+impl NodeTarget<'_> {
+    async fn call<T: DeserializeOwned>(&self, mut request: Request) -> Result<T, Error> {
+        let path = route(&["modules", MODULE, "api", "targets", self.id]).map_err(to_error)?;
+        let is_change = matches!(request, Request::Apply { .. } | Request::Undo { .. });
+        let unknown = |cause: String| {
+            let advice =
+                if is_change { "; the node may have acted, which `charter acl history` shows" } else { "" };
+            Error::Failed(format!("{cause}{advice}"))
+        };
+        let unreadable =
+            |error: serde_json::Error| unknown(format!("can't understand the node's reply: {error}"));
+        let began = Instant::now();
+        while began.elapsed() < WAIT_MAX {
+            let mut reply = match self.client.post(&path, &request).await {
+                Ok(response) => response.body,
+                Err(failure)
+                    if matches!(request, Request::Wait { .. })
+                        || matches!(failure.status, None | Some(502 | 504)) =>
+                {
+                    return Err(unknown(failure.message));
+                }
+                Err(failure) => return Err(to_error(failure)),
+            };
+            defuse(&mut reply);
+            match serde_json::from_value(reply).map_err(unreadable)? {
+                Reply::Running(operation) => request = Request::Wait { operation },
+                Reply::Done(value) => return serde_json::from_value(value).map_err(unreadable),
+                Reply::Failed(error) => return Err(error),
+            }
+        }
+        Err(unknown(format!("the node has not finished after {} hours", WAIT_MAX.as_secs() / 3600)))
+    }
+}
+
+/// Replaces the control characters in a reply, apart from line breaks: a node must not command the user's terminal.
+fn defuse(value: &mut Value) {
+    match value {
+        Value::String(text) => *text = text.replace(|c: char| c.is_control() && c != '\n', "\u{fffd}"),
+        Value::Array(items) => items.iter_mut().for_each(defuse),
+        Value::Object(members) => members.values_mut().for_each(defuse),
+        Value::Null | Value::Bool(_) | Value::Number(_) => {}
+    }
+}
+
+fn name_of(plan: &Plan) -> Result<String, Error> {
+    plan.steps.as_str().map(str::to_owned).ok_or_else(|| Error::Failed("no node made this plan".to_owned()))
+}
+
+impl Target for NodeTarget<'_> {
+    fn address(&self) -> String {
+        format!("{OBJECT_TYPE}:{}", self.id)
+    }
+
+    async fn plan(&mut self, set: &Set) -> Result<Plan, Error> {
+        let declarations = set.declarations.iter().map(Written::of).collect();
+        let plan = self.call(Request::Plan { set: set.name.clone(), declarations }).await?;
+        Ok(Plan { target: self.address(), ..plan })
+    }
+
+    async fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> Result<Applied, Error> {
+        // A plan with a lock-out only gets here if its user has insisted.
+        let (allow_lockout, reason) = (!plan.lockouts.is_empty(), reason.map(str::to_owned));
+        self.call(Request::Apply { plan: name_of(plan)?, allow_lockout, reason }).await
+    }
+
+    async fn undo(&mut self, id: &str, reason: Option<&str>) -> Result<Applied, Error> {
+        self.call(Request::Undo { id: id.to_owned(), reason: reason.map(str::to_owned) }).await
+    }
+
+    async fn history(&mut self, set: &str) -> Result<Vec<Record>, Error> {
+        self.call(Request::History { set: set.to_owned() }).await
+    }
+
+    async fn causes(&mut self, plan: &Plan) -> Result<Vec<Cause>, Error> {
+        self.call(Request::Causes { plan: name_of(plan)? }).await
+    }
+
+    async fn pull(&mut self, path: &str) -> Result<Vec<Declaration>, Error> {
+        charter_acl::parse("reply.yaml", &self.call::<String>(Request::Pull { path: path.to_owned() }).await?)
+    }
+}
