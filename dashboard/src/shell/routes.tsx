@@ -9,6 +9,7 @@ import { Find } from "../screens/Find";
 import { Audit } from "../screens/history/Audit";
 import { Compare } from "../screens/history/Compare";
 import { Proofs } from "../screens/history/Proofs";
+import { Sets } from "../screens/history/Sets";
 import { Browser, Platform } from "../screens/objects/Browser";
 import { ObjectPage } from "../screens/objects/ObjectPage";
 import { Agents } from "../screens/operations/Agents";
@@ -99,6 +100,7 @@ const SCREENS = [
   screen("/why", <Why />),
   screen("/history", <Audit />, { permission: "core.audit.read" }),
   screen("/history/compare", <Compare />, { permission: "core.audit.read" }),
+  screen("/history/sets", <Sets />, present("core.audit.read")),
   screen("/history/proofs", <Proofs />, present("core.audit.read")),
   screen("/requests", <Requests />),
   screen("/requests/eligibilities", <Eligibilities />),

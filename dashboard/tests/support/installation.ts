@@ -147,6 +147,12 @@ export class Installation {
     });
   }
 
+  /** Runs the command line as the administrator, and returns what it prints. */
+  commandLine(args: string[], input: string): Promise<string> {
+    const env = { CHARTER_SERVER: `http://127.0.0.1:${this.port}`, CHARTER_TOKEN: this.session };
+    return new Process([built("charter"), ...args], { ...env, HOME: this.folder }, input).succeeded();
+  }
+
   /** Sends a request that has to succeed, by default as the administrator. It bypasses the browser. */
   async api<Response = { id: string }>(
     method: string,

@@ -1,5 +1,6 @@
 // The audit history: every change with its author, its reason, and the values before and after.
 
+import type { ReactNode } from "react";
 import { usePages } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { AuditEntry } from "../../api/types";
@@ -32,16 +33,17 @@ const AREAS = {
   operations: t("System"),
 };
 
-export function HistoryHeading({ title }: { title: string }) {
+export function HistoryHeading({ title, children }: { title: string; children?: ReactNode }) {
   const isPast = useMoment() !== undefined;
   return (
     <>
-      <Heading title={title} />
+      <Heading title={title}>{children}</Heading>
       <Tabs
         label={t("History")}
         tabs={[
           ["/history", t("Changes")],
           ["/history/compare", t("Then and now")],
+          !isPast && ["/history/sets", t("Access in files")],
           !isPast && ["/history/proofs", t("Proofs")],
         ]}
       />
@@ -49,13 +51,14 @@ export function HistoryHeading({ title }: { title: string }) {
   );
 }
 
-export function AuditList({ filter }: { filter: Filter }) {
+/** With `keep`, most entries may be left out, so the pages are larger. */
+export function AuditList({ filter, keep }: { filter: Filter; keep?: (entry: AuditEntry) => boolean }) {
   const [moment, mayReadAll, { describe }] = [useMoment(), useCaller().can("core.audit.read"), usePermissions()];
   const query = usePages(
-    (cursor) => get("/audit", { query: { ...filter, to: filter.to ?? moment, cursor, limit: 50 } }),
+    (cursor) => get("/audit", { query: { ...filter, to: filter.to ?? moment, cursor, limit: keep ? 500 : 50 } }),
     { keepPrevious: true },
   );
-  const entries = query.data?.pages.flatMap((page) => page.items) ?? [];
+  const entries = (query.data?.pages.flatMap((page) => page.items) ?? []).filter((entry) => keep?.(entry) ?? true);
   // The events of a command are undone together, so one of them has the buttons: the first that is no mere consequence.
   const ranked = entries.toSorted((a, b) => Number(b.type === "grant.ended") - Number(a.type === "grant.ended"));
   const withButtons = new Map(ranked.map((entry) => [entry.command_id, entry.offset]));
@@ -85,6 +88,7 @@ export function AuditList({ filter }: { filter: Filter }) {
       <PagedTable
         label={t("Changes")}
         query={query}
+        keep={keep}
         rowKey={(entry) => entry.offset}
         empty={t("No change matches. The whole history was searched.")}
         columns={[

@@ -1,0 +1,152 @@
+// Access that `charter acl` keeps in files: the applies of each set, what was changed by hand since, and saved plans.
+
+import { useAll } from "../../api/queries";
+import { get, post } from "../../api/requests";
+import type { AuditEntry } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { Undo, undoRequest } from "../../changes/NoticeBar";
+import { Command } from "../../components/auditEntries";
+import { FileField } from "../../components/form";
+import { Section, Table } from "../../components/layout";
+import { userName } from "../../components/names";
+import { asSentence, Loaded, Note } from "../../components/states";
+import { exactTime } from "../../i18n/format";
+import { t } from "../../i18n/texts";
+import { useAddress } from "../../shell/address";
+import { AuditList, HistoryHeading } from "./Audit";
+import { APPLY_MARK, applyOf, type Plan, readPlan, reasonOf } from "./plans";
+
+const PLAN_BYTES_MAX = 16 * 1024 * 1024;
+const ACTIONS = { add: t("Add"), remove: t("Remove"), adopt: t("Manage from now on"), set: t("Change") };
+/** The events that can make an object differ from its declaration. */
+const DRIFT = /^(grant\.|object\.(inheritance_changed|transferred)$)/;
+
+function planIn(file: string): Plan {
+  const plan = readPlan(file);
+  if (!plan) throw new Error(t("This is not a plan for Charter's own objects."));
+  if (plan.changes.length === 0) throw new Error(t("The plan has no changes."));
+  if (plan.lockouts.length > 0) throw new Error(t("This plan locks its author out. Only the command line applies it."));
+  return plan;
+}
+
+function PlanView({ plan }: { plan: Plan }) {
+  return (
+    <>
+      <Table
+        label={t("Plan")}
+        rows={plan.changes.map((change, index) => ({ ...change, index }))}
+        rowKey={(change) => change.index}
+        empty={t("None")}
+        columns={[
+          { head: t("Object"), cell: (change) => change.path },
+          { head: t("What"), cell: (change) => `${ACTIONS[change.action]}: ${change.what}` },
+        ]}
+      />
+      {plan.warnings.map(({ path, message }, index) => (
+        <Note key={index} icon="warn">
+          {path && <code>{path}</code>} {asSentence(message)}
+        </Note>
+      ))}
+    </>
+  );
+}
+
+function ApplyPlan() {
+  return (
+    <Change
+      label={t("Apply a plan")}
+      main
+      title={t("Apply a plan")}
+      submit={t("Apply")}
+      about={t("“charter acl plan --out” saves a plan. It is refused if one of its objects has changed since.")}
+      done={t("The plan is applied.")}
+      required={["file"]}
+      fields={({ file }) => {
+        const plan = readPlan(file ?? "");
+        return (
+          <>
+            <FileField name="file" label={t("Plan")} accept=".json" bytesMax={PLAN_BYTES_MAX} />
+            {plan && <PlanView plan={plan} />}
+          </>
+        );
+      }}
+      request={({ file }) => post("/grants/batch", { body: planIn(file).steps })}
+      reason={({ file, log_reason }) => reasonOf(planIn(file).set, log_reason)}
+    />
+  );
+}
+
+/** `events` are those of the set's applies, newest first. */
+function OneSet({ events }: { events: AuditEntry[] }) {
+  const [objects, last] = [new Set(events.map((entry) => entry.object?.id)), events[0]?.offset ?? 0];
+  const isDrift = (entry: AuditEntry) => entry.offset > last && DRIFT.test(entry.type) && objects.has(entry.object?.id);
+  // The last event of an apply stands for it, as on the command line.
+  const applies = events.filter((entry, index) => entry.command_id !== events[index - 1]?.command_id);
+  return (
+    <>
+      <Section title={t("Changed since the last apply")}>
+        <p className="small">{t("“charter acl drift” says which of these changes contradict the files.")}</p>
+        <AuditList filter={{ from: String(last) }} keep={isDrift} />
+      </Section>
+      <Section title={t("Applies")}>
+        <Table
+          label={t("Applies")}
+          rows={applies}
+          rowKey={(entry) => entry.offset}
+          empty={t("None")}
+          columns={[
+            { head: t("When"), cell: (entry) => exactTime(entry.recorded_at) },
+            { head: t("Made by"), cell: (entry) => entry.actor.user && userName(entry.actor.user) },
+            { head: t("Changes"), cell: (entry) => entry.command_index + 1 },
+            { head: t("Reason"), cell: (entry) => applyOf(entry.reason)?.reason },
+            {
+              head: t("Actions"),
+              actions: true,
+              cell: (entry) => (
+                <Undo
+                  of={t("event {offset}", { offset: String(entry.offset) })}
+                  request={undoRequest(entry.offset)}
+                  about={<Command entry={entry} />}
+                />
+              ),
+            },
+          ]}
+        />
+      </Section>
+    </>
+  );
+}
+
+export function Sets() {
+  const [{ set }, setAddress] = useAddress();
+  const query = useAll((cursor) => get("/audit", { query: { q: APPLY_MARK, cursor, limit: 500 } }));
+  return (
+    <>
+      <HistoryHeading title={t("Access in files")}>
+        <ApplyPlan />
+      </HistoryHeading>
+      <Loaded query={query}>
+        {(events) => {
+          const names = [...new Set(events.flatMap((entry) => applyOf(entry.reason)?.set ?? []))].toSorted();
+          const chosen = names.find((name) => name === set) ?? names[0];
+          if (chosen === undefined) return <Note>{t("No plan has been applied yet.")}</Note>;
+          return (
+            <>
+              <div className="filters">
+                <label>
+                  <span className="label">{t("Set of files")}</span>
+                  <select className="in" value={chosen} onChange={(event) => setAddress({ set: event.target.value })}>
+                    {names.map((name) => (
+                      <option key={name}>{name}</option>
+                    ))}
+                  </select>
+                </label>
+              </div>
+              <OneSet events={events.filter((entry) => applyOf(entry.reason)?.set === chosen)} />
+            </>
+          );
+        }}
+      </Loaded>
+    </>
+  );
+}

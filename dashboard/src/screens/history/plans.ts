@@ -1,0 +1,51 @@
+// The saved plans of `charter acl`, and the reason by which the log knows their applies.
+
+import type { Schema } from "../../api/types";
+
+export const APPLY_MARK = "acl set";
+const SET_NAME = "[a-z0-9-]{1,40}";
+
+export interface Plan {
+  set: string;
+  changes: { path: string; action: "add" | "remove" | "adopt" | "set"; what: string }[];
+  warnings: { path: string; message: string }[];
+  lockouts: unknown[];
+  steps: Schema<"GrantBatch">;
+}
+
+type Members = Partial<Record<string, unknown>>;
+
+function isListOf(list: unknown, texts: string[]): boolean {
+  return (
+    Array.isArray(list) &&
+    list.every((item?: Members | null) => texts.every((name) => typeof item?.[name] === "string"))
+  );
+}
+
+/** Returns the plan in a file, if it is one for Charter's own objects. The server checks its steps. */
+export function readPlan(text: string): Plan | undefined {
+  let plan: Members | null;
+  try {
+    plan = JSON.parse(text) as Members | null;
+  } catch {
+    return undefined;
+  }
+  const matches = (value: unknown, pattern: string) => typeof value === "string" && new RegExp(pattern).test(value);
+  const isPlan =
+    plan !== null &&
+    matches(plan.target, "^https?://") &&
+    matches(plan.set, `^${SET_NAME}$`) &&
+    isListOf(plan.changes, ["path", "action", "what"]) &&
+    isListOf(plan.warnings, ["path", "message"]) &&
+    isListOf(plan.lockouts, []);
+  return isPlan ? (plan as unknown as Plan) : undefined;
+}
+
+export function reasonOf(set: string, given: string | undefined): string {
+  return given ? `${APPLY_MARK} ${set}: ${given}` : `${APPLY_MARK} ${set}`;
+}
+
+export function applyOf(recorded: string | null | undefined): { set: string; reason?: string } | undefined {
+  const [, set, reason] = new RegExp(`^${APPLY_MARK} (${SET_NAME})(?:: (.*))?$`, "s").exec(recorded ?? "") ?? [];
+  return set === undefined ? undefined : { set, reason };
+}
