@@ -144,6 +144,44 @@ fn kept(folder: &Path, digest: &str) -> Result<Plan, Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use charter_acl::{Applied, remote::Written};
+    use charter_services::Samba;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn share_is_planned_applied_and_undone_with_the_password_of_the_node() {
+        if !Samba::is_installed().unwrap() {
+            return;
+        }
+        let (samba, folder) = (Samba::start().unwrap(), tempfile::tempdir().unwrap());
+        fs::create_dir(samba.shared_folder().join("lab")).unwrap();
+        let settings =
+            format!("[lab]\naddress = '{}'\npassword_file = 'secret'", samba.address("admin", "setup"));
+        fs::write(folder.path().join(SETTINGS_FILE), settings).unwrap();
+        let targets = Targets::new(folder.path().to_owned());
+        let file =
+            charter_acl::parse("a.pp", "acl { lab: permissions => [{identity => tim, rights => [modify]}] }");
+        let declarations: Vec<_> = file.unwrap().iter().map(Written::of).collect();
+        let plan = async || {
+            let request = Request::Plan { set: "default".into(), declarations: declarations.clone() };
+            targets.perform("lab", request).await.map(|plan| serde_json::from_value::<Plan>(plan).unwrap())
+        };
+        fs::write(folder.path().join("secret"), "wrong").unwrap();
+        assert!(matches!(plan().await, Err(Error::NotAuthenticated(_))));
+
+        fs::write(folder.path().join("secret"), format!("\u{feff}{}\r\n", samba.password)).unwrap();
+        let first = plan().await.unwrap();
+        assert!(
+            first.access.iter().any(|row| row.user.ends_with("tim") && !row.gains.is_empty()),
+            "{first:?}"
+        );
+        let request =
+            Request::Apply { plan: first.steps.as_str().unwrap().into(), allow_lockout: false, reason: None };
+        let Applied { id, .. } =
+            serde_json::from_value(targets.perform("lab", request).await.unwrap()).unwrap();
+        assert_eq!(plan().await.unwrap().changes, []);
+        targets.perform("lab", Request::Undo { id, reason: None }).await.unwrap();
+        assert_eq!(plan().await.unwrap().changes, first.changes);
+    }
 
     #[test]
     fn newest_plans_are_kept_and_found_only_by_their_digest() {

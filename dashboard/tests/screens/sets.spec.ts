@@ -26,7 +26,7 @@ test("a saved plan is applied, later changes are listed, and the apply is undone
   await choose(await plan());
   await expect(ada.dialog).toContainText("Add: allow user:jun read");
   await ada.seesPreview({ gains: "Jun Jeong" });
-  await ada.type("Reason, kept in the history", "Ticket 412");
+  await ada.type("Reason, kept in the history", "Quarterly review");
   await ada.inspect("plan");
   await ada.confirm("Apply");
   expect(JSON.parse(await plan())).toMatchObject({ changes: [] });
@@ -35,7 +35,7 @@ test("a saved plan is applied, later changes are listed, and the apply is undone
   await grant("server:survival", "ines");
   const drift = ada.section("Changed since the last apply").getByRole("row");
   await expect(drift).toHaveText([/When/, /Ada allowed Kofi Kuffour “Stop a server” on Lobby/]);
-  await expect(ada.section("Applies").getByRole("row")).toHaveText([/When/, /Ada.*Ticket 412/]);
+  await expect(ada.section("Applies").getByRole("row")).toHaveText([/When/, /Ada.*Quarterly review/]);
   await ada.inspect("sets");
   await ada.press(/^Undo/, ada.section("Applies"));
   await ada.seesPreview({ loses: "Jun Jeong" });

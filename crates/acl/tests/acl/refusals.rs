@@ -100,6 +100,8 @@ fn wrong_yaml_is_refused() {
     ] {
         refused("a.yaml", text, cause);
     }
+    let pasted = refusal("a.yaml", "acl:\n  a:\n    owner:\u{a0}b\n    permissions: []\n");
+    assert!(pasted.ends_with("line 3 has a no-break space (U+00A0)"), "{pasted}");
     let tabs = refusal("a.yaml", "acl:\n\ta:\n\t\tpurge: true\n");
     assert!(tabs.starts_with("a.yaml:2:") && tabs.contains("tab"), "{tabs}");
 }

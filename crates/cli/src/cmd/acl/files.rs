@@ -24,6 +24,11 @@ pub(super) fn read_set(name: &str, paths: &[PathBuf], mapping: Option<&Path>) ->
     let mut declarations = Vec::new();
     for file in list(paths, mapping)? {
         let text = read_text(&file, FILE_BYTES_MAX as u64)?;
+        if text.trim().is_empty() {
+            // A failed export leaves such a file, and its entries would all be removed.
+            return Err(Failure::usage(format!("`{}` is empty", file.display()))
+                .hint("to declare nothing on purpose, write a comment into it"));
+        }
         declarations.extend(charter_acl::parse(&file.display().to_string(), &text).map_err(to_failure)?);
     }
     Set::new(name, declarations).map_err(to_failure)

@@ -204,7 +204,12 @@ const fn included_in(right: &Right, dialect: Dialect) -> &'static [Right] {
 }
 
 /// Whether a pattern stands for a key. `*` is any one segment, and at the end also the following ones.
+///
+/// `*.*.configure` is about modules. In `core` the same actions are about access itself, so those keys must be named.
 fn matches(pattern: &str, key: &PermissionKey) -> bool {
+    if pattern.starts_with("*.") && key.namespace() == "core" {
+        return false;
+    }
     let mut segments = key.as_str().split('.');
     let fits =
         pattern.split('.').all(|part| segments.next().is_some_and(|segment| part == "*" || part == segment));

@@ -2,7 +2,7 @@ any:
   read: [$read]
   list: []
   execute: ['*.*.start', '*.*.stop', '*.*.restart', '*.*.run', '*.*.execute']
-  write: ['*.*.create', '*.*.configure', '*.*.edit', '*.*.write']
+  write: [core.folder.create, '*.*.create', '*.*.configure', '*.*.edit', '*.*.write']
   modify: [$manage]
   full: ['*']
 folder:

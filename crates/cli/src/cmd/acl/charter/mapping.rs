@@ -51,6 +51,9 @@ impl Mapping {
     pub(super) fn read(path: Option<&Path>) -> Outcome<Self> {
         let file = path.map(|path| path.display().to_string()).unwrap_or_default();
         let parse = |text: &str| {
+            if text.trim().is_empty() {
+                return Err(Failure::usage(format!("`{file}` is empty")));
+            }
             // A map of the library's own type refuses a key that is used twice.
             let parsed = serde_norway::from_str::<serde_norway::Value>(text)
                 .and_then(|_| serde_norway::from_str(text));
