@@ -138,7 +138,7 @@ pub struct PreviewResponse {
     pub events: Vec<PreviewEvent>,
     /// The number of all events that the caller may see, including those beyond the first 1,000.
     pub event_count: u64,
-    /// The permissions that users would gain or lose, at most `rows`. Changes that the caller may not read are left out.
+    /// The permissions that users would gain or lose, at most `rows`, as far as the caller may read them.
     pub changes: Vec<AccessChange>,
     /// Whether `events` and `changes` hold everything that the caller may read. `false` means that there are more than
     /// fit into a response, or that there was more to compare than a preview may.
