@@ -1,6 +1,6 @@
 //! A Samba file server with its own users and groups.
 //!
-//! `nss_wrapper` and `uid_wrapper` let it switch between accounts that this machine does not have, so it needs no root.
+//! `nss_wrapper` and `uid_wrapper` let it switch between accounts that this machine does not have.
 
 use crate::process::{self, PORT_TRIES_MAX, Watchdog};
 use anyhow::{Context, bail, ensure};
@@ -43,7 +43,7 @@ pub struct Samba {
 }
 
 impl Samba {
-    /// Returns whether a recent Samba is installed. If not, it prints that the test is skipped; in CI it fails.
+    /// Returns whether a recent Samba can run. If not, it prints that the test is skipped; in CI it fails.
     #[expect(clippy::print_stderr, reason = "a skipped test says so")]
     pub fn is_installed() -> anyhow::Result<bool> {
         let output =
@@ -53,10 +53,13 @@ impl Samba {
             let mut numbers = text.strip_prefix("Version ")?.split('.').map(|number| number.parse().ok());
             numbers.next()?.zip(numbers.next()?)
         });
-        if version.is_some_and(|version| version >= VERSION_MIN) {
+        let missing = if version.is_none_or(|version| version < VERSION_MIN) {
+            "Samba 4.21 or newer is missing: install it with 'sudo tests/tools/install-samba.sh'"
+        } else if Command::new("id").arg("-u").output()?.stdout != b"0\n" {
+            "smbd changes the owners of files, so its tests need root"
+        } else {
             return Ok(true);
-        }
-        let missing = "Samba 4.21 or newer is missing: install it with 'sudo tests/tools/install-samba.sh'";
+        };
         ensure!(std::env::var_os("CI").is_none_or(|value| value != "true"), missing);
         eprintln!("NOT TESTED: {missing}");
         Ok(false)

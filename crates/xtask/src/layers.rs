@@ -105,6 +105,7 @@ const CRATES: &[CrateRule] = &[
             "store",
             "scenarios",
             "acl",
+            "acl-windows",
             "store-sqlite",
             "store-postgres",
             "bus-nats",

@@ -147,7 +147,7 @@ mod tests {
         })]
 
         #[test]
-        fn any_response_names_only_requested_sids(numbers in vec(prop_oneof![9 => 0..4_u32, 1 => any::<u32>()], 0..40)) {
+        fn responses_name_only_requested_sids(numbers in vec(prop_oneof![9 => 0..4_u32, 1 => any::<u32>()], 0..40)) {
             let bytes: Vec<u8> = numbers.into_iter().flat_map(u32::to_le_bytes).collect();
             let accounts = accounts_in(&bytes, &[Sid::EVERYONE]).unwrap_or_default();
             prop_assert!(accounts.len() <= 1 && accounts.iter().all(|account| account.sid == Sid::EVERYONE));

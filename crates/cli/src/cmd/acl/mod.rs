@@ -26,7 +26,8 @@ pub(crate) struct Args {
     /// What to do.
     #[command(subcommand)]
     verb: Verb,
-    /// Where the lists are: `charter` (the default) for your server's objects, or `acl-target:NODE.NAME`
+    /// Where the lists are: `charter` (the default) for your server's objects, `smb://USER@HOST/SHARE`,
+    /// `sddl:FILE`, or `acl-target:NODE.NAME`
     #[arg(long, global = true, value_name = "ADDRESS")]
     target: Option<String>,
     /// A file that says which of Charter's permissions and roles the rights stand for

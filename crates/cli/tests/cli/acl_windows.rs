@@ -1,0 +1,90 @@
+//! `charter acl` on a real Samba server, checked with Samba's own client, and on a file of descriptors.
+
+use crate::support::{Home, finish};
+use charter_services::Samba;
+use std::process::Command;
+
+const MANUAL: &str = include_str!("../../../../docs/acl-windows.md");
+const MANUAL_SHARE: &str = "smb://admin@files.example/files";
+
+/// Returns the commands of the manual, each with its output.
+fn walkthrough() -> Vec<(&'static str, &'static str)> {
+    let blocks = MANUAL.split("```console").skip(1).map(|rest| rest.split_once("\n```").unwrap().0);
+    let steps = blocks.flat_map(|block| block.split("\n$ ").skip(1));
+    steps.map(|step| step.split_once('\n').unwrap_or((step, ""))).collect()
+}
+
+#[test]
+fn walkthrough_of_the_manual_works_on_a_share() {
+    if !Samba::is_installed().unwrap() {
+        return;
+    }
+    let (samba, home) = (Samba::start().unwrap(), Home::new());
+    let (share, password) = (samba.address("admin", "files"), [("CHARTER_SMB_PASSWORD", &*samba.password)]);
+    let smbclient =
+        |user, share, commands| finish(samba.smbclient(user, share).args(["-c", commands]), "figures");
+    let may_read = |user| {
+        let result = smbclient(user, "files", "get projects/budget.txt -");
+        assert!(result.code == 0 || result.stdout.contains("ACCESS_DENIED"), "{}", result.stdout);
+        result.stdout.contains("figures")
+    };
+
+    // The share as an administrator finds it.
+    let entries =
+        "{ identity => 'Administrators', rights => [full] }, { identity => 'staff', rights => [modify] }";
+    let declare = |path| {
+        format!(
+            "acl {{ '{path}': purge => true, inherit_parent_permissions => false, permissions => [{entries}] }}\n"
+        )
+    };
+    smbclient("admin", "setup", "mkdir projects").done();
+    home.file("setup.pp", &(declare("/") + &declare("/projects")));
+    let setup = samba.address("admin", "setup");
+    home.run_in(&password, &format!("acl plan setup.pp --out setup.json --target {setup}")).done();
+    home.run_with(&["acl", "apply", "setup.json", "--password-stdin"], &samba.password).done();
+    smbclient("admin", "files", "put - projects/budget.txt").done();
+    assert!(may_read("bob") && may_read("tim") && !may_read("зоя"));
+
+    let steps = walkthrough();
+    assert!(steps.len() >= 7);
+    for (line, expected) in steps {
+        let charter = home.command();
+        let script = format!("exec 2>&1; charter() {{ \"$0\" \"$@\"; }}; share={share}; {line}");
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &script]).arg(charter.get_program()).current_dir(home.path("")).env_clear();
+        shell.envs(charter.get_envs().filter_map(|(name, value)| Some((name, value?)))).envs(password);
+        let output = finish(shell.env("PATH", "/usr/bin:/bin"), "").done().stdout;
+        assert_eq!(output.replace(&share, MANUAL_SHARE).trim_end(), expected, "{line}");
+    }
+    assert!(!may_read("bob") && may_read("tim"));
+    assert!(!std::fs::read_to_string(home.path("plan.json")).unwrap().contains(&samba.password));
+
+    let run = |args: &str| home.run_in(&password, &format!("acl {args} --target {share}"));
+    run("apply plan.json").fails(5, "the state has moved");
+    run("undo 1 --reason Mistake").done();
+    assert!(may_read("bob"));
+    let drift = run("drift projects.pp --detailed-exitcode");
+    assert!(drift.code == 6 && drift.stdout.contains("cause: undo 2 of the set `default`, by admin at"));
+    assert_eq!(run("history -o json").done().json()[1]["reason"], "Bob has left the project");
+
+    let plan = format!("acl plan projects.pp --target {share}");
+    home.run_in(&[("CHARTER_PASSWORD", &samba.password)], &plan).fails(2, "CHARTER_SMB_PASSWORD");
+    home.run_in(&[("CHARTER_SMB_PASSWORD", "wrong")], &plan).fails(4, "refused to sign in admin");
+}
+
+#[test]
+fn a_file_of_descriptors_is_changed_in_place() {
+    let home = Home::new();
+    home.file("saved.txt", "temp\r\nD:AI(A;OICIID;FA;;;BA)\r\ntemp\\a.txt\r\nD:AI(A;ID;FA;;;BA)\r\n");
+    let accounts = MANUAL.split_once("```csv\n").unwrap().1.split_once("```").unwrap().0;
+    home.file("accounts.csv", accounts);
+    home.file("site.pp", "acl { 'temp': permissions => [{ identity => 'Users', rights => [modify] }] }");
+    let plan = "acl plan site.pp --target sddl:saved.txt --accounts accounts.csv --out plan.json -o json";
+    assert_eq!(home.run(plan).done().json()["access"][0]["user"], r"CORP\ann");
+    home.run("acl apply plan.json --accounts accounts.csv --target sddl:saved.txt").done();
+    let saved = std::fs::read_to_string(home.path("saved.txt")).unwrap();
+    assert!(saved.ends_with("temp\\a.txt\r\nD:AI(A;ID;0x1301bf;;;BU)(A;ID;FA;;;BA)\r\n"), "{saved}");
+
+    let refused = home.run("acl history --target smb://admin:hunter2@127.0.0.1/files");
+    assert!(!refused.fails(2, "can't hold a password").stderr.contains("hunter2"));
+}
