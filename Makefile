@@ -40,6 +40,8 @@ GO := GO111MODULE=off CGO_ENABLED=0 GOPATH=$(CURDIR)/target/go:/usr/share/gocode
 GO_PACKAGES := golang-go golang-github-hashicorp-go-plugin-dev golang-google-grpc-dev
 # says that what the tests check the API with is there
 CHECKS := .venv/checks
+# the last of the programs that the tests of Kubernetes and Traefik need
+KUBERNETES_TOOLS := target/tools/kubernetes/bin/etcd
 # says that the dashboard's libraries and tools are installed
 DASHBOARD_TOOLS := dashboard/node_modules/.package-lock.json
 DASHBOARD := npm --prefix dashboard run --silent
@@ -47,11 +49,11 @@ CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services test compat check fmt schemas bench lint-api \
   package test-package dashboard pictures lint-dashboard test-dashboard \
-  need-chromium need-oldest-nats need-modules need-samba minetest \
+  kubernetes kubernetes-tools need-enforcers need-chromium need-oldest-nats need-modules need-samba minetest \
   need-cargo need-nextest need-cc need-npm need-postgres need-nats need-checks need-provider need-none need-sqlite
 
 help: ## what there is
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
+	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
 
 ifeq ($(filter sqlite postgres,$(STORE)),)
 $(error STORE is sqlite or postgres, not `$(STORE)`)
@@ -78,10 +80,30 @@ minetest: need-cargo need-cc ## build the modules, their runtimes and the agent,
 	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-minetest --package charter-agent \
 	  --package charter-acl-agent
 
+kubernetes: need-cargo need-cc ## build the connector and `kubectl escalate`, beside the program of `make run`
+	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-kubernetes
+
+kubernetes-tools: $(KUBERNETES_TOOLS) ## fetch Kubernetes and Traefik for the tests, with micromamba (530 MB)
+
+$(KUBERNETES_TOOLS): $(TOOLS)/install-kubernetes.sh
+	@hash openssl setpriv 2>/dev/null || $(call debian,openssl util-linux)
+	$< target/tools/kubernetes
+
+# CI installs Kubernetes and the gateways. Elsewhere their tests are skipped if a program is missing.
+need-enforcers:
+	@if [ "$${CI:-}" = true ]; then \
+	  PATH=$$PATH:/usr/sbin hash nginx caddy 2>/dev/null || $(call debian,nginx-light caddy); \
+	  $(MAKE) --no-print-directory kubernetes-tools; \
+	fi
+	@for program in etcd kube-apiserver traefik nginx caddy; do \
+	  PATH=$(dir $(KUBERNETES_TOOLS)):$$PATH:/usr/sbin command -v $$program >/dev/null || \
+	    echo "NOT TESTED: what needs $$program. Run 'make kubernetes-tools', and install nginx-light and caddy"; \
+	done
+
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
 	@$(SERVICES)
 
-test: need-oldest-nats need-modules need-chromium need-samba
+test: need-enforcers need-oldest-nats need-modules need-chromium need-samba
 test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-provider ## everything CI runs
 	$(CARGO) fmt --all --check
 	@$(MAKE) --no-print-directory lint-dashboard
@@ -123,9 +145,11 @@ $(DASHBOARD_TOOLS): dashboard/package.json dashboard/package-lock.json
 
 package: need-cargo need-cc $(CARGO_DEB) ## build Debian packages and archives, in target/packages
 	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest --package charter-agent \
+	  --package charter-kubernetes \
 	  --package charter-acl-agent
 	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
 	crates/agent/deploy/package.sh $(BUILT)/dist/charter target/packages
+	crates/kubernetes/deploy/package.sh $(BUILT)/dist/charter target/packages
 
 # packs the program that `test` has built
 test-package: $(CARGO_DEB)

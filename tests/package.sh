@@ -113,6 +113,13 @@ package --purge charter-agent
 [[ ! -e $agent_unit && -s $root/var/lib/charter-agent/identity.json ]]
 stop
 
+echo "the package for Kubernetes has the connector and the plug-in"
+crates/kubernetes/deploy/package.sh "$1" "$work" --fast --compress-type gz >/dev/null
+package --install "$work"/charter-kubernetes_*.deb
+[[ $("$root/usr/bin/charter-kubernetes" manifests <(echo '{cluster: a, cluster_roles: [view]}')) == *RoleBinding* ]]
+[[ $("$root/usr/bin/kubectl-escalate" --version) == kubectl-escalate* ]]
+package --purge charter-kubernetes
+
 echo "an upgrade keeps the configuration and the data"
 package --install "$work"/charter_*-2_*.deb
 start

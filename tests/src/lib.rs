@@ -24,7 +24,7 @@ pub use metrics::Metrics;
 pub use provider::{Browser, CLIENT_SECRET, Page, Provider, server_and_provider};
 pub use server::{ADMIN, PASSWORD, Server};
 pub use stream::Stream;
-pub use tools::{python, schemathesis, scim_check, wrong_clock};
+pub use tools::{Background, documented_file, python, schemathesis, scim_check, wrong_clock};
 
 use anyhow::bail;
 use std::time::{Duration, Instant};

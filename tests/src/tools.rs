@@ -1,6 +1,6 @@
 //! Third-party programs that the tests run.
 
-use anyhow::ensure;
+use anyhow::{Context, ensure};
 use std::{
     path::{Path, PathBuf},
     process::Command,
@@ -52,4 +52,26 @@ pub fn wrong_clock(offset: &str) -> anyhow::Result<[(&'static str, String); 3]> 
         ("FAKETIME", offset.to_owned()),
         ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
     ])
+}
+
+/// Returns the block of a page in `docs` whose first line is a comment that begins with this name.
+///
+/// # Errors
+/// Fails if there is none.
+pub fn documented_file(page: &str, name: &str) -> anyhow::Result<String> {
+    let text = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(page))?;
+    let mut blocks = text.split("```").filter_map(|block| Some(block.split_once('\n')?.1));
+    let found = blocks.find(|block| block.starts_with(&format!("# {name}")));
+    found.map(str::to_owned).with_context(|| format!("{page} has no `{name}`"))
+}
+
+/// A process that is killed when this is dropped.
+pub struct Background(pub std::process::Child);
+
+impl Drop for Background {
+    fn drop(&mut self) {
+        // This fails if the process has exited already.
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
 }

@@ -20,11 +20,19 @@ const provider = new Provider(issuer, {
     { ...client, client_id: 'charter', client_secret: process.env.CLIENT_SECRET },
     { ...client, client_id: 'public', token_endpoint_auth_method: 'none' },
     { ...client, client_id: 'posting', client_secret: process.env.CLIENT_SECRET, token_endpoint_auth_method: 'client_secret_post' },
+    { client_id: 'robot', client_secret: 'robot', grant_types: ['client_credentials'], response_types: [], redirect_uris: [] },
   ],
   claims: { openid: ['sub'], email: ['email', 'email_verified'] },
   conformIdTokenClaims: false,
   cookies: { keys: ['for tests alone'] },
-  features: { deviceFlow: { enabled: true } },
+  features: {
+    deviceFlow: { enabled: true },
+    clientCredentials: { enabled: true },
+    // An access token for an application is a JSON Web Token.
+    resourceIndicators: {
+      getResourceServerInfo: (_, audience) => ({ scope: '', audience, accessTokenFormat: 'jwt' }),
+    },
+  },
   // Its e-mail addresses must not be trusted: `mallory` claims the administrator's.
   findAccount: (_, id) => ({
     accountId: id,

@@ -2,7 +2,7 @@
 
 use crate::{
     client::Client,
-    contexts::{self, Contexts, DEFAULT_SERVER},
+    contexts::{self, ContextFile, Contexts, DEFAULT_SERVER},
     exit::{Failure, Outcome, ResultExt},
     output::{Format, Out, TableLayout, text_of},
     text_file,
@@ -117,15 +117,8 @@ impl App {
         if self.globals.context.is_some() && context.is_none() && self.globals.server.is_none() {
             contexts.named(&name)?;
         }
-        let context_server =
-            context.map_or(DEFAULT_SERVER, |c| c.server.as_str()).trim_end_matches('/').to_owned();
-        let server = self
-            .globals
-            .server
-            .as_deref()
-            .map_or(context_server.as_str(), |s| s.trim_end_matches('/'))
-            .to_owned();
-        let context_secret = context.filter(|_| server == context_server).and_then(|c| c.secret.clone());
+        let context_server = context.map_or(DEFAULT_SERVER, |c| c.server.as_str()).trim_end_matches('/');
+        let (server, context_secret) = contexts.sign_in(&name, self.globals.server.as_deref());
         let secret = match &self.globals.token_file {
             Some(file) if !file.as_os_str().is_empty() => Some(secret_from_file(file)?),
             _ => std::env::var("CHARTER_TOKEN")

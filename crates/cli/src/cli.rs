@@ -35,7 +35,7 @@ pub(crate) enum Verb {
     Check(cmd::decisions::Check),
     /// Check it, and explain the decision
     #[command(display_order = ASK)]
-    Why(cmd::decisions::Check),
+    Why(cmd::why::Args),
     /// List the users who may do something
     #[command(display_order = ASK)]
     Who(cmd::decisions::Who),
@@ -257,7 +257,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Invitation(verb) => cmd::invitation::run(app, verb).await,
         Verb::Context(verb) => cmd::context::run(app, verb),
         Verb::Check(args) => cmd::decisions::check(app, args).await,
-        Verb::Why(args) => cmd::decisions::why(app, args).await,
+        Verb::Why(args) => cmd::why::run(app, args).await,
         Verb::Who(args) => cmd::decisions::who(app, args).await,
         Verb::What(args) => cmd::decisions::what(app, args).await,
         Verb::Where(args) => cmd::decisions::where_(app, args).await,

@@ -1,72 +1,37 @@
-//! The context file: which server is used, and with which sign-in. It holds the secrets of sessions, so only its owner
-//! can read it. Knows paths and TOML, and nothing of HTTP.
+//! Changing the context file, and its errors as the command line reports them. It holds the secrets of sessions, so
+//! only its owner can read it.
 
 use crate::exit::{Exit, Failure, Outcome, ResultExt};
-use charter_api_types::Secret;
-use serde::{Deserialize, Serialize};
+use charter_contexts::{ReadError, path_from_variable};
 use std::{
-    collections::BTreeMap,
     fs,
     io::Write,
     path::{Path, PathBuf},
 };
 
-/// The default address of a server.
-pub(crate) const DEFAULT_SERVER: &str = "http://127.0.0.1:7400";
-/// The context that is used if none is named.
-pub(crate) const DEFAULT_CONTEXT: &str = "default";
+pub(crate) use charter_contexts::{Context, Contexts, DEFAULT_SERVER};
 
-/// One server, and the user who is signed in there.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Context {
-    pub(crate) server: String,
-    /// The user who signed in.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) username: Option<String>,
-    /// The secret of the session or token.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) secret: Option<Secret>,
-    /// When the session ends, as reported by the server.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) expires_at: Option<String>,
-}
-
-/// The content of the file.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Contexts {
-    /// The name of the context in use.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) current: Option<String>,
-    /// All contexts, by name.
-    #[serde(default)]
-    pub(crate) contexts: BTreeMap<String, Context>,
-}
-
-impl Contexts {
+/// What the command line does with the file.
+pub(crate) trait ContextFile: Sized {
     /// Reads the file. A missing file contains no contexts.
-    pub(crate) fn load(path: &Path) -> Outcome<Self> {
-        let text = match fs::read_to_string(path) {
-            Ok(text) => text,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Self::default()),
-            Err(_) if path.is_dir() => {
-                return Err(Failure::error(format!("`{}` is a folder, not a context file", path.display()))
-                    .hint(format!(
-                        "set `CHARTER_CONFIG` to a file, such as {}/contexts.toml",
-                        path.display()
-                    )));
-            }
-            Err(error) => return Err(error).context(format_args!("read `{}`", path.display())),
-        };
-        toml::from_str(&text).map_err(|error| {
-            Failure::error(format!("`{}` is not a context file: {}", path.display(), error.message()))
-                .hint("delete it and run `charter login` again")
+    fn load(path: &Path) -> Outcome<Self>;
+    /// Writes the file, completely or not at all, and readable for its owner only.
+    fn save(&self, path: &Path) -> Outcome<()>;
+    /// Returns the context with this name; it is an error if there is none.
+    fn named(&self, name: &str) -> Outcome<&Context>;
+}
+
+impl ContextFile for Contexts {
+    fn load(path: &Path) -> Outcome<Self> {
+        Self::read(path).map_err(|error| match error {
+            ReadError::Folder(_) => Failure::from(error)
+                .hint(format!("set `CHARTER_CONFIG` to a file, such as {}/contexts.toml", path.display())),
+            ReadError::Invalid(..) => Failure::from(error).hint("delete it and run `charter login` again"),
+            ReadError::Unreadable(..) => error.into(),
         })
     }
 
-    /// Writes the file, completely or not at all, and readable for its owner only.
-    pub(crate) fn save(&self, path: &Path) -> Outcome<()> {
+    fn save(&self, path: &Path) -> Outcome<()> {
         let what = format!("write `{}`", path.display());
         let text = toml::to_string(self).context(&what)?;
         let directory = path.parent().unwrap_or_else(|| Path::new("."));
@@ -81,13 +46,7 @@ impl Contexts {
         written.context(&what)
     }
 
-    /// The name of the context in use.
-    pub(crate) fn current_name(&self) -> &str {
-        self.current.as_deref().unwrap_or(DEFAULT_CONTEXT)
-    }
-
-    /// Returns the context with this name; it is an error if there is none.
-    pub(crate) fn named(&self, name: &str) -> Outcome<&Context> {
+    fn named(&self, name: &str) -> Outcome<&Context> {
         self.contexts.get(name).ok_or_else(|| {
             Failure::new(Exit::Error, format!("there is no context `{name}`"))
                 .hint("`charter context ls` lists them")
@@ -106,15 +65,9 @@ fn private_file(path: &Path) -> std::io::Result<fs::File> {
     fs::File::create(path)
 }
 
-/// Returns the path of the context file: `CHARTER_CONFIG`, or `charter/contexts.toml` in the user's configuration
-/// folder.
+/// Returns the path of the context file.
 pub(crate) fn path() -> Outcome<PathBuf> {
-    if let Some(path) = path_from_variable("CHARTER_CONFIG") {
-        return Ok(path);
-    }
-    let base = path_from_variable("XDG_CONFIG_HOME")
-        .or_else(|| path_from_variable("HOME").map(|home| home.join(".config")));
-    base.map(|base| base.join("charter").join("contexts.toml")).ok_or_else(|| {
+    charter_contexts::path().ok_or_else(|| {
         Failure::error("no folder is known for the context file").hint("set `CHARTER_CONFIG` or `HOME`")
     })
 }
@@ -128,13 +81,10 @@ pub(crate) fn data_folder() -> Outcome<PathBuf> {
     })
 }
 
-fn path_from_variable(variable: &str) -> Option<PathBuf> {
-    std::env::var_os(variable).filter(|v| !v.is_empty()).map(PathBuf::from)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use charter_api_types::Secret;
 
     #[test]
     fn saved_contexts_are_private_and_load_again() {

@@ -33,6 +33,16 @@ pub fn read_session<'a>(config: &HttpConfig, headers: &'a HeaderMap) -> Result<O
     cookie_value(session_cookie_name(config), headers)
 }
 
+/// Returns the cookies of a request that are not Charter's, for an application on the same host.
+pub fn without_session(headers: &HeaderMap) -> HeaderValue {
+    let own: [&[u8]; 4] = [b"charter=", b"__Host-charter=", b"charter-oidc=", b"__Host-charter-oidc="];
+    let lines = headers.get_all(header::COOKIE).iter();
+    let pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';')).map(<[u8]>::trim_ascii);
+    let kept: Vec<&[u8]> =
+        pairs.filter(|pair| !pair.is_empty() && !own.iter().any(|name| pair.starts_with(name))).collect();
+    HeaderValue::from_bytes(&kept.join(&b"; "[..])).unwrap_or(HeaderValue::from_static(""))
+}
+
 /// Returns the value of the cookie with this name.
 fn cookie_value<'a>(name: &str, headers: &'a HeaderMap) -> Result<Option<&'a str>, Problem> {
     let lines = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());

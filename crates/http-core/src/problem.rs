@@ -189,7 +189,7 @@ impl Problem {
     }
 
     /// A browser sent its session cookie, and another site may have caused the request.
-    pub(crate) fn cross_site(detail: &'static str) -> Self {
+    pub fn cross_site(detail: &'static str) -> Self {
         Self::new(StatusCode::FORBIDDEN, "cross_site", detail)
     }
 

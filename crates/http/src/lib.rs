@@ -53,6 +53,11 @@ pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
         .with_state(app)
 }
 
+/// Lets the API explain the routes that gateways are answered by.
+pub fn with_gateway_routes(router: Router, routes: std::sync::Arc<charter_gateway::Routes>) -> Router {
+    router.layer(Extension(routes))
+}
+
 /// Returns the OpenAPI 3.1 document of the API.
 pub fn openapi() -> OpenApi {
     access_table::document()

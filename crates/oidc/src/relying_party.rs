@@ -9,7 +9,7 @@ use crate::{
     provider::Provider,
     provider_error::{ProviderErrorCode, displayable},
     secret::Secret,
-    token::Expected,
+    token::{Audience, Expected},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use form_urlencoded::{Serializer, byte_serialize};
@@ -181,6 +181,26 @@ impl RelyingParty {
         &self.client.id
     }
 
+    /// Verifies a JSON Web Token that the provider issued for an application, and returns whom it is about.
+    ///
+    /// # Errors
+    /// [`OidcError::Token`] if it is not valid, and others if the provider's keys can't be read.
+    pub async fn verify_bearer_token(
+        &self,
+        token: &str,
+        audience: &str,
+        now: i64,
+    ) -> Result<Subject, OidcError> {
+        with_timeout(async {
+            let metadata = self.provider.metadata(&self.http, now).await?;
+            let audience = Audience::Application(audience);
+            let expected = Expected { issuer: self.issuer.as_str(), audience, nonce: None, now };
+            let subject = self.provider.subject(&self.http, &metadata, token, &expected).await?;
+            Ok(Subject { issuer: self.issuer.to_string(), subject })
+        })
+        .await
+    }
+
     /// Returns the address to redirect a browser to for this flow.
     ///
     /// # Errors
@@ -298,7 +318,8 @@ impl RelyingParty {
         let tokens: Tokens =
             serde_json::from_slice(&response.bytes).map_err(|_| ProviderFault::Unreadable("answer"))?;
         let token = Secret::new(tokens.id_token.ok_or(ProviderFault::Unreadable("answer"))?);
-        let expected = Expected { issuer: self.issuer.as_str(), client: &client.id, nonce, now };
+        let expected =
+            Expected { issuer: self.issuer.as_str(), audience: Audience::Client(&client.id), nonce, now };
         let subject = self.provider.subject(&self.http, metadata, token.expose(), &expected).await?;
         Ok(Subject { issuer: self.issuer.to_string(), subject })
     }

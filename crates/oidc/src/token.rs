@@ -21,11 +21,20 @@ const SUBJECT_BYTES_MAX: usize = 255;
 /// The values that a token must have.
 pub(crate) struct Expected<'a> {
     pub(crate) issuer: &'a str,
-    pub(crate) client: &'a str,
+    pub(crate) audience: Audience<'a>,
     /// The flow's nonce, if it has one.
     pub(crate) nonce: Option<&'a Secret>,
     /// The current time, in seconds since 1970.
     pub(crate) now: i64,
+}
+
+/// Whom a token must be for.
+#[derive(Clone, Copy)]
+pub(crate) enum Audience<'a> {
+    /// This client, which must also have requested it.
+    Client(&'a str),
+    /// This application, whichever client requested it.
+    Application(&'a str),
 }
 
 /// The signature algorithm and the key id that a token names.
@@ -78,7 +87,7 @@ pub(crate) fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Resul
     if claims.iss != expected.issuer {
         return Err(TokenFault::Issuer);
     }
-    check_audience(&claims, expected.client)?;
+    check_audience(&claims, expected.audience)?;
     if claims.exp.saturating_add(SKEW_SECONDS) <= expected.now {
         return Err(TokenFault::Expired);
     }
@@ -115,12 +124,14 @@ fn verify_signature(token: &str, key: &DecodingKey, algorithm: Algorithm) -> Res
     })
 }
 
-/// Checks that the token was issued to this client. If it has several audiences, this client must have requested it.
-fn check_audience(claims: &Claims, client: &str) -> Result<(), TokenFault> {
-    let named = claims.aud.iter().any(|audience| audience == client);
-    let requested = match &claims.azp {
-        Some(party) => party == client,
-        None => claims.aud.len() == 1,
+/// Checks that the token was issued for this audience. If it has several, a client must have requested it.
+fn check_audience(claims: &Claims, expected: Audience<'_>) -> Result<(), TokenFault> {
+    let (Audience::Client(name) | Audience::Application(name)) = expected;
+    let named = claims.aud.iter().any(|audience| audience == name);
+    let requested = match (expected, &claims.azp) {
+        (Audience::Application(_), _) => true,
+        (Audience::Client(_), Some(party)) => party == name,
+        (Audience::Client(_), None) => claims.aud.len() == 1,
     };
     if named && requested { Ok(()) } else { Err(TokenFault::Audience) }
 }
@@ -228,7 +239,16 @@ mod tests {
 
     fn validate(token: &str, keys: &Keys) -> Result<String, TokenFault> {
         let nonce = Secret::new("n");
-        verify(token, keys, &Expected { issuer: ISSUER, client: "charter", nonce: Some(&nonce), now: NOW })
+        verify(
+            token,
+            keys,
+            &Expected {
+                issuer: ISSUER,
+                audience: Audience::Client("charter"),
+                nonce: Some(&nonce),
+                now: NOW,
+            },
+        )
     }
 
     #[test]
@@ -356,7 +376,8 @@ mod tests {
     #[test]
     fn nonce_is_not_required_for_a_flow_without_one() {
         let pair = Pair::of(Algorithm::ES256);
-        let expected = Expected { issuer: ISSUER, client: "charter", nonce: None, now: NOW };
+        let expected =
+            Expected { issuer: ISSUER, audience: Audience::Client("charter"), nonce: None, now: NOW };
         let token = pair.sign(Algorithm::ES256, &without("nonce"));
         assert_eq!(verify(&token, &pair.keys, &expected), Ok("ada".to_owned()));
     }

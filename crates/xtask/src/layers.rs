@@ -66,6 +66,7 @@ const CRATES: &[CrateRule] = &[
     impure("webhook", "3", &["events", "commands", "store", "control"]),
     impure("oidc", "2", &[]),
     impure("api-types", "2", &["events"]),
+    impure("contexts", "2", &["api-types"]),
     impure("http-server", "2", &[]),
     impure(
         "http-core",
@@ -74,6 +75,8 @@ const CRATES: &[CrateRule] = &[
     ),
     impure("scim", "4", &["events", "policy", "commands", "api-types", "control", "http-core"]),
     impure("authzen", "4", &["events", "policy", "commands", "api-types", "http-core"]),
+    impure("gateway", "4", &["events", "policy", "control", "oidc", "http-server", "http-core"]),
+    impure("kubernetes", "aside", &["events", "api-types", "contexts", "http-server"]),
     impure(
         "http",
         "4",
@@ -91,6 +94,7 @@ const CRATES: &[CrateRule] = &[
             "http-core",
             "scim",
             "authzen",
+            "gateway",
         ],
     ),
     impure("replay-tools", "4", &["events", "policy", "tables", "commands", "store"]),
@@ -115,6 +119,8 @@ const CRATES: &[CrateRule] = &[
             "api-types",
             "modules",
             "webhook",
+            "contexts",
+            "gateway",
             "http",
             "replay-tools",
             "testkit",

@@ -8,7 +8,11 @@ mod erasure;
 mod escalation;
 mod faults_nats;
 mod faults_postgres;
+#[cfg(test)]
+mod gateways;
 mod kill;
+#[cfg(test)]
+mod kubernetes;
 mod links_page;
 #[cfg(test)]
 mod modules;

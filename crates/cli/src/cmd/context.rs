@@ -2,7 +2,7 @@
 
 use crate::{
     app::App,
-    contexts::{self, Context, Contexts},
+    contexts::{self, Context, ContextFile, Contexts},
     exit::{Exit, Failure, Outcome},
     help::example,
     output::{TableLayout, as_sent, column},

@@ -26,21 +26,18 @@ const DOES_NOT_APPLY: &str = "the permission is not one for this type of object"
 
 /// Whether a user may do something.
 #[derive(Debug, clap::Args)]
-#[command(after_help = example(&[
-    "charter check alice minecraft.server.restart server:survival",
-    "charter why alice minecraft.server.restart server:survival",
-]))]
+#[command(after_help = example(&["charter check alice minecraft.server.restart server:survival"]))]
 pub(crate) struct Check {
     /// Username, external id or id; `me` is you
-    user: String,
+    pub(super) user: String,
     /// Permission, such as minecraft.server.restart
     #[arg(value_parser = parse_permission::<PermissionKey>)]
-    permission: PermissionKey,
+    pub(super) permission: PermissionKey,
     /// Object as `type:id`, such as server:s1 [default: platform-wide]
-    object: Option<String>,
+    pub(super) object: Option<String>,
     /// When
     #[command(flatten)]
-    as_of: AsOfArgs,
+    pub(super) as_of: AsOfArgs,
 }
 
 /// Which users may do something.
@@ -132,7 +129,7 @@ pub(crate) async fn check(app: &App, args: Check) -> Outcome {
     Ok(exit_code(&decision))
 }
 
-pub(crate) async fn why(app: &App, args: Check) -> Outcome {
+pub(super) async fn explain(app: &App, args: Check) -> Outcome {
     let is_platform_wide = args.object.is_none();
     let answer = args.send(app, "/explain").await?;
     let explanation: Explanation = answer.parse()?;

@@ -4,7 +4,7 @@ use super::device;
 use crate::{
     app::{App, Target},
     client::Client,
-    contexts::{self, Context},
+    contexts::{self, Context, ContextFile},
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
 };

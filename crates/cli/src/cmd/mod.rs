@@ -57,3 +57,4 @@ pub(crate) mod undo;
 pub(crate) mod user;
 pub(crate) mod verify;
 pub(crate) mod version;
+pub(crate) mod why;

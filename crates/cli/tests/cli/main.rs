@@ -19,6 +19,7 @@ mod follow;
 mod help;
 mod history;
 mod invitations;
+mod kubernetes;
 mod migrate_store;
 mod offline;
 mod open_files;

@@ -37,6 +37,9 @@ fn with_single_spaces(line: &str) -> String {
 pub(crate) struct Terminal {
     server: Server,
     home: Home,
+    /// Where programs are found, after those of this build.
+    pub(crate) path: std::ffi::OsString,
+    pub(crate) variables: Vec<(&'static str, std::path::PathBuf)>,
 }
 
 impl Terminal {
@@ -44,15 +47,15 @@ impl Terminal {
         let mut home = Home::new();
         let server = Server::start_with(&home.path("data"), &[("CHARTER_AGENT_LISTEN", "127.0.0.1:0")]);
         home.server = Some(server.url.clone());
-        Self { server, home }
+        Self { server, home, path: std::env::var_os("PATH").unwrap(), variables: Vec::new() }
     }
 
     /// Runs one line, and returns both outputs together as a terminal shows them, then the exit code unless it is 0.
-    fn run(&self, line: &str, folder: &Path) -> String {
+    pub(crate) fn run(&self, line: &str, folder: &Path) -> String {
         let program = Path::new(env!("CARGO_BIN_EXE_charter"));
-        let path = format!("{}:{}", program.parent().unwrap().display(), std::env::var("PATH").unwrap());
+        let path = format!("{}:{}", program.parent().unwrap().display(), self.path.display());
         let agents = self.server.banner.lines().find_map(|line| line.trim().strip_prefix("agents:")).unwrap();
-        let line = line.replace("127.0.0.1:7402", agents.trim());
+        let line = line.replace("127.0.0.1:7402", agents.trim()).replace("127.0.0.1:8080", "127.0.0.1:0");
         let mut shell = Command::new("bash");
         for (name, value) in self.home.command().get_envs() {
             match value {
@@ -63,6 +66,7 @@ impl Terminal {
         shell
             .args(["-c", &format!("exec 2>&1\n{line}")])
             .env("PATH", path)
+            .envs(self.variables.clone())
             .env("CHARTER_SETUP_CODE", self.server.code.as_deref().unwrap())
             .current_dir(folder);
         let ran = finish(&mut shell, "");

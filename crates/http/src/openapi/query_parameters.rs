@@ -55,6 +55,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("permission", "", "Only this permission"),
     ("q", "/sharing", "A part of the name of a user or group: at least 2 characters"),
     ("q", "", "Only entries that contain this text, in any case, with or without accents"),
+    ("request", "", "A method, and a path or URL, such as `GET /servers/survival`. The default is `GET /`"),
     ("return_to", "", "The path of this installation to open after the sign-in. The default is `/`"),
     ("role", "", "Only grants of this role: its id or slug"),
     (

@@ -9,6 +9,7 @@ pub(crate) mod decisions;
 pub(crate) mod diff;
 pub(crate) mod eligibilities;
 pub(crate) mod escalations;
+pub(crate) mod gateway;
 pub(crate) mod grants;
 pub(crate) mod groups;
 pub(crate) mod health;

@@ -36,8 +36,10 @@ const MISSPELT: [(&str, &str, &str, u16); 27] = [
 ];
 
 /// Parameters that name nothing.
-const OTHER_PARAMETERS: [&str; 12] =
-    ["limit", "cursor", "q", "sort", "as_of", "shape", "from", "to", "rows", "after", "digest", "offset"];
+const OTHER_PARAMETERS: [&str; 13] = [
+    "limit", "cursor", "q", "sort", "as_of", "shape", "from", "to", "rows", "after", "digest", "offset",
+    "request",
+];
 
 #[tokio::test]
 async fn misspelt_name_in_filter_is_an_error() {

@@ -200,6 +200,8 @@ const OTHER_PARAMETERS: [&str; 37] = [
     "view",
     "format",
     "return_to",
+    // The routes of gateways are compared with it, and nothing is looked up.
+    "request",
     // An identity provider sends these.
     "code",
     "state",

@@ -27,6 +27,8 @@ pub(super) struct Banner<'a> {
     pub(super) encrypted: bool,
     /// Where agents connect.
     pub(super) agents: Option<SocketAddr>,
+    /// Where gateways ask.
+    pub(super) gateways: Option<SocketAddr>,
 }
 
 impl Banner<'_> {
@@ -49,6 +51,9 @@ impl Banner<'_> {
         }
         if let Some(address) = self.agents {
             line("agents:", address.to_string());
+        }
+        if let Some(address) = self.gateways {
+            line("gateways:", address.to_string());
         }
         if let Some(code) = self.setup_code {
             text.push_str(&self.setup(code));
@@ -122,6 +127,7 @@ mod tests {
         let url = Box::new("postgres://charter:hunter2@db.example/charter".parse().unwrap());
         let banner = Banner {
             agents: None,
+            gateways: None,
             location: &StoreLocation::Database { url, data: "/var/lib/charter".into() },
             stream: Some((
                 "nats://***@localhost:4222".to_owned(),
@@ -147,6 +153,7 @@ mod tests {
     fn banner_shows_setup_code_and_command_before_address() {
         let banner = Banner {
             agents: None,
+            gateways: None,
             location: &StoreLocation::Folder("d".into()),
             stream: None,
             server: None,

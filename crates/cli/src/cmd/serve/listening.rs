@@ -15,6 +15,7 @@ use std::{
     path::{Path, PathBuf},
     time::{Duration, SystemTime},
 };
+use tokio::net::TcpListener;
 
 /// How often the files of a certificate are checked for changes.
 const FILES_CHECKED_EVERY: Duration = Duration::from_secs(30);
@@ -73,6 +74,16 @@ pub(super) struct ListeningArgs {
 }
 
 impl ListeningArgs {
+    /// Opens the listener of the API, and returns it with its address.
+    pub(super) async fn bind(&self) -> Outcome<(TcpListener, SocketAddr)> {
+        let listener = TcpListener::bind(self.listen).await.map_err(|error| {
+            Failure::error(format!("can't listen on {}: {error}", self.listen))
+                .hint("`--listen 127.0.0.1:0` uses any free port")
+        })?;
+        let address = listener.local_addr().context("read the address")?;
+        Ok((listener, address))
+    }
+
     /// Reads the certificate, if one is configured.
     pub(super) fn tls(&self) -> Outcome<Option<Tls>> {
         let given = |path: &Option<PathBuf>| path.clone().filter(|path| !path.as_os_str().is_empty());
@@ -92,17 +103,19 @@ impl ListeningArgs {
 
     /// Refuses to respond to other machines in plain text, unless that is allowed explicitly.
     pub(super) fn refuse_plaintext(&self) -> Outcome<()> {
+        self.refuse_plaintext_at(self.listen)
+    }
+
+    /// Does the same for another listener.
+    pub(super) fn refuse_plaintext_at(&self, address: SocketAddr) -> Outcome<()> {
         let encrypted = self.tls_certificate.as_ref().is_some_and(|path| !path.as_os_str().is_empty());
-        if encrypted || self.allow_plaintext || self.listen.ip().to_canonical().is_loopback() {
+        if encrypted || self.allow_plaintext || address.ip().to_canonical().is_loopback() {
             return Ok(());
         }
-        Err(Failure::usage(format!(
-            "`{}` can be reached from other machines, and TLS is not set up",
-            self.listen
-        ))
-        .hint("add a certificate: `--tls-certificate FILE --tls-key FILE`")
-        .hint("or listen on 127.0.0.1, behind a reverse proxy with TLS")
-        .hint("or add `--allow-plaintext`: passwords can then be read in the network"))
+        Err(Failure::usage(format!("`{address}` can be reached from other machines, and TLS is not set up"))
+            .hint("add a certificate: `--tls-certificate FILE --tls-key FILE`")
+            .hint("or listen on 127.0.0.1, behind a reverse proxy with TLS")
+            .hint("or add `--allow-plaintext`: passwords can then be read in the network"))
     }
 
     /// Refuses to trust every address as a proxy.

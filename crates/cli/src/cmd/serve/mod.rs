@@ -4,6 +4,7 @@
 mod accounts;
 mod banner;
 mod escalations;
+mod gateway;
 mod listening;
 mod logs;
 mod metrics;
@@ -34,8 +35,10 @@ use banner::Banner;
 use charter_bus_nats::NatsConfig;
 use charter_control::{Backups, Config, ControlPlane, StartError, StartProgress, StartProgressFn, Started};
 use charter_events::{DisplayName, Offset};
-use charter_http::{HttpConfig, IdentityProvider, SubjectType, Tls};
+use charter_gateway::Routes;
+use charter_http::{HttpConfig, IdentityProvider, ServerOptions, SubjectType, Tls};
 use charter_store::Lease;
+use gateway::GatewayListener;
 use listening::ListeningArgs;
 use logs::{LogFormat, start_logs};
 use oidc::OidcArgs;
@@ -48,6 +51,7 @@ use std::{
 };
 use stream::{BusConnection, RunningPublisher};
 use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
 use traces::{Traces, TracesArgs};
 
 /// The default port of a server.
@@ -93,6 +97,8 @@ pub(crate) struct Args {
     modules: modules::ModuleArgs,
     #[command(flatten)]
     escalations: escalations::EscalationArgs,
+    #[command(flatten)]
+    gateway: gateway::GatewayArgs,
     /// Subject type in AuthZEN requests that also means a user, besides `user`, such as identity. Can be repeated
     #[arg(long, env = "CHARTER_AUTHZEN_SUBJECT_TYPE", value_name = "TYPE", value_delimiter = ',')]
     authzen_subject_type: Vec<SubjectType>,
@@ -122,6 +128,7 @@ impl Args {
             ("tls_certificate", self.listening.tls().map(drop)),
             ("trusted_proxy", self.listening.refuse_trust_in_all()),
             ("webhook_url", self.escalations.webhook().map(drop)),
+            ("gateway_routes", self.gateway_routes().map(drop)),
             ("smtp_url", self.mail.check()),
             ("otlp_endpoint", self.traces.address().map(drop)),
             ("oidc_issuer", self.mail.public_url().map_or(Ok(()), |url| self.oidc.check(url.as_ref()))),
@@ -129,6 +136,10 @@ impl Args {
             ("log", logs::filter(&self.log).map(drop)),
         ];
         checks.into_iter().filter_map(|(key, checked)| Some((key, checked.err()?))).collect()
+    }
+
+    fn gateway_routes(&self) -> Outcome<Option<Routes>> {
+        self.gateway.routes(&self.listening, !matches!(self.oidc.issuer(), Ok(None)))
     }
 }
 
@@ -140,6 +151,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     args.escalations.webhook()?;
     let provider = args.oidc.provider(args.mail.public_url()?.as_ref())?;
     args.accounts.check(&args.oidc)?;
+    let routes = args.gateway_routes()?;
     let location = args.store.location()?;
     let nats = args.nats.config("charter server")?;
     let traces = args.traces.begin()?;
@@ -154,7 +166,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
     bring_up_to_date(app, &location, &args.owner).await?;
     let opened = location.open(Access::Server).await?;
-    let done = serve(app, &args, &location, &opened, (nats.as_ref(), tls, provider)).await;
+    let done = serve(app, &args, &location, &opened, (nats.as_ref(), tls, provider, routes)).await;
     opened.close().await;
     if let Some(traces) = traces {
         traces.end().await;
@@ -167,15 +179,17 @@ async fn serve(
     args: &Args,
     location: &StoreLocation,
     opened: &OpenStore,
-    (nats, tls, provider): (Option<&NatsConfig>, Option<Tls>, Option<IdentityProvider>),
+    (nats, tls, provider, routes): (
+        Option<&NatsConfig>,
+        Option<Tls>,
+        Option<IdentityProvider>,
+        Option<Routes>,
+    ),
 ) -> Outcome {
     let head = opened.store.head().await.map_err(|error| store_failure(&error))?;
     let bus = stream::connect(nats, head.offset == Offset::ZERO).await?;
-    let listener = TcpListener::bind(args.listening.listen).await.map_err(|error| {
-        Failure::error(format!("can't listen on {}: {error}", args.listening.listen))
-            .hint("`--listen 127.0.0.1:0` uses any free port")
-    })?;
-    let address = listener.local_addr().context("read the address")?;
+    let (listener, address) = args.listening.bind().await?;
+    let gateway = args.gateway.listen(routes).await?;
     let metrics = install_recorder()?;
     if args.traces.address()?.is_some() {
         traces::show_counters();
@@ -205,12 +219,14 @@ async fn serve(
         }
     };
     accounts::warn_if_nobody_can_administer(app, &control);
+    gateway.iter().for_each(|gateway| gateway.warn_about_catalog(app, &control));
     // Set up before the banner is printed: a caller that waits for the banner may end the server immediately.
     let shutdown = shutdown_signal()?;
     if let Some(tls) = tls.clone() {
         args.listening.reload_on_change(tls)?;
     }
-    let addresses = (address, tls.is_some(), modules.nodes().address());
+    let addresses =
+        (address, tls.is_some(), modules.nodes().address(), gateway.as_ref().map(|it| it.address));
     app.out.text(&banner_text(location, &started, &others, publishing.as_ref(), addresses))?;
     let config = args.listening.http_config(HttpConfig {
         modules: Some(modules.clone()),
@@ -221,9 +237,8 @@ async fn serve(
         oidc: provider,
         ..HttpConfig::default()
     });
-    let router = charter_http::router(control.clone(), config);
     let served =
-        charter_http::serve_with(listener, args.listening.server_options(tls), router, shutdown).await;
+        answer((listener, gateway), &control, (config, args.listening.server_options(tls)), shutdown).await;
     to_stderr("Shutting down: completing running commands and writing a snapshot.");
     modules.stop().await;
     control.clone().shutdown().await;
@@ -232,6 +247,27 @@ async fn serve(
     }
     served.context("serve")?;
     Ok(Exit::Done)
+}
+
+/// Serves the API and the gateways until `shutdown` resolves.
+async fn answer(
+    (listener, gateway): (TcpListener, Option<GatewayListener>),
+    control: &ControlPlane,
+    (config, options): (HttpConfig, ServerOptions),
+    shutdown: impl Future<Output = ()> + Send,
+) -> std::io::Result<()> {
+    let router = charter_http::router(control.clone(), config.clone());
+    let Some(gateway) = gateway else {
+        return charter_http::serve_with(listener, options, router, shutdown).await;
+    };
+    let router = charter_http::with_gateway_routes(router, Arc::clone(&gateway.routes));
+    let stopping = CancellationToken::new();
+    let shutdown = async {
+        shutdown.await;
+        stopping.cancel();
+    };
+    let api = charter_http::serve_with(listener, options.clone(), router, shutdown);
+    tokio::try_join!(api, gateway.serve(control.clone(), (config, options), stopping.cancelled())).map(drop)
 }
 
 fn config(app: &App, args: &Args, location: &StoreLocation) -> Outcome<Config> {
@@ -288,11 +324,12 @@ fn banner_text(
     started: &Started,
     others: &[Lease],
     publishing: Option<&RunningPublisher>,
-    (address, encrypted, agents): (SocketAddr, bool, Option<SocketAddr>),
+    (address, encrypted, agents, gateways): (SocketAddr, bool, Option<SocketAddr>, Option<SocketAddr>),
 ) -> String {
     Banner {
         location,
         agents,
+        gateways,
         stream: publishing.map(|publishing| publishing.banner_entry.clone()),
         server: location.is_shared().then(|| started.control.server_id()),
         others,

@@ -1,0 +1,63 @@
+//! `charter why`: explains a decision, about a permission or about a request to an application behind a gateway.
+
+use super::{
+    common::{AsOfArgs, parse_permission},
+    decisions::{Check, explain},
+};
+use crate::{
+    app::App,
+    exit::{Exit, Failure, Outcome},
+    help::example,
+    output::Format,
+};
+use charter_api_types::GatewayRoute;
+use charter_events::PermissionKey;
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&[
+    "charter why alice minecraft.server.restart server:survival",
+    "charter why alice --request 'GET /servers/survival'",
+]))]
+pub(crate) struct Args {
+    /// Username, external id or id; `me` is you
+    #[arg(required_unless_present = "request")]
+    user: Option<String>,
+    /// Permission, such as minecraft.server.restart
+    #[arg(value_parser = parse_permission::<PermissionKey>, required_unless_present = "request")]
+    permission: Option<PermissionKey>,
+    /// Object as `type:id`, such as server:s1 [default: platform-wide]
+    object: Option<String>,
+    /// Explain what a gateway does with this request: a method, and a path or URL
+    #[arg(long, value_name = "REQUEST", conflicts_with_all = ["permission", "object"])]
+    request: Option<String>,
+    /// When
+    #[command(flatten)]
+    as_of: AsOfArgs,
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    let (user, as_of) = (args.user.unwrap_or_else(|| "me".to_owned()), args.as_of);
+    if let Some(permission) = args.permission {
+        return explain(app, Check { user, permission, object: args.object, as_of }).await;
+    }
+    let query = [("request", args.request.unwrap_or_default())];
+    let response = app.client()?.get("/gateway/route", &query).await?;
+    let route: GatewayRoute = response.parse()?;
+    let name = format!("route {} (`{}`)", route.number.unwrap_or(0), route.request.unwrap_or_default());
+    if let Some(permission) = route.permission {
+        if app.out.format() == Format::Table {
+            let place = route.object.as_ref().map(|object| format!(" on {object}")).unwrap_or_default();
+            app.out.line(&format!("By {name}, it needs {permission}{place}."))?;
+        }
+        return explain(app, Check { user, permission, object: route.object, as_of }).await;
+    }
+    let (is_allowed, cause) = match (route.refusal, route.allow.as_deref()) {
+        (Some(refusal), _) => (false, refusal),
+        (None, Some("anyone")) => (true, format!("{name} allows anyone")),
+        (None, Some("signed-in")) => (true, format!("{name} allows every active user who is signed in")),
+        _ => return Err(Failure::error("can't understand the server's response (is it another version?)")),
+    };
+    let verdict = app.out.mark(if is_allowed { "yes" } else { "no" }, is_allowed);
+    app.out.value(&response.body, || format!("{verdict}, {cause}"))?;
+    Ok(if is_allowed { Exit::Done } else { Exit::Denied })
+}

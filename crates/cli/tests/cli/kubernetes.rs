@@ -1,0 +1,37 @@
+//! Runs the installation of `docs/kubernetes.md` as printed, on a fresh cluster.
+
+use crate::transcripts::Terminal;
+use charter_services::{Kubernetes, path_with_tools, signal};
+use std::{fs, path::Path};
+
+/// Ends the connector that the page starts in the background.
+struct Connector<'a>(&'a Path);
+
+impl Drop for Connector<'_> {
+    fn drop(&mut self) {
+        if let Ok(pid) = fs::read_to_string(self.0.join("connector.pid")) {
+            // It may have ended by itself, which the page then shows.
+            drop(signal(pid.trim().parse().unwrap(), "TERM"));
+        }
+    }
+}
+
+#[test]
+fn installation_works_as_printed() {
+    let Some(cluster) = Kubernetes::start().unwrap() else { return };
+    let (page, folder) =
+        (Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kubernetes.md")), cluster.folder());
+    let text = fs::read_to_string(page).unwrap();
+    fs::write(folder.join("prod.yaml"), text.split("```").nth(1).unwrap().trim_start_matches("yaml"))
+        .unwrap();
+    let mut terminal = Terminal::new();
+    terminal.path = path_with_tools();
+    terminal.variables =
+        vec![("KUBECONFIG", cluster.kubeconfig("admin")), ("KUBECACHEDIR", folder.join("cache"))];
+    terminal
+        .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
+    let _connector = Connector(folder);
+    let printed = terminal.check(page, folder);
+    assert!(!printed.contains("[exit "), "{printed}");
+    assert_eq!(terminal.run("charter-kubernetes register", folder), "");
+}

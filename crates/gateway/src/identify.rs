@@ -1,0 +1,82 @@
+//! Finds out who sent a request: by an API token, a session, a token of the identity provider, or a session cookie.
+
+use crate::request::OriginalRequest;
+use axum::http::{HeaderValue, header};
+use charter_control::{ClientKey, SESSION_PREFIX};
+use charter_events::Identity;
+use charter_http_core::{
+    app::App,
+    cookies::{self, SEC_FETCH_SITE},
+    oidc::{to_identity, unix_seconds},
+    problem::Problem,
+    request_context::single_header,
+};
+use charter_oidc::OidcError;
+use charter_policy::Caller;
+
+/// What a credential proves.
+pub(crate) enum Proof {
+    /// A user, perhaps limited by the permissions of a token.
+    Caller(Caller),
+    /// An identity at the provider. An account may be linked to it.
+    Identity(Identity),
+}
+
+/// Verifies the credential of a request. With a header `Authorization` the cookie is ignored.
+pub(crate) async fn identify(
+    app: &App,
+    provider_audience: Option<&str>,
+    request: &OriginalRequest,
+) -> Result<Proof, Problem> {
+    let secret = match single_header(&request.headers, "authorization")? {
+        Some(value) => bearer_secret(value)?,
+        None => session_cookie(app, request)?,
+    };
+    let _place = app.concurrency.admit_lookup(ClientKey::address(request.client_ip))?;
+    // Charter's own secrets have no dot.
+    if let (Some(audience), Some(oidc), true) = (provider_audience, &app.oidc, secret.contains('.')) {
+        let now = unix_seconds(app.control.now());
+        return match oidc.relying_party.verify_bearer_token(secret, audience, now).await {
+            Ok(subject) => to_identity(&subject).map(Proof::Identity),
+            Err(OidcError::Token(_)) => Err(Problem::invalid_token()),
+            Err(error) => Err(error.into()),
+        };
+    }
+    let authenticated = app.control.accounts().authenticate(secret).await?;
+    app.rate_limiters.check_caller(&authenticated, true)?;
+    Ok(Proof::Caller(authenticated.caller))
+}
+
+fn bearer_secret(value: &HeaderValue) -> Result<&str, Problem> {
+    match value.to_str().ok().and_then(|text| text.split_once(' ')) {
+        Some((scheme, secret)) if scheme.eq_ignore_ascii_case("bearer") => Ok(secret.trim()),
+        _ => Err(Problem::unauthenticated()),
+    }
+}
+
+fn session_cookie<'a>(app: &App, request: &'a OriginalRequest) -> Result<&'a str, Problem> {
+    let secret =
+        cookies::read_session(&app.config, &request.headers)?.ok_or_else(Problem::unauthenticated)?;
+    if !secret.starts_with(SESSION_PREFIX) {
+        return Err(Problem::invalid_token());
+    }
+    if is_caused_by_another_site(request)? {
+        return Err(Problem::cross_site("the browser sent this request for another site"));
+    }
+    Ok(secret)
+}
+
+/// Another site may link to a page. Browsers send `Origin` with all else that it can cause, WebSockets included.
+fn is_caused_by_another_site(request: &OriginalRequest) -> Result<bool, Problem> {
+    let origin = single_header(&request.headers, header::ORIGIN.as_str())?;
+    if origin.is_none() && ["GET", "HEAD"].contains(&request.method.as_str()) {
+        return Ok(false);
+    }
+    if let Some(site) = single_header(&request.headers, SEC_FETCH_SITE.as_str())? {
+        return Ok(site != "same-origin");
+    }
+    let origin_host = origin.and_then(|origin| origin.to_str().ok()?.split_once("://"));
+    let is_own =
+        origin_host.zip(request.host.as_ref()).is_some_and(|((_, of), host)| of.eq_ignore_ascii_case(host));
+    Ok(!is_own)
+}

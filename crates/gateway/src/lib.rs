@@ -1,0 +1,31 @@
+//! Decisions for gateways, without an adapter: forward authentication over HTTP (nginx, Caddy, Traefik), and Envoy's
+//! external authorization over gRPC. Owns the routes, which say what a request to an application needs. Must not
+//! contain permission rules: every decision is the one of `/check`.
+//!
+//! Both protocols become an [`OriginalRequest`](request::OriginalRequest), and one function decides about it.
+
+mod decide;
+mod envoy;
+mod forward_auth;
+mod identify;
+mod request;
+mod routes;
+
+pub use routes::{Access, InvalidRoutes, Match, ROUTES_BYTES_MAX, Refusal, Routes};
+
+use axum::{
+    Router,
+    routing::{any, post},
+};
+use charter_control::ControlPlane;
+use charter_http_core::{app::App, config::HttpConfig};
+use std::sync::Arc;
+
+/// Builds the router that gateways ask. It has limits of its own, so that gateways and the API do not starve each
+/// other.
+pub fn router(control: ControlPlane, config: HttpConfig, routes: Arc<Routes>) -> Router {
+    Router::new()
+        .route("/auth", any(forward_auth::check))
+        .route(envoy::CHECK_PATH, post(envoy::check))
+        .with_state(Arc::new(decide::Gateway::new(App::new(control, config, Arc::from("")), routes)))
+}

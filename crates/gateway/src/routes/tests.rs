@@ -1,0 +1,152 @@
+//! Which route a request gets, and which files are refused.
+
+use super::*;
+use proptest::{prelude::*, test_runner::RngSeed};
+
+const FILE: &str = "
+routes:
+  - {request: 'GET /servers/{name}/**', permission: game.server.read, object: 'server:{name}'}
+  - {request: 'POST, PUT /{region}/{name}', permission: game.server.edit, object: 'server:{region}/{name}'}
+  - {request: '* /admin/**', permission: game.all.edit}
+  - {request: GET /me, allow: signed-in}
+  - {request: '* /**', allow: anyone}
+";
+
+fn find(request: &str) -> Result<(usize, Option<String>), Refusal> {
+    let (method, target) = request.split_once(' ').unwrap();
+    let routes = Routes::parse(FILE).unwrap();
+    let found = routes.find(method, None, target)?;
+    let Access::Permission { object: Some((_, name)), .. } = found.access else {
+        return Ok((found.number, None));
+    };
+    Ok((found.number, Some(name)))
+}
+
+#[test]
+fn first_fitting_route_counts() {
+    for (request, number, object) in [
+        ("GET /servers/a", 1, Some("a")),
+        ("HEAD /servers/a/", 1, Some("a")),
+        ("GET /%73ervers/a%20b/logs/1?x=/../y", 1, Some("a b")),
+        ("GET /servers/100%25", 1, Some("100%")),
+        ("PUT /eu/a", 2, Some("eu/a")),
+        ("DELETE /admin", 3, None),
+        ("GET /admin/", 3, None),
+        ("GET /me", 4, None),
+        ("GET /", 5, None),
+        ("GET /administrator", 5, None),
+    ] {
+        assert_eq!(find(request), Ok((number, object.map(str::to_owned))), "{request}");
+    }
+}
+
+#[test]
+fn path_that_applications_read_differently_is_refused() {
+    let long = format!("/{}", "a".repeat(9_000));
+    for path in [
+        "//admin",
+        "/x/../admin",
+        "/x/%2e%2E/admin",
+        "/./admin",
+        "/x/..;/admin",
+        "/admin;x",
+        "/x%2F..%2Fadmin",
+        "/x\\..\\admin",
+        "/x/%252e%252e/admin",
+        "/admin%00",
+        "/admin#x",
+        "/ADMIN",
+        "/%C5%BFervers/a",
+        "/%ff",
+        "admin",
+        "http://host/admin",
+        "",
+        "*",
+        "/admin//",
+        &long,
+    ] {
+        assert!(matches!(find(&format!("GET {path}")), Err(Refusal::Path(_))), "{path}");
+    }
+    assert_eq!(find("get /servers/a"), Err(Refusal::Method));
+}
+
+#[test]
+fn host_is_compared_as_gateways_do() {
+    let file = "routes: [{request: '* /**', host: Admin.example, allow: signed-in}, {request: GET /, allow: anyone}]";
+    let routes = Routes::parse(file).unwrap();
+    let number = |method, host| routes.find(method, host, "/").map(|found| found.number);
+    for host in
+        ["admin.example", "ADMIN.example:443", "admin.example.", "admin.example.:80", "admin.example:"]
+    {
+        assert_eq!(number("GET", Some(host)), Ok(1), "{host}");
+    }
+    assert_eq!(number("GET", Some("www.example")), Ok(2));
+    assert_eq!(number("PUT", Some("www.example")), Err(Refusal::NoRoute));
+    for host in [None, Some(""), Some("www.example, admin.example"), Some("admin.example:x")] {
+        assert_eq!(number("GET", host), Err(Refusal::Host), "{host:?}");
+    }
+}
+
+#[test]
+fn wrong_file_is_refused_with_its_cause() {
+    for (routes, cause) in [
+        ("{request: /a, allow: anyone}", "route 1 (`/a`): write methods and a path"),
+        ("{request: get /a, allow: anyone}", "`get` is no method"),
+        ("{request: GET a, allow: anyone}", "does not begin with `/`"),
+        ("{request: GET /a/*, allow: anyone}", "`*` is no segment"),
+        ("{request: 'GET /{a}/{a}', allow: anyone}", "a variable twice"),
+        ("{request: GET /a}", "set either"),
+        ("{request: GET /a, allow: anyone, permission: a.b.c}", "set either"),
+        ("{request: GET /a, allow: all}", "expected `anyone` or `signed-in` at line 1"),
+        ("{request: GET /a, permision: a.b.c}", "unknown field `permision`"),
+        ("{request: GET /a, permission: a.b.c, object: 's:{x}'}", "the path has no `{x}`"),
+        ("{request: GET /a, permission: a.b.c, object: s}", "is no object"),
+        ("{request: 'GET /{a}/{b}', permission: a.b.c, object: 's:{a}{b}'}", "between two variables"),
+        ("{request: GET /a, host: 'a:80', allow: anyone}", "without a port"),
+        (
+            "{request: GET /**, allow: anyone}, {request: GET /admin, allow: signed-in}",
+            "route 2 (`GET /admin`): route 1 takes all of its requests",
+        ),
+    ] {
+        let error = Routes::parse(&format!("routes: [{routes}]")).unwrap_err().to_string();
+        assert!(error.contains(cause), "{error}");
+    }
+    let many = format!("routes: [{}]", "{request: GET /, allow: anyone},".repeat(ROUTES_MAX + 1));
+    assert!(matches!(Routes::parse(&many), Err(InvalidRoutes::TooLarge)));
+}
+
+/// How a lenient application reads a path: decoded twice, in any case, without parameters, and with dots resolved.
+fn as_a_lenient_application(path: &str) -> Vec<String> {
+    let decoded = |text: &str| percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned();
+    let mut segments = Vec::new();
+    for part in decoded(&decoded(path.split(['?', '#']).next().unwrap())).split(['/', '\\']) {
+        match part.split(';').next().unwrap() {
+            "" | "." => {}
+            ".." => drop(segments.pop()),
+            name => segments.push(name.to_lowercase()),
+        }
+    }
+    segments
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 3_000, rng_seed: RngSeed::Fixed(7), ..ProptestConfig::default() })]
+
+    #[test]
+    fn no_spelling_of_a_protected_path_is_public(
+        path in r"/(admin|ADMIN|%61dmin|%2561dmin|x|/|/|\.\.|\.|%2e|%2f|%252f|;|\\|%5c|#|\?){0,6}"
+    ) {
+        if find(&format!("GET {path}")) == Ok((5, None)) {
+            prop_assert!(as_a_lenient_application(&path).first().is_none_or(|first| first != "admin"));
+        }
+    }
+
+    #[test]
+    fn any_route_is_read_or_refused(request in r"[GET*, ]{0,5}[/a{}*%é. ]{0,9}", object in r"s?:?[a{}é]{0,6}") {
+        let file = format!("routes: [{{request: '{request}', permission: a.b.c, object: '{object}'}}]");
+        match Routes::parse(&file) {
+            Ok(routes) => prop_assert!(routes.routes.iter().all(|route| route.covers(route))),
+            Err(error) => prop_assert!(error.to_string().starts_with("route 1 "), "{}", error),
+        }
+    }
+}

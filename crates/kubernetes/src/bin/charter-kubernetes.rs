@@ -1,0 +1,5 @@
+//! The program `charter-kubernetes`.
+
+fn main() -> std::process::ExitCode {
+    charter_kubernetes::command::main()
+}

@@ -1,0 +1,5 @@
+//! The program that `kubectl escalate` runs.
+
+fn main() -> std::process::ExitCode {
+    charter_kubernetes::plugin::main()
+}

@@ -1,0 +1,171 @@
+//! Decides what to do about one binding and its Job. It is pure.
+//!
+//! A Job counts its deadline from its own start. So the plan needs only lengths of time, all by Charter's clock: the
+//! clocks of the cluster and of the connector can be wrong.
+
+use super::wanted::Wanted;
+use crate::{
+    objects::{Binding, Record, Timer, TimerState},
+    settings::Settings,
+};
+use k8s_openapi::jiff::Timestamp;
+
+/// Deadlines are rounded down, and so is the start of a Job. One that ends within this time has ended on time.
+const EARLY_SECONDS_MAX: i64 = 3;
+
+/// The steps for one binding are done in order, until one fails.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum Step {
+    CreateTimer {
+        record: Record,
+        deadline: i64,
+    },
+    RenewTimer {
+        record: Record,
+        started_at: Timestamp,
+        deadline: i64,
+    },
+    DeleteTimer,
+    CreateBinding,
+    UpdateBinding,
+    /// Removes the finalizers of a binding of kube-escalate, and lets its Job own it, if it has one.
+    AdoptBinding,
+    DeleteBinding,
+    Report(Record, End),
+}
+
+/// Why access ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum End {
+    Expired,
+    Revoked,
+    /// The lease ran out while the escalation is live. It gets a new binding.
+    Interrupted,
+    /// Charter no longer confirms the escalation, and knows why.
+    Withdrawn,
+    /// Another escalation goes on with the same binding.
+    Replaced,
+}
+
+/// What Charter says about a binding.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Verdict<'a> {
+    Wanted(&'a Wanted),
+    NotWanted,
+    /// Charter does not answer. Nothing is renewed, so access ends with its lease.
+    Unknown,
+}
+
+fn seconds(from: Timestamp, to: Timestamp) -> i64 {
+    to.duration_since(from).as_secs()
+}
+
+pub(super) fn for_escalation(
+    lease: i64,
+    verdict: Verdict<'_>,
+    timer: Option<&Timer>,
+    binding: Option<&Binding>,
+) -> Vec<Step> {
+    let wanted = match verdict {
+        Verdict::Wanted(wanted) => wanted,
+        Verdict::NotWanted => return finish(timer, binding, End::Withdrawn),
+        Verdict::Unknown => {
+            let has_lease = timer.is_some_and(|timer| timer.state == TimerState::Running);
+            return if has_lease { Vec::new() } else { finish(None, binding, End::Interrupted) };
+        }
+    };
+    let left = seconds(wanted.now, wanted.record.expires_at);
+    match timer {
+        _ if wanted.now >= wanted.record.expires_at => finish(timer, binding, End::Expired),
+        None if binding.is_none() && left >= EARLY_SECONDS_MAX => {
+            vec![Step::CreateTimer { record: wanted.record.clone(), deadline: lease.min(left) }]
+        }
+        // A binding is made only once its timer is seen to run.
+        Some(timer) if timer.state == TimerState::Waiting => finish(None, binding, End::Interrupted),
+        Some(timer) if timer.state == TimerState::Running => keep(lease, wanted, timer, binding),
+        Some(timer) if timer.record.escalation != wanted.record.escalation => {
+            finish(Some(timer), binding, End::Withdrawn)
+        }
+        _ => finish(timer, binding, if left < EARLY_SECONDS_MAX { End::Expired } else { End::Interrupted }),
+    }
+}
+
+/// Access ends first. The Job keeps the record until the end is reported.
+fn finish(timer: Option<&Timer>, binding: Option<&Binding>, end: End) -> Vec<Step> {
+    let report =
+        timer.filter(|timer| !timer.is_reported).map(|timer| Step::Report(timer.record.clone(), end));
+    [binding.map(|_| Step::DeleteBinding), report, timer.map(|_| Step::DeleteTimer)]
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
+fn keep(lease: i64, wanted: &Wanted, timer: &Timer, binding: Option<&Binding>) -> Vec<Step> {
+    // The Job was seen running before Charter was asked. So it started no later than this, and can only end early.
+    let started_at = timer.started_at.unwrap_or(wanted.now);
+    let last = seconds(started_at, wanted.record.expires_at).max(1);
+    let deadline = (seconds(started_at, wanted.now) + lease).clamp(1, last);
+    let is_due = deadline - timer.deadline >= lease / 3 || (deadline == last && timer.deadline < last);
+    let mut steps = Vec::new();
+    if is_due || timer.deadline > deadline || timer.started_at.is_none() || timer.record != wanted.record {
+        steps.push(Step::RenewTimer { record: wanted.record.clone(), started_at, deadline });
+    }
+    if timer.record.escalation != wanted.record.escalation {
+        steps.push(Step::Report(timer.record.clone(), End::Replaced));
+    }
+    match binding {
+        None => steps.push(Step::CreateBinding),
+        Some(binding) if !is_intact(binding, wanted, timer) => steps.insert(0, Step::DeleteBinding),
+        Some(binding) if binding.record != wanted.record => steps.push(Step::UpdateBinding),
+        Some(_) => {}
+    }
+    steps
+}
+
+fn is_intact(binding: &Binding, wanted: &Wanted, timer: &Timer) -> bool {
+    binding.owners == [timer.uid.as_str()]
+        && !binding.has_finalizers
+        && binding.role == wanted.role
+        && binding.user.as_ref() == Some(&wanted.record.requester)
+}
+
+/// Plans for a binding that kube-escalate made. Charter does not know it, so `now` is the connector's own time.
+pub(super) fn for_taken_over(
+    settings: &Settings,
+    now: Timestamp,
+    timer: Option<&Timer>,
+    binding: Option<&Binding>,
+) -> Vec<Step> {
+    let end_of = |record: &Record| {
+        if seconds(now, record.expires_at) < EARLY_SECONDS_MAX { End::Expired } else { End::Revoked }
+    };
+    let Some(binding) = binding else {
+        return timer.map_or_else(Vec::new, |timer| finish(Some(timer), None, end_of(&timer.record)));
+    };
+    let record = with_ceiling(settings, &binding.record);
+    if binding.is_deleted || now >= record.expires_at || timer.is_some_and(|it| it.state == TimerState::Ended)
+    {
+        let end = end_of(&record);
+        let steps = [Step::DeleteBinding, Step::Report(record, end)];
+        return steps.into_iter().chain(timer.map(|_| Step::DeleteTimer)).collect();
+    }
+    let is_adopted =
+        !binding.has_finalizers && timer.is_none_or(|timer| binding.owners == [timer.uid.as_str()]);
+    let mut steps = Vec::from_iter((!is_adopted).then_some(Step::AdoptBinding));
+    let deadline = seconds(now, record.expires_at);
+    let may_have_job =
+        binding.place.namespace.as_ref().is_some_and(|name| settings.namespaces.contains_key(name));
+    if timer.is_none() && may_have_job && deadline >= EARLY_SECONDS_MAX {
+        steps.push(Step::CreateTimer { record, deadline });
+    }
+    steps
+}
+
+/// Returns the record of a binding of kube-escalate, with the end that counts.
+pub(crate) fn with_ceiling(settings: &Settings, record: &Record) -> Record {
+    let ceiling = record.began_at.checked_add(settings.max_duration.duration()).unwrap_or(record.began_at);
+    Record { expires_at: record.expires_at.min(ceiling), ..record.clone() }
+}
+
+#[cfg(test)]
+mod tests;

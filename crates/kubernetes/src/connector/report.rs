@@ -1,0 +1,106 @@
+//! Reports the start and the end of access: as a Kubernetes event, in the log, and in the metrics.
+
+use super::{metrics, plan::End};
+use crate::{
+    charter::{Charter, CharterError, time},
+    cluster::Cluster,
+    names::CONNECTOR,
+    objects::{Place, Record},
+    program::describe,
+};
+use charter_api_types::Escalation;
+use k8s_openapi::{api::core::v1::Event, jiff::Timestamp};
+use kube::{Api, api::PostParams};
+use serde_json::json;
+
+/// Reports about one binding.
+pub(super) struct Reporter<'a> {
+    pub(super) cluster: &'a Cluster,
+    pub(super) charter: &'a Charter,
+    pub(super) place: &'a Place,
+}
+
+impl Reporter<'_> {
+    pub(super) async fn start(&self, record: &Record, is_clamped: bool) {
+        metrics::count_start(record);
+        let until = format!("until {}", record.expires_at);
+        self.emit(record, ("Normal", "EscalationGranted"), &until).await;
+        if is_clamped {
+            self.emit(record, ("Warning", "EscalationClamped"), &format!("shortened by a ceiling, {until}"))
+                .await;
+        }
+    }
+
+    /// Fails if Charter has to say how it ended, and does not answer.
+    pub(super) async fn end(&self, record: &Record, end: End) -> Result<(), CharterError> {
+        let escalation = match record.escalation.filter(|_| matches!(end, End::Withdrawn | End::Replaced)) {
+            Some(id) => match self.charter.get::<Escalation>(&format!("/escalations/{id}")).await {
+                Err(CharterError::Refused { .. }) => None,
+                answer => Some(answer?),
+            },
+            None => None,
+        };
+        let state = escalation.as_ref().map(|it| it.state.as_str());
+        let ended_at = escalation.as_ref().map_or_else(Timestamp::now, |it| time(it.ends_at));
+        let count = |has_expired, at: Timestamp| {
+            let lasted = at.min(record.expires_at).duration_since(record.began_at);
+            metrics::count_end(record, has_expired, lasted.as_secs_f64());
+        };
+        match (end, state) {
+            (End::Replaced, Some("active")) => {}
+            (_, Some("extended")) => self.emit(record, ("Normal", "EscalationExtended"), "extended").await,
+            (End::Interrupted, _) => {
+                self.emit(record, ("Warning", "EscalationInterrupted"), "its lease was not renewed").await;
+            }
+            (End::Expired, _) | (_, Some("expired")) => {
+                count(true, record.expires_at);
+                let text = format!("expired at {}", record.expires_at);
+                self.emit(record, ("Warning", "EscalationExpired"), &text).await;
+            }
+            _ => {
+                count(false, ended_at.min(Timestamp::now()));
+                self.emit(record, ("Normal", "EscalationRevoked"), &revocation(escalation)).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// An event that can't be written holds nothing up: a namespace that is being deleted takes none.
+    async fn emit(&self, record: &Record, (kind, reason): (&str, &str), text: &str) {
+        let Record { requester, role, scope, .. } = record;
+        let escalation = record.escalation.map(tracing::field::display);
+        tracing::info!(
+            event = reason,
+            requester,
+            role,
+            scope,
+            escalation,
+            reason = record.reason,
+            detail = text
+        );
+        let (place, now) = (self.place, Timestamp::now().to_string());
+        let event = json!({
+            "metadata": {"generateName": "kube-escalate-", "annotations": record.annotations()},
+            "involvedObject": {
+                "apiVersion": "rbac.authorization.k8s.io/v1", "kind": place.binding_kind(),
+                "namespace": place.namespace, "name": place.name,
+            },
+            "type": kind, "reason": reason, "message": format!("{requester} → {role} ({scope}): {text}"),
+            "source": {"component": CONNECTOR}, "firstTimestamp": now, "lastTimestamp": now, "count": 1,
+        });
+        let events: Api<Event> =
+            Api::namespaced(self.cluster.0.clone(), place.namespace.as_deref().unwrap_or("default"));
+        let written =
+            async { Ok(events.create(&PostParams::default(), &serde_json::from_value(event)?).await?) };
+        if let Err(error) = written.await {
+            tracing::warn!(error = describe(&error), "an event can't be written");
+        }
+    }
+}
+
+fn revocation(escalation: Option<Escalation>) -> String {
+    let Some(escalation) = escalation else { return "revoked".to_owned() };
+    let Some(note) = escalation.early_end else { return "no longer allowed".to_owned() };
+    let by = note.by.and_then(|user| user.username).unwrap_or_else(|| "Charter".to_owned());
+    format!("revoked by {by}{}{}", if note.reason.is_empty() { "" } else { ": " }, note.reason)
+}

@@ -1,0 +1,142 @@
+//! Asks Charter which bindings there should be.
+
+use crate::{
+    charter::{Charter, CharterError, time},
+    objects::{Place, Record},
+    settings::{Settings, Target},
+};
+use charter_api_types::{Escalation, User};
+use charter_events::{Pattern, PermissionKey};
+use futures_util::{StreamExt, stream};
+use k8s_openapi::jiff::Timestamp;
+use std::collections::BTreeMap;
+use uuid::Uuid;
+
+/// How many escalations are confirmed at once.
+const REQUESTS_AT_ONCE: usize = 8;
+
+/// A binding that there should be.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(super) struct Wanted {
+    /// Of the escalation that ends last, if several give the same.
+    pub(super) record: Record,
+    pub(super) escalations: Vec<Uuid>,
+    /// The kind and the name of the role that is bound.
+    pub(super) role: (String, String),
+    /// Charter's time when it confirmed this.
+    pub(super) now: Timestamp,
+    /// Whether a ceiling made it shorter than it was requested.
+    pub(super) is_clamped: bool,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Live {
+    pub(super) wanted: BTreeMap<Place, Wanted>,
+    /// The escalations that get no binding, and why.
+    pub(super) refused: Vec<(Uuid, String)>,
+}
+
+/// Lists the active escalations on the cluster and its namespaces, newest first.
+pub(super) async fn active(charter: &Charter, settings: &Settings) -> Result<Vec<Escalation>, CharterError> {
+    let all = charter.active_escalations().await?;
+    Ok(all.into_iter().filter(|it| settings.has_scope(&it.scope)).collect())
+}
+
+/// Has the evaluator confirm each escalation, so that a deny counts here as it does everywhere.
+pub(super) async fn confirm(
+    charter: &Charter,
+    settings: &Settings,
+    escalations: &[Escalation],
+) -> Result<Live, CharterError> {
+    let (targets, mut live) = (&settings.targets(), Live::default());
+    let mut answers = stream::iter(escalations)
+        .map(|it| async move { (it.id, bindings_of(charter, settings, targets, it).await) })
+        .buffered(REQUESTS_AT_ONCE);
+    while let Some((id, answer)) = answers.next().await {
+        match answer {
+            Ok(Ok(bindings)) => bindings.into_iter().for_each(|(place, wanted)| live.add(place, wanted)),
+            Ok(Err(cause)) => live.refused.push((id, cause.to_owned())),
+            Err(error @ CharterError::Refused { .. }) => live.refused.push((id, error.to_string())),
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(live)
+}
+
+impl Live {
+    fn add(&mut self, place: Place, mut new: Wanted) {
+        if let Some(mut known) = self.wanted.remove(&place) {
+            if known.record.expires_at >= new.record.expires_at {
+                std::mem::swap(&mut known, &mut new);
+            }
+            new.escalations.append(&mut known.escalations);
+        }
+        self.wanted.insert(place, new);
+    }
+}
+
+async fn bindings_of(
+    charter: &Charter,
+    settings: &Settings,
+    targets: &[Target],
+    escalation: &Escalation,
+) -> Result<Result<Vec<(Place, Wanted)>, &'static str>, CharterError> {
+    let given: Vec<&Target> = targets
+        .iter()
+        .filter(|target| target.object == escalation.scope && gives(&escalation.role_permissions, target))
+        .collect();
+    if given.is_empty() {
+        return Ok(Err("the settings of the cluster do not offer this role there"));
+    }
+    let user = charter.user(&escalation.user.id.to_string()).await?;
+    let Some(name) = settings.cluster_user(&user) else {
+        return Ok(Err("the user has no name that the cluster could know them by"));
+    };
+    let decisions = charter.check(&user, given.iter().map(|it| (it.permission(), it.object.clone()))).await?;
+    let allowed = given.iter().zip(decisions).filter(|(_, decision)| decision.allowed);
+    let bindings: Vec<_> = allowed
+        .map(|(target, decision)| binding(settings, target, escalation, (&user, &name), time(decision.at)))
+        .collect();
+    Ok(if bindings.is_empty() { Err("Charter denies the permission of this role") } else { Ok(bindings) })
+}
+
+/// Whether a Charter role with these permissions gives a target.
+pub(crate) fn gives(permissions: &[String], target: &Target) -> bool {
+    let Ok(key) = target.permission().parse::<PermissionKey>() else { return false };
+    permissions.iter().any(|text| text.parse::<Pattern>().is_ok_and(|pattern| pattern.matches(&key)))
+}
+
+/// Returns when an escalation ends in this cluster. That is a whole second, as in kube-escalate's annotation.
+pub(crate) fn end_in_cluster(settings: &Settings, escalation: &Escalation) -> Timestamp {
+    let began_at = time(escalation.activated_at.unwrap_or(escalation.requested_at));
+    let ceiling = began_at.checked_add(settings.max_duration.duration()).unwrap_or(began_at);
+    Timestamp::from_second(time(escalation.ends_at).min(ceiling).as_second()).unwrap_or_default()
+}
+
+fn binding(
+    settings: &Settings,
+    target: &Target,
+    escalation: &Escalation,
+    (user, name): (&User, &str),
+    now: Timestamp,
+) -> (Place, Wanted) {
+    let groups: Vec<&str> = user.groups.iter().flatten().map(|group| group.slug.as_str()).collect();
+    let record = Record {
+        escalation: Some(escalation.id),
+        requester: name.to_owned(),
+        groups: groups.join(","),
+        role: target.role.clone(),
+        scope: target.scope(),
+        reason: escalation.reason.clone(),
+        began_at: time(escalation.activated_at.unwrap_or(escalation.requested_at)),
+        expires_at: end_in_cluster(settings, escalation),
+    };
+    let is_clamped = escalation.seconds < escalation.requested_seconds
+        || record.expires_at.as_second() < time(escalation.ends_at).as_second();
+    let (namespace, kind, role) = target.bound_role();
+    let place = Place { namespace: Some(namespace.to_owned()), name: target.binding_name(name) };
+    (
+        place,
+        Wanted { record, escalations: vec![escalation.id], role: (kind.to_owned(), role), now, is_clamped },
+    )
+}

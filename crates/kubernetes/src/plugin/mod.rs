@@ -1,0 +1,70 @@
+//! `kubectl escalate`, with the commands and the output of kube-escalate. It asks Charter, and needs no right in the
+//! cluster that other users lack.
+
+mod escalate;
+mod lists;
+mod revoke;
+mod session;
+
+use crate::{cluster::ClusterArgs, names::NAMESPACE, program};
+use clap::Parser;
+use session::Session;
+use std::process::ExitCode;
+
+/// Takes a role in this cluster for a time. Sign in with `charter login` first.
+#[derive(Debug, Parser)]
+#[command(name = "kubectl-escalate", bin_name = "kubectl escalate", version, subcommand_negates_reqs = true)]
+#[command(after_help = "Example:\n  kubectl escalate --to edit -n payments --duration 30m --reason 'INC-42'")]
+struct Args {
+    #[command(flatten)]
+    request: Option<escalate::Request>,
+    /// The namespace; without it, a role is cluster-wide
+    #[arg(long, short, global = true)]
+    namespace: Option<String>,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    #[command(subcommand)]
+    verb: Option<Verb>,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Verb {
+    /// List your escalations
+    Status {
+        /// List those of all users, as far as you may see them
+        #[arg(long)]
+        all: bool,
+    },
+    /// End your escalations
+    Revoke {
+        /// End those of all users, as far as you may see them
+        #[arg(long)]
+        all: bool,
+        /// Why; it is recorded in Charter
+        #[arg(long, default_value = "kubectl escalate revoke")]
+        reason: String,
+    },
+    /// List the roles that you may escalate to
+    #[command(visible_alias = "list")]
+    Targets {
+        /// Accepted for scripts of kube-escalate
+        #[arg(long, hide = true, value_parser = [NAMESPACE])]
+        operator_namespace: Option<String>,
+    },
+}
+
+/// Runs the program.
+pub fn main() -> ExitCode {
+    program::run(run(Args::parse()))
+}
+
+async fn run(args: Args) -> anyhow::Result<()> {
+    let session = Session::open(&args.cluster, args.namespace).await?;
+    match (args.request, args.verb) {
+        (Some(request), None) => escalate::run(&session, request).await,
+        (None, Some(Verb::Status { all })) => lists::status(&session, all).await,
+        (None, Some(Verb::Targets { .. })) => lists::targets(&session).await,
+        (None, Some(Verb::Revoke { all, reason })) => revoke::run(&session, all, &reason).await,
+        _ => anyhow::bail!("use either `--to`, `--duration` and `--reason`, or a command"),
+    }
+}

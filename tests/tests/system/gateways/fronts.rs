@@ -1,0 +1,128 @@
+//! The gateways, each with the configuration of the manual, in front of an application that returns its headers.
+
+use axum::{Json, Router, http::HeaderMap};
+use charter_services::{are_installed, free_port, path_with_tools};
+use charter_tests::{Background, documented_file, eventually, python};
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeMap,
+    io::{BufRead, BufReader, Write},
+    process::{ChildStdout, Command, Stdio},
+};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{TcpListener, TcpStream},
+};
+
+/// Where nginx writes by default, only root may.
+const NGINX: &str = "daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
+http {
+    access_log off; client_body_temp_path .; proxy_temp_path .;
+    fastcgi_temp_path .; uwsgi_temp_path .; scgi_temp_path .;
+    include site;
+}";
+
+pub(super) enum Front {
+    Proxy { port: u16, _process: Background, _folder: tempfile::TempDir },
+    Envoy { client: Background, answers: BufReader<ChildStdout>, requests: usize },
+}
+
+async fn application() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let router = Router::new().fallback(async |headers: HeaderMap| {
+        let text =
+            |name| headers.get_all(name).iter().map(|it| it.to_str().unwrap()).collect::<Vec<_>>().join(",");
+        Json(headers.keys().map(|name| (name.to_string(), text(name))).collect::<BTreeMap<_, _>>())
+    });
+    tokio::spawn(axum::serve(listener, router).into_future());
+    address
+}
+
+impl Front {
+    /// Returns `None` if the program is not installed.
+    pub(super) async fn proxy(program: &str, charter: &str) -> Option<Self> {
+        let how = if program == "traefik" {
+            "make kubernetes-tools"
+        } else {
+            "sudo apt-get install nginx-light caddy"
+        };
+        are_installed(&[program], how).unwrap().then_some(())?;
+        let (folder, port, application) =
+            (tempfile::tempdir().unwrap(), free_port().unwrap(), application().await);
+        let documented = |name| {
+            let text = documented_file("gateways.md", name).unwrap().replace(":8000", &format!(":{port}"));
+            text.replace("127.0.0.1:7403", charter).replace("127.0.0.1:8080", &application)
+        };
+        let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
+        let arguments = match program {
+            "nginx" => {
+                write("site", &documented("nginx.conf"));
+                write("nginx.conf", NGINX);
+                format!("-e stderr -p {0} -c {0}/nginx.conf", folder.path().display())
+            }
+            "caddy" => {
+                write("Caddyfile", &format!("{{\n admin off\n}}\n{}", documented("Caddyfile")));
+                "run --config Caddyfile".to_owned()
+            }
+            _ => {
+                write("routes.yaml", &documented("traefik.yaml"));
+                let quiet = "--global.checkNewVersion=false --global.sendAnonymousUsage=false";
+                format!(
+                    "{quiet} --providers.file.filename=routes.yaml --entryPoints.web.address=127.0.0.1:{port}"
+                )
+            }
+        };
+        let mut command = Command::new(program);
+        command.args(arguments.split(' ')).current_dir(folder.path()).env_clear();
+        let process =
+            Background(command.env("PATH", path_with_tools()).env("HOME", folder.path()).spawn().unwrap());
+        eventually("it listens", 60, async || TcpStream::connect(("127.0.0.1", port)).await.is_ok())
+            .await
+            .unwrap();
+        let mut front = Self::Proxy { port, _process: process, _folder: folder };
+        eventually("it has routes", 60, async || front.send("GET /static/a", &[]).await.0 != 404)
+            .await
+            .unwrap();
+        Some(front)
+    }
+
+    pub(super) fn envoy(charter: &str) -> Self {
+        let mut command = Command::new(python());
+        command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tools/ext_authz_client.py")).arg(charter);
+        command.arg(documented_file("gateways.md", "envoy.yaml").unwrap());
+        let mut client = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let answers = BufReader::new(client.stdout.take().unwrap());
+        Self::Envoy { client: Background(client), answers, requests: 0 }
+    }
+
+    /// Sends a request exactly as it is written. Returns the status, and the headers that the application got.
+    pub(super) async fn send(&mut self, request: &str, headers: &[(&str, &str)]) -> (u16, Value) {
+        match self {
+            Self::Proxy { port, .. } => {
+                let lines: String =
+                    headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
+                let head =
+                    format!("{request} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n{lines}\r\n");
+                let (mut stream, mut text) =
+                    (TcpStream::connect(("127.0.0.1", *port)).await.unwrap(), String::new());
+                stream.write_all(head.as_bytes()).await.unwrap();
+                stream.read_to_string(&mut text).await.unwrap();
+                let body = text.split_once("\r\n\r\n").unwrap().1;
+                (text[9..12].parse().unwrap(), serde_json::from_str(body).unwrap_or_default())
+            }
+            Self::Envoy { client, answers, requests } => {
+                let (method, path) = request.split_once(' ').unwrap();
+                // Envoy has two ways to send headers.
+                *requests += 1;
+                let request =
+                    json!({"method": method, "path": path, "headers": headers, "raw": *requests % 2 == 0});
+                writeln!(client.0.stdin.as_mut().unwrap(), "{request}").unwrap();
+                let mut line = String::new();
+                answers.read_line(&mut line).unwrap();
+                let answer: Value = serde_json::from_str(&line).unwrap();
+                (answer["status"].as_u64().unwrap().try_into().unwrap(), answer["headers"].clone())
+            }
+        }
+    }
+}

@@ -1,0 +1,285 @@
+//! One test for each row of kube-escalate's security model, which each test quotes.
+
+use super::site::{AS_CLUSTER_ADMIN, LEASE, PATIENCE, SETTINGS, Site, TARGETS};
+use charter_tests::{DatabaseKind, Installation, eventually};
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+/// The flags of the plug-in for the namespace, and for the cluster.
+const FLAGS: [&str; 2] = ["--to edit -n payments", "--to cluster-admin"];
+
+fn escalate(flags: &str) -> String {
+    format!("kubectl escalate {flags} --duration 1h --reason INC-42")
+}
+
+/// "Requester read from SelfSubjectReview — populated by the API server, never from CLI arguments"
+#[tokio::test]
+async fn tamper_proof_identity() {
+    let Some(site) = Site::start().await else { return };
+    for flags in FLAGS {
+        site.refused(
+            "alice",
+            &escalate(&format!("{flags} --kubeconfig bob.kubeconfig")),
+            "knows you as `bob`",
+        );
+        site.refused("alice", &escalate(&format!("{flags} --as bob")), "unexpected argument");
+        assert!(site.ok("alice", &escalate(flags)).starts_with("✓ Escalated  requester=alice  role="));
+    }
+    assert_eq!(site.access().await, [true; 2]);
+    site.refused("bob", "kubectl get secrets -n payments", "Forbidden");
+    site.refused("bob", &format!("kubectl --as {AS_CLUSTER_ADMIN} get nodes"), "cannot impersonate");
+
+    // Where the cluster uses external ids, a username means another user.
+    site.write("prod.yaml", &format!("{SETTINGS}user_name: external_id\nuser_prefix: b"));
+    site.ok("admin", "charter-kubernetes manifests prod.yaml | kubectl apply -f -");
+    site.wait_for_end("the user has no name in the cluster", Instant::now()).await;
+    site.refused("alice", "kubectl escalate targets --kubeconfig bob.kubeconfig", "knows you as `bob`");
+    site.admin
+        .patch("/api/v1/users/alice", &json!({"external_id": "ob"}))
+        .await
+        .unwrap()
+        .expect(200)
+        .unwrap();
+    site.ok("alice", "kubectl escalate targets --kubeconfig bob.kubeconfig");
+    eventually("bob is bound", PATIENCE, async || site.run("bob", "kubectl get secrets -n payments").0)
+        .await
+        .unwrap();
+    assert_eq!(site.access().await, [false; 2]);
+}
+
+/// "Reconciler requeues at the exact effective-expiry instant; no polling gap"
+#[tokio::test]
+async fn automatic_expiry() {
+    let Some(site) = Site::start().await else { return };
+    let (_, end) = site.escalate(18).await;
+    site.stays([true; 2], (end - Duration::from_secs(4)).duration_since(Instant::now())).await;
+    site.wait_for_end("expiry", end).await;
+    assert!(site.events("EscalationExpired", 2).await.starts_with("Warning"));
+    site.events("EscalationInterrupted", 0).await;
+    eventually("the Jobs are gone", PATIENCE, async || site.managed("jobs").is_empty()).await.unwrap();
+}
+
+fn binding(namespace: &str, role: &str, metadata: Value) -> String {
+    let mut binding = json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": metadata,
+        "roleRef": {"kind": "ClusterRole", "name": role}, "subjects": [{"kind": "User", "name": "bob"}],
+    });
+    binding["metadata"]["name"] = json!("own");
+    format!("kubectl create -n {namespace} -f - <<<'{binding}'")
+}
+
+/// "the operator can never create a binding". Ours creates them, so it is held to the offered roles and to Jobs.
+#[tokio::test]
+async fn least_privilege_operator() {
+    let Some(site) = Site::start().await else { return };
+    site.escalate(600).await;
+    let labels = json!({"kube-escalate/managed": "true"});
+    let owners = json!([{"apiVersion": "batch/v1", "kind": "Job", "name": "x", "uid": "x"}]);
+    let right = json!({"labels": labels, "ownerReferences": owners});
+    let job = "kubectl create job own --image none -n kube-escalate-roles --dry-run=client -o yaml";
+    for (script, cause) in [
+        (binding("payments", "cluster-admin", right.clone()), "not currently held"),
+        (binding("kube-escalate-roles", "edit", right.clone()), "not currently held"),
+        (binding("default", "edit", right), "cannot create"),
+        (binding("payments", "edit", json!({"ownerReferences": owners})), "has the label"),
+        (binding("payments", "edit", json!({"labels": labels})), "is owned by one Job"),
+        (
+            "kubectl create clusterrolebinding own --clusterrole cluster-admin --user bob".to_owned(),
+            "cannot create",
+        ),
+        ("kubectl delete clusterrolebinding cluster-admin".to_owned(), "has the label"),
+        (
+            format!(
+                "{job} | kubectl label --local -f - -o yaml kube-escalate/managed=true | kubectl create -f -"
+            ),
+            "no pod",
+        ),
+        ("kubectl get secrets -n payments".to_owned(), "Forbidden"),
+        ("charter user create eve".to_owned(), "forbidden"),
+        (
+            "charter grant allow bob --role kubernetes-edit --on namespace:prod/payments".to_owned(),
+            "forbidden",
+        ),
+    ] {
+        site.refused("connector", &script, cause);
+    }
+    // kubectl reads what it patches, which the connector has no need to.
+    site.ok(
+        "admin",
+        "kubectl create clusterrole reads --verb get --resource rolebindings
+         kubectl create clusterrolebinding reads --clusterrole reads --serviceaccount kube-escalate:charter-kubernetes",
+    );
+    for metadata in site.managed("rolebindings").iter().map(|binding| &binding["metadata"]) {
+        let patch = json!({"metadata": {"ownerReferences": null}});
+        let (name, namespace) = (&metadata["name"], &metadata["namespace"]);
+        let script = format!("kubectl patch rolebinding {name} -n {namespace} --type merge -p '{patch}'");
+        site.refused("connector", &script, "keeps its user and its Job");
+    }
+}
+
+/// "Operator clamps any requested expires-at beyond maxDuration (default 24h) on every reconcile"
+#[tokio::test]
+async fn ttl_ceiling() {
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+    let Some(mut site) = Site::install(&format!("{SETTINGS}max_duration: 12s"), installation).await else {
+        return;
+    };
+    site.start_connector(&[]);
+    let mut end = Instant::now();
+    for flags in FLAGS {
+        end = Instant::now() + Duration::from_secs(12);
+        assert!(site.ok("alice", &escalate(flags)).contains("the ceiling shortens it to 12s"));
+    }
+    assert!(site.events("EscalationClamped", 2).await.starts_with("Warning"));
+    site.wait_for_end("the ceiling of the cluster", end).await;
+    site.events("EscalationExpired", 2).await;
+    // Charter still calls them active.
+    site.stays([false; 2], Duration::from_secs(3)).await;
+}
+
+/// "The TTL/deletion guarantee has no availability dependency on an admission component"
+#[tokio::test]
+async fn no_admission_webhook() {
+    let Some(mut site) = Site::start().await else { return };
+    site.ok("admin", "kubectl delete validatingadmissionpolicies,validatingadmissionpolicybindings --all");
+    assert_eq!(
+        site.ok("admin", "kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations -o name"),
+        ""
+    );
+    site.refused("admin", "charter-kubernetes check", "problem  admission policies");
+    let (_, end) = site.escalate(9).await;
+    (site.connector, site.server) = (None, None);
+    site.wait_for_end("expiry, with the connector and Charter killed", end).await;
+}
+
+/// "Uses standard rbac.authorization.k8s.io/v1"
+#[tokio::test]
+async fn no_crd() {
+    let Some(site) = Site::start().await else { return };
+    site.escalate(600).await;
+    assert_eq!(site.ok("admin", "kubectl get customresourcedefinitions,pods -A -o name"), "");
+    let bindings = site.managed("rolebindings,clusterrolebindings");
+    let kinds: Vec<String> =
+        bindings.iter().map(|it| format!("{} {}", it["apiVersion"], it["kind"])).collect();
+    assert_eq!(kinds, [r#""rbac.authorization.k8s.io/v1" "RoleBinding""#; 2]);
+
+    site.write(
+        "prod.yaml",
+        &format!("{SETTINGS}deployment: {{image: charter-kubernetes, server: 'https://charter.example'}}"),
+    );
+    site.ok("admin", "kubectl label namespace kube-escalate pod-security.kubernetes.io/warn=restricted");
+    let applied = site.ok("admin", "charter-kubernetes manifests prod.yaml | kubectl apply -f -");
+    assert!(
+        applied.contains("deployment.apps/charter-kubernetes created") && !applied.contains("Warning"),
+        "{applied}"
+    );
+}
+
+/// "All state lives in Kubernetes etcd"
+#[tokio::test]
+async fn no_database() {
+    let Some(mut site) = Site::start().await else { return };
+    site.escalate(600).await;
+    let uids =
+        |site: &Site| site.managed("rolebindings").iter().map(|it| it["metadata"]["uid"].clone()).collect();
+    let before: Vec<Value> = uids(&site);
+    site.connector = None;
+    site.start_connector(&[("HOME", "/nonexistent".to_owned())]);
+    site.stays([true; 2], LEASE + Duration::from_secs(2)).await;
+    assert_eq!(uids(&site), before);
+}
+
+/// "Every expiry, revocation, and clamp emits a Kubernetes Event; requester and reason are stored as annotations"
+#[tokio::test]
+async fn audit_trail() {
+    let Some(site) = Site::start().await else { return };
+    site.ok("admin", "charter group create on-call; charter group add on-call alice");
+    let (ids, _) = site.escalate(600).await;
+    for object in site.managed("jobs,rolebindings") {
+        let annotation =
+            |name: &str| object["metadata"]["annotations"][format!("kube-escalate/{name}")].to_string();
+        assert_eq!(
+            ["requester", "reason", "original-groups"].map(annotation),
+            ["\"alice\"", "\"INC-42\"", "\"on-call\""]
+        );
+        assert!(annotation("expires-at").ends_with("Z\""));
+        assert_eq!(object["metadata"]["finalizers"].is_array(), object["kind"] == "Job");
+    }
+    assert_eq!(site.ok("admin", "kubectl escalate status --all").matches("\nalice ").count(), 2);
+    assert_eq!(site.ok("bob", "kubectl escalate status --all"), "No active escalations.\n");
+    let labels = [r#"role="edit",namespace="ns/payments""#, r#"role="cluster-admin",namespace="cluster""#];
+    for labels in labels {
+        site.metric(&format!("kube_escalate_active_escalations{{user=\"alice\",{labels}}} 1")).await;
+    }
+    site.wait_for_end("revocation", site.revoke(&ids).await).await;
+    let events = site.events("EscalationRevoked", 2).await;
+    assert!(events.contains("Normal   alice → edit (ns/payments): revoked by ada: enough"), "{events}");
+    for labels in labels {
+        let all = [
+            ("active_escalations", 0),
+            ("escalations_total", 1),
+            ("revoked_total", 1),
+            ("duration_seconds_count", 1),
+        ];
+        for (name, value) in all {
+            site.metric(&format!("kube_escalate_{name}{{user=\"alice\",{labels}}} {value}")).await;
+        }
+    }
+}
+
+/// "kube-escalate enforces no allow-list of who may escalate to what". Here Charter does, within what RBAC allows.
+#[tokio::test]
+async fn rbac_boundary() {
+    let Some(site) = Site::start().await else { return };
+    assert_eq!(site.ok("bob", "kubectl escalate targets"), "You may not escalate to any role.\n");
+    for flags in FLAGS {
+        site.refused("bob", &escalate(flags), "you may not escalate");
+    }
+    // A role of Charter gives what its permissions say, whatever its name is.
+    site.ok(
+        "admin",
+        "charter role create kubernetes-view --scope object -p kubernetes.cluster.read
+         charter eligibility give user:alice --role kubernetes-view --on cluster:prod",
+    );
+    site.refused("alice", &escalate("--to kubernetes-view"), "do not offer this role");
+    site.escalate(600).await;
+    assert!(!site.may_get("/api/v1/namespaces/default/secrets", None).await);
+    for (role, scope) in TARGETS {
+        site.ok(
+            "admin",
+            &format!("charter grant deny alice -p {} --on {scope}", role.replacen('-', ".role.", 1)),
+        );
+    }
+    site.wait_for_end("a deny", Instant::now()).await;
+    assert!(site.events("EscalationRevoked", 2).await.contains("no longer allowed"));
+}
+
+#[tokio::test]
+async fn escalated_user_cannot_prolong_their_access() {
+    let Some(mut site) = Site::start().await else { return };
+    site.ok(
+        "admin",
+        "charter eligibility give user:alice --role kubernetes-admin --on namespace:prod/payments",
+    );
+    site.ok("alice", &escalate("--to admin -n payments"));
+    site.escalate(600).await;
+    for (as_whom, namespace) in
+        [(String::new(), "payments"), (format!("--as {AS_CLUSTER_ADMIN}"), "kube-escalate-roles")]
+    {
+        let name =
+            format!("$(kubectl {as_whom} get jobs -n {namespace} -o jsonpath='{{.items[0].metadata.name}}')");
+        for change in [
+            r#"patch job NAME -p '{"spec":{"activeDeadlineSeconds":9999}}'"#,
+            r#"patch job NAME -p '{"spec":{"suspend":true}}'"#,
+            "label job NAME kube-escalate/managed-",
+            "delete job NAME --cascade=orphan",
+            r#"patch rolebinding NAME --type merge -p '{"metadata":{"ownerReferences":null}}'"#,
+            r#"patch rolebinding NAME --type merge -p '{"metadata":{"finalizers":["a.b/c"]}}'"#,
+        ] {
+            let script = format!("kubectl {as_whom} -n {namespace} {}", change.replace("NAME", &name));
+            site.refused("alice", &script, "only Charter's connector");
+        }
+    }
+    site.connector = None;
+    site.wait_for_end("the connector is killed, with a lease of 10 s", Instant::now()).await;
+}

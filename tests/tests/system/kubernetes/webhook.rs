@@ -1,0 +1,103 @@
+//! An API server that asks Charter, configured as the manual says.
+
+use super::site::{PATIENCE, SETTINGS, Site};
+use charter_services::free_port;
+use charter_tests::{Background, DatabaseKind, Installation, documented_file, eventually};
+use serde_json::json;
+use std::time::Instant;
+
+const SECRETS: &str = "/api/v1/namespaces/payments/secrets";
+/// Requests for `kubectl auth can-i`.
+const REQUESTS: [&str; 12] = [
+    "get secrets",
+    "delete deployments.apps/shop",
+    "create pods --subresource exec",
+    "update pods --subresource status",
+    "update deployments.apps --subresource scale",
+    "create rolebindings",
+    "get configmaps/one",
+    "get configmaps/two",
+    "list configmaps",
+    "list nodes",
+    "get /logs/kubelet",
+    "get /debug",
+];
+const NARROW: &str = "
+kind: ClusterRole
+apiVersion: rbac.authorization.k8s.io/v1
+metadata: {name: narrow}
+rules:
+  - {apiGroups: [''], resources: [configmaps], resourceNames: [one], verbs: ['*']}
+  - {apiGroups: ['*'], resources: ['*/scale'], verbs: [update]}
+  - {nonResourceURLs: ['/logs/*'], verbs: [get]}
+";
+
+async fn start() -> Option<(Site, Background)> {
+    let settings = SETTINGS.replace("[cluster-admin]", "[cluster-admin, narrow]");
+    let mut site = Site::install(&settings, Installation::new(DatabaseKind::Sqlite).unwrap()).await?;
+    site.ok("admin", &format!("kubectl create -f - <<<\"{NARROW}\""));
+    let address = format!("127.0.0.1:{}", free_port().unwrap());
+    for name in ["authorization.yaml", "webhook.yaml"] {
+        let text = documented_file("kubernetes.md", name).unwrap().replace("127.0.0.1:7404", &address);
+        site.write(name, &text.replace("/etc/kubernetes/charter", site.cluster.folder().to_str().unwrap()));
+    }
+    site.cluster.control("stop api").unwrap();
+    site.cluster.control("start api").unwrap();
+    let command = format!(
+        "exec charter-kubernetes webhook --listen {address} --tls-certificate server.crt --tls-key server.key"
+    );
+    let webhook =
+        Background(site.shell("connector", &command).env_remove("CHARTER_TOKEN_FILE").spawn().unwrap());
+    Some((site, webhook))
+}
+
+#[tokio::test]
+async fn api_server_asks_the_evaluator() {
+    let Some((mut site, _webhook)) = start().await else { return };
+    let becomes = async |site: &Site, path: &str, expected: bool| {
+        eventually(path, PATIENCE, async || site.may_get(path, None).await == expected).await.unwrap();
+    };
+    // alice gets each role from Charter, and bob from RBAC.
+    for (role, object, kind) in
+        [("narrow", "cluster:prod", "clusterrolebinding"), ("edit", "namespace:prod/payments", "rolebinding")]
+    {
+        site.ok("admin", &format!("kubectl create {kind} same -n payments --clusterrole {role} --user bob"));
+        site.ok("admin", &format!("charter grant allow alice --role kubernetes-{role} --on {object}"));
+        let answers = |user: &str| {
+            let places =
+                REQUESTS.iter().flat_map(|it| [format!("{it} -n payments"), format!("{it} -n default")]);
+            let lines =
+                places.map(|it| format!("echo {it}: $(kubectl auth can-i {it} 2>/dev/null | cut -c1-3)\n"));
+            site.ok(user, &lines.collect::<String>()).replace("no \n", "no\n")
+        };
+        let allowed = if role == "edit" { "get secrets -n payments" } else { "get /logs/x" };
+        let is_ready = async || site.run("alice", &format!("kubectl auth can-i {allowed}")).0;
+        eventually("the webhook allows", PATIENCE, is_ready).await.unwrap();
+        assert_eq!(answers("alice"), answers("bob"));
+    }
+
+    // Charter finds a user by their external id too. In the cluster, that name is another user.
+    site.admin
+        .patch("/api/v1/users/alice", &json!({"external_id": "carol"}))
+        .await
+        .unwrap()
+        .expect(200)
+        .unwrap();
+    site.refused("admin", "kubectl get secrets -n payments --as carol", "Forbidden");
+
+    site.ok("admin", "charter grant deny alice -p kubernetes.role.edit --on namespace:prod/payments");
+    becomes(&site, SECRETS, false).await;
+    let (ids, _) = site.request(600).await;
+    becomes(&site, "/api/v1/nodes", true).await;
+    let revoked = site.revoke(&ids).await;
+    becomes(&site, "/api/v1/nodes", false).await;
+    site.wait_for_end("revocation, with the webhook", revoked).await;
+
+    site.request(600).await;
+    becomes(&site, "/api/v1/nodes", true).await;
+    site.server = None;
+    let killed = Instant::now();
+    becomes(&site, "/api/v1/nodes", false).await;
+    site.wait_for_end("the webhook, with Charter killed", killed).await;
+    site.ok("bob", "kubectl get secrets -n payments");
+}
