@@ -167,7 +167,7 @@ const NAMING_PARAMETERS: [(&str, &str, &str); 8] = [
     ("actor", "olga", "ghost"),
 ];
 /// Query parameters that name no resource, or one that every permitted caller knows.
-const OTHER_PARAMETERS: [&str; 37] = [
+const OTHER_PARAMETERS: [&str; 38] = [
     "limit",
     "cursor",
     "q",
