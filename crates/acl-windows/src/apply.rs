@@ -48,7 +48,7 @@ impl Writer<'_> {
             != (&plan.access, plan.access_omitted, &plan.lockouts)
         {
             return Err(Error::Moved(
-                "who gains and loses access is no longer what the plan says".to_owned(),
+                "who gains and loses access is no longer what the plan says, or `--accounts` differs from the plan's".to_owned(),
             ));
         }
         self.run = match resumed {
@@ -76,12 +76,15 @@ impl Writer<'_> {
             return Err(Error::Moved(format!("the set `{}` was applied or undone later", undone.set)));
         }
         let mut written = BTreeSet::new();
+        // The inherited entries that are restored fit only the parent as it was.
+        let changed = applied.objects.iter().filter(|step| step.is_change());
+        let parents: BTreeSet<ObjectPath> = changed.filter_map(|step| step.path.parent()).collect();
         for Step { path, before, after } in applied.objects {
             // An object that was deleted has nothing to restore.
             let Found::Object(now) = self.volume.read(&path).await? else { continue };
             if *now == *before && !is_exact {
                 written.insert(path.clone());
-            } else if *now != *after && before != after {
+            } else if *now != *after && (before != after || parents.contains(&path)) {
                 return Err(Error::Moved(format!("the permissions of {path} were changed later")));
             }
             // What the apply never reached is no change of the undo.

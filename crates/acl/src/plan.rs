@@ -89,6 +89,8 @@ pub enum WarningKind {
     StillInherited,
     /// The set no longer names a path, so its entries there are removed.
     Undeclared,
+    /// More users may gain or lose access than the plan lists.
+    Incomplete,
     /// Anything that is particular to a target.
     Other,
 }

@@ -247,6 +247,9 @@ impl PathPlanner<'_> {
                 "an allow comes before a deny, and wins over it; Explorer reports this order as wrong".into(),
             );
         }
+        if after.entries().is_some_and(<[Ace]>::is_empty) && after != self.before {
+            self.warn("its list becomes empty, which allows nothing to any user".into());
+        }
         let fits = after.to_bytes().map(drop);
         fits.map_err(|error| Error::invalid(&self.declaration.location, format!("{}: {error}", self.path)))
     }

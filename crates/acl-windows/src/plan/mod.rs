@@ -39,6 +39,7 @@ impl Planner<'_> {
             } else {
                 tree.propagated(&path, &node)
             };
+            require_known_creator(&path, &node.before, &after)?;
             let after = descriptors.get(&after).cloned().unwrap_or(after);
             if descriptors.insert(after.clone()) {
                 after.to_bytes().map_err(|error| Error::Failed(format!("{path}: {error}")))?;
@@ -122,6 +123,21 @@ impl Planner<'_> {
             warn(vec![&ObjectPath::default()], message);
         }
     }
+}
+
+/// `icacls /save` leaves owners out. Without one, the creator's inherited entry would become one for no account.
+fn require_known_creator(path: &ObjectPath, before: &Descriptor, after: &Descriptor) -> Result<(), Error> {
+    let is_unresolved = |descriptor: &Descriptor| {
+        let mut inherited = descriptor.entries().into_iter().flatten().filter(|ace| ace.is_inherited());
+        inherited.any(|ace| ace.is_effective() && [Sid::CREATOR_OWNER, Sid::CREATOR_GROUP].contains(&ace.sid))
+    };
+    if is_unresolved(after) && !is_unresolved(before) {
+        return Err(Error::Refused(format!(
+            "{path} inherits an entry for its creator, and its descriptor names no owner or group: \
+             save the descriptors with them, as `(Get-Acl PATH).Sddl` does"
+        )));
+    }
+    Ok(())
 }
 
 /// Adds one change for all objects that only inherit from a root.

@@ -18,6 +18,7 @@ CORP\\leads,S-1-5-21-9-9-9-3,group,CORP\\staff;leads
 CORP\\staff,S-1-5-21-9-9-9-4,group,
 OTHER\\ann,S-1-5-21-8-8-8-1,user,
 ";
+const JOERG: &str = "S-1-5-21-9-9-9-2";
 const SAVED: &str = "папка
 D:PAI(A;OICI;0x1f01ff;;;BA)S:AI(AU;SA;FA;;;WD)
 папка\\a.txt
@@ -137,4 +138,38 @@ async fn damaged_files_are_refused_or_can_be_planned() {
         }
     }
     assert!(planned > 200, "{planned}");
+}
+
+#[tokio::test]
+async fn a_creator_keeps_their_entry_or_the_plan_is_refused() {
+    let saved = |owner: &str| {
+        format!(
+            "lab\nD:PAI(A;OICI;FA;;;BA)(A;OICIIO;GA;;;CO)\nlab\\a.txt\n{owner}D:AI(A;ID;FA;;;BA)(A;ID;FA;;;{JOERG})\n"
+        )
+    };
+    let folder = tempfile::tempdir().unwrap();
+    let mut target = open(folder.path(), saved("").as_bytes(), ACCOUNTS.as_bytes()).unwrap();
+    assert_fails(target.plan(&staff_may_modify("lab")).await, "names no owner");
+
+    let mut target =
+        open(folder.path(), saved(&format!("O:{JOERG}")).as_bytes(), ACCOUNTS.as_bytes()).unwrap();
+    let plan = target.plan(&staff_may_modify("lab")).await.unwrap();
+    assert_eq!(access(&plan, "/lab/a.txt"), [r"CORP\ann +modify -"]);
+}
+
+#[tokio::test]
+async fn an_undo_restores_no_entry_that_the_parent_has_lost_since() {
+    let saved = format!(
+        "lab/\nO:BAD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;{JOERG})\nlab/sub/\nO:BAD:AI(A;OICIID;FA;;;BA)(A;OICIID;FA;;;{JOERG})\n"
+    );
+    let folder = tempfile::tempdir().unwrap();
+    let mut target = open(folder.path(), saved.as_bytes(), ACCOUNTS.as_bytes()).unwrap();
+    let only_administrators = |path| Declaration {
+        purge: true,
+        inherit_parent_permissions: Some(false),
+        ..acl(path, [allow("S-1-5-32-544", &[Right::Full])])
+    };
+    let (_, first) = apply(&mut target, &set([only_administrators("lab/sub")])).await;
+    apply(&mut target, &charter_acl::Set::new("other", vec![only_administrators("lab")]).unwrap()).await;
+    assert_fails(target.undo(&first.id, None).await, "the permissions of /lab were changed later");
 }

@@ -15,6 +15,7 @@ use std::{
 
 /// The most files of one run.
 const FILES_MAX: usize = 1_000;
+const DEPTH_MAX: usize = 16;
 /// The largest saved plan.
 const PLAN_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// The files that count in a folder. Plans are `.json`, so they may lie beside them.
@@ -34,14 +35,32 @@ pub(super) fn read_set(name: &str, paths: &[PathBuf], mapping: Option<&Path>) ->
     Set::new(name, declarations).map_err(to_failure)
 }
 
+/// Adds the files in a folder and in all below it, except hidden ones such as `.git`.
+fn add_files(folder: &Path, depth: usize, found: &mut Vec<PathBuf>) -> Outcome<()> {
+    let what = format!("read `{}`", folder.display());
+    if depth > DEPTH_MAX {
+        return Err(Failure::usage(format!(
+            "can't {what}: folders nest more than {DEPTH_MAX} deep, or in a circle"
+        )));
+    }
+    for entry in fs::read_dir(folder).context(&what)? {
+        let path = entry.context(&what)?.path();
+        match path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b".")) {
+            true => {}
+            false if path.is_dir() => add_files(&path, depth + 1, found)?,
+            false => found.push(path),
+        }
+    }
+    Ok(())
+}
+
 /// Replaces each folder by its files, in the order of their names and without the mapping file.
 fn list(paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Vec<PathBuf>> {
     let mapping = mapping.and_then(|path| path.canonicalize().ok());
     let counts = |file: &PathBuf| {
         let has_extension = |wanted| file.extension().is_some_and(|end| end.eq_ignore_ascii_case(wanted));
-        let is_hidden = file.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
         let is_mapping = mapping.is_some() && file.canonicalize().ok() == mapping;
-        EXTENSIONS.into_iter().any(has_extension) && !is_hidden && !is_mapping
+        EXTENSIONS.into_iter().any(has_extension) && !is_mapping
     };
     let mut files = Vec::new();
     for path in paths {
@@ -49,8 +68,8 @@ fn list(paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Vec<PathBuf>> {
             files.push(path.clone());
             continue;
         }
-        let entries = fs::read_dir(path).and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
-        let mut found: Vec<PathBuf> = entries.context(format!("read `{}`", path.display()))?;
+        let mut found = Vec::new();
+        add_files(path, 0, &mut found)?;
         found.retain(counts);
         found.sort();
         if found.is_empty() {

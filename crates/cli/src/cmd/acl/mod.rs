@@ -137,6 +137,12 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         (None, Task::Apply { plan, .. }) => plan.target.clone(),
         (None, _) => charter::ADDRESS.to_owned(),
     };
+    if args.mapping.is_some() && !charter::is_address(&address) {
+        return Err(Failure::usage("`--mapping` is only for Charter's own objects"));
+    }
+    if args.windows.are_given() && !windows::is_address(&address) {
+        return Err(Failure::usage("`--accounts` and `--state` are only for `smb://` and `sddl:` targets"));
+    }
     // Targets are chosen here, and nowhere else.
     if let Some(id) = node::id_in(&address) {
         return perform(app, node::NodeTarget { client: app.client()?, id }, task).await;
@@ -146,7 +152,9 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         return perform(app, target, task).await;
     }
     if charter::is_address(&address) {
-        return perform(app, charter::Charter::new(app.client()?, args.mapping.as_deref())?, task).await;
+        let target =
+            charter::Charter::new(app.client()?, args.mapping.as_deref(), matches!(task, Task::Drift(..)))?;
+        return perform(app, target, task).await;
     }
     Err(Failure::usage(format!("`{address}` is not a target")).hint("`charter acl --help` lists the targets"))
 }

@@ -7,7 +7,7 @@ use crate::{
     exit::{Outcome, ResultExt},
     output::{Format, TableLayout, as_sent, column},
 };
-use charter_acl::{AccessChange, Action, Applied, Cause, Plan, Record};
+use charter_acl::{AccessChange, Action, Applied, Cause, Plan, Record, WarningKind};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::Path};
@@ -128,6 +128,9 @@ fn access_lines(app: &App, plan: &Plan) -> Vec<String> {
     groups.sort();
     let changes = counted(plan.changes.len(), "change");
     let mut lines = vec![match user_count {
+        0 if plan.warnings.iter().any(|warning| warning.kind == WarningKind::Incomplete) => {
+            format!("With {changes}, no gain or loss of access is visible to you.")
+        }
         0 => format!("With {changes}, no user gains or loses access."),
         count => format!("With {changes}, the access of {} changes:", counted(count, "user")),
     }];

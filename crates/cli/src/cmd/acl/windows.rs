@@ -28,6 +28,12 @@ pub(super) struct Args {
     password_stdin: bool,
 }
 
+impl Args {
+    pub(super) const fn are_given(&self) -> bool {
+        self.accounts.is_some() || self.state.is_some()
+    }
+}
+
 pub(super) fn is_address(address: &str) -> bool {
     address.starts_with("smb:") || address.starts_with(WindowsTarget::FILE_SCHEME)
 }

@@ -6,8 +6,8 @@ use crate::{
     exit::{Exit, Failure},
 };
 use charter_acl::{Error, Location};
-use charter_api_types::{Grant, Group, ObjectRow, ObjectVersion, User, UserRef};
-use charter_events::ObjectId;
+use charter_api_types::{CurrentUser, Grant, Group, ObjectRow, ObjectVersion, User, UserRef};
+use charter_events::{GrantId, ObjectId};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -53,6 +53,15 @@ impl Api {
             Err(failure) if failure.status == Some(404) => Ok(None),
             found => from_json(found.map_err(to_error)?.body).map(Some),
         }
+    }
+
+    /// Only an administrator is sure to see all that lies below a folder: the server hides the rest without a trace.
+    pub(super) async fn sees_everything(&self) -> Result<bool, Error> {
+        Ok(self.find::<CurrentUser>(&["user", "me"]).await?.is_some_and(|caller| caller.administrator))
+    }
+
+    pub(super) async fn has_grant(&self, id: GrantId) -> Result<bool, Error> {
+        Ok(self.find::<Grant>(&["grants", &id.to_string()]).await?.is_some())
     }
 
     /// Finds an object by any name that the command line takes.

@@ -1,21 +1,24 @@
 //! Who gains and loses by a command, and whether its caller is locked out: the server's preview of it.
 
-use super::api::{Api, from_json, name_of, to_error};
-use charter_acl::{ACCESS_ROWS_MAX, AccessChange, Error, Lockout, Plan};
-use charter_api_types::{Change, ChangeScope, CurrentUser, PreviewRequest, PreviewResponse};
+use super::{
+    BATCH_ROUTE,
+    api::{Api, from_json, name_of, to_error},
+};
+use charter_acl::{ACCESS_ROWS_MAX, AccessChange, Error, Lockout, Plan, Warning, WarningKind};
+use charter_api_types::{Change, ChangeScope, CurrentUser, ObjectRow, PreviewRequest, PreviewResponse};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-pub(super) const READ_DECISIONS: &str = "core.decision.read";
+const READ_DECISIONS: &str = "core.decision.read";
 const MANAGE_GRANTS: &str = "core.grant.manage";
 
 pub(super) struct Effects {
-    pub(super) access: Vec<AccessChange>,
-    pub(super) lockouts: Vec<Lockout>,
+    access: Vec<AccessChange>,
+    lockouts: Vec<Lockout>,
     /// Whether the server listed all changes that the caller may see.
-    pub(super) is_complete: bool,
+    is_complete: bool,
     /// Whether the caller loses the permission to see the access of others somewhere.
-    pub(super) loses_sight: bool,
+    loses_sight: bool,
 }
 
 async fn preview(
@@ -58,6 +61,41 @@ pub(super) async fn of(api: &Api, path: &str, body: &Value) -> Result<Effects, E
         rows.into_iter().map(|((user, path), (gains, loses))| AccessChange { user, path, gains, loses });
     let lockouts = lockouts(api, path, body).await?;
     Ok(Effects { access: access.collect(), lockouts, is_complete: found.complete, loses_sight })
+}
+
+/// Adds to a plan who gains and loses, and every reason for which that list may be incomplete.
+pub(super) async fn add_to(
+    api: &Api,
+    mut plan: Plan,
+    changed: &[&ObjectRow],
+    is_for_drift: bool,
+) -> Result<Plan, Error> {
+    let warning = |message| Warning { kind: WarningKind::Incomplete, path: String::new(), message };
+    let found = match of(api, BATCH_ROUTE, &plan.steps).await {
+        Err(Error::Denied(_)) if is_for_drift => {
+            plan.warnings
+                .push(warning("who gains and loses is not shown: you may not make these changes".to_owned()));
+            return Ok(plan);
+        }
+        found => found?,
+    };
+    let is_blind = |object: &&ObjectRow| !object.permissions.iter().any(|key| key == READ_DECISIONS);
+    let may_hide =
+        changed.iter().any(|object| object.object_type.is_folder()) && !api.sees_everything().await?;
+    let causes = [
+        (!found.is_complete).then(|| "is incomplete: it has more rows than the server previews".to_owned()),
+        (found.loses_sight || changed.iter().any(is_blind)).then(|| {
+            format!(
+                "is incomplete: you see other users only where you have `{READ_DECISIONS}` before and after"
+            )
+        }),
+        may_hide.then(|| {
+            format!("leaves out objects below a folder where you lack `{READ_DECISIONS}`, if there are any")
+        }),
+    ];
+    let causes = causes.into_iter().flatten();
+    plan.warnings.extend(causes.map(|cause| warning(format!("the list of who gains and loses {cause}"))));
+    Ok(Plan { access: found.access, lockouts: found.lockouts, ..plan })
 }
 
 /// Returns where the caller would lose the permission to change grants. It has its own preview, so that a long list of

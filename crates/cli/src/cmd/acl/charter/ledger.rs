@@ -14,8 +14,8 @@ const UNDO_MARK: &str = "undoes";
 const EVENTS_MAX: usize = 500_000;
 const ISSUED: &str = "grant.issued";
 const REVOKED: &str = "grant.revoked";
-const INHERITANCE: &str = "object.inheritance_changed";
-const TRANSFERRED: &str = "object.transferred";
+pub(super) const INHERITANCE: &str = "object.inheritance_changed";
+pub(super) const TRANSFERRED: &str = "object.transferred";
 
 pub(super) fn reason_of(set: &str, given: Option<&str>) -> String {
     given.map_or_else(|| format!("{APPLY_MARK} {set}"), |reason| format!("{APPLY_MARK} {set}: {reason}"))
@@ -140,6 +140,29 @@ impl Ledger {
         let paths = command.events.iter().filter_map(|event| event.object.as_ref()?.reference.clone());
         let paths = paths.collect::<BTreeSet<_>>().into_iter().collect();
         command.events.iter().any(|event| event.offset == offset).then_some((offset, paths))
+    }
+
+    /// Returns the grants that a command issued in the place of others, which its undo would issue again.
+    pub(super) fn successors(&self, offset: Offset) -> Vec<GrantId> {
+        let command = self.commands.range(..=offset.get()).next_back();
+        let events = command.map_or(&[][..], |(_, command)| &command.events);
+        let of_type = |name| events.iter().filter(move |event| event.type_name == name);
+        let place = |event: &AuditEntry| (subject_of(event), event.object.as_ref().map(|object| object.id));
+        let replaced: BTreeSet<_> = of_type(REVOKED).map(place).collect();
+        of_type(ISSUED)
+            .filter(|event| replaced.contains(&place(event)))
+            .filter_map(|event| event.grant)
+            .collect()
+    }
+
+    /// Returns the set whose apply last changed an object's inheritance or owner, if it still has entries there.
+    pub(super) fn set_behind(&self, event_type: &str, path: &str) -> Option<&str> {
+        let changes_it = |event: &&AuditEntry| {
+            event.type_name == event_type
+                && event.object.as_ref().is_some_and(|object| object.reference.as_deref() == Some(path))
+        };
+        let last = self.commands.values().rev().find_map(|command| command.events.iter().find(changes_it))?;
+        marked(last, APPLY_MARK).map(|(set, _)| set).filter(|set| self.objects_of(set).contains(path))
     }
 
     pub(super) fn history(&self, set: &str) -> Vec<Record> {

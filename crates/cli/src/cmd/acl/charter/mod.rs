@@ -34,11 +34,13 @@ pub(super) fn is_address(address: &str) -> bool {
 pub(super) struct Charter {
     api: Api,
     mapping: Mapping,
+    /// Whether plans are only shown as drift. That needs no right to make their changes.
+    is_for_drift: bool,
 }
 
 impl Charter {
-    pub(super) fn new(client: Client, mapping: Option<&Path>) -> Outcome<Self> {
-        Ok(Self { api: Api { client }, mapping: Mapping::read(mapping)? })
+    pub(super) fn new(client: Client, mapping: Option<&Path>, is_for_drift: bool) -> Outcome<Self> {
+        Ok(Self { api: Api { client }, mapping: Mapping::read(mapping)?, is_for_drift })
     }
 
     /// Names the first object of a batch that is no longer as it was planned on.
@@ -74,7 +76,7 @@ impl Target for Charter {
     async fn plan(&mut self, set: &Set) -> Result<Plan, Error> {
         let ledger = Ledger::read(&self.api).await?;
         let catalog = Catalog::read(&self.api, &self.mapping).await?;
-        let plan = plan::make(&self.api, &catalog, &ledger, set).await?;
+        let plan = plan::make(&self.api, &catalog, &ledger, set, self.is_for_drift).await?;
         Ok(Plan { target: self.address(), ..plan })
     }
 
@@ -103,6 +105,14 @@ impl Target for Charter {
                 "no apply has the id `{id}`: `charter acl history` lists the applies of a set"
             ))
         })?;
+        for grant in ledger.successors(offset) {
+            if !self.api.has_grant(grant).await? {
+                return Err(Error::Refused(format!(
+                    "the grant {grant} of this apply was revoked later, and an undo would bring back the one before it: \
+                     change the files and apply them instead"
+                )));
+            }
+        }
         let request = UndoRequest { offset };
         let lockouts = effects::lockouts(&self.api, "/history/undo", &api::to_json(&request)?).await?;
         if let Some(lockout) = lockouts.into_iter().next() {
@@ -123,6 +133,9 @@ impl Target for Charter {
     }
 
     async fn pull(&mut self, path: &str) -> Result<Vec<Declaration>, Error> {
+        if path.starts_with("folder:") && !self.api.sees_everything().await? {
+            crate::output::to_stderr("warning: objects that you can't see are left out");
+        }
         pull::tree(&self.api, &Catalog::read(&self.api, &self.mapping).await?, path).await
     }
 }

@@ -1,13 +1,12 @@
 //! Compares a set with the server's objects, and builds the batch that makes them equal.
 
 use super::{
-    BATCH_ROUTE,
     api::{Api, Identity, ROWS_MAX, name_of, path_of, reference_of, to_json, version_of},
     catalog::Catalog,
-    effects::{self, READ_DECISIONS},
+    effects,
     entry::{Entry, identity_of, is_listed},
     inherited::{self, Placed},
-    ledger::Ledger,
+    ledger::{INHERITANCE, Ledger, TRANSFERRED},
 };
 use crate::cmd::acl::report::some_of;
 use charter_acl::{
@@ -49,6 +48,7 @@ pub(super) async fn make(
     catalog: &Catalog<'_>,
     ledger: &Ledger,
     set: &Set,
+    is_for_drift: bool,
 ) -> Result<Plan, Error> {
     let mut planner = Planner {
         api,
@@ -73,7 +73,7 @@ pub(super) async fn make(
     planner.batch.unchanged.extend(unchanged);
     planner.batch.unchanged.truncate(UNCHANGED_MAX);
     planner.warn_of_inheritance(&items).await?;
-    planner.finish(&items).await
+    planner.finish(&items, is_for_drift).await
 }
 
 impl Planner<'_> {
@@ -192,18 +192,7 @@ impl Planner<'_> {
             if !is_removed && !result.adopt.contains(entry) {
                 continue;
             }
-            let place =
-                (&item.object.object_type, item.declaration.map_or(Dialect::Arm16, |known| known.dialect));
-            let shown = entry.to_permission(self.catalog, identity_of(grant).name, place);
-            if let (Some(other), Some(declaration)) =
-                (ledger.set_of(grant.id).filter(|name| *name != set), item.declaration)
-            {
-                let cause = format!(
-                    "`{shown}` on {} belongs to the set `{other}`: change it there",
-                    path_of(&item.object)
-                );
-                return Err(Error::invalid(&declaration.location, cause));
-            }
+            let shown = self.shown_unless_of_other_set(item, grant)?;
             self.batch.revoke.push(grant.id);
             if is_removed {
                 let end = grant.expires_at.map(|end| format!(" until {end}")).unwrap_or_default();
@@ -222,9 +211,18 @@ impl Planner<'_> {
         if let Some(inherits) =
             declaration.inherit_parent_permissions.filter(|wanted| *wanted != object.inherits)
         {
+            self.refuse_other_set(item, declaration, (INHERITANCE, "inheritance"))?;
             self.batch.inheritance.insert(0, InheritanceChange { object: reference_of(object), inherits });
             self.objects.insert(object.id, ObjectRow { inherits, ..object.clone() });
             self.change(item, Action::Set, format!("inheritance {}", if inherits { "on" } else { "off" }));
+        }
+        let owner = object.owner.as_ref().map(|user| format!("user:{}", user.id));
+        let is_owner = |(entry, _): &&(Entry, Permission)| Some(&entry.subject) == owner.as_ref();
+        if let Some((_, absent)) =
+            item.wanted.iter().find(is_owner).filter(|_| declaration.ensure == Ensure::Absent)
+        {
+            let message = format!("{} owns it, and keeps every permission until a transfer", absent.identity);
+            self.plan.warnings.push(Warning { kind: WarningKind::Other, path: path_of(object), message });
         }
         let Some(name) = &declaration.owner else { return Ok(()) };
         let owner = self.identity(name, &declaration.location).await?;
@@ -246,11 +244,51 @@ impl Planner<'_> {
                 "a transfer ends the denies of the new owner: remove this one",
             ));
         }
+        self.refuse_other_set(item, declaration, (TRANSFERRED, "owner"))?;
+        for grant in item.grants.iter().filter(|grant| is_denied(&Entry::of(grant))) {
+            if !self.batch.revoke.contains(&grant.id) {
+                let shown = self.shown_unless_of_other_set(item, grant)?;
+                self.change(item, Action::Remove, format!("{shown} (the transfer ends it)"));
+            }
+        }
         self.batch.transfers.insert(0, OwnerChange { object: reference_of(object), owner: id.to_owned() });
         let before =
             object.owner.as_ref().map(|user| format!(" (was user:{})", name_of(user))).unwrap_or_default();
         self.change(item, Action::Set, format!("owner {}{before}", owner.name));
         Ok(())
+    }
+
+    /// Two sets that disagree about a setting would take turns at changing it.
+    fn refuse_other_set(
+        &self,
+        item: &Item<'_>,
+        declaration: &Declaration,
+        (event_type, what): (&str, &str),
+    ) -> Result<(), Error> {
+        let path = path_of(&item.object);
+        let Some(other) = self.ledger.set_behind(event_type, &path).filter(|name| *name != self.plan.set)
+        else {
+            return Ok(());
+        };
+        let cause = format!(
+            "the set `{other}` decides the {what} of {path}: state the same here, or change it there"
+        );
+        Err(Error::invalid(&declaration.location, cause))
+    }
+
+    /// Describes a grant that the plan ends.
+    fn shown_unless_of_other_set(&self, item: &Item<'_>, grant: &Grant) -> Result<Permission, Error> {
+        let place =
+            (&item.object.object_type, item.declaration.map_or(Dialect::Arm16, |known| known.dialect));
+        let shown = Entry::of(grant).to_permission(self.catalog, identity_of(grant).name, place);
+        match (self.ledger.set_of(grant.id).filter(|name| *name != self.plan.set), item.declaration) {
+            (Some(other), Some(declaration)) => {
+                let path = path_of(&item.object);
+                let cause = format!("`{shown}` on {path} belongs to the set `{other}`: change it there");
+                Err(Error::invalid(&declaration.location, cause))
+            }
+            _ => Ok(shown),
+        }
     }
 
     async fn warn_of_inheritance(&mut self, items: &[Item<'_>]) -> Result<(), Error> {
@@ -292,7 +330,7 @@ impl Planner<'_> {
     }
 
     /// Lets the server decide the batch without making it, and adds who gains and loses.
-    async fn finish(self, items: &[Item<'_>]) -> Result<Plan, Error> {
+    async fn finish(self, items: &[Item<'_>], is_for_drift: bool) -> Result<Plan, Error> {
         let Self { mut batch, mut plan, api, .. } = self;
         for (what, count, maximum) in [
             ("issues", batch.issue.len(), GRANTS_MAX),
@@ -313,23 +351,10 @@ impl Planner<'_> {
         if plan.changes.is_empty() {
             return Ok(plan);
         }
-        let found = effects::of(api, BATCH_ROUTE, &plan.steps).await?;
-        let is_changed =
-            |object: &ObjectRow| plan.changes.iter().any(|change| change.path == path_of(object));
-        let is_blind = |item: &Item<'_>| {
-            !item.object.permissions.iter().any(|key| key == READ_DECISIONS) && is_changed(&item.object)
-        };
-        let causes = [
-            (!found.is_complete).then(|| "it has more rows than the server previews".to_owned()),
-            (found.loses_sight || items.iter().any(is_blind)).then(|| {
-                format!("you see other users only where you have `{READ_DECISIONS}` before and after")
-            }),
-        ];
-        plan.warnings.extend(causes.into_iter().flatten().map(|cause| Warning {
-            kind: WarningKind::Other,
-            path: String::new(),
-            message: format!("the list of who gains and loses is incomplete: {cause}"),
-        }));
-        Ok(Plan { access: found.access, lockouts: found.lockouts, ..plan })
+        let changed = items.iter().map(|item| &item.object);
+        let changed: Vec<_> = changed
+            .filter(|object| plan.changes.iter().any(|change| change.path == path_of(object)))
+            .collect();
+        effects::add_to(api, plan, &changed, is_for_drift).await
     }
 }
