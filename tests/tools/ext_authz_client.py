@@ -19,7 +19,7 @@ from google.protobuf.json_format import ParseDict
 def ask(stub: AuthorizationStub, settings: ExtAuthz, request: dict[str, Any]) -> dict[str, Any]:
     call = CheckRequest()
     http = call.attributes.request.http
-    http.method, http.path, http.host = request["method"], request["path"], "127.0.0.1"
+    http.method, http.path, http.host = request["method"], request["path"], "app.example.org:8000"
     headers = {name.lower(): value for name, value in request["headers"]}
     for name, value in {**headers, ":method": http.method, ":path": http.path}.items():
         if request["raw"]:

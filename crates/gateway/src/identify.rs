@@ -66,17 +66,22 @@ fn session_cookie<'a>(app: &App, request: &'a OriginalRequest) -> Result<&'a str
     Ok(secret)
 }
 
-/// Another site may link to a page. Browsers send `Origin` with all else that it can cause, WebSockets included.
+/// Another site may link to a page, and do nothing else. Without TLS, browsers say only `Origin`.
 fn is_caused_by_another_site(request: &OriginalRequest) -> Result<bool, Problem> {
-    let origin = single_header(&request.headers, header::ORIGIN.as_str())?;
-    if origin.is_none() && ["GET", "HEAD"].contains(&request.method.as_str()) {
-        return Ok(false);
+    let header = |name: &str| single_header(&request.headers, name);
+    let origin = header(header::ORIGIN.as_str())?;
+    let only_reads = origin.is_none() && ["GET", "HEAD"].contains(&request.method.as_str());
+    if let Some(site) = header(SEC_FETCH_SITE.as_str())? {
+        let is_link = only_reads && header("sec-fetch-mode")?.is_some_and(|mode| mode == "navigate");
+        return Ok(site != "same-origin" && !is_link);
     }
-    if let Some(site) = single_header(&request.headers, SEC_FETCH_SITE.as_str())? {
-        return Ok(site != "same-origin");
-    }
-    let origin_host = origin.and_then(|origin| origin.to_str().ok()?.split_once("://"));
-    let is_own =
-        origin_host.zip(request.host.as_ref()).is_some_and(|((_, of), host)| of.eq_ignore_ascii_case(host));
-    Ok(!is_own)
+    let origin_host = origin.and_then(|origin| Some(origin.to_str().ok()?.split_once("://")?.1));
+    let hosts = origin_host.zip(request.host.as_deref());
+    let is_own = hosts
+        .is_some_and(|(of, host)| without_default_port(of).eq_ignore_ascii_case(without_default_port(host)));
+    Ok(!only_reads && !is_own)
+}
+
+fn without_default_port(host: &str) -> &str {
+    host.strip_suffix(":443").or_else(|| host.strip_suffix(":80")).unwrap_or(host)
 }

@@ -36,17 +36,21 @@ pub fn read_session<'a>(config: &HttpConfig, headers: &'a HeaderMap) -> Result<O
 /// Returns the cookies of a request that are not Charter's, for an application on the same host.
 pub fn without_session(headers: &HeaderMap) -> HeaderValue {
     let own: [&[u8]; 4] = [b"charter=", b"__Host-charter=", b"charter-oidc=", b"__Host-charter-oidc="];
-    let lines = headers.get_all(header::COOKIE).iter();
-    let pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';')).map(<[u8]>::trim_ascii);
+    let pairs = cookie_pairs(headers);
     let kept: Vec<&[u8]> =
         pairs.filter(|pair| !pair.is_empty() && !own.iter().any(|name| pair.starts_with(name))).collect();
     HeaderValue::from_bytes(&kept.join(&b"; "[..])).unwrap_or(HeaderValue::from_static(""))
 }
 
+/// They are bytes, because another application on the same host may store anything in a cookie.
+fn cookie_pairs(headers: &HeaderMap) -> impl Iterator<Item = &[u8]> {
+    let lines = headers.get_all(header::COOKIE).iter();
+    lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';')).map(<[u8]>::trim_ascii)
+}
+
 /// Returns the value of the cookie with this name.
 fn cookie_value<'a>(name: &str, headers: &'a HeaderMap) -> Result<Option<&'a str>, Problem> {
-    let lines = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
-    let pairs = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
+    let pairs = cookie_pairs(headers).filter_map(|pair| str::from_utf8(pair).ok()?.split_once('='));
     let mut found = pairs.filter(|(known, _)| *known == name).map(|(_, value)| value);
     match (found.next(), found.next()) {
         (one, None) => Ok(one),

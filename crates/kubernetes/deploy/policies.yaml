@@ -1,4 +1,4 @@
-# The admission policies that `charter-kubernetes manifests` prints. They are a second wall: Jobs end the access.
+# The admission policies that `charter-kubernetes manifests` prints. Jobs end the access, and these keep it so.
 #
 # RBAC can't limit what a created object contains, or select objects by a label. This policy does both for the connector.
 apiVersion: admissionregistration.k8s.io/v1
@@ -73,7 +73,16 @@ spec:
         apiVersions: ["*"]
         operations: [CREATE, UPDATE, DELETE]
         resources: [jobs, jobs/status]
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+        resources: [pods, pods/status]
   validations:
+    # A Job would adopt such a pod, and not end until the pod has. Controllers create pods for users, so none is exempt.
+    - message: no pod may have the label kube-escalate/managed
+      reason: Forbidden
+      expression: >-
+        request.resource.resource != 'pods' || !dyn(object).metadata.?labels['kube-escalate/managed'].hasValue()
     - message: only Charter's connector creates or changes an escalation
       reason: Forbidden
       expression: >-

@@ -191,7 +191,13 @@ pub(crate) fn new_job(place: &Place, record: &Record, deadline: i64) -> serde_js
         "metadata": metadata(place, record, ("finalizers", json!([FINALIZER]))),
         "spec": {
             "parallelism": 0, "activeDeadlineSeconds": deadline, "ttlSecondsAfterFinished": 0,
-            "template": {"spec": {"restartPolicy": "Never", "containers": [container]}},
+            // A Job does not end while it has a pod, and adopts every pod that it selects. The admission policy refuses
+            // pods with this label.
+            "manualSelector": true, "selector": {"matchLabels": {MANAGED: "true"}},
+            "template": {
+                "metadata": {"labels": {MANAGED: "true"}},
+                "spec": {"restartPolicy": "Never", "containers": [container]},
+            },
         },
     }))
 }

@@ -16,6 +16,8 @@ pub(crate) struct Status {
     pub(crate) report: Uuid,
     /// Why Charter could not be asked.
     pub(crate) charter_error: Option<String>,
+    /// Whether bindings of kube-escalate are left, which most users may not list.
+    pub(crate) has_taken_over: bool,
     pub(crate) escalations: BTreeMap<Uuid, State>,
 }
 

@@ -110,6 +110,7 @@ impl Connector {
         // Charter is asked after the Jobs are read: the plan relies on that order.
         let live = self.ask_charter().await;
         let mut status = Status { charter_error: live.as_ref().err().cloned(), ..Status::default() };
+        status.has_taken_over = bindings.iter().any(|binding| binding.record.escalation.is_none());
         let mut live = live.ok();
         for (id, cause) in live.iter_mut().flat_map(|live| live.refused.drain(..)) {
             status.note(id, State::Refused(cause));
@@ -135,9 +136,10 @@ impl Connector {
         let live = async {
             let active = wanted::active(&self.charter, &self.settings).await?;
             self.active = Some(active.iter().map(|it| it.id).collect());
-            wanted::confirm(&self.charter, &self.settings, &active).await
+            wanted::require_sight(&self.charter, &self.settings).await?;
+            anyhow::Ok(wanted::confirm(&self.charter, &self.settings, &active).await?)
         };
-        let live = live.await.map_err(|error| error.to_string());
+        let live = live.await.map_err(|error| describe(&error));
         metrics::set_reachable("charter", live.is_ok());
         self.log_change("Charter", live.as_ref().err().cloned());
         live

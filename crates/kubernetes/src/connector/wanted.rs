@@ -5,10 +5,11 @@ use crate::{
     objects::{Place, Record},
     settings::{Settings, Target},
 };
-use charter_api_types::{Escalation, User};
+use charter_api_types::{Decision, Escalation, User};
 use charter_events::{Pattern, PermissionKey};
 use futures_util::{StreamExt, stream};
 use k8s_openapi::jiff::Timestamp;
+use serde_json::json;
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
@@ -40,6 +41,20 @@ pub(super) struct Live {
 pub(super) async fn active(charter: &Charter, settings: &Settings) -> Result<Vec<Escalation>, CharterError> {
     let all = charter.active_escalations().await?;
     Ok(all.into_iter().filter(|it| settings.has_scope(&it.scope)).collect())
+}
+
+/// Without the permission to read escalations, their list is empty and not refused.
+pub(super) async fn require_sight(charter: &Charter, settings: &Settings) -> anyhow::Result<()> {
+    let object = settings.object(None);
+    let question = json!({"permission": "core.escalation.read", "object": object});
+    match charter.post::<Decision>("/check", question).await {
+        Ok(decision) if decision.allowed => Ok(()),
+        Ok(_) | Err(CharterError::Refused { .. }) => anyhow::bail!(
+            "its token may not read the escalations of {object}: run `charter-kubernetes register`, and use a token of {}",
+            settings.own_name()
+        ),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Has the evaluator confirm each escalation, so that a deny counts here as it does everywhere.

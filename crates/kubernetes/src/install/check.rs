@@ -3,7 +3,7 @@
 
 use crate::{
     charter::{Charter, CharterError, encoded},
-    cluster::Cluster,
+    cluster::{Cluster, unless_gone},
     connector::{ROUND_EVERY, gives},
     names::{CONNECTOR, NAMESPACE, service_account},
     objects::{Place, Record, Timer, new_binding, new_job},
@@ -12,12 +12,15 @@ use crate::{
     status::Status,
 };
 use anyhow::{Context, bail, ensure};
-use charter_api_types::{Eligibility, Group, Role, UserStatus};
+use charter_api_types::{Eligibility, List, Role, UserRef, UserStatus};
 use k8s_openapi::api::{
     admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding},
     batch::v1::Job,
 };
-use kube::{Api, Config, api::PostParams};
+use kube::{
+    Api, Config,
+    api::{DeleteParams, ObjectMeta, PostParams},
+};
 use std::time::Duration;
 
 pub(crate) async fn check(charter: &Charter, mut config: Config) -> anyhow::Result<()> {
@@ -35,6 +38,7 @@ pub(crate) async fn check(charter: &Charter, mut config: Config) -> anyhow::Resu
     };
     report("connector", connector(&cluster).await)?;
     report("admission policies", policies(&cluster).await)?;
+    report("timers", timers(&cluster).await)?;
     let eligibilities: Vec<Eligibility> = charter.list("/eligibilities").await?;
     let mut usable = 0;
     for target in settings.targets() {
@@ -66,6 +70,25 @@ async fn connector(cluster: &Cluster) -> anyhow::Result<String> {
         }
     }
     bail!("it does not run, so no user can escalate: start `charter-kubernetes run`")
+}
+
+/// Lets a Job run out, as that of an escalation would. It is not managed, so the connector leaves it alone.
+async fn timers(cluster: &Cluster) -> anyhow::Result<String> {
+    let jobs: Api<Job> = Api::namespaced(cluster.0.clone(), NAMESPACE);
+    let metadata = ObjectMeta { generate_name: Some("check-".to_owned()), ..ObjectMeta::default() };
+    let job = Job { metadata, ..new_job(&Place::default(), &Record::default(), 1)? };
+    let name = jobs.create(&PostParams::default(), &job).await?.metadata.name.unwrap_or_default();
+    let deadline = tokio::time::Instant::now() + ROUND_EVERY * 3;
+    while tokio::time::Instant::now() < deadline {
+        tokio::time::sleep(Duration::from_millis(200)).await;
+        if jobs.get_opt(&name).await?.is_none() {
+            return Ok("the cluster deletes a Job at its deadline".to_owned());
+        }
+    }
+    unless_gone(jobs.delete(&name, &DeleteParams::background()).await)?;
+    bail!(
+        "the cluster did not delete a Job at its deadline, so no user can escalate: is its controller manager running?"
+    )
 }
 
 async fn policies(cluster: &Cluster) -> anyhow::Result<String> {
@@ -114,7 +137,7 @@ async fn eligible(
     }
     ensure!(
         !subjects.is_empty(),
-        "no user is eligible: run `charter eligibility give group:NAME --role {} --on {}`",
+        "no user with a name in the cluster is eligible: run `charter eligibility give group:NAME --role {} --on {}`",
         target.charter_role(),
         target.object
     );
@@ -123,17 +146,25 @@ async fn eligible(
     Ok(format!("{} can escalate", subjects.join(", ")))
 }
 
-/// Returns the subject of an eligibility, unless it is an empty group, or a user who can't get a binding.
+/// Returns the subject of an eligibility, if it is a user who can get a binding, or a group with one.
 async fn usable_subject(
     charter: &Charter,
     settings: &Settings,
     eligibility: &Eligibility,
 ) -> Result<Option<String>, CharterError> {
-    if let Some(group) = &eligibility.subject.group {
-        let group: Group = charter.get(&format!("/groups/{}", group.id)).await?;
-        return Ok((group.members > 0).then(|| format!("group:{}", group.slug)));
+    let (group, users) = match &eligibility.subject.group {
+        Some(group) => {
+            // The first page shows whether the names fit.
+            let members: List<UserRef> = charter.get(&format!("/groups/{}/members", group.id)).await?;
+            (Some(format!("group:{}", group.slug)), members.items)
+        }
+        None => (None, Vec::from_iter(eligibility.subject.user.clone())),
+    };
+    for user in users {
+        let user = charter.user(&user.id.to_string()).await?;
+        if let Some(name) = settings.cluster_user(&user).filter(|_| user.status == UserStatus::Active) {
+            return Ok(Some(group.unwrap_or(name)));
+        }
     }
-    let Some(user) = &eligibility.subject.user else { return Ok(None) };
-    let user = charter.user(&user.id.to_string()).await?;
-    Ok(settings.cluster_user(&user).filter(|_| user.status == UserStatus::Active))
+    Ok(None)
 }

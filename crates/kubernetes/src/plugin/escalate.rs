@@ -10,6 +10,7 @@ use crate::{
 };
 use anyhow::{Context, bail};
 use charter_api_types::Escalation;
+use k8s_openapi::jiff::Timestamp;
 use serde_json::json;
 
 const HINT: &str = "`kubectl escalate targets` lists what you may ask for";
@@ -35,6 +36,7 @@ pub(super) struct Request {
 
 pub(super) async fn run(session: &Session, request: Request) -> anyhow::Result<()> {
     session.require_same_user().await?;
+    end_those_past_the_ceiling(session).await?;
     let escalation = submit(session, &request).await?;
     let (user, role, scope) =
         (&session.cluster_user, session.roles_of(&escalation), session.scope_of(&escalation));
@@ -53,6 +55,18 @@ pub(super) async fn run(session: &Session, request: Request) -> anyhow::Result<(
         print(&format!("  Resource: RoleBinding/{}", target.binding_name(user)))?;
         if let Some(account) = target.impersonated() {
             print(&format!("  Use it with: kubectl --as={account} COMMAND"))?;
+        }
+    }
+    Ok(())
+}
+
+/// Charter does not know the ceiling of the cluster, and would refuse a new escalation while the old one is active.
+async fn end_those_past_the_ceiling(session: &Session) -> anyhow::Result<()> {
+    for it in session.open_escalations(false).await? {
+        let (end, now) = (end_in_cluster(&session.settings, &it), Timestamp::now());
+        if it.state == "active" && end.as_second() < time(it.ends_at).as_second() && end <= now {
+            let reason = json!({"reason": "the ceiling of the cluster has ended it"});
+            session.charter.post::<Escalation>(&format!("/escalations/{}/revoke", it.id), reason).await?;
         }
     }
     Ok(())

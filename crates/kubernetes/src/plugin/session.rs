@@ -5,6 +5,7 @@ use crate::{
     cluster::{Cluster, ClusterArgs, has_code},
     connector::{gives, with_ceiling},
     objects::Binding,
+    program::warn,
     settings::{Settings, Target, UserName, scope_text},
     status::Status,
 };
@@ -89,7 +90,14 @@ impl Session {
     /// Lists the bindings that kube-escalate made, if the user may. Its users could.
     pub(super) async fn taken_over(&self, of_all: bool) -> anyhow::Result<Vec<Binding>> {
         let mut found = match self.cluster.managed_bindings().await {
-            Err(error) if has_code(&error, 403) => Vec::new(),
+            Err(error) if has_code(&error, 403) => {
+                if Status::read(&self.cluster).await?.has_taken_over {
+                    warn(
+                        "warning: bindings of kube-escalate are left, and only an administrator can list and end them",
+                    );
+                }
+                Vec::new()
+            }
             found => found?,
         };
         found.retain(|it| it.record.escalation.is_none() && self.selects(&it.record.scope));

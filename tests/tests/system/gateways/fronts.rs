@@ -31,8 +31,14 @@ async fn application() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let router = Router::new().fallback(async |headers: HeaderMap| {
-        let text =
-            |name| headers.get_all(name).iter().map(|it| it.to_str().unwrap()).collect::<Vec<_>>().join(",");
+        let text = |name| {
+            headers
+                .get_all(name)
+                .iter()
+                .map(|it| str::from_utf8(it.as_bytes()).unwrap())
+                .collect::<Vec<_>>()
+                .join(",")
+        };
         Json(headers.keys().map(|name| (name.to_string(), text(name))).collect::<BTreeMap<_, _>>())
     });
     tokio::spawn(axum::serve(listener, router).into_future());
@@ -102,13 +108,17 @@ impl Front {
             Self::Proxy { port, .. } => {
                 let lines: String =
                     headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
-                let head =
-                    format!("{request} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n{lines}\r\n");
+                let has_host = headers.iter().any(|(name, _)| *name == "Host");
+                let host = if has_host { String::new() } else { format!("Host: app.example.org:{port}\r\n") };
+                let lines = lines.replace(":8000", &format!(":{port}"));
+                let head = format!("{request} HTTP/1.1\r\n{host}{lines}Connection: close\r\n\r\n");
                 let (mut stream, mut text) =
                     (TcpStream::connect(("127.0.0.1", *port)).await.unwrap(), String::new());
                 stream.write_all(head.as_bytes()).await.unwrap();
                 stream.read_to_string(&mut text).await.unwrap();
-                let body = text.split_once("\r\n\r\n").unwrap().1;
+                // A long body may come as a chunk.
+                let body =
+                    text.find('{').zip(text.rfind('}')).map_or("", |(first, last)| &text[first..=last]);
                 (text[9..12].parse().unwrap(), serde_json::from_str(body).unwrap_or_default())
             }
             Self::Envoy { client, answers, requests } => {

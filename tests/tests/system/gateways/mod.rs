@@ -85,6 +85,15 @@ async fn gateway_enforces(program: &str) {
     let (status, got) = front.send("GET /static/logo.png", &[]).await;
     assert_eq!((status, got["charter-user"].as_str().unwrap_or_default()), (200, ""));
 
+    let large = format!("{session}; city=Köln; cart={}", "1".repeat(4_000));
+    assert_eq!(front.send(SURVIVAL, &[("Cookie", &large)]).await.0, 200);
+    if program != "envoy" {
+        let (_, got) = front.send(SURVIVAL, &[by_token, ("Connection", "close, Charter-User")]).await;
+        assert_eq!(got["charter-user"], "alice");
+        let (_, got) = front.send("GET /static/a", &[("Host", "other.example.org")]).await;
+        assert_eq!(got, Value::Null, "the application got a request for another host");
+    }
+
     expect_statuses(&mut front, by_token, by_cookie, &narrow).await;
     // The gateway may replace or drop such headers. The decision is about the real request in any case.
     let forged =
@@ -109,8 +118,10 @@ async fn expect_statuses(front: &mut Front, token: (&str, &str), cookie: (&str, 
     let unknown = format!("Bearer cht_{}", "A".repeat(43));
     for (request, headers, expected) in [
         ("GET /servers/surviva%6C/logs?next=/../x", &[token][..], 200),
-        ("GET /", &[cookie, ("Sec-Fetch-Site", "cross-site")], 200),
-        ("GET /", &[cookie, ("Origin", "http://127.0.0.1")], 200),
+        ("GET /", &[cookie, ("Sec-Fetch-Site", "same-site"), ("Sec-Fetch-Mode", "navigate")], 200),
+        ("GET /", &[cookie, ("Sec-Fetch-Site", "same-site"), ("Sec-Fetch-Mode", "no-cors")], 403),
+        ("GET /", &[cookie, ("Origin", "http://app.example.org:1")], 403),
+        ("GET /", &[cookie, ("Origin", "http://app.example.org:8000")], 200),
         (SURVIVAL, &[], 401),
         (SURVIVAL, &[("Authorization", &unknown), cookie], 401),
         (SURVIVAL, &[("Authorization", narrow)], 403),
@@ -123,7 +134,11 @@ async fn expect_statuses(front: &mut Front, token: (&str, &str), cookie: (&str, 
         ("GET /static/a", &[("charter-user-id", "1")], 403),
         (SURVIVAL, &[token, ("X-HTTP-Method-Override", "DELETE")], 403),
         (SURVIVAL, &[cookie, ("Origin", "https://other.example")], 403),
-        (SURVIVAL, &[cookie, ("Origin", "http://127.0.0.1"), ("Sec-Fetch-Site", "same-site")], 403),
+        (
+            SURVIVAL,
+            &[cookie, ("Origin", "http://app.example.org:8000"), ("Sec-Fetch-Site", "same-site")],
+            403,
+        ),
     ] {
         assert_eq!(front.send(request, headers).await.0, expected, "{request} {headers:?}");
     }
@@ -237,4 +252,12 @@ async fn routes_are_checked_at_the_start_and_explained() {
     let (code, text) =
         charter(&installation, &alice, &["why", "--request", "GET https://app.example/servers/survival"]);
     assert!(code == Some(0) && text.contains("yes, allowed by 1 grant"), "{text}");
+
+    let id = admin.get("/api/v1/objects/server/survival").await.unwrap().text("id").unwrap().to_owned();
+    assert_eq!(
+        charter(&installation, &admin, &["why", "--request", &format!("GET /servers/{id}")]).0,
+        Some(3)
+    );
+    charter(&installation, &admin, &["user", "suspend", "alice"]);
+    assert_eq!(charter(&installation, &admin, &["why", "alice", "--request", "GET /"]).0, Some(3));
 }

@@ -94,15 +94,27 @@ async fn without_the_controllers_nothing_begins_and_the_connector_ends_access() 
     let (_, end) = site.escalate(10).await;
     site.cluster.control("stop controllers").unwrap();
     site.wait_for_end("expiry, with the controllers killed", end).await;
+    // Access can end a little before the escalation does.
+    tokio::time::sleep_until((end + Duration::from_secs(3)).into()).await;
     site.request(600).await;
-    site.stays([false; 2], Duration::from_secs(3)).await;
+    site.refused("admin", "charter-kubernetes check", "is its controller manager running?");
+    assert_eq!(site.access().await, [false; 2]);
     site.cluster.control("start controllers").unwrap();
     site.wait_for_access().await;
 }
 
 #[tokio::test]
 async fn refused_job_is_a_refused_escalation() {
-    let Some(site) = Site::start().await else { return };
+    let Some(mut site) = Site::start().await else { return };
+    site.connector = None;
+    site.ok(
+        "admin",
+        "charter token create narrow --for kubernetes-prod --only core.user.read -q > narrow.token",
+    );
+    site.start_connector(&[("CHARTER_TOKEN_FILE", "narrow.token".to_owned())]);
+    site.refused("admin", "charter-kubernetes check", "its token may not read the escalations");
+    site.connector = None;
+    site.start_connector(&[]);
     site.ok(
         "admin",
         "charter eligibility give user:alice --role kubernetes-admin --on namespace:prod/payments",

@@ -135,6 +135,7 @@ async fn ttl_ceiling() {
     site.events("EscalationExpired", 2).await;
     // Charter still calls them active.
     site.stays([false; 2], Duration::from_secs(3)).await;
+    site.ok("alice", &escalate(FLAGS[0]));
 }
 
 /// "The TTL/deletion guarantee has no availability dependency on an admission component"
@@ -281,5 +282,24 @@ async fn escalated_user_cannot_prolong_their_access() {
         }
     }
     site.connector = None;
-    site.wait_for_end("the connector is killed, with a lease of 10 s", Instant::now()).await;
+    // A Job waits for its pods, and a finalizer keeps a pod.
+    for job in site.managed("jobs").iter().filter(|job| job["metadata"]["namespace"] == "payments") {
+        let (name, uid) = (&job["metadata"]["name"], &job["metadata"]["uid"]);
+        let create = |mut metadata: Value| {
+            (metadata["generateName"], metadata["finalizers"]) = (json!("stays-"), json!(["a.b/c"]));
+            let spec = json!({"containers": [{"name": "a", "image": "a"}]});
+            let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec});
+            format!("kubectl create -n payments -f - <<<'{pod}'")
+        };
+        site.refused(
+            "alice",
+            &create(json!({"labels": job["spec"]["selector"]["matchLabels"]})),
+            "no pod may",
+        );
+        let owner =
+            json!({"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": uid, "controller": true});
+        let labels = json!({"batch.kubernetes.io/controller-uid": uid});
+        site.ok("alice", &create(json!({"labels": labels, "ownerReferences": [owner]})));
+    }
+    site.wait_for_end("the connector is killed, and its user works against the end", Instant::now()).await;
 }

@@ -52,6 +52,7 @@ async fn existing_bindings_are_taken_over() {
 
     site.start_connector(&[]);
     wait_for_names(&site, &["endless", "later"]).await;
+    assert!(site.ok("bob", "kubectl escalate revoke").contains("bindings of kube-escalate are left"));
     site.events("EscalationExpired", 2).await;
     site.events("EscalationClamped", 2).await;
     site.ok("admin", &delete("later"));

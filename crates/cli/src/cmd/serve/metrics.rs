@@ -48,6 +48,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_commands_total", Counter, "Commands by outcome: accepted, repeated, refused or unavailable"),
     ("charter_erasures_overdue", Gauge, "Accounts that are due for deletion and could not be deleted"),
     ("charter_follow_lag_events", Gauge, "Events of the log that this server has not applied yet"),
+    ("charter_gateway_requests_total", Counter, "Answers to gateways, by result"),
     ("charter_housekeeping_leads", Gauge, "1 if this server records expired grants and deletes accounts"),
     (
         "charter_http_connections_refused_total",
@@ -156,8 +157,10 @@ mod tests {
     fn described_metrics_are_those_recorded() {
         let mut found = BTreeMap::new();
         find_recorded(&Path::new(env!("CARGO_MANIFEST_DIR")).join(".."), &mut found);
-        // These are recorded in the process of a follower, which has a separate recorder.
-        found.retain(|name, _| name.starts_with("charter_") && !name.starts_with("charter_follower_"));
+        // A follower and the Kubernetes connector are other processes, with separate recorders.
+        let of_others =
+            |name: &str| ["charter_follower_", "charter_kubernetes_"].iter().any(|it| name.starts_with(it));
+        found.retain(|name, _| name.starts_with("charter_") && !of_others(name));
         let described: BTreeMap<_, _> = described().map(|(name, kind)| (name.to_owned(), kind)).collect();
         assert_eq!(described, found);
     }
