@@ -10,7 +10,8 @@ cd "$1"
 port=$2
 export KUBECONFIG=$PWD/admin.kubeconfig KUBECACHEDIR=$PWD/cache
 declare -A pids
-trap 'for name in "${!pids[@]}"; do stop "$name"; done' EXIT
+stop_all() { for name in "${!pids[@]}"; do stop "$name"; done; }
+trap stop_all EXIT
 
 certificate() { # name, subject, options of openssl
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -keyout "$1.key" -out "$1.crt" \

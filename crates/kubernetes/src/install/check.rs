@@ -75,7 +75,9 @@ async fn connector(cluster: &Cluster) -> anyhow::Result<String> {
 /// Lets a Job run out, as that of an escalation would. It is not managed, so the connector leaves it alone.
 async fn timers(cluster: &Cluster) -> anyhow::Result<String> {
     let jobs: Api<Job> = Api::namespaced(cluster.0.clone(), NAMESPACE);
-    let metadata = ObjectMeta { generate_name: Some("check-".to_owned()), ..ObjectMeta::default() };
+    // A Job without labels gets those of its template, and would be a managed one.
+    let labels = Some([("app.kubernetes.io/name".to_owned(), CONNECTOR.to_owned())].into());
+    let metadata = ObjectMeta { generate_name: Some("check-".to_owned()), labels, ..ObjectMeta::default() };
     let job = Job { metadata, ..new_job(&Place::default(), &Record::default(), 1)? };
     let name = jobs.create(&PostParams::default(), &job).await?.metadata.name.unwrap_or_default();
     let deadline = tokio::time::Instant::now() + ROUND_EVERY * 3;
