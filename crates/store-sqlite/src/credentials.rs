@@ -1,7 +1,12 @@
-//! Turns changes of secrets into SQL statements.
+//! Writes changes of secrets.
 
-use crate::insert::{Statement, integer};
+use crate::{
+    insert::integer,
+    writer::{AfterCommit, execute},
+};
+use charter_events::{Timestamp, UserId};
 use charter_store::{CredentialRef, CredentialRow, SecretHash, SecretWrite, StoreError};
+use rusqlite::{Connection, ToSql};
 
 const PUT_USER_KEY: &str = "INSERT INTO user_keys (user_id, key) VALUES (?, ?)";
 const DESTROY_USER_KEY: &str = "DELETE FROM user_keys WHERE user_id = ?";
@@ -27,53 +32,60 @@ const PUT_SIGNING_KEY: &str =
     "UPDATE signing_key SET key = CASE WHEN EXISTS (SELECT 1 FROM user_keys) THEN NULL ELSE ?1 END";
 const CLEAR_SETUP_CODE: &str = "DELETE FROM installation_secrets WHERE name = 'setup_code_hash'";
 
-/// Returns the statement for a change.
-pub(crate) fn statement(write: &SecretWrite) -> Result<Statement, StoreError> {
-    let of =
-        |sql, user: &charter_events::UserId| Statement::new(sql).with(user.as_uuid().as_bytes().as_slice());
-    match write {
-        SecretWrite::PutUserKey { user, key } => of(PUT_USER_KEY, user)?.with(key.expose().as_slice()),
-        SecretWrite::DestroyUserKey { user } => of(DESTROY_USER_KEY, user),
-        SecretWrite::PutPassword { user, hash } => of(PUT_PASSWORD, user)?.with(hash.expose()),
+/// Returns what must follow the commit of these changes.
+pub(crate) fn after_commit(writes: &[SecretWrite]) -> AfterCommit {
+    let destroys_key = writes.iter().any(|write| matches!(write, SecretWrite::DestroyUserKey { .. }));
+    if destroys_key { AfterCommit::ClearWal } else { AfterCommit::Nothing }
+}
+
+/// Writes changes in order.
+pub(crate) fn write_all(connection: &Connection, writes: &[SecretWrite]) -> Result<(), StoreError> {
+    writes.iter().try_for_each(|change| write(connection, change).map(drop))
+}
+
+fn write(connection: &Connection, change: &SecretWrite) -> Result<usize, StoreError> {
+    let run = |sql, values: &[&dyn ToSql]| execute(connection, "writing", sql, values);
+    let id = |user: &UserId| user.as_uuid().into_bytes();
+    match change {
+        SecretWrite::PutUserKey { user, key } => run(PUT_USER_KEY, &[&id(user), &key.expose()]),
+        SecretWrite::DestroyUserKey { user } => run(DESTROY_USER_KEY, &[&id(user)]),
+        SecretWrite::PutPassword { user, hash } => run(PUT_PASSWORD, &[&id(user), &hash.expose()]),
         SecretWrite::ReplacePassword { user, old, new } => {
-            of(REPLACE_PASSWORD, user)?.with(old.expose())?.with(new.expose())
+            run(REPLACE_PASSWORD, &[&id(user), &old.expose(), &new.expose()])
         }
-        SecretWrite::RemovePassword { user } => of(REMOVE_PASSWORD, user),
-        SecretWrite::PutCredential { hash, row } => put(hash, row),
-        SecretWrite::RemoveCredential(CredentialRef::Hash(hash)) => {
-            Statement::new(REMOVE_BY_HASH).with(hash.expose().as_slice())
-        }
-        SecretWrite::RemoveCredential(CredentialRef::Id(id)) => {
-            Statement::new(REMOVE_BY_ID).with(id.as_bytes().as_slice())
-        }
-        SecretWrite::RemoveCredentialsOf { user, kind: None } => of(REMOVE_OF_USER, user),
+        SecretWrite::RemovePassword { user } => run(REMOVE_PASSWORD, &[&id(user)]),
+        SecretWrite::PutCredential { hash, row } => put(connection, hash, row),
+        SecretWrite::RemoveCredential(CredentialRef::Hash(hash)) => run(REMOVE_BY_HASH, &[&hash.expose()]),
+        SecretWrite::RemoveCredential(CredentialRef::Id(id)) => run(REMOVE_BY_ID, &[id.as_bytes()]),
+        SecretWrite::RemoveCredentialsOf { user, kind: None } => run(REMOVE_OF_USER, &[&id(user)]),
         SecretWrite::RemoveCredentialsOf { user, kind: Some(kind) } => {
-            of(REMOVE_OF_KIND, user)?.with(kind.as_str())
+            run(REMOVE_OF_KIND, &[&id(user), &kind.as_str()])
         }
-        SecretWrite::TouchCredential { id, at } => {
-            Statement::new(TOUCH).with(at.as_micros())?.with(id.as_bytes().as_slice())
+        SecretWrite::TouchCredential { id, at } => run(TOUCH, &[&at.as_micros(), id.as_bytes()]),
+        SecretWrite::PutSetupCode { hash } => run(PUT_SETUP_CODE, &[&hash.expose()]),
+        SecretWrite::PutInstallationKeys { tag_key, cursor_key } => {
+            run(PUT_INSTALLATION_KEYS, &[&tag_key.expose(), &cursor_key.expose()])
         }
-        SecretWrite::PutSetupCode { hash } => Statement::new(PUT_SETUP_CODE).with(hash.expose().as_slice()),
-        SecretWrite::PutInstallationKeys { tag_key, cursor_key } => Statement::new(PUT_INSTALLATION_KEYS)
-            .with(tag_key.expose().as_slice())?
-            .with(cursor_key.expose().as_slice()),
-        SecretWrite::PutSigningKey { key } => Statement::new(PUT_SIGNING_KEY).with(key.expose().as_slice()),
-        SecretWrite::ClearSetupCode => Ok(Statement::new(CLEAR_SETUP_CODE)),
+        SecretWrite::PutSigningKey { key } => run(PUT_SIGNING_KEY, &[&key.expose()]),
+        SecretWrite::ClearSetupCode => run(CLEAR_SETUP_CODE, &[]),
     }
 }
 
-fn put(hash: &SecretHash, row: &CredentialRow) -> Result<Statement, StoreError> {
-    Statement::new(PUT_CREDENTIAL)
-        .with(hash.expose().as_slice())?
-        .with(row.kind.as_str())?
-        .with(row.id.as_bytes().as_slice())?
-        .with(row.user.as_uuid().as_bytes().as_slice())?
-        .with(row.created_at.as_micros())?
-        .with(row.expires_at.map(charter_events::Timestamp::as_micros))?
-        .with(integer(row.created_at_version.get())?)?
-        .with(row.last_used.map(charter_events::Timestamp::as_micros))?
-        .with(row.origin.as_ref().map(|origin| origin.method.as_str()))?
-        .with(row.origin.as_ref().and_then(|origin| origin.address).map(|address| address.to_string()))?
-        .with(row.origin.as_ref().and_then(|origin| origin.user_agent.as_deref()))?
-        .with(row.recipient_tag.as_ref().map(|tag| tag.as_bytes().as_slice()))
+fn put(connection: &Connection, hash: &SecretHash, row: &CredentialRow) -> Result<usize, StoreError> {
+    let origin = row.origin.as_ref();
+    let values = (
+        hash.expose(),
+        row.kind.as_str(),
+        row.id.as_bytes(),
+        row.user.as_uuid().into_bytes(),
+        row.created_at.as_micros(),
+        row.expires_at.map(Timestamp::as_micros),
+        integer(row.created_at_version.get())?,
+        row.last_used.map(Timestamp::as_micros),
+        origin.map(|origin| origin.method.as_str()),
+        origin.and_then(|origin| origin.address).map(|address| address.to_string()),
+        origin.and_then(|origin| origin.user_agent.as_deref()),
+        row.recipient_tag.as_ref().map(|tag| tag.as_bytes().as_slice()),
+    );
+    execute(connection, "writing", PUT_CREDENTIAL, values)
 }

@@ -1,7 +1,7 @@
 //! Maps SQLite's errors to those of the ports.
 
 use charter_events::Offset;
-use charter_store::{Fault, FaultKind, StoreError};
+use charter_store::{BoxError, Fault, FaultKind, StoreError};
 
 // Primary result codes, the low byte of the extended ones: https://www.sqlite.org/rescode.html
 const CONSTRAINT: i32 = 19;
@@ -17,7 +17,21 @@ const READ_ONLY_RECOVERY: [i32; 3] = [264, 520, 1288];
 
 /// Maps the error of a failed statement; `what` names the action.
 pub(crate) fn map(what: &'static str, error: sqlx::Error) -> StoreError {
-    let Some(code) = code(&error) else { return other(what, error) };
+    match code(&error) {
+        Some(code) => by_code(what, code, error.into()),
+        None => other(what, error),
+    }
+}
+
+/// As [`map`], for a connection that calls SQLite directly.
+pub(crate) fn map_direct(what: &'static str, error: rusqlite::Error) -> StoreError {
+    match error.sqlite_error().map(|failure| failure.extended_code) {
+        Some(code) => by_code(what, code, error.into()),
+        None => StoreError::unavailable(what, error),
+    }
+}
+
+fn by_code(what: &'static str, code: i32, error: BoxError) -> StoreError {
     match code & 0xff {
         FULL => StoreError::Full,
         READ_ONLY if code == READ_ONLY_FOLDER => {

@@ -1,7 +1,7 @@
 //! The store in one SQLite file.
 //!
 //! Layer 3, an adapter. Owns the file's schema, its connections and its errors; must not know who appends or what
-//! events mean. One task owns the only connection that writes (`writer.rs`). Readers get short-lived snapshots from a
+//! events mean. Only one connection writes, in turns (`writer.rs`). Readers get short-lived snapshots from a
 //! small pool. The folder contains `charter.db` (with SQLite's `-wal` and `-shm` beside it), `tables.db` with the
 //! tables derived from the log, `server.lock`, which is locked by the one running server, and `snapshots/`.
 

@@ -6,7 +6,7 @@ use crate::{
 use charter_store::{StoreError, TAIL_EVENTS, snapshot_files::SnapshotFiles, verify};
 use sqlx::{
     ConnectOptions, SqliteConnection,
-    sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePoolOptions, SqliteSynchronous},
+    sqlite::{SqliteConnectOptions, SqlitePoolOptions},
 };
 use std::{path::Path, sync::Arc, time::Duration};
 use uuid::Uuid;
@@ -15,10 +15,27 @@ use uuid::Uuid;
 pub(crate) const SQLITE_OLDEST: [u32; 3] = [3, 51, 3];
 
 /// How long to wait for another program that locks the file, such as a backup.
-const BUSY_SECONDS_MAX: u64 = 5;
+pub(crate) const BUSY_SECONDS_MAX: u64 = 5;
 const READERS_MAX: u32 = 4;
 const ROWS_BUFFERED_MAX: usize = 1024;
-const WAL_BYTES_KEPT: &str = "67108864";
+/// More than there are statements that write the log.
+const PREPARED_STATEMENTS_MAX: usize = 32;
+
+/// The settings of every connection.
+const SETTINGS: [(&str, &str); 3] =
+    [("foreign_keys", "ON"), ("trusted_schema", "OFF"), ("cell_size_check", "ON")];
+
+/// The further settings of a connection that writes.
+const WRITE_SETTINGS: [(&str, &str); 5] = [
+    ("journal_mode", "WAL"),
+    // A commit is durable when it returns.
+    ("synchronous", "FULL"),
+    // On macOS, a plain `fsync` leaves the data in the cache of the disk.
+    ("fullfsync", "ON"),
+    // Deleted data is overwritten, so that a destroyed key can't be found in the file.
+    ("secure_delete", "ON"),
+    ("journal_size_limit", "67108864"),
+];
 
 impl SqliteStore {
     /// Opens the store in a folder.
@@ -44,15 +61,15 @@ impl SqliteStore {
         data_dir.make_database(&lock)?;
         #[cfg(target_os = "linux")]
         file_system::warn_if_on_network(&data_dir.database());
-        let options = writing(data_dir);
-        let mut connection = connect_first(&options, data_dir).await?;
+        let mut connection = connect_first(&writing(data_dir), data_dir).await?;
         let found = schema::check(&mut connection, data_dir).await?;
         check_version(&mut connection).await?;
         schema::migrate(&mut connection, found).await?;
         make_installation(&mut connection).await?;
         make_signing_key(&mut connection).await?;
         let readers = pool(data_dir);
-        let writer = Writer::start(connection, options, lock);
+        let writer = Writer::open(data_dir.database(), lock).await?;
+        sqlx::Connection::close(connection).await.map_err(|e| error::map("opening the database", e))?;
         let snapshots = SnapshotFiles::new(data_dir.snapshots());
         let tables = Tables::open_server(data_dir.clone(), readers.clone()).await;
         let store = Arc::new(Self { readers, writer: Some(writer), snapshots, tables });
@@ -104,27 +121,23 @@ pub async fn schema_version(dir: &Path) -> Result<i64, StoreError> {
 }
 
 fn base(data_dir: &DataDir) -> SqliteConnectOptions {
-    SqliteConnectOptions::new()
+    with_settings(SqliteConnectOptions::new(), &SETTINGS)
         .filename(data_dir.database())
         .create_if_missing(false)
         .busy_timeout(Duration::from_secs(BUSY_SECONDS_MAX))
-        .foreign_keys(true)
-        .pragma("trusted_schema", "OFF")
-        .pragma("cell_size_check", "ON")
         .row_buffer_size(ROWS_BUFFERED_MAX)
         .disable_statement_logging()
 }
 
-/// A commit is durable when it returns (`FULL`). Deleted data is overwritten, so that a destroyed key can't be found in
-/// the file.
 fn writing(data_dir: &DataDir) -> SqliteConnectOptions {
-    base(data_dir)
-        .journal_mode(SqliteJournalMode::Wal)
-        .synchronous(SqliteSynchronous::Full)
-        // On macOS, a plain `fsync` leaves the data in the cache of the disk.
-        .pragma("fullfsync", "ON")
-        .pragma("secure_delete", "ON")
-        .pragma("journal_size_limit", WAL_BYTES_KEPT)
+    with_settings(base(data_dir), &WRITE_SETTINGS)
+}
+
+fn with_settings(
+    options: SqliteConnectOptions,
+    settings: &[(&'static str, &'static str)],
+) -> SqliteConnectOptions {
+    settings.iter().fold(options, |options, (name, value)| options.pragma(*name, *value))
 }
 
 fn reading(data_dir: &DataDir) -> SqliteConnectOptions {
@@ -151,8 +164,17 @@ async fn connect_first(
     })
 }
 
-pub(crate) async fn connect(options: &SqliteConnectOptions) -> Result<SqliteConnection, StoreError> {
-    options.connect().await.map_err(|e| error::map("opening the database", e))
+/// Opens the connection of the [`Writer`]. This blocks.
+pub(crate) fn connect_writer(database: &Path) -> Result<rusqlite::Connection, StoreError> {
+    let map = |e| error::map_direct("opening the database", e);
+    let flags = rusqlite::OpenFlags::SQLITE_OPEN_READ_WRITE | rusqlite::OpenFlags::SQLITE_OPEN_NO_MUTEX;
+    let connection = rusqlite::Connection::open_with_flags(database, flags).map_err(map)?;
+    connection.busy_timeout(Duration::from_secs(BUSY_SECONDS_MAX)).map_err(map)?;
+    connection.set_prepared_statement_cache_capacity(PREPARED_STATEMENTS_MAX);
+    for (name, value) in SETTINGS.iter().chain(&WRITE_SETTINGS) {
+        connection.execute_batch(&format!("PRAGMA {name} = {value}")).map_err(map)?;
+    }
+    Ok(connection)
 }
 
 async fn check_version(connection: &mut SqliteConnection) -> Result<(), StoreError> {
@@ -248,12 +270,11 @@ mod tests {
         check_version(&mut connection).await.unwrap();
     }
 
-    #[tokio::test]
-    async fn commits_reach_the_disk_on_macos() {
-        let folder = tempfile::tempdir().unwrap();
-        let mut connection =
-            connect(&writing(&DataDir::new(folder.path())).create_if_missing(true)).await.unwrap();
-        let is_on: bool = sqlx::query_scalar("PRAGMA fullfsync").fetch_one(&mut connection).await.unwrap();
-        assert!(is_on);
+    #[test]
+    fn commits_reach_the_disk_also_on_macos() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let connection = connect_writer(file.path()).unwrap();
+        let setting = |name| connection.pragma_query_value(None, name, |row| row.get::<_, i64>(0)).unwrap();
+        assert_eq!((setting("synchronous"), setting("fullfsync")), (2, 1));
     }
 }

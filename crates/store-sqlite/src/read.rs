@@ -1,6 +1,11 @@
 //! Reads the log: the head, pages, and idempotency records. Each call is one statement, and so sees one state.
 
-use crate::{SqliteStore, append::SqliteAppend, error, insert, insert::Statement, rows, writer::AfterCommit};
+use crate::{
+    SqliteStore,
+    append::SqliteAppend,
+    error, insert, rows,
+    writer::{AfterCommit, execute},
+};
 use async_trait::async_trait;
 use charter_events::{Hash, Head, LogId, Offset, StoredEvent, Timestamp};
 use charter_store::{
@@ -49,15 +54,18 @@ impl LogStore for SqliteStore {
         const SQL: &str = "DELETE FROM answers WHERE (caller, key) IN \
                            (SELECT caller, key FROM answers WHERE at < ? ORDER BY at LIMIT ?)";
         let limit = i64::try_from(DELETE_ROWS_MAX).unwrap_or(i64::MAX);
-        let statement = Statement::new(SQL).with(time.as_micros())?.with(limit)?;
-        let deleted = self.writer()?.once(vec![statement], AfterCommit::Nothing).await?;
-        Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
+        let values = (time.as_micros(), limit);
+        self.writer()?.once(AfterCommit::Nothing, move |log| execute(log, "writing", SQL, values)).await
     }
 
     async fn adopt_log_id(&self, log_id: LogId) -> Result<(), StoreError> {
         const SQL: &str = "UPDATE log_head SET log_id = ? WHERE one = 1 AND head = 0";
-        let statement = Statement::new(SQL).with(log_id.as_uuid().as_bytes().as_slice())?;
-        match self.writer()?.once(vec![statement], AfterCommit::ReloadHead).await? {
+        let values = (log_id.as_uuid().into_bytes(),);
+        match self
+            .writer()?
+            .once(AfterCommit::ReloadHead, move |log| execute(log, "writing", SQL, values))
+            .await?
+        {
             1 => Ok(()),
             _ => Err(StoreError::Refused("the id of a log can't change once it has events".into())),
         }
@@ -66,11 +74,17 @@ impl LogStore for SqliteStore {
 
 pub(crate) const HEAD_UNREADABLE: &str = "the head row is missing or can't be read";
 
+pub(crate) const SELECT_HEAD: &str =
+    "SELECT log_id, head, head_hash, recorded_at FROM log_head WHERE one = 1";
+
 /// Reads the committed head.
 pub(crate) async fn head_row(from: impl SqliteExecutor<'_>) -> Result<Head, StoreError> {
-    const SQL: &str = "SELECT log_id, head, head_hash, recorded_at FROM log_head WHERE one = 1";
-    let row: Option<(Vec<u8>, i64, Vec<u8>, i64)> =
-        sqlx::query_as(SQL).fetch_optional(from).await.map_err(|e| error::map("reading the head", e))?;
+    let row = sqlx::query_as(SELECT_HEAD).fetch_optional(from).await;
+    decode_head(row.map_err(|e| error::map("reading the head", e))?)
+}
+
+/// Decodes the result of [`SELECT_HEAD`].
+pub(crate) fn decode_head(row: Option<(Vec<u8>, i64, Vec<u8>, i64)>) -> Result<Head, StoreError> {
     let head = row.and_then(|(log_id, offset, hash, recorded_at)| {
         Some(Head {
             log_id: LogId::new(Uuid::from_slice(&log_id).ok()?),

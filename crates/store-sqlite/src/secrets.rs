@@ -2,8 +2,7 @@
 
 use crate::{
     SqliteStore, credentials, error,
-    insert::Statement,
-    writer::{AfterCommit, Writer},
+    writer::{AfterCommit, Writer, execute},
 };
 use async_trait::async_trait;
 use charter_events::{NameTag, Offset, Timestamp, UserId};
@@ -117,21 +116,16 @@ impl SecretStore for SqliteStore {
         if writes.is_empty() {
             return Ok(());
         }
-        let statements = writes.iter().map(credentials::statement).collect::<Result<Vec<_>, _>>()?;
-        let clears_wal = writes.iter().any(|write| matches!(write, SecretWrite::DestroyUserKey { .. }));
-        writer
-            .once(statements, if clears_wal { AfterCommit::ClearWal } else { AfterCommit::Nothing })
-            .await
-            .map(drop)
+        let (after, writes) = (credentials::after_commit(writes), writes.to_vec());
+        writer.once(after, move |log| credentials::write_all(log, &writes)).await
     }
 
     async fn delete_credentials_expired_before(&self, time: Timestamp) -> Result<usize, StoreError> {
         const SQL: &str = "DELETE FROM credentials WHERE hash IN \
                            (SELECT hash FROM credentials WHERE expires_at < ? ORDER BY expires_at LIMIT ?)";
         let limit = i64::try_from(DELETE_ROWS_MAX).unwrap_or(i64::MAX);
-        let statement = Statement::new(SQL).with(time.as_micros())?.with(limit)?;
-        let deleted = self.writer()?.once(vec![statement], AfterCommit::RetryClearWal).await?;
-        Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
+        let values = (time.as_micros(), limit);
+        self.writer()?.once(AfterCommit::RetryClearWal, move |log| execute(log, "writing", SQL, values)).await
     }
 }
 

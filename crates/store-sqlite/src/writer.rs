@@ -1,46 +1,38 @@
-//! The task that writes. It owns the only connection that does, so a cancelled caller can't leave a transaction open:
-//! the caller holds a channel, and when that closes, the task rolls back. Appends are processed one at a time, which is
-//! the lock on the head. Must not know what it writes.
+//! The only connection that writes, and the turns in which it is used. Having the turn is the lock on the head. A turn
+//! rolls back when it is dropped, so a cancelled caller can't leave a transaction open. Must not know what it writes.
+//!
+//! Handing work to another thread costs more than a few statements do. So only what waits for the disk or for another
+//! program, or is large, runs on a blocking thread: for a usual append that is the commit alone.
 
-use crate::{
-    error,
-    insert::{Statement, integer},
-    open, read,
-};
+use crate::{error, insert::integer, open, read};
 use charter_events::Head;
 use charter_store::StoreError;
-use sqlx::{Connection, SqliteConnection, sqlite::SqliteConnectOptions};
-use std::fs::File;
+use rusqlite::{Connection, OptionalExtension, Params};
+use std::{
+    fs::File,
+    path::PathBuf,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 use tokio::{
-    sync::{mpsc, oneshot, watch},
-    task::JoinHandle,
+    sync::{OwnedSemaphorePermit, Semaphore, oneshot},
+    task::spawn_blocking,
 };
 
-const JOBS_QUEUED_MAX: usize = 256;
-
+const BEGIN: &str = "BEGIN IMMEDIATE";
 const MOVE_HEAD: &str = "UPDATE log_head SET head = ?, head_hash = ?, recorded_at = ? \
                          WHERE one = 1 AND head = ? AND head_hash = ?";
 
-type Reply<T> = oneshot::Sender<Result<T, StoreError>>;
-
-/// The handle of the writer task.
+/// Hands out the turns. Clones share the same connection.
+#[derive(Clone)]
 pub(crate) struct Writer {
-    jobs: mpsc::Sender<Job>,
-    closing: watch::Sender<bool>,
-    task: tokio::sync::Mutex<Option<JoinHandle<()>>>,
+    /// Has one permit, and is closed with the store.
+    turns: Arc<Semaphore>,
+    /// `None` once it is closed. Closing does not wait for a turn, so the turns alone don't protect it.
+    log: Arc<Mutex<Option<LogFile>>>,
 }
 
-enum Job {
-    Append(Reply<Session>),
-    /// Runs statements in their own transaction and replies with the number of rows the last one changed.
-    Once {
-        statements: Vec<Statement>,
-        after: AfterCommit,
-        reply: Reply<u64>,
-    },
-}
-
-/// What the task does after a separate transaction.
+/// What follows a commit, before the next turn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum AfterCommit {
     /// Does nothing.
@@ -53,266 +45,248 @@ pub(crate) enum AfterCommit {
     RetryClearWal,
 }
 
-/// An append in progress. Dropping it rolls back.
-pub(crate) struct Session {
-    pub(crate) head: Head,
-    steps: mpsc::Sender<Step>,
-}
-
-/// The options of a commit.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Commit {
-    /// The new head; `None` if no event was written.
-    pub(crate) head: Option<Head>,
-    /// Whether the write-ahead log has to be cleared, because deleted data must not remain in the files.
-    pub(crate) clears_wal: bool,
-}
-
-enum Step {
-    Run(Vec<Statement>, Reply<u64>),
-    Commit(Commit, Reply<()>),
-    Rollback(Reply<()>),
-}
-
-impl Session {
-    pub(crate) async fn run(&self, statements: Vec<Statement>) -> Result<u64, StoreError> {
-        self.step(|reply| Step::Run(statements, reply)).await
-    }
-
-    pub(crate) async fn commit(self, commit: Commit) -> Result<(), StoreError> {
-        self.step(|reply| Step::Commit(commit, reply)).await
-    }
-
-    pub(crate) async fn rollback(self) -> Result<(), StoreError> {
-        self.step(Step::Rollback).await
-    }
-
-    async fn step<T>(&self, make: impl FnOnce(Reply<T>) -> Step) -> Result<T, StoreError> {
-        let (reply, response) = oneshot::channel();
-        self.steps.send(make(reply)).await.map_err(|_| StoreError::Closed)?;
-        response.await.map_err(|_| StoreError::Closed)?
-    }
-}
-
 impl Writer {
-    /// Starts the task; `lock` is released when it ends.
-    pub(crate) fn start(connection: SqliteConnection, options: SqliteConnectOptions, lock: File) -> Self {
-        let (jobs, queue) = mpsc::channel(JOBS_QUEUED_MAX);
-        let (closing, closed) = watch::channel(false);
-        // The previous server may have been killed between deleting data and clearing the write-ahead log.
-        let task = Task {
-            connection: Some(connection),
-            options,
-            head: None,
-            wal_uncleared: true,
-            closed,
-            _lock: lock,
-        };
-        let task = tokio::spawn(task.run(queue));
-        Self { jobs, closing, task: tokio::sync::Mutex::new(Some(task)) }
+    /// Opens the connection; `lock` is released when that is closed.
+    pub(crate) async fn open(path: PathBuf, lock: File) -> Result<Self, StoreError> {
+        let log = on_blocking_thread(move || {
+            let connection = Some(open::connect_writer(&path)?);
+            // The previous server may have been killed between deleting data and clearing the write-ahead log.
+            Ok(LogFile { connection, path, head: None, wal_uncleared: true, _lock: lock })
+        });
+        Ok(Self { turns: Arc::new(Semaphore::new(1)), log: Arc::new(Mutex::new(Some(log.await?))) })
     }
 
     pub(crate) async fn append(&self) -> Result<Session, StoreError> {
-        self.job(Job::Append).await
+        let turn = self.turn().await?;
+        let head = match turn.with(LogFile::begin_without_waiting)? {
+            Some(head) => head,
+            None => Arc::clone(&turn).blocking(LogFile::begin).await?,
+        };
+        Ok(Session { head, turn })
     }
 
-    pub(crate) async fn once(
+    /// Runs statements in a transaction of their own.
+    pub(crate) async fn once<T: Send + 'static>(
         &self,
-        statements: Vec<Statement>,
         after: AfterCommit,
-    ) -> Result<u64, StoreError> {
-        self.job(|reply| Job::Once { statements, after, reply }).await
-    }
-
-    async fn job<T>(&self, make: impl FnOnce(Reply<T>) -> Job) -> Result<T, StoreError> {
-        let (reply, response) = oneshot::channel();
-        self.jobs.send(make(reply)).await.map_err(|_| StoreError::Closed)?;
-        response.await.map_err(|_| StoreError::Closed)?
+        write: impl FnOnce(&Connection) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let transaction = move |log: &mut LogFile| {
+            let head = log.begin()?;
+            let written = write(log.transaction()?)?;
+            log.commit(head, head).map(|()| written)
+        };
+        self.turn().await?.finish(after, transaction).await
     }
 
     /// Rolls back the append in progress, refuses waiting ones, closes the connection and releases the lock.
     pub(crate) async fn close(&self) {
-        let _ = self.closing.send(true);
-        if let Some(task) = self.task.lock().await.take() {
-            // An error means that the task has already ended.
-            let _ = task.await;
-        }
+        self.turns.close();
+        let writer = self.clone();
+        let closed = spawn_blocking(move || {
+            // It stays locked to the end, so that a second call waits too.
+            let mut slot = writer.lock();
+            let Some(mut log) = slot.take() else { return };
+            log.end_transaction();
+            if log.wal_uncleared && log.connection.is_some() {
+                log.clear_deleted();
+            }
+            // Closing checkpoints the write-ahead log. If that fails, the next opening does it.
+            drop(log);
+        });
+        let _ = closed.await;
+    }
+
+    async fn turn(&self) -> Result<Arc<Turn>, StoreError> {
+        let permit = Arc::clone(&self.turns).acquire_owned().await.map_err(|_| StoreError::Closed)?;
+        Ok(Arc::new(Turn { writer: self.clone(), _permit: permit }))
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<LogFile>> {
+        self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-struct Task {
-    /// `None` after an error that made it unusable; the next job opens a new one.
-    connection: Option<SqliteConnection>,
-    options: SqliteConnectOptions,
+/// An append in progress. Dropping it rolls back.
+pub(crate) struct Session {
+    pub(crate) head: Head,
+    turn: Arc<Turn>,
+}
+
+impl Session {
+    /// Runs a few short statements on the caller's thread.
+    pub(crate) fn run<T>(
+        &self,
+        work: impl FnOnce(&Connection) -> Result<T, StoreError>,
+    ) -> Result<T, StoreError> {
+        self.turn.with(|log| work(log.transaction()?))
+    }
+
+    /// Runs statements that may take long.
+    pub(crate) async fn run_blocking(
+        &self,
+        work: impl FnOnce(&Connection) -> Result<(), StoreError> + Send + 'static,
+    ) -> Result<(), StoreError> {
+        Arc::clone(&self.turn).blocking(move |log| work(log.transaction()?)).await
+    }
+
+    /// Moves the head, and makes everything durable.
+    pub(crate) async fn commit(self, to: Head, after: AfterCommit) -> Result<(), StoreError> {
+        let Self { head, turn } = self;
+        turn.finish(after, move |log| log.commit(head, to)).await
+    }
+}
+
+/// The right to use the connection. A blocking thread shares it, so it outlasts a caller that is cancelled.
+struct Turn {
+    writer: Writer,
+    _permit: OwnedSemaphorePermit,
+}
+
+impl Turn {
+    fn with<T>(&self, work: impl FnOnce(&mut LogFile) -> Result<T, StoreError>) -> Result<T, StoreError> {
+        if self.writer.turns.is_closed() {
+            return Err(StoreError::Closed);
+        }
+        work(self.writer.lock().as_mut().ok_or(StoreError::Closed)?)
+    }
+
+    async fn blocking<T: Send + 'static>(
+        self: Arc<Self>,
+        work: impl FnOnce(&mut LogFile) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        on_blocking_thread(move || self.with(work)).await
+    }
+
+    /// Commits and ends the turn. The reply comes before the write-ahead log is cleared, which may wait for readers.
+    async fn finish<T: Send + 'static>(
+        self: Arc<Self>,
+        after: AfterCommit,
+        commit: impl FnOnce(&mut LogFile) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let (reply, response) = oneshot::channel();
+        spawn_blocking(move || {
+            let mut clears_wal = false;
+            let result = self.with(|log| {
+                let result = commit(log);
+                log.end_transaction();
+                match after {
+                    AfterCommit::Nothing => {}
+                    AfterCommit::ClearWal => clears_wal = result.is_ok(),
+                    AfterCommit::ReloadHead => log.head = None,
+                    AfterCommit::RetryClearWal => clears_wal = log.wal_uncleared,
+                }
+                log.wal_uncleared |= clears_wal;
+                result
+            });
+            // Otherwise the turn ends before the reply, so that the caller's next append finds it free.
+            let clearing = clears_wal.then_some(self);
+            let _ = reply.send(result);
+            if let Some(turn) = clearing
+                && let Some(log) = turn.writer.lock().as_mut()
+            {
+                log.clear_deleted();
+            }
+        });
+        response.await.map_err(|_| StoreError::Closed)?
+    }
+}
+
+impl Drop for Turn {
+    fn drop(&mut self) {
+        // It fails only while the store is closed, which rolls back too.
+        let _ = self.with(|log| {
+            log.end_transaction();
+            Ok(())
+        });
+    }
+}
+
+async fn on_blocking_thread<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, StoreError> + Send + 'static,
+) -> Result<T, StoreError> {
+    spawn_blocking(work).await.map_err(|_| StoreError::Closed)?
+}
+
+/// The connection, and what is known about its file.
+struct LogFile {
+    /// `None` after an error that made it unusable; the next transaction opens a new one.
+    connection: Option<Connection>,
+    path: PathBuf,
     /// The committed head, if it is known. No other process changes it.
     head: Option<Head>,
     /// Whether the write-ahead log may still contain deleted data.
     wal_uncleared: bool,
-    closed: watch::Receiver<bool>,
+    /// It comes last, so that it is released after the connection is closed.
     _lock: File,
 }
 
-impl Task {
-    async fn run(mut self, mut queue: mpsc::Receiver<Job>) {
-        let mut closed = self.closed.clone();
-        loop {
-            let job = tokio::select! {
-                biased;
-                _ = closed.wait_for(|closed| *closed) => break,
-                job = queue.recv() => job,
-            };
-            match job {
-                Some(Job::Append(reply)) => self.append(reply).await,
-                Some(Job::Once { statements, after, reply }) => {
-                    let result = self.once(statements).await;
-                    let clears_wal = match after {
-                        AfterCommit::ClearWal => result.is_ok(),
-                        AfterCommit::RetryClearWal => self.wal_uncleared,
-                        AfterCommit::Nothing | AfterCommit::ReloadHead => false,
-                    };
-                    if after == AfterCommit::ReloadHead {
-                        self.head = None;
-                    }
-                    let _ = reply.send(result);
-                    self.clear_deleted(clears_wal).await;
-                }
-                None => break,
-            }
-        }
-        queue.close();
-        self.clear_deleted(self.wal_uncleared && self.connection.is_some()).await;
-        if let Some(connection) = self.connection.take() {
-            // Closing checkpoints the write-ahead log. If that fails, the next opening does it.
-            let _ = connection.close().await;
-        }
-    }
-
-    async fn append(&mut self, reply: Reply<Session>) {
-        let head = match self.begin().await {
-            Ok(head) => head,
-            Err(error) => {
-                let _ = reply.send(Err(error));
-                return;
-            }
-        };
-        let (steps, mut queue) = mpsc::channel(1);
-        // If the caller is gone, the session is dropped here and its queue ends at once.
-        let _ = reply.send(Ok(Session { head, steps }));
-        let mut closed = self.closed.clone();
-        loop {
-            let step = tokio::select! {
-                biased;
-                _ = closed.wait_for(|closed| *closed) => None,
-                step = queue.recv() => step,
-            };
-            match step {
-                None => return self.rollback().await,
-                Some(Step::Run(statements, reply)) => {
-                    let _ = reply.send(self.execute(statements).await);
-                }
-                Some(Step::Rollback(reply)) => {
-                    self.rollback().await;
-                    let _ = reply.send(Ok(()));
-                    return;
-                }
-                Some(Step::Commit(commit, reply)) => {
-                    let result = self.commit(head, commit.head).await;
-                    let clears_wal = commit.clears_wal && result.is_ok();
-                    let _ = reply.send(result);
-                    return self.clear_deleted(clears_wal).await;
-                }
-            }
-        }
-    }
-
-    async fn once(&mut self, statements: Vec<Statement>) -> Result<u64, StoreError> {
-        let head = self.begin().await?;
-        match self.execute(statements).await {
-            Ok(rows) => self.commit(head, None).await.map(|()| rows),
-            Err(error) => {
-                self.rollback().await;
-                Err(error)
-            }
-        }
-    }
-
+impl LogFile {
     /// Begins a transaction that may write, and returns the head of the log.
-    async fn begin(&mut self) -> Result<Head, StoreError> {
-        if self.connection.is_none() {
-            self.connection = Some(open::connect(&self.options).await?);
-        }
-        self.execute_plain("starting an append", "BEGIN IMMEDIATE").await?;
-        if let Some(head) = self.head {
-            return Ok(head);
-        }
-        match read::head_row(self.open_connection()?).await {
-            Ok(head) => Ok(*self.head.insert(head)),
-            Err(error) => {
-                self.rollback().await;
-                Err(error)
-            }
+    fn begin(&mut self) -> Result<Head, StoreError> {
+        let connection = match &mut self.connection {
+            Some(connection) => connection,
+            none => none.insert(open::connect_writer(&self.path)?),
+        };
+        execute(connection, "starting an append", BEGIN, ())?;
+        match self.head {
+            Some(head) => Ok(head),
+            None => Ok(*self.head.insert(head_row(connection)?)),
         }
     }
 
-    async fn execute(&mut self, statements: Vec<Statement>) -> Result<u64, StoreError> {
-        let connection = self.open_connection()?;
-        let mut rows = 0;
-        for statement in statements {
-            let query = sqlx::query_with(statement.sql, statement.values);
-            rows =
-                query.execute(&mut *connection).await.map_err(|e| error::map("writing", e))?.rows_affected();
-        }
-        Ok(rows)
+    /// Does the same if that takes nothing but a lock that is free.
+    fn begin_without_waiting(&mut self) -> Result<Option<Head>, StoreError> {
+        let (Some(connection), Some(head)) = (&self.connection, self.head) else { return Ok(None) };
+        let wait =
+            |time| connection.busy_timeout(time).map_err(|e| error::map_direct("starting an append", e));
+        wait(Duration::ZERO)?;
+        let begun = execute(connection, "starting an append", BEGIN, ());
+        wait(Duration::from_secs(open::BUSY_SECONDS_MAX))?;
+        Ok(begun.is_ok().then_some(head))
     }
 
-    async fn commit(&mut self, from: Head, to: Option<Head>) -> Result<(), StoreError> {
-        let result = self.try_commit(from, to).await;
-        match &result {
-            Ok(()) => self.head = to.or(self.head),
-            // It is unknown whether the commit is durable until the head is read again.
-            Err(_) => self.rollback().await,
-        }
-        result
+    /// Returns the connection if its transaction is open. SQLite ends one itself after a full disk or a failed write.
+    fn transaction(&self) -> Result<&Connection, StoreError> {
+        let open = self.connection.as_ref().filter(|connection| !connection.is_autocommit());
+        open.ok_or(StoreError::Unavailable { what: "continuing an append that has failed", source: None })
     }
 
-    async fn try_commit(&mut self, from: Head, to: Option<Head>) -> Result<(), StoreError> {
-        if let Some(to) = to {
-            let statement = Statement::new(MOVE_HEAD)
-                .with(integer(to.offset.get())?)?
-                .with(to.hash.as_bytes().as_slice())?
-                .with(to.recorded_at.as_micros())?
-                .with(integer(from.offset.get())?)?
-                .with(from.hash.as_bytes().as_slice())?;
-            if self.execute(vec![statement]).await? != 1 {
+    fn commit(&mut self, from: Head, to: Head) -> Result<(), StoreError> {
+        // If this fails, it is unknown whether the commit is durable until the head is read again.
+        self.head = None;
+        let connection = self.transaction()?;
+        if to != from {
+            let values = (
+                integer(to.offset.get())?,
+                to.hash.as_bytes(),
+                to.recorded_at.as_micros(),
+                integer(from.offset.get())?,
+                from.hash.as_bytes(),
+            );
+            if execute(connection, "writing", MOVE_HEAD, values)? != 1 {
                 return Err(StoreError::HeadMoved { head: from.offset, continues: from.offset });
             }
         }
-        self.execute_plain("committing", "COMMIT").await
+        execute(connection, "committing", "COMMIT", ())?;
+        self.head = Some(to);
+        Ok(())
     }
 
-    /// Ends the transaction in any state. If that fails, its connection is dropped, which rolls back too.
-    async fn rollback(&mut self) {
-        const NO_TRANSACTION: Option<i32> = Some(1);
-        self.head = None;
-        let Some(connection) = &mut self.connection else { return };
-        match sqlx::query("ROLLBACK").execute(connection).await {
-            Ok(_) => {}
-            // SQLite ends the transaction itself after a full disk or a failed write.
-            Err(error) if error::code(&error) == NO_TRANSACTION => {}
-            Err(error) => {
-                tracing::warn!(%error, "an append can't be rolled back: its connection is closed");
-                self.connection = None;
-            }
+    /// Rolls back what is not committed. If that fails, the connection is dropped, which rolls back too.
+    fn end_transaction(&mut self) {
+        let Ok(connection) = self.transaction() else { return };
+        if let Err(error) = connection.execute_batch("ROLLBACK") {
+            tracing::warn!(%error, "an append can't be rolled back: its connection is closed");
+            self.connection = None;
         }
+        self.head = None;
     }
 
     /// Clears the write-ahead log, whose old pages still contain the deleted data. Readers may prevent this; it is
     /// tried again when old rows are deleted next, or at closing.
-    async fn clear_deleted(&mut self, needed: bool) {
-        if !needed {
-            return;
-        }
-        self.wal_uncleared = match self.clear_wal().await {
+    fn clear_deleted(&mut self) {
+        self.wal_uncleared = match self.clear_wal() {
             Ok(busy) => {
                 if busy {
                     tracing::warn!("deleted data is still in the write-ahead log: a reader is using it");
@@ -327,20 +301,26 @@ impl Task {
     }
 
     /// Returns whether a reader prevented it: SQLite reports that in the row, not as an error.
-    async fn clear_wal(&mut self) -> Result<bool, StoreError> {
-        let (busy, _frames, _moved): (i64, i64, i64) = sqlx::query_as("PRAGMA wal_checkpoint(TRUNCATE)")
-            .fetch_one(self.open_connection()?)
-            .await
-            .map_err(|e| error::map("clearing the write-ahead log", e))?;
-        Ok(busy != 0)
+    fn clear_wal(&self) -> Result<bool, StoreError> {
+        let connection = self.connection.as_ref().ok_or(StoreError::Closed)?;
+        connection
+            .query_row("PRAGMA wal_checkpoint(TRUNCATE)", (), |row| row.get(0))
+            .map_err(|e| error::map_direct("clearing the write-ahead log", e))
     }
+}
 
-    async fn execute_plain(&mut self, what: &'static str, sql: &'static str) -> Result<(), StoreError> {
-        let connection = self.open_connection()?;
-        sqlx::query(sql).execute(connection).await.map(drop).map_err(|e| error::map(what, e))
-    }
+fn head_row(connection: &Connection) -> Result<Head, StoreError> {
+    let row = connection.query_row(read::SELECT_HEAD, (), |row| row.try_into()).optional();
+    read::decode_head(row.map_err(|e| error::map_direct("reading the head", e))?)
+}
 
-    fn open_connection(&mut self) -> Result<&mut SqliteConnection, StoreError> {
-        self.connection.as_mut().ok_or(StoreError::Closed)
-    }
+/// Executes a statement, which stays prepared, and returns how many rows it changed; `what` names the action.
+pub(crate) fn execute(
+    connection: &Connection,
+    what: &'static str,
+    sql: &'static str,
+    values: impl Params,
+) -> Result<usize, StoreError> {
+    let changed = connection.prepare_cached(sql).and_then(|mut statement| statement.execute(values));
+    changed.map_err(|e| error::map_direct(what, e))
 }

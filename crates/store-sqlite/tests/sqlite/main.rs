@@ -8,5 +8,6 @@ mod file_bit_flips;
 mod full_disk;
 mod kill;
 mod opening;
+mod other_writer;
 mod stale_head;
 mod tables;
