@@ -242,3 +242,28 @@ async fn catch_up_behind_queued_commands_is_answered_with_them() {
     }
     catch_up.await.unwrap();
 }
+
+#[tokio::test]
+async fn command_that_contradicts_the_log_does_not_affect_its_batch() {
+    // Given a server with a bug: it accepts a name that is taken
+    let first = Fixture::new().await;
+    let admin = first.administrator("root").await;
+    let bug = charter_commands::Guards::only(charter_commands::Guard::NamesUnique);
+    let config =
+        super::fixture::quiet_config(first.clock.clone()).with(|config| config.engine.disabled_guards = bug);
+    let control = super::fixture::start(&first.store, config).await.unwrap().control;
+    let fixture = Fixture { control, ..first };
+
+    // When such a command is between others in one batch
+    let commands = ["alone", "before", "before", "after"].map(|slug| request(admin.clone(), group(slug)));
+    let codes = fixture.submit_in_two_batches(commands.into()).await;
+
+    // Then it alone fails, and the policy is the one that the log results in
+    assert_eq!(
+        codes.iter().map(|code| *code == "unavailable").collect::<Vec<_>>(),
+        [false, false, true, false]
+    );
+    assert!(fixture.has_group("before") && fixture.has_group("after"));
+    let restarted = Fixture::on_store(fixture.store.clone()).await;
+    assert_eq!(fixture.control.policy().digest(), restarted.control.policy().digest());
+}

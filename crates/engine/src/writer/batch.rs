@@ -16,7 +16,7 @@ use crate::{
     shared::Shared,
 };
 use charter_commands::{Code, Command, CommandEvents, Context, Refusal, decide};
-use charter_events::{CommandId, CommandMeta, Hash, Head, Offset, StoredEvent, Timestamp};
+use charter_events::{CommandId, CommandMeta, Event, Hash, Head, Offset, StoredEvent, Timestamp};
 use charter_policy::{Caller, Policy};
 use charter_store::{
     Append, Batch, Chain, ChainError, IdempotencyKey, IdempotencyRecord, READ_EVENTS_MAX, StoreError,
@@ -38,6 +38,12 @@ type Reply = oneshot::Sender<Result<Receipt, CommandError>>;
 /// A transaction in progress.
 pub(super) struct StagedBatch {
     policy: Policy,
+    /// The policy without what is staged.
+    policy_before: Arc<Policy>,
+    /// The events of `batch`, as they were applied to `policy`.
+    applied: Vec<Event>,
+    /// Whether `policy` may contain a part of a command that has failed.
+    is_policy_spoiled: bool,
     /// The head of the log, without what is staged.
     head_before: Offset,
     chain: Chain,
@@ -55,6 +61,9 @@ impl StagedBatch {
     pub(super) fn new(inner: &Shared, state: &State) -> Self {
         Self {
             policy: (*state.policy).clone(),
+            policy_before: Arc::clone(&state.policy),
+            applied: Vec::new(),
+            is_policy_spoiled: false,
             head_before: state.head.offset,
             chain: Chain::new(state.head),
             now: inner.time().max(state.head.recorded_at),
@@ -146,7 +155,6 @@ impl StagedBatch {
 
     fn decide(&mut self, inner: &Shared, request: Request) -> Result<Receipt, CommandError> {
         let _deciding = tracing::info_span!(target: TRACES, "decide").entered();
-        let before = self.policy.clone();
         // A rule that panics is a bug. It must fail this command only, not the writer.
         let decided = catch_unwind(AssertUnwindSafe(|| {
             if request
@@ -162,35 +170,43 @@ impl StagedBatch {
             }
             let decided = decide_at(inner, &self.policy, &request, self.now)?;
             inner.servers.require_readable_by_all(&decided.events)?;
-            let command_id = CommandId::new(Uuid::now_v7());
-            let events = self.stage(&request, command_id, &decided)?;
-            if let Some(counter) = &request.meta.ended_credentials {
-                counter.store(decided.ended_credentials, Ordering::Relaxed);
-            }
             let react = |listener: Arc<dyn Listener>| {
-                listener.decided(&before, &request.caller, &decided.events, self.now)
+                listener.decided(&self.policy, &request.caller, &decided.events, self.now)
             };
             let after_commit: Vec<_> = inner.listeners.all().into_iter().filter_map(react).collect();
-            Ok((command_id, decided.created, events, obsolete_secrets(&decided.events), after_commit))
+            let (command_id, ended) = (CommandId::new(Uuid::now_v7()), obsolete_secrets(&decided.events));
+            let events = self.stage(&request, command_id, &decided)?;
+            Ok((command_id, decided, events, ended, after_commit))
         }))
         .unwrap_or_else(|_| {
             tracing::error!(command = request.command.name(), "the evaluation of a command panicked");
             Err(CommandError::Unavailable { reason: "the change can't be evaluated" })
         });
-        match decided {
-            Ok((command_id, created, events, ended, after_commit)) => {
-                self.batch.secrets.extend(ended);
-                self.after_commit.extend(after_commit);
-                Ok(self.accept(request, command_id, created, events))
-            }
-            Err(error) => {
-                self.policy = before;
-                Err(error)
-            }
+        if self.is_policy_spoiled {
+            self.restore_policy();
         }
+        let (command_id, decided, events, ended, after_commit) = decided?;
+        if let Some(counter) = &request.meta.ended_credentials {
+            counter.store(decided.ended_credentials, Ordering::Relaxed);
+        }
+        self.applied.extend(decided.events);
+        self.batch.secrets.extend(ended);
+        self.after_commit.extend(after_commit);
+        Ok(self.accept(request, command_id, decided.created, events))
     }
 
-    /// Makes the events, and applies them to the staged policy. After an error the caller must restore the policy.
+    /// Applies the accepted commands again. Only a bug makes this necessary, whereas a copy of the policy from before
+    /// each command would make every one of them copy the pages that it changes.
+    fn restore_policy(&mut self) {
+        self.policy = (*self.policy_before).clone();
+        for (stored, event) in self.batch.events.iter().zip(&self.applied) {
+            // It succeeded on the same policy before.
+            let _ = self.policy.apply(&stored.meta(), event);
+        }
+        self.is_policy_spoiled = false;
+    }
+
+    /// Makes the events, and applies them to the staged policy.
     fn stage(
         &mut self,
         request: &Request,
@@ -209,12 +225,14 @@ impl StagedBatch {
         };
         let mut chain = self.chain.clone();
         let events = chain.extend(&meta, &decided.events, self.now, &mut Uuid::now_v7).map_err(too_large)?;
+        self.is_policy_spoiled = true;
         for (stored, event) in events.iter().zip(&decided.events) {
             self.policy.apply(&stored.meta(), event).map_err(|error| {
                 tracing::error!(command = request.command.name(), %error, "an event of a command can't be applied");
                 CommandError::Unavailable { reason: "the change contradicts the log" }
             })?;
         }
+        self.is_policy_spoiled = false;
         self.chain = chain;
         Ok(events)
     }
