@@ -9,7 +9,7 @@ use charter_events::{
     Effect, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId, unicode::transliterated,
 };
 use charter_http_core::request_context::AuthenticatedRequest;
-use charter_policy::{ContentView, DecisionReason, GrantView, GroupView};
+use charter_policy::{ContentView, DecisionReason, GrantView, GroupView, Policy};
 
 /// How many members of a group are checked for a deny without effect.
 const MEMBERS_CHECKED_MAX: usize = 1_000;
@@ -35,12 +35,7 @@ pub(crate) async fn for_grant(
     grant: &GrantView<'_>,
     subject: &str,
 ) -> Vec<String> {
-    let policy = &request.policy;
-    let keys: Vec<&PermissionKey> = policy
-        .permissions()
-        .map(|known| known.key)
-        .filter(|key| matches_key(request, grant, key, false) && policy.permission_applies(key, grant.scope))
-        .collect();
+    let keys = applicable_keys(&request.policy, grant);
     let mut warnings = Vec::from_iter(
         keys.is_empty().then(|| "the grant gives nothing: no permission of the role applies here".to_owned()),
     );
@@ -50,6 +45,28 @@ pub(crate) async fn for_grant(
         warnings.extend(deny_without_effect(request, grant, &keys).await);
     }
     warnings
+}
+
+/// Returns the permissions of a grant that apply to its scope, in order. Only a wildcard needs the whole catalog.
+fn applicable_keys<'a>(policy: &'a Policy, grant: &GrantView<'_>) -> Vec<&'a PermissionKey> {
+    let registered = |key: &str| policy.permission(key).map(|known| known.key);
+    let mut keys: Vec<&PermissionKey> = Vec::new();
+    match &grant.content {
+        ContentView::Keys(named) => keys.extend(named.iter().filter_map(|key| registered(key.as_str()))),
+        ContentView::Role(role) => {
+            for item in policy.role(*role).iter().flat_map(|role| role.permissions.iter()) {
+                if item.is_wildcard() {
+                    keys.extend(policy.permissions().map(|known| known.key).filter(|key| item.matches(key)));
+                } else {
+                    keys.extend(registered(item.as_str()));
+                }
+            }
+        }
+    }
+    keys.sort_unstable();
+    keys.dedup();
+    keys.retain(|key| policy.permission_applies(key, grant.scope));
+    keys
 }
 
 fn longer_grant(
