@@ -1,7 +1,7 @@
 //! Measures `Policy` and the commands: applying events, snapshots, questions, and single commands.
 
 use crate::{
-    measure::{self, REPEATS, Spread},
+    measure::{self, Spread},
     questions::{Question, Workload},
 };
 use anyhow::{Context as _, anyhow};
@@ -10,7 +10,7 @@ use charter_commands::{
 };
 use charter_events::{
     Affects, ChildTypes, Content, Effect, Event, EventMeta, ObjectType, Offset, PermissionKey, Scope,
-    Subject, Timestamp,
+    Subject, Timestamp, UserId,
 };
 use charter_policy::{Caller, Page, Policy};
 use charter_testkit::{Rng, workload::RbacW};
@@ -57,23 +57,10 @@ pub(crate) fn replay(workload: &Workload) -> anyhow::Result<Replay> {
     }
 }
 
-/// Measures a check with its full explanation, in nanoseconds.
-pub(crate) fn check(policy: &Policy, questions: &[Question], now: Timestamp) -> Spread {
-    measure::each(questions, REPEATS, |q| {
-        black_box(policy.check(q.request.user, &q.request.key, q.request.scope, now));
-    })
-}
-
-/// Measures a batch of `count` questions, for several users, in nanoseconds.
-pub(crate) fn batch(policy: &Policy, questions: &[Question], count: usize, now: Timestamp) -> Spread {
-    let pairs = |chunk: &[Question]| -> Vec<(PermissionKey, Scope)> {
-        chunk.iter().map(|q| (q.request.key.clone(), q.request.scope)).collect()
-    };
-    let batches: Vec<_> =
-        questions.chunks_exact(count).map(|chunk| (chunk[0].request.user, pairs(chunk))).collect();
-    measure::each(&batches, REPEATS, |(user, pairs)| {
-        black_box(policy.check_batch(*user, pairs, now));
-    })
+/// Groups questions into batches, each for the user of its first question.
+pub(crate) fn batches(questions: &[Question], count: usize) -> Vec<(UserId, Vec<(PermissionKey, Scope)>)> {
+    let pairs = |chunk: &[Question]| chunk.iter().map(|q| (q.request.key.clone(), q.request.scope)).collect();
+    questions.chunks_exact(count).map(|chunk| (chunk[0].request.user, pairs(chunk))).collect()
 }
 
 /// Measurements of the list queries: the nanoseconds and the rows of each result.

@@ -15,8 +15,7 @@ pub(crate) fn resident(snapshot: &Path) -> anyhow::Result<u64> {
 }
 
 fn load(snapshot: &Path) -> anyhow::Result<Policy> {
-    let bytes = std::fs::read(snapshot).context("read the snapshot")?;
-    Ok(Policy::from_snapshot(&bytes)?)
+    Ok(Policy::read_snapshot(std::fs::File::open(snapshot).context("open the snapshot")?)?)
 }
 
 /// Returns the resident memory of this process, in bytes.

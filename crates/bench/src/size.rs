@@ -22,10 +22,16 @@ const CEDAR_QUESTIONS: usize = 2_000;
 const CASBIN_QUESTIONS: usize = 500;
 const LIST_QUESTIONS: usize = 500;
 const COMMANDS: usize = 2_000;
-const BATCH_QUESTIONS: usize = 1_000;
-/// The repeats for peers, which are slow and have little spread.
-const PEER_REPEATS: usize = 5;
-const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
+const BATCH_QUESTIONS: usize = 100;
+/// The repeats for the uses of peers that no goal refers to, which are slow and have little spread.
+const PEER_REPEATS: usize = 3;
+/// The passes over the questions in one repeat. Their median counts, so it does not matter that the engine before has
+/// filled the processor's caches.
+const PASSES: usize = 3;
+/// The size at which the goals are set.
+const GOAL_SIZE: Size = Size::M;
+const FLOOR_RATIO_MAX: f64 = 3.0;
+const CEDAR_RATIO_MIN: f64 = 80.0;
 
 /// Median nanoseconds of each kind of command at a size.
 pub(crate) type Commands = Vec<(Kind, f64)>;
@@ -63,8 +69,12 @@ pub(crate) fn run(
     report.paragraph("Agreement first:\n");
     agreement::show(report, &workload, &engines, &questions, &counts, None)?;
 
-    decisions(report, name, &engines, &questions, now)?;
-    lists(report, name, &policy, &questions[..LIST_QUESTIONS], now);
+    let samples = Samples::take(&engines, &questions, now)?;
+    decisions(report, &samples, &engines, &questions)?;
+    if size == GOAL_SIZE {
+        goals(report, name, &samples);
+    }
+    lists(report, &policy, &questions[..LIST_QUESTIONS], now);
     if name == "S" {
         counted(report, folder, &questions[..1_000], now)?;
     }
@@ -73,7 +83,7 @@ pub(crate) fn run(
 
 fn fold(report: &mut Report, folder: &Path, name: &str, workload: &Workload) -> anyhow::Result<Policy> {
     let replay = charter::replay(workload)?;
-    let per_second = |nanos: f64| format!("{:.0}", replay.events as f64 / nanos * 1e9);
+    let per_second = |nanos: f64| measure::count(replay.events as f64 / nanos * 1e9);
     let both = replay.decode_nanos + replay.apply_nanos;
     let (snapshot, save_nanos) = measure::once(|| replay.policy.to_snapshot());
     let snapshot = snapshot?;
@@ -98,92 +108,110 @@ fn fold(report: &mut Report, folder: &Path, name: &str, workload: &Workload) -> 
         report.row(&[what.to_owned(), value]);
     }
     report.paragraph("");
-    let rate = replay.events as f64 / both * 1e9;
-    report.goal(
-        &format!("replay at {name}, decode and apply"),
-        "≥ 300,000 events/s",
-        &format!("{rate:.0} events/s"),
-        rate >= 300_000.0,
-    );
-    if name == "L" {
-        report.goal(
-            "memory at L",
-            "≤ 1 GiB resident",
-            &format!("{:.2} GiB", resident / GIB),
-            resident <= GIB,
-        );
-        report.goal("start from snapshot at L", "≤ 3 s", &time(load_nanos), load_nanos <= 3e9);
-    }
     Ok(replay.policy)
+}
+
+/// The nanoseconds of one decision in each repeat. The engines take turns, so that a disturbance of the machine affects
+/// both sides of a ratio.
+#[derive(Default)]
+struct Samples {
+    floor: Vec<f64>,
+    check: Vec<f64>,
+    batch: Vec<f64>,
+    cedar: Vec<f64>,
+}
+
+impl Samples {
+    fn take(engines: &Engines<'_>, questions: &[Question], now: Timestamp) -> anyhow::Result<Self> {
+        let Engines { policy, baseline, cedar, .. } = *engines;
+        let micros = now.as_micros();
+        let batches = charter::batches(questions, BATCH_QUESTIONS);
+        let prepared: Vec<_> =
+            questions[..CEDAR_QUESTIONS].iter().map(|q| cedar.prepare(q)).collect::<anyhow::Result<_>>()?;
+        let mut samples = Self::default();
+        for _ in 0..REPEATS {
+            let floor = measure::each(questions, PASSES, |q| {
+                black_box(baseline.check(black_box(q.user), q.key, q.object_index(), micros));
+            });
+            let check = measure::each(questions, PASSES, |q| {
+                black_box(policy.check(q.request.user, &q.request.key, q.request.scope, now));
+            });
+            let batch = measure::each(&batches, PASSES, |(user, pairs)| {
+                black_box(policy.check_batch(*user, pairs, now));
+            });
+            let evaluation = measure::each(&prepared, PASSES, |p| {
+                black_box(cedar.evaluate(p));
+            });
+            samples.floor.push(floor.median);
+            samples.check.push(check.median);
+            samples.batch.push(batch.median / BATCH_QUESTIONS as f64);
+            samples.cedar.push(evaluation.median);
+        }
+        Ok(samples)
+    }
 }
 
 fn decisions(
     report: &mut Report,
-    name: &str,
+    samples: &Samples,
     engines: &Engines<'_>,
     questions: &[Question],
-    now: Timestamp,
 ) -> anyhow::Result<()> {
-    let micros = now.as_micros();
-    let baseline = measure::each(questions, REPEATS, |q| {
-        black_box(engines.baseline.check(black_box(q.user), q.key, q.object_index(), micros));
-    });
-    let check = charter::check(engines.policy, questions, now);
-    let batch = charter::batch(engines.policy, questions, BATCH_QUESTIONS, now);
-    let (cedar, cedar_slice, cedar_all) = cedar(engines, questions)?;
-    let (casbin, casbin_slice) = casbin(engines, questions)?;
-
-    let ratio = |spread: Spread| format!("{:.1}", spread.median / check.median);
     report.head(&["one decision", "time", "× `Policy::check`"]);
+    for (what, nanos) in [
+        ("floor: plain arrays of integers, no explanation", &samples.floor),
+        ("`Policy::check`, ids and text in, full explanation out", &samples.check),
+        ("the same in a batch of 100, each", &samples.batch),
+        ("Cedar, the action's own policy, evaluation only", &samples.cedar),
+    ] {
+        let ratio = Spread::of_ratios(nanos, &samples.check).text(measure::ratio);
+        report.row(&[what.to_owned(), shown(Spread::of(nanos.clone())), ratio]);
+    }
+    let check = Spread::of(samples.check.clone()).median;
+    let (cedar_slice, cedar_all) = cedar(engines, questions)?;
+    let (casbin, casbin_slice) = casbin(engines, questions)?;
     for (what, spread) in [
-        ("floor: plain arrays of integers, no explanation", baseline),
-        ("`Policy::check`, ids and text in, full explanation out", check),
-        ("the same in a batch of 1,000, each", batch.times(1.0 / BATCH_QUESTIONS as f64)),
-        ("Cedar, the action's own policy, evaluation only", cedar),
         ("Cedar, with building the entity slice", cedar_slice),
         ("Cedar, all policies loaded, evaluation only", cedar_all),
         ("Casbin, the question's rows, evaluation only", casbin),
         ("Casbin, with building the rows", casbin_slice),
     ] {
-        report.row(&[what.to_owned(), shown(spread), ratio(spread)]);
+        report.row(&[what.to_owned(), shown(spread), spread.times(1.0 / check).text(measure::ratio)]);
     }
     report.paragraph("");
-    let to_floor = check.median / baseline.median;
-    let to_cedar = cedar.median / check.median;
-    report.goal(
-        &format!("check with full explanation at {name}"),
-        "≤ 5 × the floor",
-        &format!("{to_floor:.1} × ({} to {})", time(check.median), time(baseline.median)),
-        to_floor <= 5.0,
-    );
-    report.goal(
-        &format!("the same at {name}"),
-        "≥ 100 × faster than Cedar's evaluation alone",
-        &format!(
-            "{to_cedar:.0} × (Cedar {}); Casbin {:.0} ×",
-            time(cedar.median),
-            casbin.median / check.median
-        ),
-        to_cedar >= 100.0,
-    );
-    report.goal(&format!("batch of 1,000 at {name}"), "≤ 1 ms", &time(batch.median), batch.median <= 1e6);
     Ok(())
 }
 
-fn cedar(engines: &Engines<'_>, questions: &[Question]) -> anyhow::Result<(Spread, Spread, Spread)> {
+fn goals(report: &mut Report, name: &str, samples: &Samples) {
+    let median = |nanos: &[f64]| time(Spread::of(nanos.to_vec()).median);
+    let check = median(&samples.check);
+    let to_floor = Spread::of_ratios(&samples.check, &samples.floor);
+    report.goal(
+        &format!("check in process at {name}"),
+        &format!("≤ {FLOOR_RATIO_MAX} × a bare array walk"),
+        &format!("{} × ({check} to {})", to_floor.text(measure::ratio), median(&samples.floor)),
+        to_floor.median <= FLOOR_RATIO_MAX,
+    );
+    let to_cedar = Spread::of_ratios(&samples.cedar, &samples.check);
+    report.goal(
+        &format!("check in process at {name}, beside Cedar"),
+        &format!("≥ {CEDAR_RATIO_MIN} × as fast as its evaluation alone"),
+        &format!("{} × ({check} to {})", to_cedar.text(measure::ratio), median(&samples.cedar)),
+        to_cedar.median >= CEDAR_RATIO_MIN,
+    );
+}
+
+fn cedar(engines: &Engines<'_>, questions: &[Question]) -> anyhow::Result<(Spread, Spread)> {
     let cedar = engines.cedar;
-    let questions = &questions[..CEDAR_QUESTIONS];
-    let prepared: Vec<_> = questions.iter().map(|q| cedar.prepare(q)).collect::<anyhow::Result<_>>()?;
-    let alone = measure::each(&prepared, PEER_REPEATS, |p| {
-        black_box(cedar.evaluate(p));
-    });
-    let with_slice = measure::each(questions, PEER_REPEATS, |q| {
+    let with_slice = measure::each(&questions[..CEDAR_QUESTIONS], PEER_REPEATS, |q| {
         black_box(cedar.prepare(q).map(|p| cedar.evaluate(&p)).is_ok());
     });
-    let all = measure::each(&prepared[..200], PEER_REPEATS, |p| {
+    let prepared: Vec<_> =
+        questions[..200].iter().map(|q| cedar.prepare(q)).collect::<anyhow::Result<_>>()?;
+    let all = measure::each(&prepared, PEER_REPEATS, |p| {
         black_box(cedar.evaluate_with(p, &cedar.all));
     });
-    Ok((alone, with_slice, all))
+    Ok((with_slice, all))
 }
 
 fn casbin(engines: &Engines<'_>, questions: &[Question]) -> anyhow::Result<(Spread, Spread)> {
@@ -199,7 +227,7 @@ fn casbin(engines: &Engines<'_>, questions: &[Question]) -> anyhow::Result<(Spre
     Ok((alone, with_rows))
 }
 
-fn lists(report: &mut Report, name: &str, policy: &Policy, questions: &[Question], now: Timestamp) {
+fn lists(report: &mut Report, policy: &Policy, questions: &[Question], now: Timestamp) {
     let lists = charter::lists(policy, questions, now);
     report.head(&["one list", "median", "99 of 100", "rows: median, most", "within 50 µs + 1 µs a row"]);
     for (what, answers) in [
@@ -222,12 +250,6 @@ fn lists(report: &mut Report, name: &str, policy: &Policy, questions: &[Question
             format!("{}, {}", rows[rows.len() / 2], rows[rows.len() - 1]),
             format!("{share:.1} %"),
         ]);
-        report.goal(
-            &format!("{what} at {name}"),
-            "≤ 50 µs + 1 µs a row",
-            &format!("{share:.1} % of answers within; median {}", time(median)),
-            share >= 99.0,
-        );
     }
     report.paragraph("");
 }

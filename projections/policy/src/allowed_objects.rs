@@ -50,7 +50,7 @@ impl Policy {
         else {
             return (AllowedObjects::default(), evaluator.visited);
         };
-        if !evaluator.administrator_grants(principal, requested).is_empty() {
+        if evaluator.is_administrator(principal, requested) {
             return (self.all_objects(object_type, page), evaluator.visited);
         }
         let Some(type_ix) = self.catalog.type_ix(object_type) else {
@@ -118,7 +118,7 @@ impl Policy {
             if node.object_type() == type_ix {
                 objects.push(scope);
             }
-            if node.is_folder {
+            if node.is_folder() {
                 self.collect_below(evaluator, scope, grant.flags, type_ix, &mut objects);
             }
         }
@@ -147,7 +147,7 @@ impl Policy {
                 if node.object_type() == type_ix {
                     objects.push(child);
                 }
-                if is_recursive && node.is_folder {
+                if is_recursive && node.is_folder() {
                     pending.push(child);
                 }
             }

@@ -14,7 +14,7 @@ impl Policy {
     /// Evaluates whether a user has a permission on a scope, and why. On an object that does not exist the result is
     /// not set.
     pub fn check(&self, user: UserId, key: &PermissionKey, scope: Scope, now: Timestamp) -> Decision {
-        self.check_counted(user, key, scope, now).0
+        self.check_with(&mut Evaluator::new(self, now), user, key, scope)
     }
 
     /// Does the same as [`Policy::check`] and counts the entries visited: at most chain × (1 + groups) + entries on the
@@ -27,11 +27,22 @@ impl Policy {
         now: Timestamp,
     ) -> (Decision, u64) {
         let mut evaluator = Evaluator::new(self, now);
-        let decision = match self.active_principal(user) {
-            Some(principal) => self.check_principal(&mut evaluator, principal, key, self.target(scope)),
-            None => self.denied(DecisionReason::InactiveSubject, now),
-        };
-        (decision, evaluator.visited)
+        (self.check_with(&mut evaluator, user, key, scope), evaluator.visited)
+    }
+
+    fn check_with<'p>(
+        &'p self,
+        evaluator: &mut Evaluator<'p>,
+        user: UserId,
+        key: &PermissionKey,
+        scope: Scope,
+    ) -> Decision {
+        // The object is least likely to be in a cache, so the user and the key are looked up while it is loaded.
+        let target = self.target(scope);
+        match self.active_principal(user) {
+            Some(principal) => self.check_principal(evaluator, principal, key, target),
+            None => self.denied(DecisionReason::InactiveSubject, evaluator.now),
+        }
     }
 
     /// Makes many decisions for one user, all at this version.
@@ -45,9 +56,12 @@ impl Policy {
             return questions.iter().map(|_| self.denied(DecisionReason::InactiveSubject, now)).collect();
         };
         let mut evaluator = Evaluator::new(self, now);
+        // In a loop of their own, the look-ups of the objects wait for memory at the same time.
+        let targets: Vec<Option<Target>> = questions.iter().map(|(_, scope)| self.target(*scope)).collect();
         questions
             .iter()
-            .map(|(key, scope)| self.check_principal(&mut evaluator, principal, key, self.target(*scope)))
+            .zip(targets)
+            .map(|((key, _), target)| self.check_principal(&mut evaluator, principal, key, target))
             .collect()
     }
 
@@ -134,7 +148,7 @@ impl Policy {
     /// Returns a known user with their groups, whether active or not.
     pub(crate) fn known_principal(&self, user: UserId) -> Option<Principal<'_>> {
         let user = self.user_ix(user)?;
-        Some(Principal { user, groups: &self.users.node(user)?.groups })
+        Some(Principal::new(user, self.users.node(user)?))
     }
 
     /// Returns the grants to a user and their groups, each with its subject.

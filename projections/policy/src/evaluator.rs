@@ -6,11 +6,10 @@
 
 use crate::{
     Decision, DecisionReason, Policy, SubjectKind, Verdict,
-    ancestry::Ancestry,
     entries::{Entries, Entry},
-    index::{ContentIx, GrantIx, GroupIx, KeyIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx},
-    persistent_set::PersistentSet,
+    index::{ContentIx, GrantIx, GroupIx, KeyIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
     state::{keys::KeyRow, users::UserNode},
+    subject_filter::SubjectFilter,
 };
 use charter_events::{GrantId, ObjectId, PermissionKey, Scope, Timestamp, UserId};
 use smallvec::SmallVec;
@@ -35,6 +34,24 @@ impl Target {
 pub(crate) struct Principal<'p> {
     pub(crate) user: UserIx,
     pub(crate) groups: &'p [GroupIx],
+    subjects: SubjectFilter,
+}
+
+impl<'p> Principal<'p> {
+    #[inline]
+    pub(crate) fn new(user: UserIx, node: &'p UserNode) -> Self {
+        Self { user, groups: &node.groups, subjects: node.subjects }
+    }
+
+    /// Whether a subject is the user or a group of theirs.
+    #[inline]
+    fn includes(self, subject: SubjectIx) -> bool {
+        self.subjects.may_contain(subject)
+            && match subject.unpack() {
+                UserOrGroup::User(user) => user == self.user,
+                UserOrGroup::Group(group) => self.groups.binary_search(&group).is_ok(),
+            }
+    }
 }
 
 /// A registered key and its row in the catalog.
@@ -63,6 +80,24 @@ impl Evaluation {
     pub(crate) fn allowed(&self) -> bool {
         matches!(self.ruling, Some(Ruling::Administrator | Ruling::Grant { verdict: Verdict::Allow, .. }))
     }
+
+    /// Adds a matching entry of the deciding scope, whose entries for the user must be added before those for groups.
+    /// These then don't count, and a deny replaces the allows before it.
+    #[inline]
+    fn add(&mut self, entry: Entry, scope: ObjectIx) {
+        let verdict = if entry.flags.is_deny() { Verdict::Deny } else { Verdict::Allow };
+        let subject = if entry.subject.is_group() { SubjectKind::Group } else { SubjectKind::User };
+        if let Some(Ruling::Grant { verdict: earlier_verdict, subject: earlier_subject, .. }) = self.ruling {
+            match (earlier_verdict, verdict) {
+                _ if earlier_subject != subject => return,
+                (Verdict::Deny, Verdict::Allow) => return,
+                (Verdict::Allow, Verdict::Deny) => self.grants.clear(),
+                (Verdict::Allow, Verdict::Allow) | (Verdict::Deny, Verdict::Deny) => {}
+            }
+        }
+        self.ruling = Some(Ruling::Grant { verdict, scope, subject });
+        self.grants.push(entry.grant);
+    }
 }
 
 /// Evaluates a policy at one time. It counts the entries visited: in a short list each entry; in a long one each
@@ -72,27 +107,6 @@ pub(crate) struct Evaluator<'p> {
     pub(crate) policy: &'p Policy,
     pub(crate) now: Timestamp,
     pub(crate) visited: u64,
-}
-
-/// Collects the matching entries of one scope. A deny replaces the allows before it.
-#[derive(Default)]
-struct Matches {
-    denied: bool,
-    grants: SmallVec<[GrantIx; 4]>,
-}
-
-impl Matches {
-    #[inline]
-    fn add(&mut self, entry: Entry) {
-        if entry.flags.is_deny() != self.denied {
-            if self.denied {
-                return;
-            }
-            self.denied = true;
-            self.grants.clear();
-        }
-        self.grants.push(entry.grant);
-    }
 }
 
 impl<'p> Evaluator<'p> {
@@ -108,111 +122,54 @@ impl<'p> Evaluator<'p> {
         requested: RequestedPermission<'p>,
         target: Target,
     ) -> Evaluation {
-        let by_wildcard = self.administrator_grants(principal, requested);
-        if !by_wildcard.is_empty() {
-            return Evaluation { ruling: Some(Ruling::Administrator), grants: by_wildcard };
+        let mut evaluation = Evaluation::default();
+        self.evaluate_administrators(principal, requested, &mut evaluation);
+        let mut chain = self.policy.scope_chain(target);
+        while evaluation.ruling.is_none()
+            && let Some(scope) = chain.next()
+        {
+            self.visited += for_each_addressed(scope.entries, principal, |entry| {
+                if self.content_includes(entry.content, requested)
+                    && entry.flags.reaches(scope.distance, target.is_folder)
+                    && is_active(self.policy, entry, self.now)
+                {
+                    evaluation.add(entry, scope.object);
+                }
+            });
         }
-        let policy = self.policy;
-        let evaluation = policy
-            .scope_chain(target)
-            .find_map(|scope| self.evaluate_scope(scope, principal, requested, target.is_folder));
-        evaluation.unwrap_or_default()
+        evaluation
     }
 
-    /// Returns the active global grants, to the user or a group of theirs, of roles with a wildcard that matches.
-    #[inline]
-    pub(crate) fn administrator_grants(
+    /// Whether the user is allowed the key everywhere, as an administrator.
+    pub(crate) fn is_administrator(
         &mut self,
         principal: Principal<'p>,
         requested: RequestedPermission<'p>,
-    ) -> SmallVec<[GrantIx; 4]> {
-        let policy = self.policy;
-        let mut found = SmallVec::new();
-        let mut by_wildcard = |entry: Entry| {
+    ) -> bool {
+        let mut evaluation = Evaluation::default();
+        self.evaluate_administrators(principal, requested, &mut evaluation);
+        evaluation.allowed()
+    }
+
+    /// Adds the active global grants, to the user or a group of theirs, of roles with a wildcard that matches.
+    #[inline]
+    fn evaluate_administrators(
+        &mut self,
+        principal: Principal<'p>,
+        requested: RequestedPermission<'p>,
+        evaluation: &mut Evaluation,
+    ) {
+        self.visited += 1 + principal.groups.len() as u64;
+        for_each_addressed(&self.policy.administrators, principal, |entry| {
             let matches = matches!(
                 entry.content.unpack(),
                 RoleOrKeys::Role(role) if requested.row.wildcard_roles.contains(role)
             );
-            if matches && is_active(policy, entry, self.now) {
-                found.push(entry.grant);
+            if matches && is_active(self.policy, entry, self.now) {
+                evaluation.ruling = Some(Ruling::Administrator);
+                evaluation.grants.push(entry.grant);
             }
-        };
-        self.visited += 1 + principal.groups.len() as u64;
-        match &policy.administrators {
-            PersistentSet::Few(entries) => {
-                for entry in entries.iter().filter(|entry| applies_to(entry.subject, principal)) {
-                    by_wildcard(*entry);
-                }
-            }
-            many @ PersistentSet::Many(_) => {
-                for subject in subjects_of(principal) {
-                    many.addressed_to(subject).for_each(&mut by_wildcard);
-                }
-            }
-        }
-        found
-    }
-
-    /// Evaluates one scope; `None` if no entry matches.
-    #[inline]
-    fn evaluate_scope(
-        &mut self,
-        scope: ChainScope<'p>,
-        principal: Principal<'p>,
-        requested: RequestedPermission<'p>,
-        is_folder: bool,
-    ) -> Option<Evaluation> {
-        let counts = |evaluator: &Self, entry: Entry| {
-            evaluator.content_includes(entry.content, requested)
-                && entry.flags.reaches(scope.distance, is_folder)
-                && is_active(evaluator.policy, entry, evaluator.now)
-        };
-        let mut found = Matches::default();
-        let mut subject = SubjectKind::User;
-        match scope.entries {
-            PersistentSet::Few(entries) => {
-                for entry in entries {
-                    self.visited += 1;
-                    if entry.subject.is_group() && subject == SubjectKind::User {
-                        if !found.grants.is_empty() {
-                            break;
-                        }
-                        subject = SubjectKind::Group;
-                    }
-                    // A group's entry is cheaper to dismiss by its content than by a search through the groups.
-                    let is_included =
-                        !entry.subject.is_group() || self.content_includes(entry.content, requested);
-                    if is_included && applies_to(entry.subject, principal) && counts(self, *entry) {
-                        found.add(*entry);
-                    }
-                }
-            }
-            many @ PersistentSet::Many(_) => {
-                for current in subjects_of(principal) {
-                    if current.is_group() && subject == SubjectKind::User {
-                        if !found.grants.is_empty() {
-                            break;
-                        }
-                        subject = SubjectKind::Group;
-                    }
-                    self.visited += 1;
-                    for entry in many.addressed_to(current) {
-                        self.visited += 1;
-                        if counts(self, entry) {
-                            found.add(entry);
-                        }
-                    }
-                }
-            }
-        }
-        if found.grants.is_empty() {
-            return None;
-        }
-        let verdict = if found.denied { Verdict::Deny } else { Verdict::Allow };
-        Some(Evaluation {
-            ruling: Some(Ruling::Grant { verdict, scope: scope.object, subject }),
-            grants: found.grants,
-        })
+        });
     }
 
     /// Whether a grant's content includes the key.
@@ -237,6 +194,35 @@ impl<'p> Evaluator<'p> {
             && self.content_includes(entry.content, requested)
             && is_active(self.policy, entry, self.now)
     }
+}
+
+/// Visits the entries that are addressed to a user, then those addressed to their groups. Returns how many entries and
+/// look-ups that took.
+#[inline]
+fn for_each_addressed(entries: &Entries, principal: Principal<'_>, mut visit: impl FnMut(Entry)) -> u64 {
+    let Some(short) = entries.as_short_list() else {
+        return search_addressed(entries, principal, &mut visit);
+    };
+    for entry in short {
+        if principal.includes(entry.subject) {
+            visit(*entry);
+        }
+    }
+    short.len() as u64
+}
+
+/// Does the same as [`for_each_addressed`] in a long list. It is kept apart so that the usual loop stays small.
+#[inline(never)]
+fn search_addressed(entries: &Entries, principal: Principal<'_>, visit: &mut impl FnMut(Entry)) -> u64 {
+    let mut visited = 0;
+    for subject in subjects_of(principal) {
+        visited += 1;
+        for entry in entries.addressed_to(subject) {
+            visited += 1;
+            visit(entry);
+        }
+    }
+    visited
 }
 
 /// One scope of a chain.
@@ -273,7 +259,7 @@ impl<'p> Iterator for ScopeChain<'p> {
         };
         let scope = ChainScope { object: self.object, entries: &node.entries, distance: self.distance };
         self.ended = !node.inherits;
-        self.object = self.policy.objects.parent(self.object).unwrap_or(ObjectIx::NONE);
+        self.object = node.parent;
         self.distance += 1;
         Some(scope)
     }
@@ -283,15 +269,6 @@ impl<'p> Iterator for ScopeChain<'p> {
 #[inline]
 pub(crate) fn is_active(policy: &Policy, entry: Entry, now: Timestamp) -> bool {
     !entry.flags.is_timed() || policy.grants.get(entry.grant).is_some_and(|grant| grant.is_active(now))
-}
-
-#[inline]
-fn applies_to(subject: SubjectIx, principal: Principal<'_>) -> bool {
-    if subject.is_group() {
-        principal.groups.iter().any(|group| SubjectIx::group(*group) == subject)
-    } else {
-        subject == SubjectIx::user(principal.user)
-    }
 }
 
 /// Returns the user, then their groups.
@@ -306,6 +283,7 @@ impl Policy {
         ScopeChain { policy: self, object: target.object, distance: target.levels_below, ended: false }
     }
 
+    #[inline]
     pub(crate) fn user_ix(&self, id: UserId) -> Option<UserIx> {
         self.users.ids.get(id.as_uuid()).map(UserIx)
     }
@@ -318,8 +296,7 @@ impl Policy {
 
     #[inline]
     pub(crate) fn active_principal_by_ix(&self, user: UserIx) -> Option<Principal<'_>> {
-        let UserNode { active, groups } = self.users.node(user)?;
-        active.then_some(Principal { user, groups })
+        self.users.node(user).filter(|node| node.active).map(|node| Principal::new(user, node))
     }
 
     /// Returns a key with its row, if it is in the catalog.
@@ -344,9 +321,10 @@ impl Policy {
     #[inline]
     pub(crate) fn target_of_object(&self, object: ObjectIx) -> Option<Target> {
         let node = self.objects.node(object)?;
-        Some(Target { object, levels_below: 0, is_folder: node.is_folder })
+        Some(Target { object, levels_below: 0, is_folder: node.is_folder() })
     }
 
+    #[inline]
     pub(crate) fn denied(&self, because: DecisionReason, now: Timestamp) -> Decision {
         Decision {
             verdict: Verdict::Deny,
@@ -376,7 +354,9 @@ impl Policy {
                 decision.subject = Some(subject);
             }
         }
-        decision.grants = evaluation.grants.iter().map(|ix| self.grant_id(*ix)).collect();
+        for grant in &evaluation.grants {
+            decision.grants.push(self.grant_id(*grant));
+        }
         decision
     }
 

@@ -5,40 +5,81 @@
 //! a fast fixed hash is enough. Names that users choose are kept in ordered maps instead.
 
 use crate::{index::ITEMS_MAX, persistent_vec::PersistentVec};
-use smallvec::SmallVec;
+use std::{hint::select_unpredictable, sync::Arc};
 use uuid::Uuid;
 
 /// The average number of entries a bucket may hold before another bucket is added.
 const IDS_PER_BUCKET_MAX: usize = 3;
+const SLOTS: usize = 7;
+/// The hash in a free slot. No id has it.
+const FREE: u32 = 0;
 
-/// Each word holds the id's hash in the upper half and the dense index in the lower.
-type Bucket = SmallVec<[u64; 6]>;
+/// Ids in order of their indexes.
+pub(crate) type Ids = PersistentVec<Uuid, 255>;
 
 /// The ids of one kind.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Interner {
-    ids: PersistentVec<Uuid, 256>,
-    buckets: PersistentVec<Bucket, 64>,
+    ids: Ids,
+    buckets: PersistentVec<Bucket, 63>,
 }
 
+/// The hashes and indexes of some ids, in one cache line.
+#[derive(Debug, Clone, Default)]
+#[repr(align(64))]
+struct Bucket {
+    hashes: [u32; SLOTS],
+    indexes: [u32; SLOTS],
+    /// The hashes and indexes for which there was no free slot.
+    overflow: Option<Arc<Vec<(u32, u32)>>>,
+}
+
+impl Bucket {
+    /// Returns the index in a slot with this hash, or any number if there is none. It takes no branch, so the processor
+    /// goes on with other work while the bucket is loaded.
+    #[inline]
+    fn likely_index(&self, hash: u32) -> u32 {
+        let slots = self.hashes.iter().zip(&self.indexes);
+        slots.fold(0, |found, (other, index)| select_unpredictable(*other == hash, *index, found))
+    }
+
+    /// Returns the hash and the index of every slot, also of free ones, and of the overflow.
+    #[inline]
+    fn slots(&self) -> impl Iterator<Item = (u32, u32)> {
+        let overflow = self.overflow.as_deref().map_or(&[][..], Vec::as_slice);
+        self.hashes.iter().copied().zip(self.indexes.iter().copied()).chain(overflow.iter().copied())
+    }
+
+    #[inline]
+    fn find(&self, id: Uuid, ids: &Ids) -> Option<u32> {
+        let hash = hash(id);
+        let found =
+            self.slots().find(|(other, index)| *other == hash && ids.get(*index as usize) == Some(&id));
+        found.map(|(_, index)| index)
+    }
+
+    #[inline]
+    fn push(&mut self, hash: u32, index: u32) {
+        let used = self.hashes.iter().filter(|other| **other != FREE).count();
+        match self.hashes.get_mut(used).zip(self.indexes.get_mut(used)) {
+            Some((free_hash, free_index)) => (*free_hash, *free_index) = (hash, index),
+            None => Arc::make_mut(self.overflow.get_or_insert_default()).push((hash, index)),
+        }
+    }
+}
+
+#[inline]
 fn hash(id: Uuid) -> u32 {
     let (high, low) = id.as_u64_pair();
     let mixed = (high.rotate_left(26) ^ low).wrapping_mul(0x9E37_79B9_7F4A_7C15);
-    (mixed >> 32) as u32
+    ((mixed >> 32) as u32).max(FREE + 1)
 }
 
+#[inline]
 fn bucket_of(hash: u32, count: usize) -> usize {
     let mask = count.next_power_of_two() - 1;
     let slot = hash as usize & mask;
-    if slot < count { slot } else { slot & (mask >> 1) }
-}
-
-const fn word_hash(word: u64) -> u32 {
-    (word >> 32) as u32
-}
-
-const fn word_index(word: u64) -> u32 {
-    word as u32
+    select_unpredictable(slot < count, slot, slot & (mask >> 1))
 }
 
 impl Interner {
@@ -58,71 +99,89 @@ impl Interner {
     pub(crate) fn get(&self, id: Uuid) -> Option<u32> {
         let hash = hash(id);
         let bucket = self.buckets.get(bucket_of(hash, self.buckets.len()))?;
-        bucket
-            .iter()
-            .find(|word| word_hash(**word) == hash && self.id(word_index(**word)) == id)
-            .map(|word| word_index(*word))
+        let index = bucket.likely_index(hash);
+        if self.ids.get(index as usize) == Some(&id) { Some(index) } else { self.search(bucket, id) }
+    }
+
+    /// Looks for an id that is unknown, is in the overflow, or shares its hash with another.
+    #[cold]
+    fn search(&self, bucket: &Bucket, id: Uuid) -> Option<u32> {
+        bucket.find(id, &self.ids)
     }
 
     /// Interns an id. Returns `None` if it is interned already or the table is full.
     pub(crate) fn insert(&mut self, id: Uuid) -> Option<u32> {
-        if self.get(id).is_some() || self.len() >= ITEMS_MAX {
+        if self.len() >= ITEMS_MAX {
             return None;
         }
-        let index = self.ids.push(id) as u32;
-        if self.len() > self.buckets.len() * IDS_PER_BUCKET_MAX {
+        if self.len() >= self.buckets.len() * IDS_PER_BUCKET_MAX {
             self.add_bucket();
         }
         let hash = hash(id);
-        let bucket = bucket_of(hash, self.buckets.len());
-        self.buckets.get_mut(bucket)?.push(u64::from(hash) << 32 | u64::from(index));
+        let bucket = self.buckets.get_mut(bucket_of(hash, self.buckets.len()))?;
+        if bucket.find(id, &self.ids).is_some() {
+            return None;
+        }
+        let index = self.ids.push(id) as u32;
+        bucket.push(hash, index);
         Some(index)
     }
 
     /// Interns a list of ids at once. Returns `None` if an id occurs twice or there are too many.
-    pub(crate) fn from_ids(ids: Vec<Uuid>) -> Option<Self> {
+    pub(crate) fn from_ids(ids: Ids) -> Option<Self> {
         if ids.len() > ITEMS_MAX {
             return None;
         }
-        let mut buckets = vec![Bucket::new(); ids.len().div_ceil(IDS_PER_BUCKET_MAX)];
-        let count = buckets.len();
-        for (index, id) in ids.iter().enumerate() {
+        let count = ids.len().div_ceil(IDS_PER_BUCKET_MAX);
+        let mut buckets: PersistentVec<Bucket, _> = (0..count).map(|_| Bucket::default()).collect();
+        let mut unshared = buckets.unshare();
+        for (index, id) in (0..).zip(ids.iter()) {
             let hash = hash(*id);
-            let bucket = buckets.get_mut(bucket_of(hash, count))?;
-            let same =
-                |word: &u64| word_hash(*word) == hash && ids.get(word_index(*word) as usize) == Some(id);
-            if bucket.iter().any(same) {
+            let bucket = unshared.get_mut(bucket_of(hash, count))?;
+            if bucket.find(*id, &ids).is_some() {
                 return None;
             }
-            bucket.push(u64::from(hash) << 32 | index as u64);
+            bucket.push(hash, index);
         }
-        Some(Self { ids: PersistentVec::from_vec(ids), buckets: PersistentVec::from_vec(buckets) })
+        Some(Self { ids, buckets })
     }
 
-    /// Adds a bucket and moves the words that belong there from the one bucket that may hold them.
+    /// Adds a bucket and moves the ids that belong there from the one bucket that may hold them.
     fn add_bucket(&mut self) {
         let new = self.buckets.len();
-        self.buckets.push(Bucket::new());
-        let Some(old) = new.checked_sub(1).map(|_| new ^ (1 << new.ilog2())) else { return };
-        let mut moved = Bucket::new();
-        if let Some(bucket) = self.buckets.get_mut(old) {
-            bucket.retain(|word| {
-                let stays = bucket_of(word_hash(*word), new + 1) != new;
-                if !stays {
-                    moved.push(*word);
-                }
-                stays
-            });
+        let mut moved = Bucket::default();
+        if let Some(kept) = new.checked_ilog2().and_then(|bit| self.buckets.get_mut(new ^ (1 << bit))) {
+            let old = std::mem::take(kept);
+            for (hash, index) in old.slots().filter(|(hash, _)| *hash != FREE) {
+                let bucket = if bucket_of(hash, new + 1) == new { &mut moved } else { &mut *kept };
+                bucket.push(hash, index);
+            }
         }
-        if let Some(bucket) = self.buckets.get_mut(new) {
-            *bucket = moved;
-        }
+        self.buckets.push(moved);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn ids_with_the_same_hash_are_told_apart() {
+        let colliding = |number: u64| Uuid::from_u64_pair(number, number.rotate_left(26));
+        let mut interner = Interner::default();
+        for number in 0..20 {
+            assert_eq!(hash(colliding(number)), hash(colliding(0)));
+            assert_eq!(interner.insert(colliding(number)), Some(number as u32));
+        }
+        let at_once = Interner::from_ids((0..20).map(colliding).collect()).unwrap();
+        for mut interner in [interner, at_once] {
+            for number in 0..20 {
+                assert_eq!(interner.get(colliding(number)), Some(number as u32));
+                assert_eq!(interner.insert(colliding(number)), None);
+            }
+            assert_eq!(interner.get(colliding(20)), None);
+        }
+    }
 
     #[test]
     fn interned_ids_are_found_and_others_are_not() {
@@ -139,7 +198,7 @@ mod tests {
             }
             assert_eq!(at_once.insert(Uuid::from_u128(kind(5_001))), Some(5_000));
             assert_eq!(at_once.get(Uuid::from_u128(kind(4_999))), Some(4_998));
-            assert!(Interner::from_ids(vec![Uuid::from_u128(kind(1)); 2]).is_none());
+            assert!(Interner::from_ids([Uuid::from_u128(kind(1)); 2].into_iter().collect()).is_none());
             for number in 1..=20_000 {
                 let id = Uuid::from_u128(kind(number));
                 assert_eq!(interner.get(id), None);
@@ -150,7 +209,7 @@ mod tests {
                 let id = Uuid::from_u128(kind(number));
                 assert_eq!(interner.get(id).map(|index| interner.id(index)), Some(id));
             }
-            let longest = interner.buckets.iter().map(SmallVec::len).max().unwrap();
+            let longest = interner.buckets.iter().map(|bucket| bucket.slots().count()).max().unwrap();
             assert!(longest <= 24, "a bucket of {longest}");
         }
     }

@@ -31,6 +31,7 @@ mod queries;
 mod query_types;
 mod snapshot;
 mod state;
+mod subject_filter;
 mod views;
 mod who_can;
 

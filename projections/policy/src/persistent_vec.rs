@@ -12,6 +12,9 @@ type Page<T, const N: usize> = Arc<[T; N]>;
 type Middle<T, const N: usize> = Arc<[Page<T, N>; MIDDLE]>;
 
 /// A vector that is cheap to clone and cheap to change after a clone, in pages of `N` entries.
+///
+/// A page is allocated together with its reference counts, and allocators round sizes up. So a long vector has an `N`
+/// that leaves room for the counts below a round size: 255 entries of 16 bytes take 4 KiB, but 256 take 5 KiB.
 #[derive(Debug)]
 pub(crate) struct PersistentVec<T, const N: usize> {
     root: Arc<[Middle<T, N>]>,
@@ -43,8 +46,8 @@ impl<T, const N: usize> PersistentVec<T, N> {
         if index >= self.len {
             return None;
         }
-        let middle = self.root.get(index / (N * MIDDLE))?;
-        Some(&middle[index / N % MIDDLE][index % N])
+        let page = index / N;
+        Some(&self.root.get(page / MIDDLE)?[page % MIDDLE][index % N])
     }
 
     /// Returns the indexes at which the two vectors may differ: those on pages they do not share. A clone shares all
@@ -72,31 +75,26 @@ impl<T, const N: usize> PersistentVec<T, N> {
 
 impl<T: Clone + Default, const N: usize> PersistentVec<T, N> {
     /// Returns a mutable entry, after copying what is shared on the way to it.
-    #[expect(clippy::indexing_slicing, reason = "both remainders are below the arrays' constant lengths")]
+    #[inline]
     pub(crate) fn get_mut(&mut self, index: usize) -> Option<&mut T> {
         if index >= self.len {
             return None;
         }
-        let middle = Arc::make_mut(&mut self.root).get_mut(index / (N * MIDDLE))?;
-        let page = &mut Arc::make_mut(middle)[index / N % MIDDLE];
-        Some(&mut Arc::make_mut(page)[index % N])
+        self.page_mut(index)?.get_mut(index % N)
     }
 
-    /// Builds a vector from a list, page by page.
-    pub(crate) fn from_vec(values: Vec<T>) -> Self {
-        let len = values.len();
-        let mut values = values.into_iter();
-        let empty: Page<T, N> = Arc::new(std::array::from_fn(|_| T::default()));
-        let mut root: Vec<Middle<T, N>> = Vec::with_capacity(len.div_ceil(N * MIDDLE));
-        while values.len() > 0 {
-            root.push(Arc::new(std::array::from_fn(|_| {
-                if values.len() == 0 {
-                    return Arc::clone(&empty);
-                }
-                Arc::new(std::array::from_fn(|_| values.next().unwrap_or_default()))
-            })));
-        }
-        Self { root: root.into(), len }
+    #[inline]
+    fn page_mut(&mut self, index: usize) -> Option<&mut [T; N]> {
+        let middle = Arc::make_mut(&mut self.root).get_mut(index / (N * MIDDLE))?;
+        Arc::make_mut(middle).get_mut(index / N % MIDDLE).map(Arc::make_mut)
+    }
+
+    /// Copies every page that is shared, for changes all over the vector.
+    pub(crate) fn unshare(&mut self) -> UnsharedEntries<'_, T, N> {
+        let len = self.len;
+        let middles = Arc::make_mut(&mut self.root).iter_mut();
+        let pages = middles.flat_map(|middle| Arc::make_mut(middle).iter_mut()).take(len.div_ceil(N));
+        UnsharedEntries { pages: pages.map(Arc::make_mut).collect(), len }
     }
 
     /// Appends an entry and returns its index.
@@ -115,6 +113,49 @@ impl<T: Clone + Default, const N: usize> PersistentVec<T, N> {
     }
 }
 
+impl<T: Clone + Default, const N: usize> Extend<T> for PersistentVec<T, N> {
+    fn extend<I: IntoIterator<Item = T>>(&mut self, values: I) {
+        let mut values = values.into_iter().fuse();
+        while let Some(first) = values.next() {
+            let index = self.push(first);
+            let mut added = 0;
+            let rest_of_page = self.page_mut(index).and_then(|page| page.get_mut(index % N + 1..));
+            for (entry, value) in rest_of_page.unwrap_or_default().iter_mut().zip(&mut values) {
+                *entry = value;
+                added += 1;
+            }
+            self.len += added;
+        }
+    }
+}
+
+impl<T: Clone + Default, const N: usize> FromIterator<T> for PersistentVec<T, N> {
+    fn from_iter<I: IntoIterator<Item = T>>(values: I) -> Self {
+        let mut all = Self::default();
+        all.extend(values);
+        all
+    }
+}
+
+/// The entries of a vector that shares no page. Changing them takes no atomic operation, so the processor can wait for
+/// the memory of many changes at once.
+#[derive(Debug)]
+pub(crate) struct UnsharedEntries<'a, T, const N: usize> {
+    pages: Vec<&'a mut [T; N]>,
+    len: usize,
+}
+
+impl<T, const N: usize> UnsharedEntries<'_, T, N> {
+    /// Returns a mutable entry.
+    #[inline]
+    pub(crate) fn get_mut(&mut self, index: usize) -> Option<&mut T> {
+        if index >= self.len {
+            return None;
+        }
+        self.pages.get_mut(index / N)?.get_mut(index % N)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -127,19 +168,19 @@ mod tests {
             assert_eq!(paged.push(number), number as usize);
         }
         assert_eq!(paged.len(), count as usize);
-        let at_once = PersistentVec::<u32, 4>::from_vec((0..count).collect());
+        let at_once = (0..count).collect::<PersistentVec<u32, 4>>();
         for mut paged in [paged, at_once] {
             assert!(paged.iter().copied().eq(0..count));
             assert_eq!(paged.get(count as usize), None);
             assert_eq!(paged.push(count), count as usize);
             assert_eq!(paged.get(count as usize), Some(&count));
         }
-        assert_eq!(PersistentVec::<u32, 4>::from_vec(Vec::new()).len(), 0);
+        assert_eq!((0..0).collect::<PersistentVec<u32, 4>>().len(), 0);
     }
 
     #[test]
     fn unshared_indexes_are_those_of_changed_pages() {
-        let mut paged = PersistentVec::<u32, 4>::from_vec((0..1000).collect());
+        let mut paged = (0..1000).collect::<PersistentVec<u32, 4>>();
         let before = paged.clone();
         assert_eq!(paged.unshared_indexes(&before).count(), 0);
         *paged.get_mut(777).unwrap() = 0;
@@ -147,8 +188,20 @@ mod tests {
         let touched: Vec<usize> = before.unshared_indexes(&paged).collect();
         assert_eq!(touched, [776, 777, 778, 779, 1000]);
         assert!(paged.unshared_indexes(&before).eq(touched));
-        let apart = PersistentVec::<u32, 4>::from_vec((0..1000).collect());
+        let apart = (0..1000).collect::<PersistentVec<u32, 4>>();
         assert!(apart.unshared_indexes(&before).eq(0..1000));
+    }
+
+    #[test]
+    fn clone_never_sees_changes_made_in_bulk() {
+        let mut paged = (0..1001).collect::<PersistentVec<u32, 4>>();
+        let before = paged.clone();
+        paged.extend(1001..1010);
+        let mut entries = paged.unshare();
+        *entries.get_mut(777).unwrap() = 0;
+        assert_eq!(entries.get_mut(1010), None);
+        assert!(before.iter().copied().eq(0..1001));
+        assert!(paged.iter().copied().eq((0..777).chain([0]).chain(778..1010)));
     }
 
     #[test]

@@ -52,6 +52,8 @@ pub(crate) enum Size {
     M,
     /// 100,000 users, 1,000,000 objects
     L,
+    /// 100,000 users, 3,400,000 objects, more than 10 million grants
+    Xl,
     /// 100 users, 1,000 objects, with many conflicting grants
     X,
 }
@@ -91,6 +93,7 @@ async fn fill(app: &App, opened: &OpenStore, args: &Gen) -> Outcome<u64> {
         Size::S => rbac(app, store, Rbac::S, args.seed).await,
         Size::M => rbac(app, store, Rbac::M, args.seed).await,
         Size::L => rbac(app, store, Rbac::L, args.seed).await,
+        Size::Xl => rbac(app, store, Rbac::Xl, args.seed).await,
         Size::X => write(app, store, Conflict::new(args.seed).events()).await,
     }
 }

@@ -28,6 +28,8 @@ pub enum Size {
     M,
     /// 100,000 users, 1,000,000 objects.
     L,
+    /// 100,000 users, 3,400,000 objects, and so more than 10 million grants.
+    Xl,
 }
 
 impl Size {
@@ -38,6 +40,7 @@ impl Size {
             Self::S => (1_000, 10_000),
             Self::M => (10_000, 100_000),
             Self::L => (100_000, 1_000_000),
+            Self::Xl => (100_000, 3_400_000),
         }
     }
 }
@@ -51,7 +54,8 @@ impl std::str::FromStr for Size {
             "S" | "s" => Ok(Self::S),
             "M" | "m" => Ok(Self::M),
             "L" | "l" => Ok(Self::L),
-            _ => Err("expected one of S, M, L".to_owned()),
+            "XL" | "xl" => Ok(Self::Xl),
+            _ => Err("expected one of S, M, L, XL".to_owned()),
         }
     }
 }

@@ -279,10 +279,10 @@ impl<'p, 'b> CandidateSearch<'p, 'b> {
                 self.visit_inheriting(side, grant.scope, &mut |object, _, _| scopes.push(object))?;
             }
             Some(node) => {
-                if grant.flags.reaches(0, node.is_folder) {
+                if grant.flags.reaches(0, node.is_folder()) {
                     scopes.push(grant.scope);
                 }
-                if node.is_folder && grant.flags.reach().affects != Affects::SelfOnly {
+                if node.is_folder() && grant.flags.reach().affects != Affects::SelfOnly {
                     self.visit_inheriting(side, grant.scope, &mut |object, distance, is_folder| {
                         if grant.flags.reaches(distance, is_folder) {
                             scopes.push(object);
@@ -329,8 +329,8 @@ impl<'p, 'b> CandidateSearch<'p, 'b> {
             for child in objects.contents(folder) {
                 self.budget.spend(1)?;
                 let Some(node) = objects.node(child).filter(|node| node.inherits) else { continue };
-                visit(child, distance, node.is_folder);
-                if node.is_folder {
+                visit(child, distance, node.is_folder());
+                if node.is_folder() {
                     pending.push((child, distance + 1));
                 }
             }

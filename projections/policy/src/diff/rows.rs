@@ -104,9 +104,7 @@ impl<'p> UserInState<'p> {
 
     fn is_administrator(&mut self, key: KeyIx) -> bool {
         let both = self.principal.zip(self.evaluator.policy.registered_permission_by_ix(key));
-        both.is_some_and(|(principal, requested)| {
-            !self.evaluator.administrator_grants(principal, requested).is_empty()
-        })
+        both.is_some_and(|(principal, requested)| self.evaluator.is_administrator(principal, requested))
     }
 
     /// Returns how many entries were visited since the last call.

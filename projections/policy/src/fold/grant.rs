@@ -5,7 +5,10 @@ use crate::{
     FoldError, Policy,
     entries::GrantFlags,
     index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleOrKeys, SubjectIx, UserOrGroup},
-    state::grants::{End, Grant, GrantFacts},
+    state::{
+        grants::{End, Grant, GrantFacts},
+        objects::Node,
+    },
 };
 use charter_events::{
     Content, Effect, GrantId, GrantIssued, GrantKeysRemoved, Pattern, Reach, Scope, SeededRole, Subject,
@@ -52,7 +55,7 @@ impl Fold<'_> {
 
     fn check_terms(&self, e: &GrantIssued, scope: ObjectIx) -> FoldResult {
         let reach = Reach { affects: e.affects, child_types: e.child_types };
-        let on_folder = self.policy.objects.node(scope).is_some_and(|node| node.is_folder);
+        let on_folder = self.policy.objects.node(scope).is_some_and(Node::is_folder);
         if !reach.is_valid() || (!on_folder && reach != Reach::ALL) {
             return Err(self.contradiction(&e.grant, "the reach is not valid there"));
         }

@@ -2,8 +2,9 @@
 
 use super::{Fold, FoldResult};
 use crate::{
-    index::{GroupIx, UserIx},
+    index::{GroupIx, SubjectIx, UserIx},
     state::users::GroupFacts,
+    subject_filter::SubjectFilter,
 };
 use charter_events::{
     GroupCreated, GroupDeleted, GroupExternalIdChanged, GroupMemberAdded, GroupMemberRemoved, GroupRenamed,
@@ -113,6 +114,11 @@ impl crate::Policy {
                 }
                 Err(position) if is_in => node.groups.insert(position, group),
                 Ok(_) | Err(_) => {}
+            }
+            if is_in {
+                node.subjects.insert(SubjectIx::group(group));
+            } else {
+                node.subjects = SubjectFilter::of(user, &node.groups);
             }
         }
         changed

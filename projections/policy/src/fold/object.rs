@@ -6,12 +6,13 @@ use crate::{
     ancestry::Ancestry,
     entries::Entries,
     index::{GrantIx, ObjectIx, TypeIx, UserIx},
-    state::objects::{Node, ObjectFacts},
+    state::objects::{Node, NodeKind, ObjectFacts, implied_external_id},
 };
 use charter_events::{
     ExternalId, ObjectCreated, ObjectDeleted, ObjectId, ObjectInheritanceChanged, ObjectMoved, ObjectRenamed,
     ObjectTransferred,
 };
+use uuid::Uuid;
 
 impl Fold<'_> {
     pub(super) fn object_created(&mut self, e: &ObjectCreated) -> FoldResult {
@@ -31,8 +32,7 @@ impl Fold<'_> {
         let node = Node {
             parent,
             type_ix,
-            exists: true,
-            is_folder: e.object_type.is_folder(),
+            kind: NodeKind::existing(e.object_type.is_folder()),
             inherits: e.inherits,
             entries: Entries::default(),
         };
@@ -120,7 +120,7 @@ impl Fold<'_> {
     fn folder(&self, parent: Option<ObjectId>) -> Result<ObjectIx, FoldError> {
         let Some(id) = parent else { return Ok(ObjectIx::NONE) };
         let ix = self.object(id)?;
-        if !self.policy.objects.node(ix).is_some_and(|node| node.is_folder) {
+        if !self.policy.objects.node(ix).is_some_and(Node::is_folder) {
             return Err(self.contradiction(&id, "it is not a folder"));
         }
         Ok(ix)
@@ -138,8 +138,8 @@ impl Fold<'_> {
         external: Option<&ExternalId>,
         id: ObjectId,
     ) -> FoldResult {
-        let implied = id.to_string();
-        let text = external.map_or(implied.as_str(), ExternalId::as_str);
+        let mut buffer = Uuid::encode_buffer();
+        let text = external.map_or(implied_external_id(id, &mut buffer), ExternalId::as_str);
         match self.policy.objects.by_external_id(object_type, text) {
             Some(other) if Some(other) != except => Err(self.already_exists("external id", &text)),
             Some(_) | None => Ok(()),

@@ -2,41 +2,72 @@
 //!
 //! This is the only module that uses bincode. Since bincode is unmaintained (RUSTSEC-2025-0141), it is pinned and its
 //! data is behind a format tag. A snapshot that can't be read is rebuilt from the log; it is never the only copy of
-//! anything. Only primary data is written, in order of dense indexes. Loading rebuilds every other index, by the same
-//! code as the fold.
+//! anything. Only primary data is written, in order of dense indexes. Loading rebuilds every other index.
+//!
+//! After the tag come a block with everything but objects and grants, the list of objects, and the list of grants. The
+//! lists are written and read block by block, so that they are never in memory beside the policy.
 
+mod blocks;
 mod escalations;
 mod read;
+mod read_lists;
 mod records;
 mod write;
 
 use crate::{Policy, SnapshotError};
-use records::SnapshotBody;
+use blocks::{BlockReader, BlockWriter};
+use read_lists::Lists;
+use records::Head;
+use std::io::{Read, Write};
 
-const TAG_BYTES: usize = 2;
+const DUPLICATE_ID: SnapshotError = SnapshotError::Contradiction("an id occurs twice");
+const UNKNOWN_REFERENCE: SnapshotError = SnapshotError::Contradiction("a reference leads nowhere");
 
-fn config() -> impl bincode::config::Config {
-    bincode::config::standard()
+fn codec_error(error: impl std::fmt::Display) -> SnapshotError {
+    SnapshotError::Codec(error.to_string())
 }
 
-fn codec_error(error: &dyn std::fmt::Display) -> SnapshotError {
-    SnapshotError::Codec(error.to_string())
+/// Runs two functions that share nothing at the same time: the first on a new thread, the second on this one.
+fn in_parallel<A: Send, B>(
+    first: impl FnOnce() -> Result<A, SnapshotError> + Send,
+    second: impl FnOnce() -> Result<B, SnapshotError>,
+) -> Result<(A, B), SnapshotError> {
+    std::thread::scope(|scope| {
+        let first = std::thread::Builder::new().spawn_scoped(scope, first).map_err(codec_error)?;
+        let second = second();
+        Ok((first.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?, second?))
+    })
 }
 
 impl Policy {
     /// The format of the bytes below. It changes with every change to a record. A snapshot of another format is not
     /// read; the log is folded instead.
-    pub const SNAPSHOT_FORMAT: u16 = 8;
+    pub const SNAPSHOT_FORMAT: u16 = 9;
 
-    /// Writes the policy as bytes.
+    /// Returns the policy as bytes.
     ///
     /// # Errors
     /// [`SnapshotError::Codec`] when a value can't be encoded.
     pub fn to_snapshot(&self) -> Result<Vec<u8>, SnapshotError> {
-        let mut bytes = Self::SNAPSHOT_FORMAT.to_le_bytes().to_vec();
-        bincode::serde::encode_into_std_write(SnapshotBody::of(self), &mut bytes, config())
-            .map_err(|error| codec_error(&error))?;
+        let mut bytes = Vec::new();
+        self.write_snapshot(&mut bytes)?;
         Ok(bytes)
+    }
+
+    /// Writes the bytes of [`Policy::to_snapshot`] in large pieces, without holding them all.
+    ///
+    /// # Errors
+    /// [`SnapshotError::Codec`] when a value can't be encoded or the writer fails.
+    pub fn write_snapshot(&self, mut writer: impl Write) -> Result<(), SnapshotError> {
+        self.write_blocks(&mut writer)
+    }
+
+    fn write_blocks(&self, writer: &mut dyn Write) -> Result<(), SnapshotError> {
+        writer.write_all(&Self::SNAPSHOT_FORMAT.to_le_bytes()).map_err(codec_error)?;
+        let mut blocks = BlockWriter::new(writer);
+        blocks.block(&Head::of(self))?;
+        blocks.list(write::objects(self))?;
+        blocks.list(write::grants(self))
     }
 
     /// Reads a policy from bytes. Dense indexes, and so positions, stay the same.
@@ -44,18 +75,31 @@ impl Policy {
     /// # Errors
     /// [`SnapshotError`]; fold the log instead.
     pub fn from_snapshot(bytes: &[u8]) -> Result<Self, SnapshotError> {
-        let Some((tag, body)) = bytes.split_first_chunk::<TAG_BYTES>() else {
-            return Err(SnapshotError::Codec("it is cut off".to_owned()));
-        };
-        let found = u16::from_le_bytes(*tag);
+        Self::read_snapshot(bytes)
+    }
+
+    /// Does the same as [`Policy::from_snapshot`] with all bytes of a reader, without holding them all. Not every kind
+    /// of damage is noticed, so the caller verifies a checksum before using the policy.
+    ///
+    /// # Errors
+    /// [`SnapshotError`]; fold the log instead.
+    pub fn read_snapshot(mut reader: impl Read) -> Result<Self, SnapshotError> {
+        Self::read_blocks(&mut reader)
+    }
+
+    fn read_blocks(reader: &mut dyn Read) -> Result<Self, SnapshotError> {
+        let mut tag = [0; 2];
+        reader.read_exact(&mut tag).map_err(codec_error)?;
+        let found = u16::from_le_bytes(tag);
         if found != Self::SNAPSHOT_FORMAT {
             return Err(SnapshotError::Format { found, expected: Self::SNAPSHOT_FORMAT });
         }
-        let (body, read): (SnapshotBody, usize) =
-            bincode::serde::decode_from_slice(body, config()).map_err(|error| codec_error(&error))?;
-        if read + TAG_BYTES != bytes.len() {
-            return Err(SnapshotError::Codec("there is more after its end".to_owned()));
-        }
-        body.into_policy()
+        let mut blocks = BlockReader::new(reader);
+        let head = blocks.bytes()?;
+        let (mut policy, lists) =
+            in_parallel(move || blocks::decode::<Head>(&head)?.into_policy(), || Lists::read(&mut blocks))?;
+        blocks.end()?;
+        lists.add_to(&mut policy)?;
+        Ok(policy)
     }
 }

@@ -1,33 +1,27 @@
-//! Builds a policy from the records. Every index is rebuilt, by the code that the fold uses.
+//! Builds a policy without objects and grants from the head of a snapshot. Its indexes are rebuilt by the code that the
+//! fold uses.
 
-use super::records::{
-    GrantRecord, GroupRecord, KeyRecord, ObjectRecord, RoleRecord, SnapshotBody, TypeRecord, UserRecord,
+use super::{
+    DUPLICATE_ID, UNKNOWN_REFERENCE,
+    records::{GroupRecord, Head, KeyRecord, RoleRecord, TypeRecord, UserRecord},
 };
 use crate::{
     Policy, SnapshotError,
-    entries::{GrantFlags, SubjectGrant},
-    index::{GrantIx, GroupIx, ObjectIx, RoleIx, RoleOrKeys, SubjectIx, TypeIx, UserIx, UserOrGroup},
-    intern::Interner,
+    index::{GroupIx, RoleIx, UserIx},
     persistent_set::PersistentSet,
-    persistent_vec::PersistentVec,
     state::{
         catalog::Registration,
         credentials::TokenFacts,
-        grants::{End, Grant, GrantFacts},
-        objects::{Node, ObjectFacts, Objects},
         roles::RoleFacts,
         users::{GroupFacts, UserFacts},
     },
 };
-use charter_events::{SessionId, Timestamp, TokenId};
+use charter_events::{SessionId, TokenId};
 use uuid::Uuid;
 
 type ReadResult = Result<(), SnapshotError>;
 
-const DUPLICATE_ID: SnapshotError = SnapshotError::Contradiction("an id occurs twice");
-const UNKNOWN_REFERENCE: SnapshotError = SnapshotError::Contradiction("a reference leads nowhere");
-
-impl SnapshotBody {
+impl Head {
     pub(super) fn into_policy(self) -> Result<Policy, SnapshotError> {
         let mut policy = Policy {
             version: self.version,
@@ -51,7 +45,6 @@ impl SnapshotBody {
         for actor in self.actors {
             policy.grants.intern_actor(&actor.into_actor()).ok_or(DUPLICATE_ID)?;
         }
-        objects_and_grants(&mut policy, self.objects, self.grants)?;
         for token in self.tokens {
             let facts = TokenFacts {
                 user: token.user,
@@ -161,117 +154,4 @@ fn groups(policy: &mut Policy, records: Vec<(u128, Option<GroupRecord>)>) -> Rea
         }
     }
     Ok(())
-}
-
-/// Objects and grants in plain lists, so that a million of them are added without copying a page.
-struct Lists {
-    nodes: Vec<Node>,
-    of_users: Vec<PersistentSet<SubjectGrant>>,
-    of_groups: Vec<PersistentSet<SubjectGrant>>,
-    of_roles: Vec<PersistentSet<GrantIx>>,
-}
-
-fn objects_and_grants(
-    policy: &mut Policy,
-    objects: Vec<(u128, Option<ObjectRecord>)>,
-    grants: Vec<GrantRecord>,
-) -> ReadResult {
-    let ids = objects.iter().map(|(id, _)| Uuid::from_u128(*id)).collect();
-    let (mut nodes, mut facts) = (Vec::with_capacity(objects.len()), Vec::with_capacity(objects.len()));
-    for (_, record) in objects {
-        let Some(record) = record else {
-            nodes.push(Node::default());
-            facts.push(None);
-            continue;
-        };
-        let ix = ObjectIx(nodes.len() as u32);
-        nodes.push(node(policy, &record)?);
-        if let Some(owner) = record.owner.to_option() {
-            policy.users.owned.get_mut(owner.as_usize()).ok_or(UNKNOWN_REFERENCE)?.insert(ix);
-        }
-        facts.push(Some(ObjectFacts {
-            name: record.name,
-            external_id: record.external_id,
-            owner: record.owner,
-            owner_grant: record.owner_grant,
-            created_at: record.created_at,
-            changed_at: record.changed_at,
-        }));
-    }
-    let mut lists = Lists {
-        nodes,
-        of_users: vec![PersistentSet::default(); policy.users.ids.len()],
-        of_groups: vec![PersistentSet::default(); policy.groups.ids.len()],
-        of_roles: vec![PersistentSet::default(); policy.roles.ids.len()],
-    };
-    lists.add_grants(policy, grants)?;
-    policy.objects = Objects::from_lists(ids, lists.nodes, facts).ok_or(DUPLICATE_ID)?;
-    policy.users.grants = PersistentVec::from_vec(lists.of_users);
-    policy.groups.grants = PersistentVec::from_vec(lists.of_groups);
-    policy.roles.grants = PersistentVec::from_vec(lists.of_roles);
-    Ok(())
-}
-
-fn node(policy: &Policy, record: &ObjectRecord) -> Result<Node, SnapshotError> {
-    let object_type = TypeIx(u32::from(record.type_ix));
-    let type_facts = policy.catalog.type_facts(object_type).ok_or(UNKNOWN_REFERENCE)?;
-    Ok(Node {
-        parent: record.parent,
-        type_ix: record.type_ix,
-        exists: true,
-        is_folder: type_facts.name.is_folder(),
-        inherits: record.inherits,
-        entries: PersistentSet::default(),
-    })
-}
-
-impl Lists {
-    fn add_grants(&mut self, policy: &mut Policy, records: Vec<GrantRecord>) -> ReadResult {
-        let ids = records.iter().map(|record| Uuid::from_u128(record.id)).collect();
-        policy.grants.ids = Interner::from_ids(ids).ok_or(DUPLICATE_ID)?;
-        let mut hot = Vec::with_capacity(records.len());
-        let mut facts = Vec::with_capacity(records.len());
-        for (number, record) in records.into_iter().enumerate() {
-            let grant = Grant {
-                subject: SubjectIx(record.subject),
-                content: record.content,
-                scope: record.scope,
-                flags: GrantFlags(record.flags),
-                not_before: record.not_before.unwrap_or(Timestamp::MIN),
-                expires_at: End::new(record.expires_at),
-            };
-            if grant.flags.exists() {
-                let ix = GrantIx(number as u32);
-                self.add_to_lists(ix, &grant).ok_or(UNKNOWN_REFERENCE)?;
-                policy.add_to_shared_indexes(ix, &grant);
-            }
-            hot.push(grant);
-            facts.push(GrantFacts {
-                issued_at: record.issued_at,
-                changed_at: record.changed_at,
-                issued_by: record.issued_by,
-            });
-        }
-        policy.grants.hot = PersistentVec::from_vec(hot);
-        policy.grants.facts = PersistentVec::from_vec(facts);
-        Ok(())
-    }
-
-    fn add_to_lists(&mut self, ix: GrantIx, grant: &Grant) -> Option<()> {
-        if let Some(object) = grant.scope.to_option() {
-            self.nodes.get_mut(object.as_usize()).filter(|node| node.exists)?.entries.insert(grant.entry(ix));
-        }
-        match grant.subject.unpack() {
-            UserOrGroup::User(user) => {
-                self.of_users.get_mut(user.as_usize())?.insert(grant.subject_grant(ix))
-            }
-            UserOrGroup::Group(group) => {
-                self.of_groups.get_mut(group.as_usize())?.insert(grant.subject_grant(ix))
-            }
-        };
-        if let RoleOrKeys::Role(role) = grant.content.unpack() {
-            self.of_roles.get_mut(role.as_usize())?.insert(ix);
-        }
-        Some(())
-    }
 }

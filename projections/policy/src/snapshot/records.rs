@@ -13,9 +13,9 @@ use charter_events::{
 };
 use serde::{Deserialize, Serialize};
 
-/// The whole policy. Each list is in order of dense indexes and includes tombstones.
+/// The policy except for its objects and grants. Each list is in order of dense indexes and includes tombstones.
 #[derive(Serialize, Deserialize)]
-pub(super) struct SnapshotBody {
+pub(super) struct Head {
     pub(super) version: Offset,
     pub(super) recorded_at: Timestamp,
     pub(super) installation: Option<DisplayName>,
@@ -26,9 +26,7 @@ pub(super) struct SnapshotBody {
     pub(super) roles: Vec<(u128, Option<RoleRecord>)>,
     pub(super) users: Vec<(u128, UserRecord)>,
     pub(super) groups: Vec<(u128, Option<GroupRecord>)>,
-    pub(super) objects: Vec<(u128, Option<ObjectRecord>)>,
     pub(super) actors: Vec<ActorRecord>,
-    pub(super) grants: Vec<GrantRecord>,
     pub(super) tokens: Vec<TokenRecord>,
     pub(super) ended_sessions: Vec<(u128, UserIx, Timestamp)>,
     pub(super) skipped: Vec<(Slug, Offset)>,
@@ -142,12 +140,14 @@ pub(super) struct GroupRecord {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(super) struct ObjectRecord {
+pub(super) struct ObjectRecord<'a> {
     pub(super) type_ix: u16,
+    pub(super) is_folder: bool,
     pub(super) parent: ObjectIx,
     pub(super) inherits: bool,
-    pub(super) name: DisplayName,
-    pub(super) external_id: Option<ExternalId>,
+    pub(super) name: &'a str,
+    #[serde(borrow)]
+    pub(super) external_id: Option<&'a str>,
     pub(super) owner: UserIx,
     pub(super) owner_grant: GrantIx,
     pub(super) created_at: Timestamp,

@@ -1,8 +1,8 @@
 //! Converts a policy to the records.
 
 use super::records::{
-    ActorRecord, DefinitionRecord, GrantRecord, GroupRecord, KeyRecord, ObjectRecord, ProfileRecord,
-    RoleRecord, SnapshotBody, TokenRecord, TypeRecord, UserRecord,
+    ActorRecord, DefinitionRecord, GrantRecord, GroupRecord, Head, KeyRecord, ObjectRecord, ProfileRecord,
+    RoleRecord, TokenRecord, TypeRecord, UserRecord,
 };
 use crate::{
     Policy,
@@ -10,14 +10,14 @@ use crate::{
     intern::Interner,
     persistent_set::PersistentSet,
 };
-use charter_events::Actor;
+use charter_events::{Actor, ExternalId};
 
 /// Returns one record for each id that was ever interned.
 fn records_of<T>(ids: &Interner, record: impl Fn(u32) -> T) -> Vec<(u128, T)> {
     (0..ids.len() as u32).map(|ix| (ids.id(ix).as_u128(), record(ix))).collect()
 }
 
-impl SnapshotBody {
+impl Head {
     pub(super) fn of(policy: &Policy) -> Self {
         let actor = |actor: &Option<Actor>| ActorRecord::of(actor.as_ref().unwrap_or(&Actor::System));
         Self {
@@ -43,9 +43,7 @@ impl SnapshotBody {
                 .filter_map(|(id, record)| Some((id, record?)))
                 .collect(),
             groups: records_of(&policy.groups.ids, |ix| group(policy, GroupIx(ix))),
-            objects: records_of(&policy.objects.ids, |ix| object(policy, ObjectIx(ix))),
             actors: policy.grants.actors.iter().map(actor).collect(),
-            grants: grants(policy),
             tokens: tokens(policy),
             ended_sessions: policy
                 .credentials
@@ -119,14 +117,21 @@ fn group(policy: &Policy, ix: GroupIx) -> Option<GroupRecord> {
     })
 }
 
-fn object(policy: &Policy, ix: ObjectIx) -> Option<ObjectRecord> {
+/// Returns one record for each object that was ever created.
+pub(super) fn objects(policy: &Policy) -> impl Iterator<Item = (u128, Option<ObjectRecord<'_>>)> {
+    let ids = &policy.objects.ids;
+    (0..ids.len() as u32).map(move |ix| (ids.id(ix).as_u128(), object(policy, ObjectIx(ix))))
+}
+
+fn object(policy: &Policy, ix: ObjectIx) -> Option<ObjectRecord<'_>> {
     let (node, facts) = (policy.objects.node(ix)?, policy.objects.get(ix)?);
     Some(ObjectRecord {
         type_ix: node.type_ix,
         parent: node.parent,
+        is_folder: node.is_folder(),
         inherits: node.inherits,
-        name: facts.name.clone(),
-        external_id: facts.external_id.clone(),
+        name: facts.name.as_str(),
+        external_id: facts.external_id.as_ref().map(ExternalId::as_str),
         owner: facts.owner,
         owner_grant: facts.owner_grant,
         created_at: facts.created_at,
@@ -134,9 +139,10 @@ fn object(policy: &Policy, ix: ObjectIx) -> Option<ObjectRecord> {
     })
 }
 
-fn grants(policy: &Policy) -> Vec<GrantRecord> {
+/// Returns one record for each grant that was ever issued.
+pub(super) fn grants(policy: &Policy) -> impl Iterator<Item = GrantRecord> {
     let both = policy.grants.hot.iter().zip(policy.grants.facts.iter()).enumerate();
-    both.map(|(ix, (grant, facts))| GrantRecord {
+    both.map(move |(ix, (grant, facts))| GrantRecord {
         id: policy.grants.ids.id(ix as u32).as_u128(),
         subject: grant.subject.0,
         content: grant.content,
@@ -148,7 +154,6 @@ fn grants(policy: &Policy) -> Vec<GrantRecord> {
         changed_at: facts.changed_at,
         issued_by: facts.issued_by,
     })
-    .collect()
 }
 
 fn tokens(policy: &Policy) -> Vec<TokenRecord> {

@@ -78,11 +78,14 @@ impl Default for GrantFacts {
     }
 }
 
+pub(crate) type GrantList = PersistentVec<Grant, 255>;
+pub(crate) type GrantFactsList = PersistentVec<GrantFacts, 255>;
+
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Grants {
     pub(crate) ids: Interner,
-    pub(crate) hot: PersistentVec<Grant, 256>,
-    pub(crate) facts: PersistentVec<GrantFacts, 256>,
+    pub(crate) hot: GrantList,
+    pub(crate) facts: GrantFactsList,
     /// Existing grants with a begin or an end, by subject.
     pub(crate) timed: PersistentSet<(SubjectIx, GrantIx)>,
     /// Existing grants with an end, by that end.

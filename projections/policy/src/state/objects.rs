@@ -1,5 +1,6 @@
 //! Objects and the folder tree.
 
+use super::keys::IndexHasher;
 use crate::{
     ancestry::Ancestry,
     entries::Entries,
@@ -11,15 +12,32 @@ use crate::{
 use charter_events::{DisplayName, ExternalId, ObjectId, Offset, Timestamp};
 use imbl::{GenericHashMap, OrdMap, shared_ptr::DefaultSharedPtr};
 use std::{collections::HashMap, hash::BuildHasherDefault, sync::Arc};
-use uuid::Uuid;
+use uuid::{Uuid, fmt::Urn};
 
-/// The data of an object that the evaluator reads: its parent, whether it inherits, and the grants on it.
+/// What a node stands for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NodeKind {
+    Deleted,
+    Folder,
+    /// An object that can't contain others.
+    Leaf,
+}
+
+impl NodeKind {
+    /// Returns the kind of an object that exists.
+    pub(crate) const fn existing(is_folder: bool) -> Self {
+        if is_folder { Self::Folder } else { Self::Leaf }
+    }
+}
+
+/// The data of an object that the evaluator reads, in one cache line: its parent, whether it inherits, and the grants
+/// on it.
 #[derive(Debug, Clone)]
+#[repr(align(64))]
 pub(crate) struct Node {
     pub(crate) parent: ObjectIx,
     pub(crate) type_ix: u16,
-    pub(crate) exists: bool,
-    pub(crate) is_folder: bool,
+    pub(crate) kind: NodeKind,
     pub(crate) inherits: bool,
     pub(crate) entries: Entries,
 }
@@ -29,8 +47,7 @@ impl Default for Node {
         Self {
             parent: ObjectIx::NONE,
             type_ix: 0,
-            exists: false,
-            is_folder: false,
+            kind: NodeKind::Deleted,
             inherits: true,
             entries: Entries::default(),
         }
@@ -38,6 +55,16 @@ impl Default for Node {
 }
 
 impl Node {
+    #[inline]
+    pub(crate) fn exists(&self) -> bool {
+        self.kind != NodeKind::Deleted
+    }
+
+    #[inline]
+    pub(crate) fn is_folder(&self) -> bool {
+        self.kind == NodeKind::Folder
+    }
+
     pub(crate) fn object_type(&self) -> TypeIx {
         TypeIx(u32::from(self.type_ix))
     }
@@ -54,29 +81,28 @@ pub(crate) struct ObjectFacts {
     pub(crate) changed_at: Offset,
 }
 
-type Children = GenericHashMap<
-    ObjectIx,
-    PersistentSet<ObjectIx>,
-    BuildHasherDefault<super::keys::IndexHasher>,
-    DefaultSharedPtr,
->;
+pub(crate) type NodeList = PersistentVec<Node, 63>;
+pub(crate) type ObjectFactsList = PersistentVec<Option<ObjectFacts>, 56>;
+
+type Children =
+    GenericHashMap<ObjectIx, PersistentSet<ObjectIx>, BuildHasherDefault<IndexHasher>, DefaultSharedPtr>;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Objects {
     pub(crate) ids: Interner,
-    pub(crate) nodes: PersistentVec<Node, 64>,
-    pub(crate) facts: PersistentVec<Option<ObjectFacts>, 64>,
+    pub(crate) nodes: NodeList,
+    pub(crate) facts: ObjectFactsList,
     /// The direct children of each folder that has any; top-level objects are under [`ObjectIx::NONE`].
     children: Children,
     of_type: Arc<Vec<PersistentSet<ObjectIx>>>,
-    external: OrdMap<(TypeIx, ExternalId), ObjectIx>,
+    external: OrdMap<TypeIx, OrdMap<ExternalId, ObjectIx>>,
 }
 
 impl Objects {
     /// Returns an object that exists.
     #[inline]
     pub(crate) fn node(&self, ix: ObjectIx) -> Option<&Node> {
-        self.nodes.get(ix.as_usize()).filter(|node| node.exists)
+        self.nodes.get(ix.as_usize()).filter(|node| node.exists())
     }
 
     pub(crate) fn get(&self, ix: ObjectIx) -> Option<&ObjectFacts> {
@@ -101,43 +127,40 @@ impl Objects {
         self.of_type.get(object_type.as_usize())
     }
 
-    /// Builds the data of all objects from lists. Returns `None` if an id occurs twice.
-    pub(crate) fn from_lists(
-        ids: Vec<Uuid>,
-        nodes: Vec<Node>,
-        facts: Vec<Option<ObjectFacts>>,
-    ) -> Option<Self> {
-        let mut children = HashMap::<ObjectIx, PersistentSet<ObjectIx>>::new();
-        let (mut of_type, mut external) = (Vec::<PersistentSet<ObjectIx>>::new(), OrdMap::new());
-        for (number, (node, facts)) in
-            nodes.iter().zip(&facts).enumerate().filter(|(_, (node, _))| node.exists)
-        {
-            let (ix, object_type) = (ObjectIx(number as u32), node.object_type());
-            children.entry(node.parent).or_default().insert(ix);
+    /// Builds the data of all objects from lists, except for their ids.
+    pub(crate) fn from_lists(nodes: NodeList, facts: ObjectFactsList) -> Self {
+        let mut children = HashMap::<ObjectIx, Vec<ObjectIx>, BuildHasherDefault<IndexHasher>>::default();
+        let mut of_type = Vec::<Vec<ObjectIx>>::new();
+        let mut external = OrdMap::<TypeIx, OrdMap<ExternalId, ObjectIx>>::new();
+        for (ix, (node, facts)) in (0..).map(ObjectIx).zip(nodes.iter().zip(facts.iter())) {
+            let Some(facts) = facts else { continue };
+            let object_type = node.object_type();
+            children.entry(node.parent).or_default().push(ix);
             if of_type.len() <= object_type.as_usize() {
-                of_type.resize(object_type.as_usize() + 1, PersistentSet::default());
+                of_type.resize(object_type.as_usize() + 1, Vec::new());
             }
             if let Some(list) = of_type.get_mut(object_type.as_usize()) {
-                list.insert(ix);
+                list.push(ix);
             }
-            if let Some(name) = facts.as_ref().and_then(|facts| facts.external_id.clone()) {
-                external.insert((object_type, name), ix);
+            if let Some(name) = &facts.external_id {
+                external.entry(object_type).or_default().insert(name.clone(), ix);
             }
         }
-        Some(Self {
-            ids: Interner::from_ids(ids)?,
-            nodes: PersistentVec::from_vec(nodes),
-            facts: PersistentVec::from_vec(facts),
-            children: children.into_iter().collect(),
-            of_type: Arc::new(of_type),
+        let children = children.into_iter().map(|(folder, list)| (folder, PersistentSet::from_sorted(list)));
+        Self {
+            ids: Interner::default(),
+            nodes,
+            facts,
+            children: children.collect(),
+            of_type: Arc::new(of_type.into_iter().map(PersistentSet::from_sorted).collect()),
             external,
-        })
+        }
     }
 
     /// Adds an object whose id has just been interned.
     pub(crate) fn push(&mut self, node: Node, facts: Option<ObjectFacts>) {
         let ix = ObjectIx(self.nodes.len() as u32);
-        let (exists, parent, object_type) = (node.exists, node.parent, node.object_type());
+        let (exists, parent, object_type) = (node.exists(), node.parent, node.object_type());
         self.nodes.push(node);
         let external = facts.as_ref().and_then(|facts| facts.external_id.clone());
         self.facts.push(facts);
@@ -145,7 +168,7 @@ impl Objects {
             self.add_child(ix, parent);
             self.update_type_index(ix, object_type, true);
             if let Some(external) = external {
-                self.external.insert((object_type, external), ix);
+                self.external.entry(object_type).or_default().insert(external, ix);
             }
         }
     }
@@ -178,20 +201,20 @@ impl Objects {
     ) {
         let Some(Some(facts)) = self.facts.get_mut(ix.as_usize()) else { return };
         if let Some(old) = std::mem::replace(&mut facts.external_id, external.clone()) {
-            self.external.remove(&(object_type, old));
+            self.external.entry(object_type).or_default().remove(&old);
         }
         if let Some(new) = external {
-            self.external.insert((object_type, new), ix);
+            self.external.entry(object_type).or_default().insert(new, ix);
         }
     }
 
     /// Returns the object of a type with an external id. An object without one is found by its own id.
     pub(crate) fn by_external_id(&self, object_type: TypeIx, external: &str) -> Option<ObjectIx> {
-        let name = external.parse::<ExternalId>().ok()?;
-        if let Some(ix) = self.external.get(&(object_type, name)) {
+        if let Some(ix) = self.external.get(&object_type).and_then(|names| names.get(external)) {
             return Some(*ix);
         }
-        let id = external.parse::<ObjectId>().ok().filter(|id| id.to_string() == external)?;
+        let is_implied = |id: &ObjectId| implied_external_id(*id, &mut Uuid::encode_buffer()) == external;
+        let id = external.parse::<ObjectId>().ok().filter(is_implied)?;
         let ix = self.find(id)?;
         let of_type = self.node(ix)?.object_type() == object_type;
         (of_type && self.get(ix)?.external_id.is_none()).then_some(ix)
@@ -225,6 +248,11 @@ impl Objects {
     }
 }
 
+/// Returns the external id of an object that was given none.
+pub(crate) fn implied_external_id(id: ObjectId, buffer: &mut [u8; Urn::LENGTH]) -> &str {
+    id.as_uuid().hyphenated().encode_lower(buffer)
+}
+
 impl Ancestry for Objects {
     fn parent(&self, object: ObjectIx) -> Option<ObjectIx> {
         self.node(object)?.parent.to_option()
@@ -232,5 +260,16 @@ impl Ancestry for Objects {
 
     fn contents(&self, folder: ObjectIx) -> impl Iterator<Item = ObjectIx> {
         self.children(folder).into_iter().flat_map(PersistentSet::iter)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::users::UserNode;
+
+    #[test]
+    fn nodes_fit_into_one_cache_line() {
+        assert_eq!((size_of::<Node>(), size_of::<UserNode>()), (64, 64));
     }
 }

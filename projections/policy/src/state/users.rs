@@ -7,17 +7,21 @@ use crate::{
     intern::Interner,
     persistent_set::PersistentSet,
     persistent_vec::PersistentVec,
+    subject_filter::SubjectFilter,
 };
 use charter_events::{DisplayName, ExternalId, NameTag, Offset, SealedProfile, Slug, Timestamp, UserKind};
 use imbl::OrdMap;
 use smallvec::SmallVec;
 
-/// The data of a user that every query reads.
+/// The data of a user that every query reads, in one cache line.
 #[derive(Debug, Clone, Default)]
+#[repr(align(64))]
 pub(crate) struct UserNode {
     pub(crate) active: bool,
     /// The user's groups, sorted.
-    pub(crate) groups: SmallVec<[GroupIx; 6]>,
+    pub(crate) groups: SmallVec<[GroupIx; 8]>,
+    /// The user and their groups.
+    pub(crate) subjects: SubjectFilter,
 }
 
 /// The other user who set each credential of an account; [`UserIx::NONE`] if it was the owner or the control plane. A
@@ -58,7 +62,7 @@ pub(crate) struct UserFacts {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Users {
     pub(crate) ids: Interner,
-    pub(crate) nodes: PersistentVec<UserNode, 64>,
+    pub(crate) nodes: PersistentVec<UserNode, 63>,
     pub(crate) facts: PersistentVec<Option<UserFacts>, 64>,
     pub(crate) grants: PersistentVec<PersistentSet<SubjectGrant>, 64>,
     pub(crate) owned: PersistentVec<PersistentSet<ObjectIx>, 64>,
@@ -81,8 +85,12 @@ impl Users {
 
     /// Adds a user whose id has just been interned.
     pub(crate) fn push(&mut self, facts: UserFacts) {
-        let node = UserNode { active: facts.status == UserStatus::Active, groups: SmallVec::new() };
-        self.nodes.push(node);
+        let subjects = SubjectFilter::of(UserIx(self.nodes.len() as u32), &[]);
+        self.nodes.push(UserNode {
+            active: facts.status == UserStatus::Active,
+            groups: SmallVec::new(),
+            subjects,
+        });
         self.grants.push(PersistentSet::default());
         self.owned.push(PersistentSet::default());
         self.facts.push(Some(facts));

@@ -163,3 +163,29 @@ fn invalid_snapshot_bytes_are_rejected() {
         assert!(Policy::from_snapshot(bytes).is_err(), "{what}");
     }
 }
+
+#[test]
+fn snapshot_of_many_blocks_is_read_piece_by_piece() {
+    let mut policy = Policy::new();
+    RbacW::new(Size::S, 5).events().for_each(|(meta, event)| policy.apply(&meta, &event).unwrap());
+    let mut bytes = Vec::new();
+    policy.write_snapshot(&mut bytes).unwrap();
+
+    let (first, second) = bytes.split_at(bytes.len() / 2);
+    let loaded = Policy::read_snapshot(std::io::Read::chain(first, second)).unwrap();
+
+    assert_eq!(loaded.digest(), policy.digest());
+    assert!(Policy::read_snapshot(first).is_err());
+}
+
+/// A snapshot is decoded while its checksum is still being computed.
+#[test]
+fn damaged_snapshot_never_makes_the_reader_panic() {
+    let bytes = folded(&everything()).to_snapshot().unwrap();
+    for position in 0..bytes.len() {
+        let mut damaged = bytes.clone();
+        damaged[position] ^= 0x81;
+        drop(Policy::from_snapshot(&damaged));
+        assert!(Policy::from_snapshot(&bytes[..position]).is_err(), "cut off at {position}");
+    }
+}

@@ -1,0 +1,107 @@
+//! The framing of a snapshot. A block is its length in four bytes and one encoded value. A list is a row of blocks with
+//! some records each, and ends with one that has none. Must not know what the values are.
+
+use super::codec_error;
+use crate::SnapshotError;
+use serde::{Deserialize, Serialize};
+use std::io::{Read, Write};
+
+/// The number of records in a block of a list: few enough to stay in the processor's cache.
+const BLOCK_RECORDS: usize = 4_096;
+/// The size of the largest block. It also limits what a damaged length can make the decoder allocate.
+const BLOCK_BYTES_MAX: usize = (1 << 31) - 1;
+
+fn config() -> impl bincode::config::Config {
+    bincode::config::standard().with_fixed_int_encoding().with_limit::<BLOCK_BYTES_MAX>()
+}
+
+/// Decodes the value of a block.
+pub(super) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, SnapshotError> {
+    let (value, read) = bincode::serde::borrow_decode_from_slice(bytes, config()).map_err(codec_error)?;
+    if read != bytes.len() {
+        return Err(codec_error("a block is longer than its value"));
+    }
+    Ok(value)
+}
+
+pub(super) struct BlockWriter<'a> {
+    writer: &'a mut dyn Write,
+    buffer: Vec<u8>,
+}
+
+impl<'a> BlockWriter<'a> {
+    pub(super) fn new(writer: &'a mut dyn Write) -> Self {
+        Self { writer, buffer: Vec::new() }
+    }
+
+    pub(super) fn block(&mut self, value: &impl Serialize) -> Result<(), SnapshotError> {
+        self.buffer.clear();
+        bincode::serde::encode_into_std_write(value, &mut self.buffer, config()).map_err(codec_error)?;
+        if self.buffer.len() > BLOCK_BYTES_MAX {
+            return Err(codec_error("a block would be larger than 2 GiB"));
+        }
+        self.writer.write_all(&(self.buffer.len() as u32).to_le_bytes()).map_err(codec_error)?;
+        self.writer.write_all(&self.buffer).map_err(codec_error)
+    }
+
+    pub(super) fn list(
+        &mut self,
+        mut records: impl Iterator<Item = impl Serialize>,
+    ) -> Result<(), SnapshotError> {
+        loop {
+            let some: Vec<_> = records.by_ref().take(BLOCK_RECORDS).collect();
+            self.block(&some)?;
+            if some.is_empty() {
+                return Ok(());
+            }
+        }
+    }
+}
+
+pub(super) struct BlockReader<'a> {
+    reader: &'a mut dyn Read,
+    buffer: Vec<u8>,
+}
+
+impl<'a> BlockReader<'a> {
+    pub(super) fn new(reader: &'a mut dyn Read) -> Self {
+        Self { reader, buffer: Vec::new() }
+    }
+
+    /// Returns the next block without decoding it.
+    pub(super) fn bytes(&mut self) -> Result<Vec<u8>, SnapshotError> {
+        self.fill_buffer()?;
+        Ok(std::mem::take(&mut self.buffer))
+    }
+
+    /// Returns the next records of a list; `None` at its end.
+    pub(super) fn records<'b, T: Deserialize<'b>>(&'b mut self) -> Result<Option<Vec<T>>, SnapshotError> {
+        self.fill_buffer()?;
+        let records: Vec<T> = decode(&self.buffer)?;
+        Ok((!records.is_empty()).then_some(records))
+    }
+
+    /// Checks that nothing follows.
+    pub(super) fn end(mut self) -> Result<(), SnapshotError> {
+        if self.read_at_most(1)? > 0 {
+            return Err(codec_error("there is more after its end"));
+        }
+        Ok(())
+    }
+
+    fn fill_buffer(&mut self) -> Result<(), SnapshotError> {
+        let mut length = [0; 4];
+        self.reader.read_exact(&mut length).map_err(codec_error)?;
+        let length = u32::from_le_bytes(length);
+        if self.read_at_most(length)? < length as usize {
+            return Err(codec_error("it is cut off"));
+        }
+        Ok(())
+    }
+
+    /// Replaces the buffer's bytes. It grows only as bytes arrive, whatever a damaged length says.
+    fn read_at_most(&mut self, length: u32) -> Result<usize, SnapshotError> {
+        self.buffer.clear();
+        Read::take(&mut *self.reader, u64::from(length)).read_to_end(&mut self.buffer).map_err(codec_error)
+    }
+}

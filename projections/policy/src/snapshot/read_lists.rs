@@ -1,0 +1,155 @@
+//! Reads the objects and grants of a snapshot and builds their indexes. There may be millions, so they are decoded into
+//! the pages that the policy keeps, and each index is built at once.
+
+use super::{
+    DUPLICATE_ID, UNKNOWN_REFERENCE,
+    blocks::BlockReader,
+    codec_error, in_parallel,
+    records::{GrantRecord, ObjectRecord},
+};
+use crate::{
+    Policy, SnapshotError,
+    entries::{Entries, GrantFlags},
+    index::{GrantIx, ObjectIx, RoleOrKeys, SubjectIx, UserOrGroup},
+    intern::{Ids, Interner},
+    persistent_set::PersistentSet,
+    persistent_vec::PersistentVec,
+    state::{
+        grants::{End, Grant, GrantFacts, GrantFactsList, GrantList},
+        objects::{Node, NodeKind, NodeList, ObjectFacts, ObjectFactsList, Objects},
+    },
+};
+use charter_events::Timestamp;
+use uuid::Uuid;
+
+/// Objects and grants without any index.
+#[derive(Default)]
+pub(super) struct Lists {
+    object_ids: Ids,
+    nodes: NodeList,
+    object_facts: ObjectFactsList,
+    grant_ids: Ids,
+    grants: GrantList,
+    grant_facts: GrantFactsList,
+}
+
+impl Lists {
+    pub(super) fn read(blocks: &mut BlockReader<'_>) -> Result<Self, SnapshotError> {
+        let mut lists = Self::default();
+        while let Some(records) = blocks.records::<(u128, Option<ObjectRecord<'_>>)>()? {
+            lists.object_ids.extend(records.iter().map(|(id, _)| Uuid::from_u128(*id)));
+            let records = records.iter().map(|(_, record)| record.as_ref());
+            lists.nodes.extend(records.clone().map(|record| record.map_or_else(Node::default, node)));
+            let facts = records.map(|record| record.map(object_facts).transpose());
+            lists.object_facts.extend(facts.collect::<Result<Vec<_>, _>>()?);
+        }
+        while let Some(records) = blocks.records::<GrantRecord>()? {
+            lists.grant_ids.extend(records.iter().map(|record| Uuid::from_u128(record.id)));
+            lists.grants.extend(records.iter().map(grant));
+            lists.grant_facts.extend(records.iter().map(|record| GrantFacts {
+                issued_at: record.issued_at,
+                changed_at: record.changed_at,
+                issued_by: record.issued_by,
+            }));
+        }
+        Ok(lists)
+    }
+
+    /// Completes a policy that has everything else.
+    pub(super) fn add_to(self, policy: &mut Policy) -> Result<(), SnapshotError> {
+        let Self { object_ids, nodes, object_facts, grant_ids, grants, grant_facts } = self;
+        let intern = || Interner::from_ids(object_ids).zip(Interner::from_ids(grant_ids)).ok_or(DUPLICATE_ID);
+        let index = || {
+            policy.objects = Objects::from_lists(nodes, object_facts);
+            index_objects(policy).and_then(|()| index_grants(policy, &grants)).ok_or(UNKNOWN_REFERENCE)
+        };
+        ((policy.objects.ids, policy.grants.ids), ()) = in_parallel(intern, index)?;
+        policy.grants.hot = grants;
+        policy.grants.facts = grant_facts;
+        Ok(())
+    }
+}
+
+fn node(record: &ObjectRecord<'_>) -> Node {
+    Node {
+        parent: record.parent,
+        type_ix: record.type_ix,
+        kind: NodeKind::existing(record.is_folder),
+        inherits: record.inherits,
+        entries: Entries::default(),
+    }
+}
+
+fn object_facts(record: &ObjectRecord<'_>) -> Result<ObjectFacts, SnapshotError> {
+    Ok(ObjectFacts {
+        name: record.name.parse().map_err(codec_error)?,
+        external_id: record.external_id.map(str::parse).transpose().map_err(codec_error)?,
+        owner: record.owner,
+        owner_grant: record.owner_grant,
+        created_at: record.created_at,
+        changed_at: record.changed_at,
+    })
+}
+
+fn grant(record: &GrantRecord) -> Grant {
+    Grant {
+        subject: SubjectIx(record.subject),
+        content: record.content,
+        scope: record.scope,
+        flags: GrantFlags(record.flags),
+        not_before: record.not_before.unwrap_or(Timestamp::MIN),
+        expires_at: End::new(record.expires_at),
+    }
+}
+
+/// Builds the lists of what each user owns. Returns `None` if an object's type or owner is unknown.
+fn index_objects(policy: &mut Policy) -> Option<()> {
+    let mut owned = vec![Vec::new(); policy.users.ids.len()];
+    let objects = policy.objects.nodes.iter().zip(policy.objects.facts.iter());
+    for (ix, (node, facts)) in (0..).map(ObjectIx).zip(objects) {
+        let Some(facts) = facts else { continue };
+        policy.catalog.type_facts(node.object_type())?;
+        if let Some(owner) = facts.owner.to_option() {
+            owned.get_mut(owner.as_usize())?.push(ix);
+        }
+    }
+    policy.users.owned = sets(owned);
+    Some(())
+}
+
+/// Adds the grants to every index. Returns `None` if a grant's scope, subject or role is unknown.
+fn index_grants(policy: &mut Policy, grants: &GrantList) -> Option<()> {
+    let existing = || (0..).map(GrantIx).zip(grants.iter()).filter(|(_, grant)| grant.flags.exists());
+    // The lists of users come first, then those of groups.
+    let users = policy.users.ids.len();
+    let list_of = |subject: SubjectIx| match subject.unpack() {
+        UserOrGroup::User(user) => Some(user.as_usize()).filter(|list| *list < users),
+        UserOrGroup::Group(group) => Some(users + group.as_usize()),
+    };
+    // The lists are counted first, so that none grows or keeps spare room.
+    let mut lengths = vec![0_usize; users + policy.groups.ids.len()];
+    for (ix, grant) in existing() {
+        *lengths.get_mut(list_of(grant.subject)?)? += 1;
+        policy.add_to_shared_indexes(ix, grant);
+    }
+    let mut of_subjects: Vec<_> = lengths.into_iter().map(Vec::with_capacity).collect();
+    let mut of_roles = vec![Vec::new(); policy.roles.ids.len()];
+    let mut nodes = policy.objects.nodes.unshare();
+    for (ix, grant) in existing() {
+        if let Some(object) = grant.scope.to_option() {
+            nodes.get_mut(object.as_usize()).filter(|node| node.exists())?.entries.insert(grant.entry(ix));
+        }
+        of_subjects.get_mut(list_of(grant.subject)?)?.push(grant.subject_grant(ix));
+        if let RoleOrKeys::Role(role) = grant.content.unpack() {
+            of_roles.get_mut(role.as_usize())?.push(ix);
+        }
+    }
+    policy.groups.grants = sets(of_subjects.split_off(users));
+    policy.users.grants = sets(of_subjects);
+    policy.roles.grants = sets(of_roles);
+    Some(())
+}
+
+fn sets<T: Copy + Ord + Default, const N: usize>(sorted: Vec<Vec<T>>) -> PersistentVec<PersistentSet<T>, N> {
+    sorted.into_iter().map(PersistentSet::from_sorted).collect()
+}
