@@ -17,6 +17,8 @@ JOBS ?=
 PROFILE ?= default
 # sizes `make bench` measures
 SIZES ?= S,M
+# further arguments of the benchmark, such as BENCH="--only http"
+BENCH ?=
 
 CARGO := cargo
 FLAGS := --locked $(if $(JOBS),-j$(JOBS))
@@ -34,6 +36,7 @@ PIP := .venv/bin/pip install --quiet --disable-pip-version-check --requirement
 NATS := .venv/bin/nats-server
 OLDEST_NATS := .venv/oldest-nats/bin/nats-server
 CARGO_DEB := target/tools/bin/cargo-deb
+CERBOS := target/tools/cerbos/node_modules/@cerbos/cerbos-linux-x64/cerbos-linux-x64
 BUILT := $(or $(CARGO_TARGET_DIR),target)
 GO_MODULE := $(BUILT)/debug/charter-module-echo
 GO := GO111MODULE=off CGO_ENABLED=0 GOPATH=$(CURDIR)/target/go:/usr/share/gocode GOCACHE=$(CURDIR)/target/go/cache go
@@ -195,7 +198,12 @@ schemas: ## write the event schemas and the documents of the API and the stream 
 	$(CARGO) xtask asyncapi
 
 bench: need-cargo need-cc ## measure against the goals and the peers; writes target/bench/report.md
-	$(CARGO) run $(FLAGS) --release --package charter-bench -- --sizes $(SIZES)
+	@$(MAKE) --no-print-directory --silent $(CERBOS) || echo "NOT MEASURED: Cerbos, which needs npm and Linux on x86-64"
+	$(CARGO) build $(FLAGS) --release --package charter-cli --package charter-bench
+	$(BUILT)/release/charter-bench --sizes $(SIZES) $$([ ! -x $(CERBOS) ] || echo --cerbos $(CERBOS)) $(BENCH)
+
+$(CERBOS):
+	npm install --silent --no-save --ignore-scripts --prefix target/tools/cerbos @cerbos/cerbos-linux-x64@0.55.0
 
 lint-api: $(SPECTRAL)
 	$(SPECTRAL) lint --fail-severity=warn --ruleset $(TOOLS)/spectral.yaml crates/http/openapi.json

@@ -1,5 +1,4 @@
-//! The in-process benchmark: compares `Policy` with a baseline, Cedar and Casbin, with the same questions in the same
-//! run.
+//! The benchmark: measures Charter beside its limits and its peers, with the same questions in the same run.
 //!
 //! Not part of the product: no crate depends on it. First it checks that all engines give the same decisions, also with
 //! conflicting grants, because measurements of an engine with other decisions are meaningless. It writes a report and
@@ -20,99 +19,160 @@ mod logs;
 mod measure;
 mod peers;
 mod questions;
+mod replay;
 mod report;
+mod served;
 mod size;
+mod tables;
+mod world;
 
 use agreement::{Counts, Engines};
 use baseline::Baseline;
-use clap::{Parser, Subcommand};
+use charter_testkit::workload::Size;
+use clap::{Parser, Subcommand, ValueEnum};
 use facts::Facts;
 use peers::{Index, casbin::Casbin, cedar::Cedar};
 use questions::Workload;
 use report::Report;
-use std::path::PathBuf;
+use std::{path::PathBuf, time::Instant};
+use world::{Options, World};
+
+/// The allocator of the program `charter`.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The number of questions for workload X.
 const CONFLICT_QUESTIONS: usize = 20_000;
 
-/// Measure the policy engine against its goals and its peers.
+/// Measure Charter against its goals and its peers.
 #[derive(Parser)]
 struct Cli {
-    /// Sizes of RBAC-W: S, M, L
+    /// Sizes of RBAC-W: S, M, L, XL
     #[arg(long, value_delimiter = ',', default_value = "S,M")]
     sizes: Vec<String>,
-    /// What the workloads follow from
-    #[arg(long, default_value_t = 1)]
-    seed: u64,
-    /// Where the report and the files it needs go
-    #[arg(long, default_value = "target/bench")]
-    folder: PathBuf,
-    /// Only what a log in a database costs, without the peers
-    #[arg(long)]
+    /// Measure only these parts, at every size
+    #[arg(long, value_delimiter = ',')]
+    only: Vec<Part>,
+    /// The same as `--only replay,tables`
+    #[arg(long, conflicts_with = "only")]
     logs_alone: bool,
+    #[command(flatten)]
+    options: Options,
     #[command(subcommand)]
-    part: Option<Part>,
+    child: Option<Child>,
 }
 
-/// Measured in a process of its own.
-#[derive(Subcommand)]
+/// What is measured.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Part {
+    /// Checks over HTTP, beside bare axum and Cerbos
+    Http,
+    /// Commands over HTTP, beside bare commits
+    Commands,
+    /// Replaying the log
+    Replay,
+    /// Building the tables of the projections
+    Tables,
+    /// The start of a server
+    Start,
+    /// Checks, lists and commands in one process, beside Cedar and Casbin
+    Process,
+}
+
+/// Runs in a process of its own.
+#[derive(Subcommand)]
+enum Child {
     /// Load a snapshot and print the bytes the process occupies
     #[command(hide = true)]
     Resident { snapshot: PathBuf },
     /// Load a snapshot and ask the questions of a file so many times over
     #[command(hide = true)]
     Checks { snapshot: PathBuf, questions: PathBuf, rounds: usize },
+    /// Send the requests of a file, and print their rate and latency
+    #[command(hide = true)]
+    Load(served::load::Plan),
+    /// Answer checks without deciding anything
+    #[command(hide = true)]
+    Bare { port: u16 },
+}
+
+impl Cli {
+    /// Returns the parts for a size. The largest sizes leave out what shows nothing new there and takes long.
+    fn parts(&self, size: Size) -> &[Part] {
+        match size {
+            _ if self.logs_alone => &[Part::Replay, Part::Tables],
+            _ if !self.only.is_empty() => &self.only,
+            Size::Xs | Size::S | Size::M => Part::value_variants(),
+            Size::L => &[Part::Start, Part::Process],
+            _ => &[Part::Start],
+        }
+    }
 }
 
 fn main() -> anyhow::Result<()> {
     let cli = Cli::parse();
-    match &cli.part {
-        Some(Part::Resident { snapshot }) => println!("{}", child::resident(snapshot)?),
-        Some(Part::Checks { snapshot, questions, rounds }) => {
+    match &cli.child {
+        Some(Child::Resident { snapshot }) => println!("{}", child::resident(snapshot)?),
+        Some(Child::Checks { snapshot, questions, rounds }) => {
             println!("{}", child::checks(snapshot, questions, *rounds)?);
         }
+        Some(Child::Load(plan)) => println!("{}", serde_json::to_string(&served::load::send(plan)?)?),
+        Some(Child::Bare { port }) => served::bare::serve(*port)?,
         None => bench(&cli)?,
     }
     Ok(())
 }
 
 fn bench(cli: &Cli) -> anyhow::Result<()> {
-    std::fs::create_dir_all(&cli.folder)?;
+    let options = &cli.options;
+    let worlds: Vec<World<'_>> =
+        cli.sizes.iter().map(|name| World::new(name, options)).collect::<anyhow::Result<_>>()?;
+    let started = Instant::now();
     let mut report = Report::default();
-    if !cli.logs_alone {
-        println!("X: does everybody agree?");
-        conflict(&mut report, cli.seed)?;
+    if cli.only.is_empty() && !cli.logs_alone {
+        println!("X: do all engines agree?");
+        conflict(&mut report, options)?;
     }
     let mut commands = Vec::new();
-    for name in &cli.sizes {
-        println!("RBAC-W {name}");
-        let size = name.parse().map_err(anyhow::Error::msg)?;
-        if !cli.logs_alone {
-            commands.push((name, size::run(&mut report, &cli.folder, name, size, cli.seed)?));
+    for world in &worlds {
+        world.clear()?;
+        for part in cli.parts(world.size) {
+            println!("{:.0} s: {part:?} at {}", started.elapsed().as_secs_f64(), world.name);
+            match part {
+                Part::Http => served::checks::run(&mut report, world)?,
+                Part::Commands => served::commands::run(&mut report, world)?,
+                Part::Replay => replay::run(&mut report, world)?,
+                Part::Tables => tables::run(&mut report, world)?,
+                Part::Start => served::start::run(&mut report, world)?,
+                Part::Process => {
+                    let (folder, name) = (&world.folder, &world.name);
+                    commands.push((name, size::run(&mut report, folder, name, world.size, options.seed)?));
+                }
+            }
         }
-        println!("the log of {name} in a database");
-        logs::run(&mut report, name, size, cli.seed)?;
+        world.clear()?;
     }
-    if let [(first, base), .., (last, grown)] = commands.as_slice() {
-        for ((kind, small), (_, large)) in base.iter().zip(grown) {
-            let ratio = large / small;
-            let measured = format!("{ratio:.1} × ({} to {})", measure::time(*large), measure::time(*small));
-            report.goal(
-                &format!("one {kind:?} at {last} to {first}"),
-                "≤ 3 × (L to S)",
-                &measured,
-                ratio <= 3.0,
-            );
-        }
-    }
-    let path = cli.folder.join("report.md");
+    growth(&mut report, &commands);
+    let path = options.folder.join("report.md");
     report.write(&path)?;
-    println!("{}\nwritten to {}", report.text(), path.display());
+    println!("\n{}", report.text());
+    println!("Measured in {:.0} s, and written to {}.", started.elapsed().as_secs_f64(), path.display());
     Ok(())
 }
 
-fn conflict(report: &mut Report, seed: u64) -> anyhow::Result<()> {
+/// Compares the commands at the last size with those at the first.
+fn growth(report: &mut Report, commands: &[(&String, size::Commands)]) {
+    let [(first, base), .., (last, grown)] = commands else { return };
+    report.section("Commands as the policy grows");
+    report.head(&["one command, in process", first, last, "ratio"]);
+    for ((kind, small), (_, large)) in base.iter().zip(grown) {
+        let ratio = measure::ratio(large / small);
+        report.row(&[format!("{kind:?}"), measure::time(*small), measure::time(*large), ratio]);
+    }
+}
+
+fn conflict(report: &mut Report, options: &Options) -> anyhow::Result<()> {
+    let seed = options.seed;
     report.section("X: agreement where it is hard");
     report.paragraph(
         "100 users, 1,000 objects, folders carry grants, a third deny; grants begin and end, reach down so far or so \
@@ -130,5 +190,6 @@ fn conflict(report: &mut Report, seed: u64) -> anyhow::Result<()> {
     let engines =
         Engines { policy: &policy, baseline: &baseline, cedar: &cedar, casbin: &casbin, index: &index };
     let counts = Counts { all: CONFLICT_QUESTIONS, cedar: 5_000, casbin: 2_000 };
-    agreement::show(report, &workload, &engines, &questions, &counts, Some(&model))
+    agreement::show(report, &workload, &engines, &questions, &counts, Some(&model))?;
+    served::cerbos::agree_on_conflicts(report, options, &engines, &questions, workload.now())
 }

@@ -21,6 +21,16 @@ impl Spread {
         Self { min: at(0), median: at(samples.len() / 2), max: at(samples.len().saturating_sub(1)) }
     }
 
+    /// Computes the spread of the ratios of samples that were taken in pairs.
+    pub(crate) fn of_ratios(samples: &[f64], limits: &[f64]) -> Self {
+        Self::of(samples.iter().zip(limits).map(|(sample, limit)| sample / limit).collect())
+    }
+
+    /// Formats the median, with the minimum and the maximum in brackets.
+    pub(crate) fn text(self, format: impl Fn(f64) -> String) -> String {
+        format!("{} [{}–{}]", format(self.median), format(self.min), format(self.max))
+    }
+
     /// Converts the values to another unit.
     pub(crate) fn times(self, factor: f64) -> Self {
         Self { min: self.min * factor, median: self.median * factor, max: self.max * factor }
@@ -67,5 +77,21 @@ pub(crate) fn time(nanos: f64) -> String {
 
 /// Formats the median, with the minimum and the maximum in brackets.
 pub(crate) fn shown(spread: Spread) -> String {
-    format!("{} [{}–{}]", time(spread.median), time(spread.min), time(spread.max))
+    spread.text(time)
+}
+
+/// Formats a count with three significant digits, such as 45,300.
+pub(crate) fn count(value: f64) -> String {
+    let step = 10_f64.powf((value.max(1.0).log10().floor() - 2.0).max(0.0));
+    let mut digits = format!("{:.0}", (value / step).round() * step);
+    for at in (1..digits.len()).rev().skip(2).step_by(3) {
+        digits.insert(at, ',');
+    }
+    digits
+}
+
+/// Formats a ratio.
+pub(crate) fn ratio(value: f64) -> String {
+    let decimals = if value < 10.0 { 2 } else { 1 };
+    format!("{value:.decimals$}")
 }

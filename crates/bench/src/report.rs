@@ -50,15 +50,14 @@ impl Report {
         });
     }
 
-    /// Returns the whole report.
+    /// Returns the whole report. The goals come last, where a terminal shows them.
     pub(crate) fn text(&self) -> String {
-        let mut text = format!("# Benchmark, in process\n\n{}\n## Goals\n\n", machine());
+        let mut text = format!("# Benchmark\n\n{}{}\n## Goals\n\n", machine(), self.sections);
         text.push_str("| what | goal | measured | |\n|---|---|---|---|\n");
         for Goal { what, goal, measured, met } in &self.goals {
             let met = if *met { "met" } else { "**not met**" };
             let _ = writeln!(text, "| {what} | {goal} | {measured} | {met} |");
         }
-        text.push_str(&self.sections);
         text
     }
 
@@ -83,14 +82,12 @@ fn machine() -> String {
     let memory_gib = memory.map_or(0.0, |kb: f64| kb / 1024.0 / 1024.0);
     let load = read("/proc/loadavg");
     format!(
-        "- machine: {}, {cores} cores, {memory_gib:.0} GiB, load at the end {}\n- {}, release profile (thin LTO)\n\
-         - charter {}, cedar-policy 4.14, casbin 2.20; every time is the median [least–greatest] of {} repeats unless \
-         said otherwise\n",
+        "- machine: {}, {cores} cores, {memory_gib:.0} GiB, load at the end {}\n- {}, release profile\n\
+         - charter {}, cedar-policy 4.14, casbin 2.20; figures are the median [least–greatest] of their repeats\n",
         model.unwrap_or("unknown").trim(),
         load.split(' ').next().unwrap_or("?"),
         output_of(Command::new("rustc").arg("-V")),
         env!("CARGO_PKG_VERSION"),
-        crate::measure::REPEATS,
     )
 }
 

@@ -1,0 +1,76 @@
+//! The least of HTTP/1.1 that the measurements need. The load shares the cores with the server, so a client's own work
+//! would hide the differences between servers.
+
+use anyhow::{Context, ensure};
+use serde_json::Value;
+use std::{
+    io::{Read, Write},
+    net::{Ipv4Addr, TcpStream},
+    time::Duration,
+};
+
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Returns the bytes of a request, with a JSON body for a `POST`.
+pub(super) fn request(path: &str, token: &str, body: Option<&Value>) -> Vec<u8> {
+    let method = if body.is_some() { "POST" } else { "GET" };
+    let body = body.map(Value::to_string).unwrap_or_default();
+    let authorization =
+        if token.is_empty() { String::new() } else { format!("authorization: Bearer {token}\r\n") };
+    format!(
+        "{method} {path} HTTP/1.1\r\nhost: 127.0.0.1\r\n{authorization}content-type: application/json\r\n\
+         content-length: {}\r\n\r\n{body}",
+        body.len()
+    )
+    .into_bytes()
+}
+
+/// Returns the body of a response, or `None` while it is incomplete. Fails unless the request succeeded.
+pub(super) fn body_of(received: &[u8]) -> anyhow::Result<Option<&[u8]>> {
+    const LENGTH: &[u8] = b"content-length: ";
+    let (mut at, mut length) = (0, None);
+    loop {
+        let Some(end) = received[at..].iter().position(|byte| *byte == b'\n') else { return Ok(None) };
+        let line = received[at..at + end].trim_ascii_end();
+        at += end + 1;
+        match line.split_at_checked(LENGTH.len()) {
+            Some((name, value)) if name.eq_ignore_ascii_case(LENGTH) => {
+                length = Some(str::from_utf8(value)?.parse::<usize>()?);
+            }
+            _ if line.is_empty() => break,
+            _ => {}
+        }
+    }
+    let Some(body) = received.get(at..at + length.context("a response has no length")?) else {
+        return Ok(None);
+    };
+    ensure!(received.starts_with(b"HTTP/1.1 2"), "a request failed:\n{}", String::from_utf8_lossy(received));
+    Ok(Some(body))
+}
+
+/// One connection, for requests that are not timed.
+pub(super) struct Client(TcpStream);
+
+impl Client {
+    /// Connects to a port on loopback.
+    pub(super) fn connect(port: u16) -> anyhow::Result<Self> {
+        let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
+        stream.set_nodelay(true)?;
+        stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
+        Ok(Self(stream))
+    }
+
+    /// Sends a request, and returns the JSON of its response.
+    pub(super) fn ask(&mut self, request: &[u8]) -> anyhow::Result<Value> {
+        self.0.write_all(request)?;
+        let (mut received, mut chunk) = (Vec::new(), [0; 16 * 1024]);
+        loop {
+            let length = self.0.read(&mut chunk)?;
+            ensure!(length > 0, "the server closed the connection");
+            received.extend_from_slice(&chunk[..length]);
+            if let Some(body) = body_of(&received)? {
+                return Ok(serde_json::from_slice(body)?);
+            }
+        }
+    }
+}

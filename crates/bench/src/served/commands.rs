@@ -1,0 +1,124 @@
+//! Measures commands over HTTP, beside bare commits to SQLite on the same disk. Both are durable.
+
+use super::{
+    client::request,
+    load::Requests,
+    server::{Server, object_name},
+};
+use crate::{
+    measure::{Spread, count, ratio, shown},
+    report::Report,
+    world::World,
+};
+use charter_testkit::{
+    Rng,
+    workload::{ROLES, RbacW, Size},
+};
+use rusqlite::Connection;
+use serde_json::json;
+use std::time::Instant;
+
+const SECONDS: f64 = 1.5;
+/// More commands than a server accepts in that time.
+const COMMANDS_MAX: usize = 100_000;
+/// The size of an event with its metadata.
+const ROW_BYTES: usize = 424;
+
+/// A number of callers, and the bare commits that they are compared with.
+struct Case {
+    what: &'static str,
+    callers: usize,
+    limit: &'static str,
+    rows_per_commit: usize,
+    goal: f64,
+}
+
+const CASES: [Case; 2] = [
+    Case {
+        what: "one command at a time",
+        callers: 1,
+        limit: "commits of one row",
+        rows_per_commit: 1,
+        goal: 0.5,
+    },
+    Case {
+        what: "commands of 64 callers",
+        callers: 64,
+        limit: "rows in commits of 100",
+        rows_per_commit: 100,
+        goal: 0.25,
+    },
+];
+
+/// Measures each case, in turns with its limit.
+pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
+    let server = Server::start(world)?;
+    let folder = world.private_folder()?;
+    let mut bare = Connection::open(folder.path().join("bare.db"))?;
+    bare.execute_batch(
+        "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
+         CREATE TABLE events (position INTEGER PRIMARY KEY, payload TEXT NOT NULL);",
+    )?;
+    let mut grants = grants(world, &server.administrator_token);
+    report.section(&format!("Commands at {}", world.name));
+    report.paragraph("Each command is `POST /grants`, and the tables follow as usual.");
+    report.head(&["what", "per second", "median latency", "p99", "limit", "per second", "ratio"]);
+    for case in CASES {
+        let (mut loads, mut limits) = (Vec::new(), Vec::new());
+        for _ in 0..world.options.repeats {
+            let requests: Vec<_> = grants.by_ref().take(COMMANDS_MAX).collect();
+            let requests = Requests::single_use(&world.folder, &requests)?;
+            server.wait_for_tables()?;
+            limits.push(bare_rows_per_second(&mut bare, case.rows_per_commit)?);
+            loads.push(requests.load(server.port(), case.callers, SECONDS)?);
+        }
+        let rates: Vec<f64> = loads.iter().map(|load| load.per_second).collect();
+        let share = Spread::of_ratios(&rates, &limits);
+        let (rate, limit) = (Spread::of(rates), Spread::of(limits));
+        report.row(&[
+            case.what.to_owned(),
+            rate.text(count),
+            shown(Spread::of(loads.iter().map(|load| load.median).collect())),
+            shown(Spread::of(loads.iter().map(|load| load.p99).collect())),
+            case.limit.to_owned(),
+            limit.text(count),
+            share.text(ratio),
+        ]);
+        if world.size == Size::M {
+            let measured =
+                format!("{} ×: {}/s to {}/s", share.text(ratio), count(rate.median), count(limit.median));
+            let goal = format!("≥ {} × bare {}", case.goal, case.limit);
+            report.goal(case.what, &goal, &measured, share.median >= case.goal);
+        }
+    }
+    report.paragraph("");
+    Ok(())
+}
+
+/// Returns requests that each grant a random role to a random user on a random object.
+fn grants<'a>(world: &World<'_>, token: &'a str) -> impl Iterator<Item = Vec<u8>> + use<'a> {
+    let (users, objects) = world.size.counts();
+    let rbac = RbacW::new(world.size, world.options.seed);
+    let mut rng = Rng::part(world.options.seed, 100, 0);
+    std::iter::repeat_with(move || {
+        let body = json!({
+            "subject": format!("user:{}", RbacW::user_id(rng.below(users))),
+            "role": format!("role-{}", rng.below(ROLES)),
+            "scope": object_name(&rbac, rng.below(objects)),
+        });
+        request("/api/v1/grants", token, Some(&body))
+    })
+}
+
+fn bare_rows_per_second(database: &mut Connection, rows_per_commit: usize) -> anyhow::Result<f64> {
+    let (payload, started, mut rows) = ("x".repeat(ROW_BYTES), Instant::now(), 0);
+    while started.elapsed().as_secs_f64() < SECONDS {
+        let transaction = database.transaction()?;
+        for _ in 0..rows_per_commit {
+            transaction.prepare_cached("INSERT INTO events (payload) VALUES (?)")?.execute([&payload])?;
+        }
+        transaction.commit()?;
+        rows += rows_per_commit;
+    }
+    Ok(rows as f64 / started.elapsed().as_secs_f64())
+}

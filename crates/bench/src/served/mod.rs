@@ -1,0 +1,12 @@
+//! Measurements of the real program `charter`, over HTTP on loopback. The load comes from a process of its own.
+
+pub(crate) mod bare;
+pub(crate) mod cerbos;
+pub(crate) mod checks;
+pub(crate) mod commands;
+pub(crate) mod load;
+pub(crate) mod start;
+
+mod client;
+mod process;
+mod server;

@@ -1,0 +1,139 @@
+//! A real `charter serve` on a world's log, with an administrator and a service that may check every user's access.
+
+use super::{
+    client::{Client, request},
+    process::Process,
+};
+use crate::world::{World, copy_folder};
+use anyhow::{Context, ensure};
+use charter_testkit::workload::{OBJECT_TYPE, RbacW};
+use serde_json::Value;
+use std::{
+    path::{Path, PathBuf},
+    process::Command,
+    time::{Duration, Instant},
+};
+use tempfile::TempDir;
+
+const TABLES_TIMEOUT: Duration = Duration::from_secs(600);
+const TABLES_POLL: Duration = Duration::from_millis(50);
+/// The files of an installation's folder that hold the two tokens.
+const ADMINISTRATOR_TOKEN: &str = "administrator.token";
+const SERVICE_TOKEN: &str = "service.token";
+
+/// A server with its tables built.
+pub(super) struct Server {
+    process: Process,
+    pub(super) administrator_token: String,
+    pub(super) service_token: String,
+    _data: TempDir,
+}
+
+impl Server {
+    /// Starts a server on a copy of the world's installation.
+    pub(super) fn start(world: &World<'_>) -> anyhow::Result<Self> {
+        let data = world.copy_of(&world.once("installation", |folder| install(world, folder))?)?;
+        let token = |name: &str| std::fs::read_to_string(data.path().join(name));
+        let server = Self {
+            process: serve(data.path())?,
+            administrator_token: token(ADMINISTRATOR_TOKEN)?,
+            service_token: token(SERVICE_TOKEN)?,
+            _data: data,
+        };
+        server.wait_for_tables()?;
+        Ok(server)
+    }
+
+    /// Returns the port on loopback.
+    pub(super) const fn port(&self) -> u16 {
+        self.process.port
+    }
+
+    /// Sends one request as the administrator.
+    pub(super) fn ask(&self, path: &str, body: Option<&Value>) -> anyhow::Result<Value> {
+        Client::connect(self.port())?.ask(&request(path, &self.administrator_token, body))
+    }
+
+    /// Returns the status of each projection.
+    pub(super) fn projections(&self) -> anyhow::Result<Vec<Value>> {
+        projections(self.port(), &self.administrator_token)
+    }
+
+    /// Waits until no tables are behind or being built.
+    pub(super) fn wait_for_tables(&self) -> anyhow::Result<()> {
+        wait_for_tables(self.port(), &self.administrator_token)
+    }
+}
+
+/// Returns how the API names an object of the workload.
+pub(super) fn object_name(rbac: &RbacW, number: usize) -> String {
+    let of = if number < rbac.folder_count() { "folder" } else { OBJECT_TYPE };
+    format!("{of}:{}", RbacW::object_id(number))
+}
+
+/// Starts a server on a data folder. Only the rate limits differ from the defaults: they would refuse the commands.
+pub(super) fn serve(data: &Path) -> anyhow::Result<Process> {
+    let port = charter_services::free_port()?;
+    let mut command = charter(data)?;
+    command.args(["serve", "--caller-rate", "1000000", "--credential-rate", "1000000", "--listen"]);
+    Process::start(command.arg(format!("127.0.0.1:{port}")), port, &request("/readyz", "", None))
+}
+
+/// Returns the program `charter` beside this one, without the settings and sign-ins of the user who measures.
+fn charter(data: &Path) -> anyhow::Result<Command> {
+    let program: PathBuf = std::env::current_exe()?.with_file_name("charter");
+    ensure!(program.is_file(), "{} is missing: `make bench` builds it", program.display());
+    let data = std::path::absolute(data)?;
+    let mut command = Command::new(program);
+    command.env_clear().env("HOME", data.join("home")).env("CHARTER_DATA", data);
+    Ok(command)
+}
+
+/// Turns the log into an installation, with the commands that an operator would use.
+fn install(world: &World<'_>, folder: &Path) -> anyhow::Result<()> {
+    copy_folder(&world.log()?, folder)?;
+    let password = uuid::Uuid::new_v4().to_string();
+    let run = |port: u16, arguments: &str| {
+        let mut command = charter(folder)?;
+        command.env("CHARTER_PASSWORD", &password).env("CHARTER_SERVER", format!("http://127.0.0.1:{port}"));
+        let output = command.args(arguments.split(' ')).output()?;
+        let errors = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "`charter {arguments}` failed: {errors}");
+        Ok(output.stdout)
+    };
+    run(0, "recover-admin --username bench")?;
+    let process = serve(folder)?;
+    let port = process.port;
+    run(port, "login bench")?;
+    run(port, "user create application --kind service")?;
+    run(port, "role create deciding --scope global --permission core.decision.read")?;
+    run(port, "grant allow application --role deciding")?;
+    let create_token = |file: &str, user: &str| {
+        let created: Value =
+            serde_json::from_slice(&run(port, &format!("token create load -o json{user}"))?)?;
+        let secret = created["secret"].as_str().context("a new token has a secret")?;
+        std::fs::write(folder.join(file), secret)?;
+        anyhow::Ok(secret.to_owned())
+    };
+    create_token(SERVICE_TOKEN, " --for application")?;
+    wait_for_tables(port, &create_token(ADMINISTRATOR_TOKEN, "")?)?;
+    process.stop()
+}
+
+fn projections(port: u16, token: &str) -> anyhow::Result<Vec<Value>> {
+    let mut page = Client::connect(port)?.ask(&request("/api/v1/projections", token, None))?;
+    Ok(serde_json::from_value(page["items"].take())?)
+}
+
+fn wait_for_tables(port: u16, token: &str) -> anyhow::Result<()> {
+    let started = Instant::now();
+    loop {
+        let projections = projections(port, token)?;
+        if projections.iter().all(|projection| projection["behind"] == 0 && projection["operation"].is_null())
+        {
+            return Ok(());
+        }
+        ensure!(started.elapsed() < TABLES_TIMEOUT, "the tables were not built: {projections:?}");
+        std::thread::sleep(TABLES_POLL);
+    }
+}
