@@ -158,7 +158,7 @@ impl Accounts {
         if let Some(cached) = self.credentials.get(hash)
             && !cached.is_outdated(&policy)
         {
-            return self.await_start(cached).await;
+            return self.await_start(&policy, cached).await;
         }
         // A client gets a secret only after its row is durable. So no later row makes this entry wrong, here or on
         // another server.
@@ -175,7 +175,7 @@ impl Accounts {
             Ok(Some(row)) if row.kind == kind => {
                 let cached = CachedCredential::new(row, policy.version());
                 self.credentials.insert(*hash, cached.clone());
-                self.await_start(cached).await
+                self.await_start(&policy, cached).await
             }
             Ok(_) => {
                 self.credentials.remove(hash);
@@ -191,8 +191,15 @@ impl Accounts {
 
     /// Waits until this server has reached the version at which a credential began on another server. Before that, its
     /// user or the token itself may be missing from the policy.
-    async fn await_start(&self, cached: CachedCredential) -> Result<CachedCredential, AuthError> {
-        if let Err(error) = self.engine.wait_for_version(cached.row.created_at_version).await {
+    async fn await_start(
+        &self,
+        known: &Policy,
+        cached: CachedCredential,
+    ) -> Result<CachedCredential, AuthError> {
+        let start = cached.row.created_at_version;
+        if known.version() < start
+            && let Err(error) = Box::pin(self.engine.wait_for_version(start)).await
+        {
             tracing::warn!(error = %causes(&error), "this server did not reach the version of a credential");
             return Err(AuthError::Unavailable);
         }

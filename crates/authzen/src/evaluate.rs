@@ -65,7 +65,8 @@ fn evaluate_question(
     let found = request.app.control.resolve_object_of(&request.policy, &resource.kind, &resource.id);
     let name = || format!("{}:{}", resource.kind, resource.id);
     let object = found.ok_or_else(|| Problem::no_such("object", &name()).with_field("resource"))?;
-    views::evaluate_on_object(request, Some(&subject.id), &key, object, "resource")
+    views::Questions::about(request, Some(&subject.id))?
+        .evaluate_on_object(&key, object, "resource")
         .map_err(|problem| problem.naming("resource", "object", &name()))
         .map(|(subject, policy_decision)| {
             (Access { user: subject.user.unwrap_or(UserId::UNKNOWN), key, object }, policy_decision)

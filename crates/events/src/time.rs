@@ -1,6 +1,6 @@
 //! Times, in microseconds since 1970 UTC. They are read and written as RFC 3339. Nothing here reads a clock.
 
-use chrono::{DateTime, SecondsFormat, Utc};
+use chrono::{DateTime, Datelike, Timelike, Utc};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// A time in whole microseconds since 1970-01-01T00:00:00Z, from year 1 to year 9999.
@@ -46,12 +46,38 @@ impl Timestamp {
     }
 }
 
+/// Writes as few decimals as the time needs: none, three or six. Every decision and every event has a time, so the
+/// digits are written directly.
 impl std::fmt::Display for Timestamp {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match DateTime::<Utc>::from_timestamp_micros(self.0) {
-            Some(time) => f.write_str(&time.to_rfc3339_opts(SecondsFormat::AutoSi, true)),
-            None => write!(f, "{}us", self.0),
+        let Some(time) = DateTime::<Utc>::from_timestamp_micros(self.0) else {
+            return write!(f, "{}us", self.0);
+        };
+        let (micros, time) = (time.timestamp_subsec_micros(), time.naive_utc());
+        let mut text = *b"0000-00-00T00:00:00.000000Z";
+        let mut put = |digits: std::ops::Range<usize>, mut number: u32| {
+            for digit in text.get_mut(digits).unwrap_or_default().iter_mut().rev() {
+                *digit = b'0' + (number % 10) as u8;
+                number /= 10;
+            }
+        };
+        put(0..4, time.year().unsigned_abs());
+        put(5..7, time.month());
+        put(8..10, time.day());
+        put(11..13, time.hour());
+        put(14..16, time.minute());
+        put(17..19, time.second());
+        put(20..26, micros);
+        let zone = match micros {
+            0 => 19,
+            _ if micros.is_multiple_of(1_000) => 23,
+            _ => 26,
+        };
+        let text = text.get_mut(..=zone).unwrap_or_default();
+        if let Some(last) = text.last_mut() {
+            *last = b'Z';
         }
+        f.write_str(str::from_utf8(text).map_err(|_| std::fmt::Error)?)
     }
 }
 
@@ -144,6 +170,19 @@ mod tests {
                     assert!(message.len() < 256, "{message}");
                 }
             }
+        }
+    }
+
+    #[test]
+    fn text_is_the_shortest_of_rfc_3339() {
+        let ends = [Timestamp::MIN.0, -1, 0, 1, 1_000, 120_000, 1_000_000, Timestamp::MAX.0];
+        let between = (Timestamp::MIN.0..Timestamp::MAX.0).step_by(99_991_234_567_250);
+        for micros in ends.into_iter().chain(between) {
+            let time = DateTime::<Utc>::from_timestamp_micros(micros).unwrap();
+            assert_eq!(
+                Timestamp(micros).to_string(),
+                time.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true)
+            );
         }
     }
 }

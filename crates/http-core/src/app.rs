@@ -6,11 +6,22 @@ use crate::{
 };
 use charter_control::ControlPlane;
 use charter_modules::{Modules, ModulesConfig};
-use std::sync::Arc;
+use std::{ops::Deref, sync::Arc};
 
-/// The state that every handler shares.
+/// The state that every handler shares. Each request holds a clone, which only counts one reference.
 #[derive(Clone)]
-pub struct App {
+pub struct App(Arc<AppState>);
+
+impl Deref for App {
+    type Target = AppState;
+
+    fn deref(&self) -> &AppState {
+        &self.0
+    }
+}
+
+/// The parts of an [`App`].
+pub struct AppState {
     /// The control plane that answers.
     pub control: ControlPlane,
     /// The use cases of modules.
@@ -18,9 +29,9 @@ pub struct App {
     /// The configuration of the API.
     pub config: Arc<HttpConfig>,
     /// Limits how many requests are answered at once.
-    pub concurrency: Arc<ConcurrencyLimits>,
+    pub concurrency: ConcurrencyLimits,
     /// Limits how often a client may send requests.
-    pub rate_limiters: Arc<RateLimiters>,
+    pub rate_limiters: RateLimiters,
     /// `None` when no identity provider is configured.
     pub oidc: Option<Arc<OidcState>>,
     /// The API document, rendered once.
@@ -33,18 +44,18 @@ impl App {
         // Creates the metric. It is not set to 0, because several servers in one process share it.
         metrics::gauge!("charter_http_event_streams").increment(0.0);
         let oidc = config.oidc.as_ref().map(|provider| OidcState::new(provider, control.cursor_key()));
-        Self {
+        Self(Arc::new(AppState {
             modules: config
                 .modules
                 .clone()
                 .unwrap_or_else(|| Modules::new(control.clone(), ModulesConfig::default())),
             control,
             oidc: oidc.map(Arc::new),
-            concurrency: Arc::new(ConcurrencyLimits::new(&config)),
-            rate_limiters: Arc::new(RateLimiters::new(&config)),
+            concurrency: ConcurrencyLimits::new(&config),
+            rate_limiters: RateLimiters::new(&config),
             config: Arc::new(config),
             openapi_json,
-        }
+        }))
     }
 
     /// Returns the state of sign-in at the identity provider.

@@ -84,15 +84,15 @@ impl ConcurrencyLimits {
         &self,
         route: &RouteRule,
         share: ClientKey,
-        request: Request,
-    ) -> Result<(Request, Admission), Problem> {
+        request: &mut Request,
+    ) -> Result<Admission, Problem> {
         let mut memory = self.memory.try_acquire(share, HEAD_BYTES).ok_or_else(overloaded)?;
-        let (request, waited) = body::buffer_body(request, |bytes| memory.try_acquire_more(bytes)).await?;
+        let waited = body::buffer_body(request, |bytes| memory.try_acquire_more(bytes)).await?;
         let at_provider = oidc::PROVIDER_ROUTES.contains(&route.path);
         let at_provider =
             at_provider.then(|| self.at_provider.try_acquire(share, 1).ok_or_else(overloaded)).transpose()?;
         let answered = self.pool_for(route).try_acquire(share, 1).ok_or_else(overloaded)?;
-        Ok((request, Admission { waited, _places: [Some(memory), at_provider, Some(answered)] }))
+        Ok(Admission { waited, _places: [Some(memory), at_provider, Some(answered)] })
     }
 
     /// Takes a place for an event stream.

@@ -6,7 +6,7 @@ use crate::{
     config::{HttpConfig, RateLimit},
     problem::Problem,
 };
-use axum::http::{HeaderMap, HeaderValue};
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use charter_control::{Authenticated, Credential, client_network};
 use charter_events::UserId;
 use governor::{
@@ -17,7 +17,7 @@ use governor::{
 };
 use smallvec::{SmallVec, smallvec};
 use std::{
-    fmt::Write,
+    fmt::{self, Write},
     hash::Hash,
     net::IpAddr,
     num::NonZeroU32,
@@ -28,6 +28,11 @@ use std::{
 const BUCKETS_MAX: usize = 50_000;
 /// How many requests there are from one removal to the next.
 const CLEANUP_REQUESTS: u32 = 1_024;
+
+const POLICIES: HeaderName = HeaderName::from_static("ratelimit-policy");
+const LEVELS: HeaderName = HeaderName::from_static("ratelimit");
+/// The text of either header fits in this many bytes.
+const HEADER_BYTES: usize = 96;
 
 type Buckets<K> = RateLimiter<K, HashMapStateStore<K>, DefaultClock, StateInformationMiddleware>;
 
@@ -167,18 +172,31 @@ impl<K: Hash + Eq + Clone> BucketClass<K> {
 impl RateLimitStatus {
     /// Adds the headers of the IETF's draft: the buckets, how much each holds, and what remains in it.
     pub fn write_headers(&self, headers: &mut HeaderMap) {
-        let (mut policies, mut levels) = (String::new(), String::new());
-        for BucketState { name, limit, remaining } in &self.0 {
-            let full_seconds = limit.burst.get().div_ceil(limit.per_second.get());
-            let comma = if policies.is_empty() { "" } else { ", " };
-            // Writing to a `String` can't fail.
-            let _ = write!(policies, "{comma}\"{name}\";q={};w={full_seconds}", limit.burst);
-            let _ = write!(levels, "{comma}\"{name}\";r={remaining}");
+        if self.0.is_empty() {
+            return;
         }
-        for (name, text) in [("ratelimit-policy", policies), ("ratelimit", levels)] {
-            if let (false, Ok(value)) = (text.is_empty(), HeaderValue::from_str(&text)) {
-                headers.insert(name, value);
-            }
+        self.write_header(headers, POLICIES, |text, BucketState { limit, .. }| {
+            write!(text, "q={};w={}", limit.burst, limit.burst.get().div_ceil(limit.per_second.get()))
+        });
+        self.write_header(headers, LEVELS, |text, state| write!(text, "r={}", state.remaining));
+    }
+
+    /// Adds a header that lists the buckets, each with its parameters.
+    fn write_header(
+        &self,
+        headers: &mut HeaderMap,
+        name: HeaderName,
+        write_parameters: impl Fn(&mut String, BucketState) -> fmt::Result,
+    ) {
+        let mut text = String::with_capacity(HEADER_BYTES);
+        for state in &self.0 {
+            let opening = if text.is_empty() { "\"" } else { ", \"" };
+            text.extend([opening, state.name, "\";"]);
+            // Writing to a `String` can't fail.
+            let _ = write_parameters(&mut text, *state);
+        }
+        if let Ok(value) = HeaderValue::from_str(&text) {
+            headers.insert(name, value);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! One request as use cases see it: the caller, one policy and one time for the whole request, the parameters, and the
 //! checks that every use case needs.
 
-use crate::{app::App, problem::Problem, query_params::Params, rule::RouteRule};
+use crate::{app::App, body::IDEMPOTENCY_KEY, problem::Problem, query_params::Params, rule::RouteRule};
 use axum::{
     extract::FromRequestParts,
     http::{HeaderMap, HeaderValue, header, request::Parts},
@@ -30,6 +30,9 @@ pub use pagination::PageRequest;
 
 /// The longest idempotency key, in bytes.
 pub const IDEMPOTENCY_KEY_BYTES_MAX: usize = 128;
+
+/// The permission to ask for decisions about other users.
+pub(crate) const READ_DECISIONS: &str = "core.decision.read";
 
 /// The permission on an object that the caller's action needs. A caller who has it may also see the object.
 pub enum RequiredPermission {
@@ -112,7 +115,7 @@ impl<S: Sync> FromRequestParts<S> for AuthenticatedRequest {
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
         // Only `middleware::authorize` inserts it, so a handler without a gate never runs.
-        parts.extensions.get::<Self>().cloned().ok_or_else(Problem::internal)
+        parts.extensions.remove::<Self>().ok_or_else(Problem::internal)
     }
 }
 
@@ -120,7 +123,7 @@ impl<S: Sync> FromRequestParts<S> for PublicRequest {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
-        parts.extensions.get::<Arc<RequestContext>>().cloned().map(Self).ok_or_else(Problem::internal)
+        parts.extensions.remove::<Arc<RequestContext>>().map(Self).ok_or_else(Problem::internal)
     }
 }
 
@@ -203,7 +206,7 @@ impl RequestContext {
             },
         };
         let key = if self.route.method == "POST" {
-            text("idempotency-key", IDEMPOTENCY_KEY_BYTES_MAX)?
+            text(IDEMPOTENCY_KEY, IDEMPOTENCY_KEY_BYTES_MAX)?
         } else {
             None
         };
@@ -262,10 +265,15 @@ impl AuthenticatedRequest {
     /// Refuses unless the caller has one of core's keys at the scope. A request for a historical state passes, because
     /// the caller was checked against the current policy before that state was loaded.
     pub fn require(&self, key: &str, scope: Scope) -> Result<(), Problem> {
+        self.require_key(&core_key(key)?, scope)
+    }
+
+    /// Like [`Self::require`], for a key that is parsed.
+    pub(crate) fn require_key(&self, key: &PermissionKey, scope: Scope) -> Result<(), Problem> {
         if self.as_of.is_some() {
             return Ok(());
         }
-        Ok(self.policy.at(self.now).require(&self.caller, &core_key(key)?, scope)?)
+        Ok(self.policy.at(self.now).require(&self.caller, key, scope)?)
     }
 
     /// Refuses unless the caller has a permission at some scope.
@@ -327,7 +335,7 @@ impl AuthenticatedRequest {
             .object_type(object.object_type.as_str())
             .map(|object_type| &object_type.definition.read);
         read.is_some_and(|key| self.has_permission(key, scope))
-            || self.has_core_permission("core.decision.read", scope)
+            || self.has_core_permission(READ_DECISIONS, scope)
     }
 
     /// Finds an object by its type and its id or external id, if the caller may see it. The permission that the action

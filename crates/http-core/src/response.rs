@@ -2,14 +2,21 @@
 
 use crate::{problem::Problem, renamed::WithBothNames};
 use axum::{
-    http::{HeaderValue, StatusCode, header},
+    body::Body,
+    http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header},
     response::{IntoResponse, Response},
 };
 use charter_events::Offset;
 use serde::Serialize;
 
 /// The header with the policy version that a response was made at.
-pub const POLICY_VERSION: &str = "policy-version";
+pub const POLICY_VERSION: HeaderName = HeaderName::from_static("policy-version");
+
+const JSON: HeaderValue = HeaderValue::from_static("application/json");
+/// How many headers a response usually has, with those that the middleware adds.
+const USUAL_HEADERS: usize = 12;
+/// How much room a body has at first, in bytes. A decision fits in it.
+const USUAL_BODY_BYTES: usize = 512;
 
 /// What a handler returns: a response, or the problem that prevented it.
 pub type ApiResult<T> = Result<ApiResponse<T>, Problem>;
@@ -89,17 +96,19 @@ impl ApiResponse<()> {
 
 impl<T: Serialize> IntoResponse for ApiResponse<T> {
     fn into_response(self) -> Response {
-        let mut response = match self.body.as_ref().map(|body| serde_json::to_vec(&WithBothNames(body))) {
-            None => self.status.into_response(),
-            Some(Ok(text)) => {
-                (self.status, [(header::CONTENT_TYPE, "application/json")], text).into_response()
-            }
-            Some(Err(error)) => {
-                tracing::error!(%error, "a response can't be written as JSON");
-                return Problem::internal().into_response();
+        let mut headers = HeaderMap::with_capacity(USUAL_HEADERS);
+        let mut response = match &self.body {
+            None => Response::default(),
+            Some(body) => {
+                let mut text = Vec::with_capacity(USUAL_BODY_BYTES);
+                if let Err(error) = serde_json::to_writer(&mut text, &WithBothNames(body)) {
+                    tracing::error!(%error, "a response can't be written as JSON");
+                    return Problem::internal().into_response();
+                }
+                headers.insert(header::CONTENT_TYPE, JSON);
+                Response::new(Body::from(text))
             }
         };
-        let headers = response.headers_mut();
         headers.insert(POLICY_VERSION, HeaderValue::from(self.version.get()));
         if let Some(version) = self.etag
             && let Ok(value) = HeaderValue::from_str(&format!("\"{version}\""))
@@ -112,6 +121,8 @@ impl<T: Serialize> IntoResponse for ApiResponse<T> {
         if let Some(value) = self.location.and_then(|path| HeaderValue::from_str(&path).ok()) {
             headers.insert(header::LOCATION, value);
         }
+        *response.status_mut() = self.status;
+        *response.headers_mut() = headers;
         response
     }
 }

@@ -1,13 +1,9 @@
 //! The client's address: the other end of the connection or, if that is a trusted proxy, the nearest address behind it
 //! that is none. What other clients claim about addresses is ignored.
 
-use axum::http::{HeaderMap, HeaderName, Request, header};
+use axum::http::{HeaderMap, HeaderName, header};
 use ipnet::IpNet;
-use std::{
-    net::{IpAddr, SocketAddr},
-    task::{Context, Poll},
-};
-use tower::Service;
+use std::net::{IpAddr, SocketAddr};
 
 /// The most proxies that are followed back.
 const HOPS_MAX: usize = 32;
@@ -19,28 +15,6 @@ pub struct Peer {
     pub address: SocketAddr,
     /// Whether the connection uses TLS.
     pub encrypted: bool,
-}
-
-/// A service that adds the other end of the connection to each request.
-#[derive(Clone)]
-pub(crate) struct WithPeer<S> {
-    pub(crate) inner: S,
-    pub(crate) peer: Peer,
-}
-
-impl<S: Service<Request<B>>, B> Service<Request<B>> for WithPeer<S> {
-    type Response = S::Response;
-    type Error = S::Error;
-    type Future = S::Future;
-
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
-        self.inner.poll_ready(context)
-    }
-
-    fn call(&mut self, mut request: Request<B>) -> S::Future {
-        request.extensions_mut().insert(self.peer);
-        self.inner.call(request)
-    }
 }
 
 /// Returns the address that a request comes from. `header_name` is the header that the operator configured.

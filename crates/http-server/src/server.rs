@@ -2,14 +2,14 @@
 //! requests finish at a shutdown. Only this module knows the HTTP implementation.
 
 use crate::{
-    client_ip::{Peer, WithPeer},
+    client_ip::Peer,
     connection_limit::ConnectionLimiter,
     head_timeout::{HeadTimeout, RequestCounter},
     shutdown::ShutdownSignal,
     tls::Tls,
     write_timeout::WriteTimeout,
 };
-use axum::{Extension, Router};
+use axum::{Router, http::Request};
 use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
     server::{
@@ -19,13 +19,20 @@ use hyper_util::{
     service::TowerToHyperService,
 };
 use ipnet::IpNet;
-use std::{future::Future, net::SocketAddr, num::NonZeroUsize, sync::Arc, time::Duration};
+use std::{
+    future::Future,
+    net::SocketAddr,
+    num::NonZeroUsize,
+    sync::Arc,
+    task::{Context, Poll},
+    time::Duration,
+};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::TcpListener,
     sync::{Semaphore, watch},
 };
-use tower::util::MapFuture;
+use tower::{Service, util::MapFuture};
 
 /// The most connections at once.
 pub const CONNECTIONS_MAX: usize = 4_096;
@@ -98,9 +105,10 @@ async fn serve_with_timeout(
     // Creates the metric.
     refused.increment(0);
     let graceful = GracefulShutdown::new();
-    let (shutdown_sender, shutdown_receiver) = watch::channel(false);
-    let router = router.layer(Extension(ShutdownSignal::new(shutdown_receiver)));
-    let handler = ConnectionHandler { server: Arc::new(builder()), router, handshake_time_max };
+    let (shutdown_sender, stopping) = watch::channel(false);
+    // This prepares the routes once. Otherwise the router would do it for every request.
+    let router = router.with_state(());
+    let handler = ConnectionHandler { server: Arc::new(builder()), router, stopping, handshake_time_max };
     tokio::pin!(shutdown);
     loop {
         let accepted = tokio::select! {
@@ -150,6 +158,7 @@ async fn serve_with_timeout(
 struct ConnectionHandler {
     server: Arc<auto::Builder<TokioExecutor>>,
     router: Router,
+    stopping: watch::Receiver<bool>,
     handshake_time_max: Duration,
 }
 
@@ -160,7 +169,8 @@ impl ConnectionHandler {
     {
         let requests = RequestCounter::default();
         let stream = TokioIo::new(HeadTimeout::new(stream, self.handshake_time_max, requests.clone()));
-        let service = WithPeer { inner: self.router, peer };
+        let service =
+            WithConnection { inner: self.router, peer, shutdown: ShutdownSignal::new(self.stopping) };
         let service = TowerToHyperService::new(MapFuture::new(service, move |response| {
             requests.clone().count(response)
         }));
@@ -168,6 +178,30 @@ impl ConnectionHandler {
         if let Err(error) = watcher.watch(connection).await {
             tracing::debug!(error = %error, "a connection was interrupted");
         }
+    }
+}
+
+/// A service that tells each request the other end of its connection, and when the server stops.
+#[derive(Clone)]
+struct WithConnection<S> {
+    inner: S,
+    peer: Peer,
+    shutdown: ShutdownSignal,
+}
+
+impl<S: Service<Request<B>>, B> Service<Request<B>> for WithConnection<S> {
+    type Response = S::Response;
+    type Error = S::Error;
+    type Future = S::Future;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
+        self.inner.poll_ready(context)
+    }
+
+    fn call(&mut self, mut request: Request<B>) -> S::Future {
+        request.extensions_mut().insert(self.peer);
+        request.extensions_mut().insert(self.shutdown.clone());
+        self.inner.call(request)
     }
 }
 
@@ -257,6 +291,7 @@ mod tests {
         let handler = ConnectionHandler {
             server: Arc::new(builder()),
             router: Router::new().route("/", get(|| async { "fine" })),
+            stopping: watch::channel(false).1,
             handshake_time_max: Duration::from_secs(HEAD_SECONDS_MAX),
         };
         let graceful = GracefulShutdown::new();

@@ -2,24 +2,28 @@
 //! know what uses it.
 
 use axum::{extract::FromRequestParts, http::request::Parts};
-use std::convert::Infallible;
+use std::{convert::Infallible, sync::Arc};
 use tokio::sync::watch;
 
 /// Resolves when the server begins to stop. It never does if the router is used without a server.
 #[derive(Debug, Clone, Default)]
-pub struct ShutdownSignal(Option<watch::Receiver<bool>>);
+pub struct ShutdownSignal(Option<Arc<watch::Receiver<bool>>>);
 
 impl ShutdownSignal {
-    /// Creates a signal from a channel, which sends `true` or is closed when the server stops.
-    pub(crate) const fn new(channel: watch::Receiver<bool>) -> Self {
-        Self(Some(channel))
+    /// Creates a signal from a channel, which sends `true` or is closed when the server stops. Each connection
+    /// creates its own, so that its requests clone it without touching memory that all threads share.
+    pub(crate) fn new(channel: watch::Receiver<bool>) -> Self {
+        Self(Some(Arc::new(channel)))
     }
 
     /// Waits until the server begins to stop.
     pub async fn wait(&mut self) {
-        match &mut self.0 {
+        match &self.0 {
             None => std::future::pending().await,
-            Some(channel) => drop(channel.wait_for(|stopping| *stopping).await),
+            Some(channel) => {
+                let mut channel = watch::Receiver::clone(channel);
+                drop(channel.wait_for(|stopping| *stopping).await);
+            }
         }
     }
 }

@@ -4,21 +4,18 @@
 //! A gate is coarse and fails closed: it checks whether the caller holds the key anywhere at all. It is never the only
 //! check: a use case checks what it needs at its own scope.
 
-use crate::{middleware::authorize, openapi, pages, routes::*};
-use axum::{Router, middleware::from_fn_with_state};
+use crate::{middleware::Route, openapi, pages, routes::*};
+use axum::{handler::Handler, routing::MethodFilter};
 use charter_authzen::routes as authzen;
-use charter_http_core::{
-    app::App,
-    rule::{
-        Gate::{self, Key, Public, SignedIn},
-        RouteRule, TypeKey,
-    },
+use charter_http_core::rule::{
+    Gate::{self, Key, Public, SignedIn},
+    RouteRule, TypeKey,
 };
 use charter_scim::{
     discovery as scim_discovery, groups as scim_groups, list as scim_list, users as scim_users,
 };
 use utoipa::openapi::OpenApi;
-use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter, UtoipaMethodRouterExt};
+use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 const READS: Gate = Gate::TypeKey(TypeKey::Read);
 const MANAGES: Gate = Gate::TypeKey(TypeKey::Manage);
@@ -37,16 +34,21 @@ macro_rules! access_table {
             writes: access_table!(@writes $kind),
         }),+];
 
-        /// Builds the route of each rule. Without an app the routes have no gates and serve the API document alone.
-        fn build_routes(app: Option<&App>) -> OpenApiRouter<App> {
-            let mut router = OpenApiRouter::with_openapi(openapi::base_document());
+        /// Returns the route of each rule, and what their handlers declare for the API document.
+        fn declared_routes() -> (Vec<Route>, OpenApiRouter) {
+            let mut declared = (Vec::new(), OpenApiRouter::with_openapi(openapi::base_document()));
             let mut rules = ACCESS_TABLE.iter();
             $(
                 if let Some(rule) = rules.next() {
-                    router = mount(router, app, rule, utoipa_axum::routes!($area::$handler));
+                    let route = Route {
+                        rule,
+                        method: MethodFilter::$method,
+                        handler: |request| Handler::call($area::$handler, request, ()),
+                    };
+                    declared = add_route(declared, route, utoipa_axum::routes!($area::$handler));
                 }
             )+
-            router
+            declared
         }
     };
     (@if_match change) => { true };
@@ -55,43 +57,38 @@ macro_rules! access_table {
     (@writes $other:ident) => { true };
 }
 
-/// Adds one route behind its gate. A route that does not match its rule is left out, and the tests find it.
-fn mount(
-    router: OpenApiRouter<App>,
-    app: Option<&App>,
-    rule: &'static RouteRule,
-    route: UtoipaMethodRouter<App>,
-) -> OpenApiRouter<App> {
-    let declared = route
+/// Adds one route. A route that does not match its rule is left out, and the tests find it.
+fn add_route(
+    (mut routes, document): (Vec<Route>, OpenApiRouter),
+    route: Route,
+    declaration: UtoipaMethodRouter,
+) -> (Vec<Route>, OpenApiRouter) {
+    let rule = route.rule;
+    let declared = declaration
         .1
         .paths
         .iter()
         .all(|(path, item)| path == rule.path && openapi::has_only_method(item, rule.method));
-    if !declared || route.1.paths.len() != 1 {
+    if !declared || declaration.1.paths.len() != 1 {
         tracing::error!(
             method = rule.method,
             path = rule.path,
             "a route does not match its rule in the access table"
         );
-        return router;
+        return (routes, document);
     }
-    match app {
-        None => router.routes(route),
-        Some(app) => {
-            let state = (app.clone(), rule);
-            router.routes(route.map(|methods| methods.route_layer(from_fn_with_state(state, authorize))))
-        }
-    }
+    routes.push(route);
+    (routes, document.routes(declaration))
 }
 
-/// Returns the table's routes, each behind its gate.
-pub(crate) fn routes(app: &App) -> Router<App> {
-    build_routes(Some(app)).into()
+/// Returns the table's routes.
+pub(crate) fn routes() -> Vec<Route> {
+    declared_routes().0
 }
 
 /// Returns the OpenAPI document of the table's routes.
 pub(crate) fn document() -> OpenApi {
-    openapi::complete_document(build_routes(None).into_openapi(), ACCESS_TABLE)
+    openapi::complete_document(declared_routes().1.into_openapi(), ACCESS_TABLE)
 }
 
 // kind: `read` changes nothing; `write` is a command; `change` is a command that needs `If-Match`.

@@ -33,8 +33,8 @@ pub use charter_http_core::{
 pub use charter_http_server::{CONNECTIONS_MAX, ServerOptions, Tls, TlsError, serve, serve_with};
 pub use ipnet::IpNet;
 
-use crate::preview_router::PreviewRouter;
-use axum::{Extension, Router, middleware::from_fn_with_state};
+use crate::{preview_router::PreviewRouter, routes::preview::PREVIEW_PATH};
+use axum::{Extension, Router};
 use charter_control::ControlPlane;
 use charter_http_core::app::App;
 use utoipa::openapi::OpenApi;
@@ -42,15 +42,20 @@ use utoipa::openapi::OpenApi;
 /// Builds the router that serves the API of a control plane.
 pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
     let app = App::new(control, config, openapi().to_json().unwrap_or_default().into());
-    let routes = |app: &App| {
-        let routes = access_table::routes(app).fallback(middleware::no_route);
-        routes.method_not_allowed_fallback(middleware::method_not_allowed)
-    };
-    let preview_router = PreviewRouter::new(routes(&app).with_state(app.clone()));
-    routes(&app)
-        .layer(Extension(preview_router))
-        .layer(from_fn_with_state(app.clone(), middleware::wrap_request))
-        .with_state(app)
+    let (mut served, mut previewed) = (Router::new(), Router::new());
+    let routes = access_table::routes();
+    for route in &routes {
+        previewed = previewed.route(route.rule.path, route.previewed(&app));
+    }
+    let previewed = PreviewRouter::new(middleware::with_previewed_fallbacks(previewed));
+    for route in &routes {
+        let mut methods = route.served(&app);
+        if route.rule.path == PREVIEW_PATH {
+            methods = methods.route_layer(Extension(previewed.clone()));
+        }
+        served = served.route(route.rule.path, methods);
+    }
+    middleware::with_served_fallbacks(served, &app)
 }
 
 /// Lets the API explain the routes that gateways are answered by.

@@ -12,7 +12,10 @@ pub use permit_pool::{PermitPool, Permits};
 
 use charter_events::UserId;
 use charter_policy::Caller;
-use std::{collections::HashMap, net::IpAddr};
+use std::{
+    collections::{HashMap, hash_map::Entry},
+    net::IpAddr,
+};
 
 /// The client for which the use of a shared resource is counted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
@@ -72,11 +75,11 @@ impl Usage {
     /// Removes the entry of a client that holds nothing any more.
     fn remove(&mut self, client: ClientKey, count: usize) {
         self.total = self.total.saturating_sub(count);
-        let left = self.used_by(client).saturating_sub(count);
-        if left == 0 {
-            self.by_client.remove(&client);
+        let Entry::Occupied(mut used) = self.by_client.entry(client) else { return };
+        if *used.get() <= count {
+            used.remove();
         } else {
-            self.by_client.insert(client, left);
+            *used.get_mut() -= count;
         }
     }
 }

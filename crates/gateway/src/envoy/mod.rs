@@ -71,7 +71,7 @@ fn original_request(config: &HttpConfig, peer: Peer, call: CheckRequest) -> Resu
 }
 
 async fn response(answer: Answer) -> CheckResponse {
-    let version = set_header(POLICY_VERSION, answer.version.to_string());
+    let version = set_header(POLICY_VERSION.as_str(), answer.version.to_string());
     match answer.result {
         Ok(allowed) => allow(allowed, version),
         Err(problem) => deny(problem, version).await,

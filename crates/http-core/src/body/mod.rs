@@ -4,19 +4,26 @@
 //! type or invalid is refused with 422, which names the field. A body above one mebibyte gets 413, another content type
 //! 415, and a body that does not arrive in time 408.
 
+mod json;
 mod strict;
 
 use crate::{digest::digest, problem::Problem};
 use axum::{
-    body::{Body as HttpBody, HttpBody as _},
+    body::{Body as HttpBody, Bytes, HttpBody as _},
     extract::{FromRequest, Request},
     http::{HeaderMap, Method, header},
 };
 use charter_events::Hash;
-use futures_util::{StreamExt, poll};
+use futures_util::poll;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
-use std::{borrow::Cow, pin::pin, task::Poll, time::Duration};
+use std::{
+    borrow::Cow,
+    future::poll_fn,
+    pin::{Pin, pin},
+    task::Poll,
+    time::Duration,
+};
 
 pub use strict::{from_json_value, parse};
 
@@ -24,6 +31,8 @@ pub use strict::{from_json_value, parse};
 pub const BODY_BYTES_MAX: usize = 1024 * 1024;
 /// How long a body may take to arrive, in seconds.
 const BODY_SECONDS_MAX: u64 = 10;
+/// The header that lets a client repeat a command safely.
+pub(crate) const IDEMPOTENCY_KEY: &str = "idempotency-key";
 
 /// A JSON body. An idempotency key is bound to `hash`, which covers the method, the path, and the body without its
 /// secrets.
@@ -114,15 +123,16 @@ fn content_type(headers: &HeaderMap, accepted: &[&str]) -> Result<(), Problem> {
     let wrong = || Problem::unsupported_media_type(accepted);
     let mut values = headers.get_all(header::CONTENT_TYPE).iter();
     let (Some(value), None) = (values.next(), values.next()) else { return Err(wrong()) };
-    let text = value.to_str().map_err(|_| wrong())?.to_ascii_lowercase();
-    let mut parts = text.split(';').map(str::trim);
+    let mut parts = value.to_str().map_err(|_| wrong())?.split(';').map(str::trim);
     let essence = parts.next().unwrap_or_default();
-    let utf8 = parts.all(|p| p.is_empty() || p == "charset=utf-8" || p == "charset=\"utf-8\"");
-    if utf8 && accepted.contains(&essence) { Ok(()) } else { Err(wrong()) }
+    let is_any_of = |text: &str, known: &[&str]| known.iter().any(|known| known.eq_ignore_ascii_case(text));
+    let utf8 = parts.all(|part| is_any_of(part, &["", "charset=utf-8", "charset=\"utf-8\""]));
+    if utf8 && is_any_of(essence, accepted) { Ok(()) } else { Err(wrong()) }
 }
 
-/// Returns the bytes of a body within the limits, and the hash of the request.
-pub async fn read_bytes(request: Request) -> Result<(Vec<u8>, Hash), Problem> {
+/// Returns the bytes of a body within the limits, and the hash of the request. Only an idempotency key needs the hash,
+/// so it is all zeros for a request without one.
+pub async fn read_bytes(request: Request) -> Result<(Bytes, Hash), Problem> {
     let (parts, body) = request.into_parts();
     if parts.headers.contains_key(header::CONTENT_ENCODING) {
         return Err(Problem::unsupported_encoding());
@@ -130,7 +140,10 @@ pub async fn read_bytes(request: Request) -> Result<(Vec<u8>, Hash), Problem> {
     if is_too_large(&parts.headers) {
         return Err(Problem::body_too_large(BODY_BYTES_MAX));
     }
-    let bytes = collect(body, |_| true).await?;
+    let (bytes, _) = collect_in_time(body, |_| true).await?;
+    if !parts.headers.contains_key(IDEMPOTENCY_KEY) {
+        return Ok((bytes, Hash::default()));
+    }
     let target = parts.uri.path_and_query().map(|p| p.as_str()).unwrap_or_default();
     let hash = request_hash(parts.method.as_str(), target, &bytes);
     Ok((bytes, hash))
@@ -165,22 +178,18 @@ fn without_secrets(bytes: &[u8]) -> Cow<'_, [u8]> {
 /// # Errors
 /// 408, 413 or 400, if the body does not arrive completely and in time; 503, if there is no memory for it.
 pub(crate) async fn buffer_body(
-    request: Request,
+    request: &mut Request,
     has_room: impl FnMut(usize) -> bool,
-) -> Result<(Request, bool), Problem> {
+) -> Result<bool, Problem> {
     let headers = request.headers();
     let refused = headers.contains_key(header::CONTENT_ENCODING) || is_too_large(headers);
     let reads = [Method::GET, Method::HEAD].contains(request.method());
     if refused || reads || request.body().is_end_stream() {
-        return Ok((request, false));
+        return Ok(false);
     }
-    let (parts, body) = request.into_parts();
-    let mut collecting = pin!(collect(body, has_room));
-    let (bytes, waited) = match poll!(&mut collecting) {
-        Poll::Ready(bytes) => (bytes?, false),
-        Poll::Pending => (collecting.await?, true),
-    };
-    Ok((Request::from_parts(parts, HttpBody::from(bytes)), waited))
+    let (bytes, waited) = collect_in_time(std::mem::take(request.body_mut()), has_room).await?;
+    *request.body_mut() = HttpBody::from(bytes);
+    Ok(waited)
 }
 
 /// Whether the declared length is above the limit.
@@ -189,23 +198,38 @@ fn is_too_large(headers: &HeaderMap) -> bool {
     declared.is_some_and(|length| length > BODY_BYTES_MAX as u64)
 }
 
-async fn collect(body: HttpBody, mut has_room: impl FnMut(usize) -> bool) -> Result<Vec<u8>, Problem> {
-    let reading = async {
-        let (mut parts, mut bytes) = (body.into_data_stream(), Vec::new());
-        while let Some(part) = parts.next().await {
-            let part = part.map_err(|_| Problem::malformed("the body is incomplete"))?;
-            if bytes.len().saturating_add(part.len()) > BODY_BYTES_MAX {
-                return Err(Problem::body_too_large(BODY_BYTES_MAX));
-            }
-            if !has_room(part.len()) {
-                return Err(Problem::overloaded("overloaded", "the server is busy: try again later"));
-            }
-            bytes.extend_from_slice(&part);
+/// Returns the bytes of a body, and whether it had to wait for them. Most bodies arrive with their head, and need no
+/// timer.
+async fn collect_in_time(
+    body: HttpBody,
+    has_room: impl FnMut(usize) -> bool,
+) -> Result<(Bytes, bool), Problem> {
+    let mut collecting = pin!(collect(body, has_room));
+    if let Poll::Ready(bytes) = poll!(&mut collecting) {
+        return Ok((bytes?, false));
+    }
+    let collected = tokio::time::timeout(Duration::from_secs(BODY_SECONDS_MAX), collecting).await;
+    Ok((collected.map_err(|_| Problem::body_timeout())??, true))
+}
+
+async fn collect(mut body: HttpBody, mut has_room: impl FnMut(usize) -> bool) -> Result<Bytes, Problem> {
+    let mut bytes = Vec::new();
+    while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
+        let frame = frame.map_err(|_| Problem::malformed("the body is incomplete"))?;
+        let Ok(part) = frame.into_data() else { continue };
+        if bytes.len().saturating_add(part.len()) > BODY_BYTES_MAX {
+            return Err(Problem::body_too_large(BODY_BYTES_MAX));
         }
-        Ok(bytes)
-    };
-    let read = tokio::time::timeout(Duration::from_secs(BODY_SECONDS_MAX), reading).await;
-    read.unwrap_or_else(|_| Err(Problem::body_timeout()))
+        if !has_room(part.len()) {
+            return Err(Problem::overloaded("overloaded", "the server is busy: try again later"));
+        }
+        // A body in one part needs no copy.
+        if bytes.is_empty() && body.is_end_stream() {
+            return Ok(part);
+        }
+        bytes.extend_from_slice(&part);
+    }
+    Ok(bytes.into())
 }
 
 #[cfg(test)]
@@ -229,6 +253,18 @@ mod tests {
                 "{member}"
             );
         }
+    }
+
+    #[tokio::test]
+    async fn body_in_parts_is_joined_and_hashed_like_one_in_one_part() {
+        let read =
+            |body: HttpBody| read_bytes(Request::builder().header(IDEMPOTENCY_KEY, "k").body(body).unwrap());
+        let parts = ["", "{\"a\"", ":", "1}"].map(Ok::<_, std::io::Error>);
+
+        let joined = read(HttpBody::from_stream(futures_util::stream::iter(parts))).await.unwrap();
+
+        assert_eq!(joined, read(HttpBody::from("{\"a\":1}")).await.unwrap());
+        assert_ne!(joined.1, read(HttpBody::from("{\"a\":2}")).await.unwrap().1);
     }
 
     #[test]

@@ -1,32 +1,25 @@
 //! Strict JSON: a duplicate key at any level, an array in place of an object, and a number that would lose a digit are
 //! refused. Every error has the path of its member.
 
+use super::json::{Json, Members, escaped, parse_unique};
 use crate::{
     problem::Problem,
     renamed::{RenamedMember, merge_old_names},
 };
 use serde::{
     Deserializer,
-    de::{
-        self, DeserializeOwned, DeserializeSeed, IntoDeserializer, MapAccess, SeqAccess, Visitor,
-        value::{MapDeserializer, SeqDeserializer, StrDeserializer},
-    },
+    de::{self, DeserializeOwned, DeserializeSeed, MapAccess, SeqAccess, Visitor, value::StrDeserializer},
     forward_to_deserialize_any,
 };
-use serde_json::{Map, Number, Value};
-use std::{cell::RefCell, fmt};
-
-/// How deep a body may nest, in levels.
-const DEPTH_LEVELS_MAX: usize = 32;
-/// A quarter of the characters that an error shows of a key or a path.
-const SHOWN_CHARS_MAX: usize = 64;
+use serde_json::Value;
+use std::{borrow::Cow, fmt, iter::Enumerate, vec};
 
 /// Parses a body.
 ///
 /// # Errors
 /// 400, if it is no JSON, nests too deep or has a duplicate key; 422 with the field, if it does not fit `T`.
 pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
-    from_json_value(parse_unique(bytes)?)
+    T::deserialize(parse_unique(bytes)?).map_err(MemberError::into_problem)
 }
 
 /// Converts a part of a body that was already parsed as JSON.
@@ -34,16 +27,10 @@ pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
 /// # Errors
 /// 422 with the field, if it does not fit `T`.
 pub fn from_json_value<T: DeserializeOwned>(value: Value) -> Result<T, Problem> {
-    serde_path_to_error::deserialize(StrictValue(value)).map_err(|error| {
-        let path = error.path().to_string();
-        let error = error.into_inner();
-        let at = join(&path, error.member.as_deref());
-        Problem::invalid_member(error.code, &escaped(&at), error.message)
-    })
+    T::deserialize(Json::from(value)).map_err(MemberError::into_problem)
 }
 
 fn join(path: &str, member: Option<&str>) -> String {
-    let path = if path == "." { "" } else { path };
     match member {
         None => path.to_owned(),
         Some(member) if path == member || path.ends_with(&format!(".{member}")) => path.to_owned(),
@@ -52,146 +39,59 @@ fn join(path: &str, member: Option<&str>) -> String {
     }
 }
 
-fn escaped(text: &str) -> String {
-    text.chars().take(4 * SHOWN_CHARS_MAX).flat_map(char::escape_debug).collect()
-}
-
-/// Parses a body and refuses an object that has a key twice.
-fn parse_unique(bytes: &[u8]) -> Result<Value, Problem> {
-    let syntax_error = RefCell::new(None);
-    let mut reader = serde_json::Deserializer::from_slice(bytes);
-    let unique = UniqueKeys { syntax_error: &syntax_error, depth: 0 };
-    let value = unique.deserialize(&mut reader).and_then(|value| reader.end().map(|()| value));
-    value.map_err(|error| match syntax_error.into_inner() {
-        Some(SyntaxError::DuplicateKey(key)) => Problem::duplicate_member(&escaped(&key)),
-        Some(SyntaxError::TooDeep) => {
-            Problem::malformed(format!("the body is nested deeper than {DEPTH_LEVELS_MAX} levels"))
-        }
-        None => Problem::malformed(format!(
-            "the body is not valid JSON: see line {}, column {}",
-            error.line(),
-            error.column()
-        )),
-    })
-}
-
-enum SyntaxError {
-    DuplicateKey(String),
-    TooDeep,
-}
-
-#[derive(Clone, Copy)]
-struct UniqueKeys<'a> {
-    syntax_error: &'a RefCell<Option<SyntaxError>>,
-    depth: usize,
-}
-
-impl UniqueKeys<'_> {
-    fn below<E: de::Error>(self) -> Result<Self, E> {
-        if self.depth >= DEPTH_LEVELS_MAX {
-            *self.syntax_error.borrow_mut() = Some(SyntaxError::TooDeep);
-            return Err(E::custom("too deep"));
-        }
-        Ok(Self { depth: self.depth + 1, ..self })
-    }
-}
-
-impl<'de> DeserializeSeed<'de> for UniqueKeys<'_> {
-    type Value = Value;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
-        #[cfg(test)]
-        tests::count_visit();
-        deserializer.deserialize_any(self)
-    }
-}
-
-impl<'de> Visitor<'de> for UniqueKeys<'_> {
-    type Value = Value;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("JSON")
-    }
-
-    fn visit_unit<E>(self) -> Result<Value, E> {
-        Ok(Value::Null)
-    }
-
-    fn visit_bool<E>(self, value: bool) -> Result<Value, E> {
-        Ok(Value::Bool(value))
-    }
-
-    fn visit_i64<E>(self, value: i64) -> Result<Value, E> {
-        Ok(value.into())
-    }
-
-    fn visit_u64<E>(self, value: u64) -> Result<Value, E> {
-        Ok(value.into())
-    }
-
-    fn visit_f64<E>(self, value: f64) -> Result<Value, E> {
-        Ok(Number::from_f64(value).map_or(Value::Null, Value::Number))
-    }
-
-    fn visit_str<E>(self, value: &str) -> Result<Value, E> {
-        Ok(Value::String(value.to_owned()))
-    }
-
-    fn visit_string<E>(self, value: String) -> Result<Value, E> {
-        Ok(Value::String(value))
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Value, A::Error> {
-        let below = self.below()?;
-        let mut array = Vec::new();
-        while let Some(item) = items.next_element_seed(below)? {
-            array.push(item);
-        }
-        Ok(Value::Array(array))
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Value, A::Error> {
-        let below = self.below()?;
-        let mut object = Map::new();
-        while let Some(key) = members.next_key::<String>()? {
-            let value = members.next_value_seed(below)?;
-            if object.contains_key(&key) {
-                *self.syntax_error.borrow_mut() = Some(SyntaxError::DuplicateKey(key));
-                return Err(de::Error::custom("a key twice"));
-            }
-            object.insert(key, value);
-        }
-        Ok(Value::Object(object))
-    }
-}
-
-/// An error at one member of a body.
+/// An error at one member of a body. It is boxed because every value of a body passes through results with it.
 #[derive(Debug)]
-struct MemberError {
+pub(super) struct MemberError(Box<MemberErrorData>);
+
+#[derive(Debug)]
+struct MemberErrorData {
     code: &'static str,
     message: String,
     member: Option<String>,
+    /// The steps to the value, each `.key` or `[index]`. They are added while the error is passed up.
+    path: String,
 }
 
 impl fmt::Display for MemberError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
+        f.write_str(&self.0.message)
     }
 }
 
 impl std::error::Error for MemberError {}
 
 impl MemberError {
+    fn new(code: &'static str, message: String, member: Option<&str>) -> Self {
+        let member = member.map(str::to_owned);
+        Self(Box::new(MemberErrorData { code, message, member, path: String::new() }))
+    }
+
     /// The body has a member under its old and its new name, with different values.
     fn two_names(member: &RenamedMember) -> Self {
         let message = format!("`{}` is the old name of `{}`. Send only one of them.", member.old, member.new);
-        Self { code: "invalid_value", message, member: Some(member.new.to_owned()) }
+        Self::new("invalid_value", message, Some(member.new))
+    }
+
+    fn below_key(mut self, key: &str) -> Self {
+        self.0.path = format!(".{key}{}", self.0.path);
+        self
+    }
+
+    fn below_index(mut self, index: usize) -> Self {
+        self.0.path = format!("[{index}]{}", self.0.path);
+        self
+    }
+
+    fn into_problem(self) -> Problem {
+        let MemberErrorData { code, message, member, path } = *self.0;
+        let at = join(path.strip_prefix('.').unwrap_or(&path), member.as_deref());
+        Problem::invalid_member(code, &escaped(&at), message)
     }
 }
 
 impl de::Error for MemberError {
     fn custom<T: fmt::Display>(message: T) -> Self {
-        Self { code: "invalid_value", message: message.to_string(), member: None }
+        Self::new("invalid_value", message.to_string(), None)
     }
 
     fn invalid_type(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
@@ -199,12 +99,12 @@ impl de::Error for MemberError {
             de::Unexpected::Str(_) => "text".to_owned(),
             other => other.to_string(),
         };
-        Self { code: "invalid_type", message: format!("must be {expected}, not {found}"), member: None }
+        Self::new("invalid_type", format!("must be {expected}, not {found}"), None)
     }
 
     fn unknown_variant(_: &str, expected: &'static [&'static str]) -> Self {
         let message = format!("must be one of `{}`", expected.join("`, `"));
-        Self { code: "invalid_value", message, member: None }
+        Self::new("invalid_value", message, None)
     }
 
     fn unknown_field(field: &str, expected: &'static [&'static str]) -> Self {
@@ -213,56 +113,90 @@ impl de::Error for MemberError {
         } else {
             format!("unknown member: there are `{}`", expected.join("`, `"))
         };
-        Self { code: "unknown_member", message, member: Some(field.to_owned()) }
+        Self::new("unknown_member", message, Some(field))
     }
 
     fn missing_field(field: &'static str) -> Self {
-        Self {
-            code: "missing_member",
-            message: "this member is required".to_owned(),
-            member: Some(field.to_owned()),
-        }
+        Self::new("missing_member", "this member is required".to_owned(), Some(field))
     }
 }
 
-/// Deserializes a JSON value. Derived code alone would also accept an array in place of an object.
-struct StrictValue(Value);
+/// Hands out the items of an array.
+struct ItemReader<'a>(Enumerate<vec::IntoIter<Json<'a>>>);
 
-impl<'de> IntoDeserializer<'de, MemberError> for StrictValue {
-    type Deserializer = Self;
+impl<'de> SeqAccess<'de> for ItemReader<'de> {
+    type Error = MemberError;
 
-    fn into_deserializer(self) -> Self {
-        self
+    fn next_element_seed<T: DeserializeSeed<'de>>(
+        &mut self,
+        seed: T,
+    ) -> Result<Option<T::Value>, MemberError> {
+        let Some((index, item)) = self.0.next() else { return Ok(None) };
+        seed.deserialize(item).map(Some).map_err(|error| error.below_index(index))
+    }
+
+    fn size_hint(&self) -> Option<usize> {
+        Some(self.0.len())
     }
 }
 
-impl<'de> Deserializer<'de> for StrictValue {
+/// Hands out the members of an object.
+struct MemberReader<'a> {
+    rest: vec::IntoIter<(Cow<'a, str>, Json<'a>)>,
+    /// The member whose key was read, and whose value was not.
+    current: Option<(Cow<'a, str>, Json<'a>)>,
+}
+
+impl<'a> MemberReader<'a> {
+    fn new(members: Members<'a>) -> Self {
+        Self { rest: members.into_iter(), current: None }
+    }
+}
+
+impl<'de> MapAccess<'de> for MemberReader<'de> {
+    type Error = MemberError;
+
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, MemberError> {
+        self.current = self.rest.next();
+        let Some((key, _)) = &self.current else { return Ok(None) };
+        seed.deserialize(StrDeserializer::<MemberError>::new(key))
+            .map(Some)
+            .map_err(|error| error.below_key(key))
+    }
+
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, MemberError> {
+        let Some((key, value)) = self.current.take() else {
+            return Err(de::Error::custom("a value has no key"));
+        };
+        seed.deserialize(value).map_err(|error| error.below_key(&key))
+    }
+}
+
+/// Derived code alone would also accept an array in place of an object.
+impl<'de> Deserializer<'de> for Json<'de> {
     type Error = MemberError;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, MemberError> {
         #[cfg(test)]
-        tests::count_visit();
-        match self.0 {
-            Value::Null => visitor.visit_unit(),
-            Value::Bool(value) => visitor.visit_bool(value),
-            Value::Number(number) => match (number.as_u64(), number.as_i64(), number.as_f64()) {
+        super::json::count_visit();
+        match self {
+            Json::Null => visitor.visit_unit(),
+            Json::Bool(value) => visitor.visit_bool(value),
+            Json::Number(number) => match (number.as_u64(), number.as_i64(), number.as_f64()) {
                 (Some(number), _, _) => visitor.visit_u64(number),
                 (_, Some(number), _) => visitor.visit_i64(number),
                 (_, _, Some(number)) => visitor.visit_f64(number),
                 (None, None, None) => Err(de::Error::custom("the number is out of range")),
             },
-            Value::String(text) => visitor.visit_string(text),
-            Value::Array(items) => {
-                visitor.visit_seq(SeqDeserializer::new(items.into_iter().map(StrictValue)))
-            }
-            Value::Object(members) => visitor.visit_map(MapDeserializer::new(
-                members.into_iter().map(|(key, value)| (key, StrictValue(value))),
-            )),
+            Json::Text(Cow::Borrowed(text)) => visitor.visit_borrowed_str(text),
+            Json::Text(Cow::Owned(text)) => visitor.visit_string(text),
+            Json::Array(items) => visitor.visit_seq(ItemReader(items.into_iter().enumerate())),
+            Json::Object(members) => visitor.visit_map(MemberReader::new(members)),
         }
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, MemberError> {
-        if self.0.is_null() { visitor.visit_none() } else { visitor.visit_some(self) }
+        if matches!(self, Json::Null) { visitor.visit_none() } else { visitor.visit_some(self) }
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(
@@ -279,13 +213,13 @@ impl<'de> Deserializer<'de> for StrictValue {
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, MemberError> {
-        match self.0 {
-            Value::Array(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &"an object")),
-            Value::Object(mut members) => {
+        match self {
+            Json::Array(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &"an object")),
+            Json::Object(mut members) => {
                 merge_old_names(name, &mut members).map_err(MemberError::two_names)?;
-                Self(Value::Object(members)).deserialize_any(visitor)
+                Json::Object(members).deserialize_any(visitor)
             }
-            _ => Err(de::Error::invalid_type(unexpected(&self.0), &"an object")),
+            other => Err(de::Error::invalid_type(unexpected(&other), &"an object")),
         }
     }
 
@@ -295,8 +229,8 @@ impl<'de> Deserializer<'de> for StrictValue {
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, MemberError> {
-        match &self.0 {
-            Value::String(text) => visitor.visit_enum(StrDeserializer::new(text)),
+        match &self {
+            Json::Text(text) => visitor.visit_enum(StrDeserializer::new(text)),
             other => Err(de::Error::invalid_type(unexpected(other), &"text")),
         }
     }
@@ -307,20 +241,21 @@ impl<'de> Deserializer<'de> for StrictValue {
     }
 }
 
-fn unexpected(value: &Value) -> de::Unexpected<'_> {
+fn unexpected<'a>(value: &'a Json<'_>) -> de::Unexpected<'a> {
     match value {
-        Value::Null => de::Unexpected::Unit,
-        Value::Bool(value) => de::Unexpected::Bool(*value),
-        Value::Number(_) => de::Unexpected::Other("number"),
-        Value::String(text) => de::Unexpected::Str(text),
-        Value::Array(_) => de::Unexpected::Seq,
-        Value::Object(_) => de::Unexpected::Map,
+        Json::Null => de::Unexpected::Unit,
+        Json::Bool(value) => de::Unexpected::Bool(*value),
+        Json::Number(_) => de::Unexpected::Other("number"),
+        Json::Text(text) => de::Unexpected::Str(text),
+        Json::Array(_) => de::Unexpected::Seq,
+        Json::Object(_) => de::Unexpected::Map,
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::body::json::{DEPTH_LEVELS_MAX, VISITS};
     use charter_events::PermissionKey;
     use std::collections::BTreeMap;
 
@@ -378,6 +313,19 @@ mod tests {
     }
 
     #[test]
+    fn duplicate_key_is_found_at_every_place_of_a_large_object() {
+        let members: Vec<String> = (0..40).map(|number| format!("\"k{number}\":0")).collect();
+        for size in 1..=members.len() {
+            let unique = members[..size].join(",");
+            assert!(parse::<Value>(format!("{{{unique}}}").as_bytes()).is_ok(), "{size}");
+            for repeated in &members[..size] {
+                let problem = parse::<Value>(format!("{{{unique},{repeated}}}").as_bytes()).unwrap_err();
+                assert_eq!(problem.code(), "duplicate_member", "{repeated} after {size}");
+            }
+        }
+    }
+
+    #[test]
     fn mismatched_body_is_422_with_its_member() {
         for (body, code, field) in [
             ("[]", "invalid_type", ""),
@@ -388,6 +336,7 @@ mod tests {
             (r#"{"name":"a","nome":1}"#, "unknown_member", "nome"),
             (r#"{"name":"a","below":[["b"]]}"#, "invalid_type", "below[0]"),
             (r#"{"name":"a","below":[{}]}"#, "missing_member", "below[0].name"),
+            (r#"{"name":"a","below":[{"name":"b"},{"nome":1}]}"#, "unknown_member", "below[1].nome"),
             (r#"{"name":"a","keys":{"x":"A.b.c"}}"#, "invalid_value", "keys.x"),
             (r#"{"name":"a","count":"1"}"#, "invalid_type", "count"),
             (r#"{"name":"a","count":1.0}"#, "invalid_type", "count"),
@@ -409,15 +358,6 @@ mod tests {
     fn doubling_bodies(of: impl Fn(usize) -> String) -> Vec<String> {
         let sizes = std::iter::successors(Some(1_usize), |size| Some(size * 2));
         sizes.map(of).take_while(|body| body.len() <= crate::body::BODY_BYTES_MAX).collect()
-    }
-
-    thread_local! {
-        /// Counts how many values were visited, in either pass.
-        static VISITS: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
-    }
-
-    pub(super) fn count_visit() {
-        VISITS.set(VISITS.get() + 1);
     }
 
     #[test]

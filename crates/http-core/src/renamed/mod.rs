@@ -25,6 +25,16 @@ const fn renamed(schema: &'static str, old: &'static str, new: &'static str) -> 
     RenamedMember { schema, old, new }
 }
 
+/// Returns the renamed members of a schema. It runs for every struct that is read or written; inlined, the compiler
+/// finds the result.
+#[inline]
+fn members_of(schema: &str) -> &'static [RenamedMember] {
+    let all: &'static [RenamedMember] = &MEMBERS;
+    let Some(first) = all.iter().position(|member| member.schema == schema) else { return &[] };
+    all.get(first..).unwrap_or_default().chunk_by(|a, b| a.schema == b.schema).next().unwrap_or_default()
+}
+
+/// The members of one schema are next to each other.
 const MEMBERS: [RenamedMember; 16] = [
     renamed("AccessChange", "place", "scope"),
     renamed("AuditResource", "name_then", "historical_name"),
@@ -91,3 +101,20 @@ const SCHEMAS: [(&str, &str); 44] = [
     ("WaitingInvitation", "PendingInvitation"),
     ("WhoCanAnswer", "WhoCanResponse"),
 ];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_member_is_found_by_its_schema() {
+        for member in &MEMBERS {
+            let found = members_of(member.schema);
+            assert!(
+                found.contains(member) && found.iter().all(|it| it.schema == member.schema),
+                "{member:?}"
+            );
+        }
+        assert!(members_of("CheckRequest").is_empty());
+    }
+}

@@ -1,20 +1,21 @@
 //! Accepts the old and the new name of a member in requests.
 
-use super::{MEMBERS, RenamedMember};
-use serde_json::{Map, Value};
+use super::{RenamedMember, members_of};
 
 /// Removes the old name of a member from a body that has the new name too.
 ///
 /// # Errors
 /// The member, if its two names have different values.
-pub(crate) fn merge_old_names(
+pub(crate) fn merge_old_names<K: AsRef<str>, V: PartialEq>(
     schema: &str,
-    members: &mut Map<String, Value>,
+    members: &mut Vec<(K, V)>,
 ) -> Result<(), &'static RenamedMember> {
-    for member in MEMBERS.iter().filter(|member| member.schema == schema) {
-        match (members.get(member.old), members.get(member.new)) {
+    for member in members_of(schema) {
+        let value_of =
+            |name: &str| members.iter().find(|(key, _)| key.as_ref() == name).map(|(_, value)| value);
+        match (value_of(member.old), value_of(member.new)) {
             (Some(old), Some(new)) if old != new => return Err(member),
-            (Some(_), Some(_)) => drop(members.remove(member.old)),
+            (Some(_), Some(_)) => members.retain(|(key, _)| key.as_ref() != member.old),
             _ => {}
         }
     }
@@ -24,11 +25,13 @@ pub(crate) fn merge_old_names(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     fn merged(schema: &str, body: Value) -> Result<Value, &'static str> {
-        let Value::Object(mut members) = body else { panic!("{body} is not an object") };
-        merge_old_names(schema, &mut members).map(|()| members.into()).map_err(|member| member.new)
+        let Value::Object(members) = body else { panic!("{body} is not an object") };
+        let mut members: Vec<(String, Value)> = members.into_iter().collect();
+        merge_old_names(schema, &mut members).map_err(|member| member.new)?;
+        Ok(Value::Object(members.into_iter().collect()))
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Serializes renamed members under both names.
 
-use super::MEMBERS;
+use super::{RenamedMember, members_of};
 use serde::{
     Serialize,
     ser::{self, Serializer},
@@ -18,14 +18,14 @@ impl<T: Serialize + ?Sized> Serialize for WithBothNames<'_, T> {
 /// Passes everything to another serializer, and adds the new names of members.
 struct BothNames<S>(S);
 
-/// The content of a list, map or struct. `schema` is the name of a struct.
+/// The content of a list, map or struct. Only a struct has renamed members.
 struct Content<C> {
     inner: C,
-    schema: &'static str,
+    renamed: &'static [RenamedMember],
 }
 
 const fn unnamed<C>(inner: C) -> Content<C> {
-    Content { inner, schema: "" }
+    Content { inner, renamed: &[] }
 }
 
 macro_rules! pass_on {
@@ -120,9 +120,10 @@ impl<S: Serializer> Serializer for BothNames<S> {
         self.0.serialize_map(len).map(unnamed)
     }
 
+    #[inline]
     fn serialize_struct(self, name: &'static str, len: usize) -> Result<Self::SerializeStruct, S::Error> {
         // JSON needs no exact length, only whether there are any members.
-        self.0.serialize_struct(name, len).map(|inner| Content { inner, schema: name })
+        self.0.serialize_struct(name, len).map(|inner| Content { inner, renamed: members_of(name) })
     }
 
     fn serialize_struct_variant(
@@ -194,8 +195,7 @@ impl<C: ser::SerializeStruct> ser::SerializeStruct for Content<C> {
         name: &'static str,
         value: &T,
     ) -> Result<(), C::Error> {
-        let renamed = MEMBERS.iter().find(|member| member.old == name && member.schema == self.schema);
-        if let Some(member) = renamed {
+        if let Some(member) = self.renamed.iter().find(|member| member.old == name) {
             self.inner.serialize_field(member.new, &WithBothNames(value))?;
         }
         self.inner.serialize_field(name, &WithBothNames(value))

@@ -4,7 +4,10 @@
 //! If callers ask about themselves, the permissions of their token apply: a permission that the token does not allow is
 //! denied.
 
-use crate::{problem::Problem, request_context::AuthenticatedRequest};
+use crate::{
+    problem::Problem,
+    request_context::{AuthenticatedRequest, READ_DECISIONS, core_key},
+};
 use charter_events::{ObjectId, PermissionKey, Scope, UserId};
 use charter_policy::{AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Verdict};
 use smallvec::SmallVec;
@@ -29,21 +32,7 @@ pub fn question_subject(
     user: Option<&str>,
     scope: Scope,
 ) -> Result<QuestionSubject, Problem> {
-    let found = match user {
-        None => Some(request.user),
-        Some(text) => request.find_user(text),
-    };
-    if found == Some(request.user) {
-        return Ok(QuestionSubject { user: found, is_caller: true, may_see_accounts: true });
-    }
-    request.require("core.decision.read", scope)?;
-    let may_see_accounts = request.has_core_permission("core.user.read", Scope::Global);
-    match found {
-        None if may_see_accounts => {
-            Err(Problem::no_such("user", user.unwrap_or_default()).with_field("user"))
-        }
-        user => Ok(QuestionSubject { user, is_caller: false, may_see_accounts }),
-    }
+    Questions::about(request, user)?.subject_at(scope)
 }
 
 /// Requires that a permission key is in the catalog.
@@ -74,50 +63,81 @@ pub fn question_object(request: &AuthenticatedRequest, text: &str, field: &str) 
     found.ok_or_else(|| Problem::no_such("object", text).with_field(field))
 }
 
-/// Evaluates whether a user has a permission on an object, or platform-wide.
-///
-/// # Errors
-/// 422 for an unknown key. 404 for an object that does not exist or that the caller may not know. 403 if the caller may
-/// not read decisions about this user. Callers who ask about themselves may know an object if the decision is allow.
-pub fn evaluate(
-    request: &AuthenticatedRequest,
-    user: Option<&str>,
-    permission: &PermissionKey,
-    object: Option<&str>,
-    fields: (&str, &str),
-) -> Result<(QuestionSubject, Scope, Decision), Problem> {
-    require_in_catalog(request, permission, fields.0)?;
-    let Some(text) = object else {
-        let subject = question_subject(request, user, Scope::Global)?;
-        return Ok((subject, Scope::Global, check(request, subject, permission, Scope::Global)));
-    };
-    let id = question_object(request, text, fields.1)?;
-    let (subject, decision) = evaluate_on_object(request, user, permission, id, fields.1)
-        .map_err(|problem| problem.naming(fields.1, "object", text))?;
-    Ok((subject, Scope::Object(id), decision))
+/// A caller's questions about one user. What does not depend on the permission and the object is determined once.
+pub struct Questions<'a> {
+    request: &'a AuthenticatedRequest,
+    /// How the request names the user.
+    name: Option<&'a str>,
+    subject: QuestionSubject,
+    read_decisions: PermissionKey,
 }
 
-/// Like [`evaluate`], for a key that is in the catalog and an object that exists.
-///
-/// # Errors
-/// As [`evaluate`].
-pub fn evaluate_on_object(
-    request: &AuthenticatedRequest,
-    user: Option<&str>,
-    permission: &PermissionKey,
-    object: ObjectId,
-    field: &str,
-) -> Result<(QuestionSubject, Decision), Problem> {
-    let scope = Scope::Object(object);
-    let can_see = request.policy.object(object).is_some_and(|view| request.can_see(&view));
-    let hidden = || Problem::not_found().with_field(field);
-    match question_subject(request, user, scope) {
-        Ok(subject) => {
-            let decision = check(request, subject, permission, scope);
-            let may_know = can_see || (subject.is_caller && decision.allowed());
-            if may_know { Ok((subject, decision)) } else { Err(hidden()) }
+impl<'a> Questions<'a> {
+    /// Begins the questions about a user or, without one, about the caller. Whether the caller may ask them, and
+    /// whether the user exists, is reported with each question.
+    ///
+    /// # Errors
+    /// 500, if one of core's keys is misspelt.
+    pub fn about(request: &'a AuthenticatedRequest, name: Option<&'a str>) -> Result<Self, Problem> {
+        let user = name.map_or(Some(request.user), |text| request.find_user(text));
+        let is_caller = user == Some(request.user);
+        let may_see_accounts = is_caller || request.has_core_permission("core.user.read", Scope::Global);
+        let subject = QuestionSubject { user, is_caller, may_see_accounts };
+        Ok(Self { request, name, subject, read_decisions: core_key(READ_DECISIONS)? })
+    }
+
+    fn subject_at(&self, scope: Scope) -> Result<QuestionSubject, Problem> {
+        if !self.subject.is_caller {
+            self.request.require_key(&self.read_decisions, scope)?;
         }
-        Err(problem) => Err(if can_see { problem } else { hidden() }),
+        if self.subject.user.is_none() && self.subject.may_see_accounts {
+            return Err(Problem::no_such("user", self.name.unwrap_or_default()).with_field("user"));
+        }
+        Ok(self.subject)
+    }
+
+    /// Evaluates whether the user has a permission on an object, or platform-wide. Problems name the fields
+    /// `permission`, `object` and `user`.
+    ///
+    /// # Errors
+    /// 422 for an unknown key. 404 for an object that does not exist or that the caller may not know. 403 if the caller
+    /// may not read decisions about this user. Callers who ask about themselves may know an object if the decision is
+    /// allow.
+    pub fn evaluate(
+        &self,
+        permission: &PermissionKey,
+        object: Option<&str>,
+    ) -> Result<(QuestionSubject, Scope, Decision), Problem> {
+        require_in_catalog(self.request, permission, "permission")?;
+        let Some(text) = object else {
+            let subject = self.subject_at(Scope::Global)?;
+            return Ok((subject, Scope::Global, check(self.request, subject, permission, Scope::Global)));
+        };
+        let id = question_object(self.request, text, "object")?;
+        let (subject, decision) = self
+            .evaluate_on_object(permission, id, "object")
+            .map_err(|problem| problem.naming("object", "object", text))?;
+        Ok((subject, Scope::Object(id), decision))
+    }
+
+    /// Like [`Self::evaluate`], for a key that is in the catalog and an object that exists.
+    ///
+    /// # Errors
+    /// As [`Self::evaluate`].
+    pub fn evaluate_on_object(
+        &self,
+        permission: &PermissionKey,
+        object: ObjectId,
+        field: &str,
+    ) -> Result<(QuestionSubject, Decision), Problem> {
+        let (request, scope) = (self.request, Scope::Object(object));
+        let can_see = || request.policy.object(object).is_some_and(|view| request.can_see(&view));
+        let hidden = || Problem::not_found().with_field(field);
+        let subject = self.subject_at(scope).map_err(|problem| if can_see() { problem } else { hidden() })?;
+        let decision = check(request, subject, permission, scope);
+        // A caller who may ask about another user reads decisions on the object, and so can see it.
+        let may_know = !subject.is_caller || decision.allowed() || can_see();
+        if may_know { Ok((subject, decision)) } else { Err(hidden()) }
     }
 }
 
@@ -166,7 +186,7 @@ fn not_set(request: &AuthenticatedRequest) -> Decision {
 /// Returns the state of each permission that a user has at a scope.
 ///
 /// # Errors
-/// As [`evaluate`]. Callers who ask about themselves may know an object if they have any permission on it.
+/// As [`Questions::evaluate`]. Callers who ask about themselves may know an object if they have any permission on it.
 pub fn effective(
     request: &AuthenticatedRequest,
     user: Option<&str>,

@@ -9,8 +9,7 @@ pub use decisions::{
     allowed_user, decision, decision_reason, effective_permission, permission_state, summary,
 };
 pub use evaluate::{
-    decision_without_token, effective, evaluate, evaluate_on_object, question_object, question_subject,
-    require_in_catalog,
+    Questions, decision_without_token, effective, question_object, question_subject, require_in_catalog,
 };
 pub use lists::{GrantFilter, allowed_objects, grants as list_grants, objects, objects_in};
 pub use resources::*;

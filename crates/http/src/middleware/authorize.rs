@@ -1,14 +1,11 @@
 //! The gate of a route: it determines the caller, the policy version and the parameters, and checks whether the caller
 //! holds the rule's key at any scope. It fails closed. Handlers get these results only from here.
 
-use super::{
-    authenticate::authenticate_and_limit,
-    request::{ClientAddress, LoggedUser},
-};
+use super::{authenticate::authenticate_and_limit, request::LoggedUser};
 use axum::{
-    extract::{RawPathParams, Request, State},
+    RequestExt,
+    extract::{RawPathParams, Request},
     http::{HeaderMap, HeaderName, HeaderValue, header},
-    middleware::Next,
     response::{IntoResponse, Response},
 };
 use charter_authzen as authzen;
@@ -26,9 +23,13 @@ use charter_http_core::{
 use charter_policy::{AccessControl, Policy};
 use charter_scim as scim;
 use charter_store::as_of::{AsOf, InvalidAsOf};
-use std::sync::{
-    Arc,
-    atomic::{AtomicUsize, Ordering},
+use futures_util::future::BoxFuture;
+use std::{
+    net::IpAddr,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
 };
 
 /// The query parameter that selects a historical state.
@@ -37,27 +38,29 @@ const AS_OF_TIME: HeaderName = HeaderName::from_static("as-of-time");
 const AS_OF_HASH: HeaderName = HeaderName::from_static("as-of-hash");
 const CREDENTIALS_ENDED: HeaderName = HeaderName::from_static("credentials-ended");
 
-type RouteState = (App, &'static RouteRule);
+/// Runs the handler of a route.
+pub(crate) type HandlerFn = fn(Request) -> BoxFuture<'static, Response>;
 
-/// Passes a request to its handler, or refuses it.
-pub(crate) async fn authorize(
-    State((app, route)): State<RouteState>,
-    segments: RawPathParams,
-    request: Request,
-    next: Next,
+/// Passes a request to its handler, or refuses it. What few requests wait for is boxed, to keep this future small.
+pub(super) async fn authorize(
+    app: &App,
+    route: &'static RouteRule,
+    handler: HandlerFn,
+    mut request: Request,
+    client_ip: Option<IpAddr>,
 ) -> Result<Response, Problem> {
+    let path_params = path_params(route, &mut request).await?;
     let preview = request.extensions().get::<PreviewSlot>().cloned();
     if preview.is_some() && !route.writes {
         return Err(Problem::not_a_command());
     }
     let denies_on_error = authzen::is_evaluation_route(route);
     if !denies_on_error {
-        require_recent_policy(&app, route)?;
+        require_recent_policy(app, route)?;
     }
     let params = Params::parse(request.uri().query(), route.query)?;
-    let client_ip = request.extensions().get::<ClientAddress>().map(|address| address.0);
     let identified = authenticate_and_limit(
-        &app,
+        app,
         route,
         (request.method(), request.headers(), client_ip),
         preview.is_some(),
@@ -69,17 +72,18 @@ pub(crate) async fn authorize(
         identified => (ClientKey::address(client_ip), identified),
     };
     let takes_places = preview.is_none() && !PROBE_PATHS.contains(&route.path);
-    let (mut request, admission) = if takes_places {
-        let (request, admission) = app.concurrency.admit(route, share, request).await?;
-        (request, Some(admission))
+    let admission = if takes_places {
+        Some(app.concurrency.admit(route, share, &mut request).await?)
     } else {
         // A previewed command is part of the request that previews it. Probes always pass: a busy server is healthy.
-        (request, None)
+        None
     };
     // A decision route responds with a denial instead of an error, to callers who may use it.
-    let (caller, rate_limits) = match (identified, require_recent_policy(&app, route)) {
+    let (caller, rate_limits) = match (identified, require_recent_policy(app, route)) {
         (Ok(identified), Ok(())) => identified,
-        (Err(_), _) | (_, Err(_)) if denies_on_error => return authzen::deny_all(&app, route, request).await,
+        (Err(_), _) | (_, Err(_)) if denies_on_error => {
+            return Box::pin(authzen::deny_all(app, route, request)).await;
+        }
         (identified, recent) => {
             recent?;
             identified?
@@ -92,28 +96,38 @@ pub(crate) async fn authorize(
     }
     let headers = request.headers().clone();
     let context = Arc::new(RequestContext {
-        policy: policy(&app, route, &headers, caller.as_ref()).await?,
+        policy: policy(app, route, &headers, caller.as_ref()).await?,
         as_of: None,
         now: app.control.now(),
         share,
         client_ip,
         route,
         params,
-        path_params: segments.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+        path_params,
         if_match: if_match(&headers, route)?,
         headers,
         preview,
         credentials_ended: Arc::default(),
-        app,
+        app: app.clone(),
     });
     let response = match caller {
-        Some(caller) => run_handler(AuthenticatedRequest::new(context, caller), request, next).await,
+        Some(caller) => run_handler(&context, caller, request, handler).await,
         None => {
             request.extensions_mut().insert(context);
-            next.run(request).await
+            handler(request).await
         }
     };
     Ok(with_rate_limit_headers(response, &rate_limits))
+}
+
+/// Returns the names and the decoded values of the path's variable segments.
+async fn path_params(route: &RouteRule, request: &mut Request) -> Result<Vec<(String, String)>, Problem> {
+    if !route.path.contains('{') {
+        return Ok(Vec::new());
+    }
+    let segments = request.extract_parts::<RawPathParams>().await;
+    let segments = segments.map_err(|_| Problem::malformed("the request is malformed"))?;
+    Ok(segments.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect())
 }
 
 /// Returns the policy that a request is evaluated against.
@@ -126,28 +140,33 @@ async fn policy(
     // Only signed-in callers may wait for a version.
     let Some(authenticated) = authenticated else { return Ok(app.control.policy()) };
     // The request may name what another server has just created, which must not be reported as missing.
-    if route.writes && !app.control.sync().await {
+    if route.writes && !Box::pin(app.control.sync()).await {
         return Err(Problem::overloaded("unavailable", "the database can't be reached: try again later"));
     }
     policy_at_version(app, headers, authenticated).await
 }
 
 /// Runs the handler for a signed-in user, if the route's gate lets them pass.
-async fn run_handler(context: AuthenticatedRequest, mut request: Request, next: Next) -> Response {
-    let user = LoggedUser(context.user);
+async fn run_handler(
+    context: &Arc<RequestContext>,
+    caller: Authenticated,
+    mut request: Request,
+    handler: HandlerFn,
+) -> Response {
+    let user = LoggedUser(caller.user);
+    let current = AuthenticatedRequest::new(Arc::clone(context), caller);
     let admitted = match context.params.text(AS_OF) {
-        None => require_route_permission(&context).map(|()| context),
-        Some(text) => resolve_as_of(&context, text).await,
+        None => require_route_permission(&current).map(|()| current),
+        Some(text) => Box::pin(resolve_as_of(&current, text)).await,
     };
     let mut response = match admitted {
-        Ok(context) => {
-            let as_of = context.as_of.map(|head| (head, context.now));
-            let credentials_ended = Arc::clone(&context.credentials_ended);
-            let (path_params, route) = (context.path_params.clone(), context.route);
-            request.extensions_mut().insert(context);
-            let mut response = name_missing_resource(next.run(request).await, &path_params, route);
+        Ok(admitted) => {
+            let as_of = admitted.as_of.map(|head| (head, admitted.now));
+            request.extensions_mut().insert(admitted);
+            let mut response =
+                name_missing_resource(handler(request).await, &context.path_params, context.route);
             add_as_of_headers(&mut response, as_of);
-            add_credentials_ended_header(&mut response, &credentials_ended);
+            add_credentials_ended_header(&mut response, &context.credentials_ended);
             response
         }
         Err(problem) => problem.into_response(),
@@ -208,7 +227,7 @@ async fn policy_at_version(
     let Some(version) = parse_offset_header(headers, "policy-version-min")? else {
         return Ok(app.control.policy());
     };
-    let policy = app.control.wait_for_version(version).await?;
+    let policy = Box::pin(app.control.wait_for_version(version)).await?;
     if app.control.accounts().is_still_valid(authenticated).await {
         Ok(policy)
     } else {

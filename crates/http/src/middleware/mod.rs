@@ -3,7 +3,9 @@
 mod authenticate;
 mod authorize;
 mod request;
+mod request_metrics;
+mod route;
 mod trace;
 
-pub(crate) use authorize::authorize;
-pub(crate) use request::{Revalidated, method_not_allowed, no_route, wrap_request};
+pub(crate) use request::Revalidated;
+pub(crate) use route::{Route, with_previewed_fallbacks, with_served_fallbacks};

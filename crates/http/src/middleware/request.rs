@@ -1,11 +1,10 @@
 //! The outermost middleware: the request's id, a time limit, panics in handlers, the headers that every response has,
 //! and the access log.
 
-use super::trace;
+use super::{request_metrics::RequestMetrics, trace};
 use axum::{
-    extract::{MatchedPath, Request, State},
+    extract::Request,
     http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header},
-    middleware::Next,
     response::{IntoResponse, Response},
 };
 use charter_authzen as authzen;
@@ -19,9 +18,16 @@ use charter_http_core::{
 use charter_http_server::{Peer, client_ip};
 use charter_scim as scim;
 use futures_util::FutureExt;
-use std::{net::IpAddr, panic::AssertUnwindSafe, time::Instant};
+use std::{
+    borrow::Cow,
+    hash::{BuildHasher, RandomState},
+    net::IpAddr,
+    panic::AssertUnwindSafe,
+    pin::{Pin, pin},
+    time::{Instant, SystemTime, UNIX_EPOCH},
+};
 use tracing::Instrument;
-use uuid::Uuid;
+use uuid::{Builder, Uuid};
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 /// For how many seconds the store has been unreachable; the header is absent while it is reachable.
@@ -29,6 +35,12 @@ const POLICY_STALE: HeaderName = HeaderName::from_static("policy-stale");
 
 /// Makes browsers use TLS alone for a year.
 const HSTS: HeaderValue = HeaderValue::from_static("max-age=31536000");
+const NO_CACHE: HeaderValue = HeaderValue::from_static("no-cache");
+const NO_STORE: HeaderValue = HeaderValue::from_static("no-store");
+const NO_SNIFFING: HeaderValue = HeaderValue::from_static("nosniff");
+const NO_REFERRER: HeaderValue = HeaderValue::from_static("no-referrer");
+const NO_CONTENT_SOURCES: HeaderValue =
+    HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'");
 
 /// The user who sent the request, which the access log takes from the response's extensions.
 #[derive(Debug, Clone, Copy)]
@@ -38,12 +50,14 @@ pub(crate) struct LoggedUser(pub(crate) UserId);
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Revalidated;
 
-/// The client's address, as far as it is known.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct ClientAddress(pub(super) IpAddr);
-
-/// Runs the rest of the stack for one request.
-pub(crate) async fn wrap_request(State(app): State<App>, mut request: Request, next: Next) -> Response {
+/// Answers one request. `respond` gets it with the client's address, as far as that is known.
+pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
+    app: &App,
+    route: &str,
+    metrics: &RequestMetrics,
+    mut request: Request,
+    respond: impl FnOnce(Request, Option<IpAddr>) -> F,
+) -> Response {
     let began = Instant::now();
     let id = request_id(request.headers());
     let echo = echoed_id(&request).unwrap_or_else(|| id.clone());
@@ -52,14 +66,12 @@ pub(crate) async fn wrap_request(State(app): State<App>, mut request: Request, n
     let client_ip = peer.map(|peer| {
         client_ip(peer, request.headers(), &app.config.trusted_proxies, app.config.proxy_header.as_ref())
     });
-    if let Some(client_ip) = client_ip {
-        request.extensions_mut().insert(ClientAddress(client_ip));
-    }
-    let span = trace::span(method_label(request.method()), route_of(&request), request.headers());
-    let entry = AccessLogEntry::new(&request, client_ip, trace::exported_trace_id(&span), id);
+    let span = trace::span(method_label(request.method()), route, request.headers());
+    let entry = AccessLogEntry::new(&request, route, client_ip, trace::exported_trace_id(&span), id);
     let is_scim = scim::is_path(request.uri().path());
-    let mut response = respond_in_time(&app, request, next).instrument(span.clone()).await;
-    complete_response(&app, &mut response, echo);
+    let responding = pin!(respond(request, client_ip));
+    let mut response = respond_in_time(app, responding).instrument(span.clone()).await;
+    complete_response(app, &mut response, echo);
     if is_scim {
         response = scim::into_scim_error(response);
     }
@@ -67,7 +79,9 @@ pub(crate) async fn wrap_request(State(app): State<App>, mut request: Request, n
         response.headers_mut().insert(header::STRICT_TRANSPORT_SECURITY, HSTS);
     }
     trace::record_response(&span, &response);
-    entry.log(&response, began);
+    let seconds = began.elapsed().as_secs_f64();
+    entry.log(&response, seconds);
+    metrics.record(entry.method, route, response.status(), seconds);
     response
 }
 
@@ -80,22 +94,41 @@ fn request_id(headers: &HeaderMap) -> HeaderValue {
     {
         return value.clone();
     }
-    HeaderValue::from_str(&Uuid::now_v7().to_string()).unwrap_or(HeaderValue::from_static("unnamed"))
+    let mut text = Uuid::encode_buffer();
+    HeaderValue::from_str(new_id().hyphenated().encode_lower(&mut text))
+        .unwrap_or(HeaderValue::from_static("unnamed"))
+}
+
+/// Returns a new UUIDv7. It must be unique but is no secret, so its random bits need no call of the system: they are
+/// hashes under a key that is random for each thread, and another for each call.
+fn new_id() -> Uuid {
+    let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let key = RandomState::new();
+    let bits = (u128::from(key.hash_one(0_u8)) << 64) | u128::from(key.hash_one(1_u8));
+    let [_, _, _, _, _, _, random @ ..] = bits.to_le_bytes();
+    Builder::from_unix_timestamp_millis(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX), &random)
+        .into_uuid()
 }
 
 /// Returns the caller's id exactly as it was sent, where a standard requires it in the response. It is used for nothing
 /// else.
 fn echoed_id(request: &Request) -> Option<HeaderValue> {
+    if !authzen::is_route(request.uri().path()) {
+        return None;
+    }
     let mut sent = request.headers().get_all(&REQUEST_ID).iter();
     let (only, other) = (sent.next(), sent.next());
-    only.filter(|_| other.is_none() && authzen::is_route(request.uri().path())).cloned()
+    only.filter(|_| other.is_none()).cloned()
 }
 
 /// Returns the handler's response, or a problem if the handler takes too long or panics.
-async fn respond_in_time(app: &App, request: Request, next: Next) -> Response {
-    let answering = AssertUnwindSafe(next.run(request)).catch_unwind();
+async fn respond_in_time<F: Future<Output = Result<Response, Problem>>>(
+    app: &App,
+    responding: Pin<&mut F>,
+) -> Response {
+    let answering = AssertUnwindSafe(responding).catch_unwind();
     match tokio::time::timeout(app.config.request_timeout, answering).await {
-        Ok(Ok(response)) => response,
+        Ok(Ok(response)) => response.into_response(),
         Ok(Err(_)) => {
             tracing::error!("a handler panicked");
             Problem::internal().into_response()
@@ -108,17 +141,13 @@ async fn respond_in_time(app: &App, request: Request, next: Next) -> Response {
     }
 }
 
-fn route_of(request: &Request) -> &str {
-    request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str)
-}
-
 /// Completes a response. Errors become problems. Every response gets the policy version and how stale it is, the
 /// request's id, and headers that restrict what browsers and caches do with it.
 fn complete_response(app: &App, response: &mut Response, id: HeaderValue) {
     if response.status().is_client_error() || response.status().is_server_error() {
         ensure_problem(response);
     }
-    let caching = if response.extensions().get::<Revalidated>().is_some() { "no-cache" } else { "no-store" };
+    let caching = if response.extensions().get::<Revalidated>().is_some() { NO_CACHE } else { NO_STORE };
     let headers = response.headers_mut();
     headers.insert(REQUEST_ID, id);
     if !headers.contains_key(POLICY_VERSION) {
@@ -127,16 +156,11 @@ fn complete_response(app: &App, response: &mut Response, id: HeaderValue) {
     if let Freshness::Stale { seconds } | Freshness::TooStale { seconds } = app.control.freshness() {
         headers.insert(POLICY_STALE, HeaderValue::from(seconds));
     }
-    for (name, value) in [
-        (header::CACHE_CONTROL, caching),
-        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-        (header::REFERRER_POLICY, "no-referrer"),
-    ] {
-        headers.insert(name, HeaderValue::from_static(value));
-    }
+    headers.insert(header::CACHE_CONTROL, caching);
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, NO_SNIFFING);
+    headers.insert(header::REFERRER_POLICY, NO_REFERRER);
     // Only pages set their own.
-    let nothing = HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'");
-    headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(nothing);
+    headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(NO_CONTENT_SOURCES);
 }
 
 /// Replaces an error of the framework, which has a text of its own, with a problem. Problems stay as they are.
@@ -160,10 +184,10 @@ fn ensure_problem(response: &mut Response) {
 
 /// An entry of the access log. It never has the query, a header or a body, and of the path only the route and the ids
 /// in it: the rest may hold secrets and names.
-struct AccessLogEntry {
+struct AccessLogEntry<'a> {
     method: &'static str,
-    path: String,
-    route: String,
+    path: Cow<'a, str>,
+    route: &'a str,
     client_ip: Option<IpAddr>,
     trace: Option<String>,
     id: HeaderValue,
@@ -197,79 +221,70 @@ fn method_label(method: &Method) -> &'static str {
 }
 
 /// Returns the route, with those of its variable segments filled in that are ids.
-fn loggable_path(route: &str, path: &str) -> String {
+fn loggable_path<'a>(route: &'a str, path: &str) -> Cow<'a, str> {
+    if !route.contains('{') {
+        return route.into();
+    }
     let segments = route.split('/').zip(path.split('/')).map(|(name, segment)| {
         let is_id = segment.len() == UUID_CHARS && Uuid::try_parse(segment).is_ok();
         if name.starts_with('{') && is_id { segment } else { name }
     });
-    segments.collect::<Vec<_>>().join("/")
+    segments.collect::<Vec<_>>().join("/").into()
 }
 
 const UUID_CHARS: usize = 36;
 
-impl AccessLogEntry {
-    fn new(request: &Request, client_ip: Option<IpAddr>, sent: Option<String>, id: HeaderValue) -> Self {
-        let route = route_of(request);
+impl<'a> AccessLogEntry<'a> {
+    fn new(
+        request: &Request,
+        route: &'a str,
+        client_ip: Option<IpAddr>,
+        sent: Option<String>,
+        id: HeaderValue,
+    ) -> Self {
         Self {
             method: method_label(request.method()),
             path: loggable_path(route, request.uri().path()),
-            route: route.to_owned(),
+            route,
             client_ip,
             trace: sent.or_else(|| trace::trace_id(request.headers())),
             id,
         }
     }
 
-    fn log(self, response: &Response, began: Instant) {
-        let status = response.status().as_u16();
-        let seconds = began.elapsed().as_secs_f64();
-        let user = response.extensions().get::<LoggedUser>().map(|user| user.0.to_string());
-        let client = self.client_ip.map(tracing::field::display);
-        let code = response.extensions().get::<ProblemCode>().map(|code| code.0);
+    fn log(&self, response: &Response, seconds: f64) {
+        let extensions = response.extensions();
+        // The values are computed only if the line is written.
         macro_rules! log_at {
             ($at:ident) => {
                 tracing::$at!(
                     target: "charter::access",
                     method = %self.method,
                     path = %self.path,
-                    status,
-                    code,
-                    user,
-                    client,
-                    trace_id = self.trace,
+                    status = response.status().as_u16(),
+                    code = extensions.get::<ProblemCode>().map(|code| code.0),
+                    user = extensions.get::<LoggedUser>().map(|user| user.0.to_string()),
+                    client = self.client_ip.map(tracing::field::display),
+                    trace_id = self.trace.as_deref(),
                     request_id = self.id.to_str().unwrap_or_default(),
                     milliseconds = (seconds * 1_000_000.0).round() / 1_000.0,
                     "answered"
                 )
             };
         }
-        if response.status().is_success() && FREQUENT_ROUTES.contains(&self.route.as_str()) {
+        if response.status().is_success() && FREQUENT_ROUTES.contains(&self.route) {
             log_at!(debug);
         } else {
             log_at!(info);
         }
-        let labels =
-            [("method", self.method.to_owned()), ("route", self.route), ("status", status.to_string())];
-        metrics::counter!("charter_http_requests_total", &labels).increment(1);
-        metrics::histogram!("charter_http_request_seconds", &labels).record(seconds);
     }
-}
-
-/// Responds when no route has the path.
-pub(crate) async fn no_route() -> Problem {
-    Problem::no_route()
-}
-
-/// Responds when the path has no route with the method.
-pub(crate) async fn method_not_allowed() -> Problem {
-    Problem::method_not_allowed()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::HttpConfig;
-    use axum::{Router, body::Body, middleware::from_fn_with_state, routing::get};
+    use axum::{Router, body::Body, routing::get};
     use charter_control::{Config, ControlPlane};
     use charter_store::MemoryStore;
     use std::{sync::Arc, time::Duration};
@@ -290,10 +305,11 @@ mod tests {
             )
             .route("/hangs", get(std::future::pending::<()>))
             .route("/fails", get(|| async { (StatusCode::INTERNAL_SERVER_ERROR, "secret text") }))
-            .route("/works", get(|| async { "fine" }))
-            .layer(from_fn_with_state(app, wrap_request));
+            .route("/works", get(|| async { "fine" }));
         let request = Request::builder().uri(path).body(Body::empty()).unwrap();
-        let (parts, body) = router.oneshot(request).await.unwrap().into_parts();
+        let respond = |request: Request, _| async move { Ok(router.oneshot(request).await.unwrap()) };
+        let (parts, body) =
+            wrap_request(&app, path, &RequestMetrics::default(), request, respond).await.into_parts();
         let bytes = axum::body::to_bytes(body, usize::MAX).await.unwrap();
         (parts.status.as_u16(), String::from_utf8(bytes.to_vec()).unwrap(), parts.headers)
     }
@@ -315,6 +331,19 @@ mod tests {
         let (status, text, headers) = respond_to(config, "/hangs").await;
         assert!(status == 503 && text.contains("\"code\":\"timeout\""), "{text}");
         assert_eq!(headers["retry-after"], RETRY);
+    }
+
+    #[test]
+    fn new_ids_differ_within_a_thread_and_between_threads() {
+        let threads: Vec<_> = (0..4)
+            .map(|_| std::thread::spawn(|| (0..10_000).map(|_| new_id()).collect::<Vec<_>>()))
+            .collect();
+
+        let ids: std::collections::HashSet<Uuid> =
+            threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect();
+
+        assert_eq!(ids.len(), 40_000);
+        assert!(ids.iter().all(|id| id.get_version_num() == 7));
     }
 
     #[test]

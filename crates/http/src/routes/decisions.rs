@@ -1,6 +1,6 @@
 //! Permission checks and searches. All of them use the same evaluation of the policy.
 
-use crate::views::{self, UserNames, subject_access};
+use crate::views::{self, Questions, UserNames, subject_access};
 use charter_api_types as dto;
 use charter_events::{ObjectType, PermissionKey, Scope, Subject};
 use charter_http_core::{
@@ -26,8 +26,7 @@ pub(crate) async fn check(
 ) -> ApiResult<dto::Decision> {
     let question = body.value;
     let (user, object) = (question.user.as_deref(), question.object.as_deref());
-    let (_, scope, result) =
-        views::evaluate(&request, user, &question.permission, object, ("permission", "object"))?;
+    let (_, scope, result) = Questions::about(&request, user)?.evaluate(&question.permission, object)?;
     Ok(ApiResponse::ok(request.policy.version(), decision_on(&request, &result, &question.permission, scope)))
 }
 
@@ -47,17 +46,12 @@ pub(crate) async fn check_batch(
         let detail = format!("must have at most {BATCH_CHECKS_MAX} checks");
         return Err(Problem::invalid_member("limit_exceeded", "checks", detail));
     }
+    let questions = Questions::about(&request, batch.user.as_deref())?;
     let mut results = Vec::with_capacity(batch.checks.len());
     for (index, item) in batch.checks.iter().enumerate() {
-        let fields = (format!("checks[{index}].permission"), format!("checks[{index}].object"));
-        let field_names = (fields.0.as_str(), fields.1.as_str());
-        let (_, scope, result) = views::evaluate(
-            &request,
-            batch.user.as_deref(),
-            &item.permission,
-            item.object.as_deref(),
-            field_names,
-        )?;
+        let (_, scope, result) = questions
+            .evaluate(&item.permission, item.object.as_deref())
+            .map_err(|problem| in_batch(problem, index))?;
         results.push(decision_on(&request, &result, &item.permission, scope));
     }
     let policy_version = request.policy.version();
@@ -78,7 +72,7 @@ pub(crate) async fn explain(
     let question = body.value;
     let (user, object) = (question.user.as_deref(), question.object.as_deref());
     let (subject, scope, result) =
-        views::evaluate(&request, user, &question.permission, object, ("permission", "object"))?;
+        Questions::about(&request, user)?.evaluate(&question.permission, object)?;
     let decision = decision_on(&request, &result, &question.permission, scope);
     let unlimited = views::decision_without_token(&request, &result, &question.permission, scope);
     let visible_grants: Vec<_> = unlimited
@@ -233,6 +227,17 @@ pub(crate) async fn who_can(
         policy_version: request.policy.version(),
     };
     Ok(ApiResponse::ok(request.policy.version(), answer))
+}
+
+/// Adds the place in a batch to a problem with a member of one check.
+fn in_batch(problem: Problem, index: usize) -> Problem {
+    match problem.field() {
+        Some(member @ ("permission" | "object")) => {
+            let field = format!("checks[{index}].{member}");
+            problem.with_field(&field)
+        }
+        _ => problem,
+    }
 }
 
 fn decision_on(

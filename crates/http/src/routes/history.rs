@@ -58,7 +58,7 @@ pub(crate) async fn events(
     }
     let text = to_ndjson(&request.app.control.events(after, limit).await?)?;
     let headers = [
-        (header::CONTENT_TYPE.as_str(), "application/x-ndjson".to_owned()),
+        (header::CONTENT_TYPE, "application/x-ndjson".to_owned()),
         (POLICY_VERSION, request.policy.version().to_string()),
     ];
     Ok((headers, text).into_response())

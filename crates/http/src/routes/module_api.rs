@@ -59,7 +59,7 @@ async fn pass_on(context: AuthenticatedRequest, request: Request) -> Result<Resp
     }
     let forwarded = ForwardedRequest {
         module: context.path_param("name").to_owned(),
-        request: Some(HttpRequest { method, path, query, headers, body, caller: None }),
+        request: Some(HttpRequest { method, path, query, headers, body: body.to_vec(), caller: None }),
         secret: secret(&context)?,
         policy_version: context.app.control.version().get(),
         request_id: meta.request_id,

@@ -24,6 +24,8 @@ use charter_http_core::{
 use charter_policy::{DiffFilter, DiffRow};
 use std::sync::Arc;
 
+/// The route of previews.
+pub(crate) const PREVIEW_PATH: &str = "/api/v1/commands/preview";
 /// The most access changes in a preview if the request does not set a limit.
 const PREVIEW_CHANGES_DEFAULT: usize = 1_000;
 /// The most events in a preview.

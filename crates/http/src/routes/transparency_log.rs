@@ -15,10 +15,8 @@ use charter_store::merkle::TileId;
 const TEXT: &str = "text/plain; charset=utf-8";
 
 fn respond(request: &AuthenticatedRequest, kind: &'static str, body: impl IntoResponse) -> Response {
-    let headers = [
-        (header::CONTENT_TYPE.as_str(), kind.to_owned()),
-        (POLICY_VERSION, request.policy.version().to_string()),
-    ];
+    let headers =
+        [(header::CONTENT_TYPE, kind.to_owned()), (POLICY_VERSION, request.policy.version().to_string())];
     (headers, body).into_response()
 }
 

@@ -3,7 +3,7 @@
 use crate::exit::{Failure, Outcome};
 use charter_control::TRACES;
 use opentelemetry_sdk::trace::SdkTracer;
-use std::panic;
+use std::{io::BufWriter, panic};
 use tracing_appender::non_blocking::{NonBlockingBuilder, WorkerGuard};
 use tracing_subscriber::{
     EnvFilter, Layer, Registry, filter::filter_fn, fmt::writer::MakeWriterExt, layer::SubscriberExt,
@@ -60,7 +60,8 @@ pub(super) fn start_logs(
     let filter = filter(directives)?;
     // With a full queue, requests wait: the line of an error or a change must not be dropped.
     let queue = NonBlockingBuilder::default().lossy(false).buffered_lines_limit(WAITING_LINES_MAX);
-    let (access_log, guard) = queue.thread_name("access-log").finish(std::io::stderr());
+    // The thread flushes whenever its queue is empty, so lines that come together are written together.
+    let (access_log, guard) = queue.thread_name("access-log").finish(BufWriter::new(std::io::stderr()));
     let writer = access_log.with_filter(|line| line.target() == ACCESS_TARGET).or_else(std::io::stderr);
     let lines = tracing_subscriber::fmt::layer().with_writer(writer);
     let lines: Box<dyn Layer<Registry> + Send + Sync> = match format {

@@ -119,7 +119,9 @@ pub(super) fn install_recorder() -> Outcome<PrometheusHandle> {
         let mut every = tokio::time::interval(UPKEEP_EVERY);
         loop {
             every.tick().await;
-            recorder.run_upkeep();
+            // A busy server has taken so many measurements that requests must not wait for their merging.
+            let recorder = recorder.clone();
+            drop(tokio::task::spawn_blocking(move || recorder.run_upkeep()).await);
         }
     });
     Ok(handle)
