@@ -6,16 +6,19 @@ use crate::{
     health::NotReady,
     published_policy::State,
 };
-use charter_events::{DecodeError, Event, Hash, Head, Offset, StoredEvent, Timestamp, UserId};
+use charter_events::{DecodeError, Event, EventMeta, Hash, Head, Offset, StoredEvent, Timestamp, UserId};
 use charter_policy::{CODE_VERSION, FoldError, Policy};
 use charter_store::{
     Fault, FaultKind, Pages, SkippedSnapshot, Snapshot, SnapshotFilter, SnapshotSearch, Store, StoreError,
     chain::{self, Verifier},
 };
 use std::sync::Arc;
+use tokio::{sync::mpsc, task::JoinHandle};
 
 /// How many events are read at once.
 const PAGE_EVENTS_MAX: usize = 2_000;
+/// How many pages wait between two stages of a fold.
+const QUEUED_PAGES_MAX: usize = 2;
 
 /// Why a log can't be folded.
 #[derive(Debug, thiserror::Error)]
@@ -104,17 +107,9 @@ impl Folding {
         event: &StoredEvent,
         observe: impl FnOnce(&Policy, &Event),
     ) -> Result<(), LoadError> {
-        self.verifier.next(event).map_err(LoadError::Damaged)?;
-        let offset = event.offset;
-        let decoded = event.decode().map_err(|source| LoadError::Unknown { offset, source })?;
+        let decoded = verify_and_decode(&mut self.verifier, event)?;
         observe(&self.policy, &decoded);
-        self.policy
-            .apply(&event.meta(), &decoded)
-            .map_err(|source| LoadError::Inconsistent { offset, source })?;
-        if let Event::UserErased(erased) = &decoded {
-            self.erased.push(erased.user);
-        }
-        Ok(())
+        apply(&mut self.policy, &mut self.erased, &event.meta(), &decoded)
     }
 
     /// Fails unless the last event is the head of the log.
@@ -131,6 +126,24 @@ impl Folding {
     }
 }
 
+fn verify_and_decode(verifier: &mut Verifier, event: &StoredEvent) -> Result<Event, LoadError> {
+    verifier.next(event).map_err(LoadError::Damaged)?;
+    event.decode().map_err(|source| LoadError::Unknown { offset: event.offset, source })
+}
+
+fn apply(
+    policy: &mut Policy,
+    erased: &mut Vec<UserId>,
+    meta: &EventMeta,
+    event: &Event,
+) -> Result<(), LoadError> {
+    policy.apply(meta, event).map_err(|source| LoadError::Inconsistent { offset: meta.offset, source })?;
+    if let Event::UserErased(event) = event {
+        erased.push(event.user);
+    }
+    Ok(())
+}
+
 /// Folds the log of a store up to its head, from the newest usable snapshot or from the beginning.
 ///
 /// # Errors
@@ -140,27 +153,79 @@ pub async fn fold_log(store: &dyn Store, progress: Option<&StartProgressFn>) -> 
     let snapshot = usable_snapshot(store, &head).await?;
     let from_snapshot = snapshot.as_ref().map(|(_, anchor)| anchor.offset);
     let (policy, at) = snapshot.unwrap_or_else(|| (Policy::new(), chain::empty(head.log_id)));
-    let mut folding = Folding::new(policy, at);
-    fold_until(store, &mut folding, &head, progress).await?;
+    let folding = fold_until(store, Folding::new(policy, at), &head, progress).await?;
     Ok(Folded { policy: folding.policy, head, from_snapshot })
 }
 
 /// Reads, verifies and applies the events up to `head`.
-pub(crate) async fn fold_until(
+///
+/// Three stages work on consecutive pages at the same time: reading, verifying and decoding, and applying. A stage that
+/// fails passes on the events before the fault. A stage ends when a neighbour does, so dropping this future ends all.
+async fn fold_until(
     store: &dyn Store,
-    folding: &mut Folding,
+    folding: Folding,
     head: &Head,
     progress: Option<&StartProgressFn>,
-) -> Result<(), LoadError> {
-    let mut pages = Pages::new(store, folding.head().offset, head.offset).with_events_max(PAGE_EVENTS_MAX);
-    while let Some(page) = pages.next().await? {
-        folding.fold(&page)?;
-        if let Some(progress) = progress {
-            progress(StartProgress { done: folding.head().offset, total: head.offset });
+) -> Result<Folding, LoadError> {
+    let Folding { mut policy, mut erased, verifier } = folding;
+    let mut pages = Pages::new(store, verifier.head().offset, head.offset).with_events_max(PAGE_EVENTS_MAX);
+    let (to_verifier, stored_pages) = mpsc::channel(QUEUED_PAGES_MAX);
+    let (to_policy, mut decoded_pages) = mpsc::channel(QUEUED_PAGES_MAX);
+    let verifying = tokio::task::spawn_blocking(move || verify_pages(verifier, stored_pages, &to_policy));
+    let (progress, total) = (progress.cloned(), head.offset);
+    let applying = tokio::task::spawn_blocking(move || {
+        while let Some(page) = decoded_pages.blocking_recv() {
+            for (meta, event) in page {
+                apply(&mut policy, &mut erased, &meta, &event)?;
+            }
+            if let Some(progress) = &progress {
+                progress(StartProgress { done: policy.version(), total });
+            }
         }
-        tokio::task::yield_now().await;
+        Ok((policy, erased))
+    });
+    let reading = async move {
+        while let Some(page) = pages.next().await? {
+            if to_verifier.send(page).await.is_err() {
+                break;
+            }
+        }
+        Ok::<(), StoreError>(())
+    };
+    let read = reading.await;
+    // A later stage works on earlier events, so its error is the first one in the log.
+    let (policy, erased) = finished(applying).await?;
+    let folding = Folding { policy, erased, verifier: finished(verifying).await? };
+    read?;
+    folding.require_head(head)?;
+    Ok(folding)
+}
+
+fn verify_pages(
+    mut verifier: Verifier,
+    mut pages: mpsc::Receiver<Vec<StoredEvent>>,
+    to_policy: &mpsc::Sender<Vec<(EventMeta, Event)>>,
+) -> Result<Verifier, LoadError> {
+    while let Some(page) = pages.blocking_recv() {
+        let mut decoded = Vec::with_capacity(page.len());
+        let verified = page.into_iter().try_for_each(|stored| {
+            verify_and_decode(&mut verifier, &stored).map(|event| decoded.push((stored.meta(), event)))
+        });
+        let has_ended = to_policy.blocking_send(decoded).is_err();
+        verified?;
+        if has_ended {
+            break;
+        }
     }
-    folding.require_head(head)
+    Ok(verifier)
+}
+
+/// Waits for a stage of a fold, and passes its panic on.
+async fn finished<T>(stage: JoinHandle<Result<T, LoadError>>) -> Result<T, LoadError> {
+    stage.await.unwrap_or_else(|error| match error.try_into_panic() {
+        Ok(panic) => std::panic::resume_unwind(panic),
+        Err(cancelled) => Err(StoreError::unavailable("folding the log", cancelled).into()),
+    })
 }
 
 /// Returns how many events to read next. Never beyond the head: events that are appended meanwhile are left for later.
@@ -190,7 +255,7 @@ pub(crate) async fn usable_snapshot(
         return Ok(None);
     };
     // Decoding a large policy takes seconds of processor time, so it runs on a blocking thread.
-    match tokio::task::spawn_blocking(move || Policy::from_snapshot(&body)).await {
+    match tokio::task::spawn_blocking(move || Policy::read_snapshot(body)).await {
         Ok(Ok(policy)) if policy.version() == header.offset => Ok(Some((policy, anchor))),
         Ok(_) | Err(_) => {
             tracing::warn!(offset = %header.offset, "an unreadable snapshot was skipped");
@@ -252,7 +317,70 @@ pub async fn state_at(store: &dyn Store, head: Head) -> Result<Arc<State>, LoadE
 ///
 /// # Errors
 /// [`LoadError`].
-pub async fn fold_to(store: &dyn Store, mut folding: Folding, head: Head) -> Result<Arc<State>, LoadError> {
-    fold_until(store, &mut folding, &head, None).await?;
+pub async fn fold_to(store: &dyn Store, folding: Folding, head: Head) -> Result<Arc<State>, LoadError> {
+    let folding = fold_until(store, folding, &head, None).await?;
     Ok(Arc::new(State { policy: Arc::new(folding.policy), head }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use charter_store::{
+        MemoryStore,
+        conformance::{EventWriter, batch_of, group_renamed, meta},
+    };
+    use charter_testkit::workload::{RbacW, Size};
+
+    /// More than all stages and their queues hold at once.
+    const MANY_EVENTS: usize = 10 * PAGE_EVENTS_MAX;
+
+    /// Appends one command and returns the offset of its last event. `type_name` replaces the type of that event.
+    async fn append(store: &dyn Store, events: &[Event], type_name: Option<&str>) -> Offset {
+        let mut append = store.append().await.unwrap();
+        let head = append.head();
+        let mut stored = EventWriter::new(head).with(&meta(head.offset.get().into()), events);
+        if let Some((last, type_name)) = stored.last_mut().zip(type_name) {
+            last.type_name = type_name.to_owned();
+            last.hash = chain::hash(head.log_id, last);
+        }
+        append.write(&batch_of(stored)).await.unwrap();
+        append.commit().await.unwrap().offset
+    }
+
+    fn world() -> Vec<Event> {
+        RbacW::new(Size::S, 1).events().map(|(_, event)| event).take(MANY_EVENTS).collect()
+    }
+
+    #[tokio::test]
+    async fn fold_of_many_pages_equals_a_fold_of_one_event_at_a_time() {
+        let store: &dyn Store = &MemoryStore::default();
+        append(store, &world(), None).await;
+
+        let folded = fold_log(store, None).await.unwrap();
+
+        let mut expected = Folding::new(Policy::new(), chain::empty(folded.head.log_id));
+        expected.fold(&charter_store::conformance::read_verified(store).await).unwrap();
+        assert_eq!(folded.head, expected.head());
+        assert_eq!(folded.policy.digest(), expected.policy.digest());
+    }
+
+    #[tokio::test]
+    async fn fold_reports_the_first_fault_whichever_stage_finds_it() {
+        let (world, of_no_group) = (world(), [group_renamed(u128::MAX, "Nobody")]);
+        for (first, second) in [(None, Some("future.happened")), (Some("future.happened"), None)] {
+            let store: &dyn Store = &MemoryStore::default();
+            append(store, &world, None).await;
+            let offset = append(store, &of_no_group, first).await;
+            append(store, &of_no_group, second).await;
+            append(store, &world, None).await;
+
+            let found = fold_log(store, None).await.map(drop).unwrap_err().not_ready();
+
+            let expected = match first {
+                None => NotReady::Inconsistent { offset },
+                Some(_) => NotReady::UnknownEvent { offset },
+            };
+            assert_eq!(found, expected);
+        }
+    }
 }

@@ -46,7 +46,7 @@ pub(crate) async fn write_if_newer(inner: &Arc<Shared>) {
         offset: version,
         hash: state.head.hash,
     };
-    match inner.store.save(Snapshot { header, body }).await {
+    match inner.store.save(Snapshot { header, body: body.into() }).await {
         Ok(()) => {
             inner.last_snapshot.fetch_max(version.get(), Ordering::Relaxed);
             tracing::info!(%version, bytes, took = ?started_at.elapsed(), "snapshot written");

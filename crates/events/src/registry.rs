@@ -51,6 +51,13 @@ pub struct EventType {
     pub payload: &'static str,
 }
 
+/// Checks the encoding of a payload once, which is faster than checking each of its strings.
+fn from_json<T: serde::de::DeserializeOwned>(payload: &[u8]) -> Result<T, serde_json::Error> {
+    serde_json::from_str(
+        std::str::from_utf8(payload).map_err(<serde_json::Error as serde::de::Error>::custom)?,
+    )
+}
+
 macro_rules! registry {
     ($( $name:literal v $version:literal $variant:ident $(, upcast { $($old:literal => $old_type:ty),+ })? ;)+) => {
         /// An event of any type.
@@ -94,8 +101,8 @@ macro_rules! registry {
             pub fn decode(type_name: &str, schema: u16, payload: &[u8]) -> Result<Self, DecodeError> {
                 match type_name {
                     $($name => match schema {
-                        $version => serde_json::from_slice::<$variant>(payload).map(Self::$variant),
-                        $($($old => serde_json::from_slice::<$old_type>(payload)
+                        $version => from_json::<$variant>(payload).map(Self::$variant),
+                        $($($old => from_json::<$old_type>(payload)
                             .map(|old| Self::$variant(old.into())),)+)?
                         _ => return Err(DecodeError::UnknownSchema { type_name: type_name.to_owned(), schema }),
                     }

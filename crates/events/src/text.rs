@@ -1,7 +1,11 @@
 //! Macros for newtypes over text. They are serialised as their text, and reading validates it.
 
-use serde::{Deserialize, Deserializer, de};
-use std::{borrow::Cow, fmt::Display, str::FromStr};
+use serde::{Deserializer, de};
+use std::{
+    fmt::{self, Display},
+    marker::PhantomData,
+    str::FromStr,
+};
 
 /// Deserialises a value from its text, with the value's own error.
 pub(crate) fn from_text<'de, T, D>(deserializer: D) -> Result<T, D::Error>
@@ -10,8 +14,22 @@ where
     T::Err: Display,
     D: Deserializer<'de>,
 {
-    let text = Cow::<'de, str>::deserialize(deserializer)?;
-    text.parse().map_err(de::Error::custom)
+    deserializer.deserialize_str(Parser::<T>(PhantomData))?.map_err(de::Error::custom)
+}
+
+/// Parses a text where the deserialiser has it, without a copy.
+struct Parser<T>(PhantomData<T>);
+
+impl<T: FromStr> de::Visitor<'_> for Parser<T> {
+    type Value = Result<T, T::Err>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a string")
+    }
+
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<Self::Value, E> {
+        Ok(text.parse())
+    }
 }
 
 /// Implements `Serialize` by `Display` and `Deserialize` by `FromStr`.

@@ -43,7 +43,7 @@ pub(crate) async fn newest(
         tracing::warn!(offset = %header.offset, "a snapshot that does not belong to this log was skipped");
         return Ok(None);
     };
-    let read = tokio::task::spawn_blocking(move || Policy::from_snapshot(&body)).await;
+    let read = tokio::task::spawn_blocking(move || Policy::read_snapshot(body)).await;
     match read {
         Ok(Ok(policy)) if policy.version() == at.offset => Ok(Some((policy, at))),
         _ => {
@@ -113,7 +113,7 @@ async fn write(shared: &Shared, last: &LastSnapshot) {
         offset: version,
         hash: state.head.hash,
     };
-    match SnapshotFiles::new(folder).save(Snapshot { header, body }).await {
+    match SnapshotFiles::new(folder).save(Snapshot { header, body: body.into() }).await {
         Ok(()) => {
             last.0.fetch_max(version.get(), Ordering::Relaxed);
             tracing::info!(%version, bytes, "snapshot written");

@@ -1,7 +1,9 @@
 //! The append of the SQLite store: a session of the writer, with the checks that every store makes.
 
 use crate::{
-    credentials, error, insert, read,
+    credentials, error, insert,
+    log_readers::LogReaders,
+    read,
     writer::{AfterCommit, Session},
 };
 use async_trait::async_trait;
@@ -25,6 +27,7 @@ pub(crate) struct SqliteAppend {
     session: Session,
     /// The head is locked, so the committed state is that of the append's beginning.
     readers: SqlitePool,
+    log_readers: LogReaders,
     staging: Staging,
     /// Whether no write was begun, so that the session too sees the state of the append's beginning.
     is_untouched: bool,
@@ -32,9 +35,16 @@ pub(crate) struct SqliteAppend {
 }
 
 impl SqliteAppend {
-    pub(crate) fn new(session: Session, readers: SqlitePool) -> Self {
+    pub(crate) fn new(session: Session, readers: SqlitePool, log_readers: LogReaders) -> Self {
         let staging = Staging::new(session.head);
-        Self { session, readers, staging, is_untouched: true, after_commit: AfterCommit::Nothing }
+        Self {
+            session,
+            readers,
+            log_readers,
+            staging,
+            is_untouched: true,
+            after_commit: AfterCommit::Nothing,
+        }
     }
 }
 
@@ -67,7 +77,7 @@ impl Append for SqliteAppend {
         if after >= self.session.head.offset {
             return Ok(Vec::new());
         }
-        read::page(&self.readers, after, limit).await
+        read::page(&self.log_readers, after, limit).await
     }
 
     async fn idempotency_record(

@@ -11,6 +11,7 @@ mod data_dir;
 mod error;
 mod file_system;
 mod insert;
+mod log_readers;
 mod open;
 mod read;
 mod rows;
@@ -38,6 +39,7 @@ pub enum Access {
 /// The store in one SQLite file.
 pub struct SqliteStore {
     readers: SqlitePool,
+    log_readers: log_readers::LogReaders,
     /// `None` if the store is read-only.
     writer: Option<writer::Writer>,
     snapshots: SnapshotFiles,

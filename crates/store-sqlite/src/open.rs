@@ -1,7 +1,8 @@
 //! Opening and closing a store: the settings of its connections, and the checks before it is used.
 
 use crate::{
-    Access, SqliteStore, data_dir::DataDir, error, file_system, read, schema, tables::Tables, writer::Writer,
+    Access, SqliteStore, data_dir::DataDir, error, file_system, log_readers::LogReaders, read, schema,
+    tables::Tables, writer::Writer,
 };
 use charter_store::{StoreError, TAIL_EVENTS, snapshot_files::SnapshotFiles, verify};
 use sqlx::{
@@ -22,7 +23,7 @@ const ROWS_BUFFERED_MAX: usize = 1024;
 const PREPARED_STATEMENTS_MAX: usize = 32;
 
 /// The settings of every connection.
-const SETTINGS: [(&str, &str); 3] =
+pub(crate) const SETTINGS: [(&str, &str); 3] =
     [("foreign_keys", "ON"), ("trusted_schema", "OFF"), ("cell_size_check", "ON")];
 
 /// The further settings of a connection that writes.
@@ -72,7 +73,8 @@ impl SqliteStore {
         sqlx::Connection::close(connection).await.map_err(|e| error::map("opening the database", e))?;
         let snapshots = SnapshotFiles::new(data_dir.snapshots());
         let tables = Tables::open_server(data_dir.clone(), readers.clone()).await;
-        let store = Arc::new(Self { readers, writer: Some(writer), snapshots, tables });
+        let log_readers = LogReaders::new(data_dir.database());
+        let store = Arc::new(Self { readers, log_readers, writer: Some(writer), snapshots, tables });
         if let Err(error) = verify::check_ends(&*store, TAIL_EVENTS).await {
             store.close().await;
             return Err(error);
@@ -93,7 +95,8 @@ impl SqliteStore {
         let snapshots = SnapshotFiles::new(data_dir.snapshots());
         let readers = pool(data_dir);
         let tables = Tables::open_reader(data_dir.clone(), readers.clone()).await;
-        Ok(Arc::new(Self { readers, writer: None, snapshots, tables }))
+        let log_readers = LogReaders::new(data_dir.database());
+        Ok(Arc::new(Self { readers, log_readers, writer: None, snapshots, tables }))
     }
 
     /// Closes all connections and unlocks the folder. An append in progress is rolled back.
@@ -102,6 +105,7 @@ impl SqliteStore {
         // Readers are closed first: the last connection moves the write-ahead log into the file, and readers could
         // prevent that.
         self.readers.close().await;
+        self.log_readers.close().await;
         if let Some(writer) = &self.writer {
             writer.close().await;
         }

@@ -3,7 +3,9 @@
 use crate::{
     SqliteStore,
     append::SqliteAppend,
-    error, insert, rows,
+    error, insert,
+    log_readers::LogReaders,
+    rows,
     writer::{AfterCommit, execute},
 };
 use async_trait::async_trait;
@@ -12,8 +14,8 @@ use charter_store::{
     Append, DELETE_ROWS_MAX, Fault, FaultKind, IdempotencyKey, IdempotencyRecord, LogStore, READ_EVENTS_MAX,
     READ_HASHES_MAX, READ_PAYLOAD_BYTES_MAX, StoreError, consecutive_hashes,
 };
-use futures_util::StreamExt;
-use sqlx::{SqliteExecutor, SqlitePool};
+use rusqlite::Connection;
+use sqlx::SqliteExecutor;
 use uuid::Uuid;
 
 #[async_trait]
@@ -23,7 +25,7 @@ impl LogStore for SqliteStore {
     }
 
     async fn read(&self, after: Offset, limit: usize) -> Result<Vec<StoredEvent>, StoreError> {
-        page(&self.readers, after, limit).await
+        page(&self.log_readers, after, limit).await
     }
 
     async fn hashes(&self, after: Offset, limit: usize) -> Result<Vec<Hash>, StoreError> {
@@ -40,7 +42,7 @@ impl LogStore for SqliteStore {
 
     async fn append(&self) -> Result<Box<dyn Append>, StoreError> {
         let session = self.writer()?.append().await?;
-        Ok(Box::new(SqliteAppend::new(session, self.readers.clone())))
+        Ok(Box::new(SqliteAppend::new(session, self.readers.clone(), self.log_readers.clone())))
     }
 
     async fn idempotency_record(
@@ -108,7 +110,7 @@ fn hash_row((offset, hash): (i64, Vec<u8>)) -> Result<(Offset, Hash), StoreError
 
 /// Reads a page of events; see [`LogStore::read`].
 pub(crate) async fn page(
-    from: &SqlitePool,
+    from: &LogReaders,
     after: Offset,
     limit: usize,
 ) -> Result<Vec<StoredEvent>, StoreError> {
@@ -116,31 +118,37 @@ pub(crate) async fn page(
     if limit == 0 {
         return Ok(Vec::new());
     }
-    let mut rows = sqlx::query(rows::SELECT_EVENTS)
-        .bind(insert::integer(after.get())?)
-        .bind(i64::try_from(limit).unwrap_or(i64::MAX))
-        .fetch(from);
-    let mut events = Vec::with_capacity(limit);
+    let page = from.run(move |connection| {
+        let mut events = Vec::with_capacity(limit);
+        match read_events(connection, after, limit, &mut events) {
+            Err(error) if events.is_empty() => Err(error),
+            // After an error, the next page begins with the row that can't be read, and reports it.
+            Ok(()) | Err(_) => Ok(events),
+        }
+    });
+    page.await.map_err(|error| with_offset(error, after))
+}
+
+/// Adds events to a page until it is full, the log ends, or a row can't be read.
+fn read_events(
+    connection: &Connection,
+    after: Offset,
+    limit: usize,
+    events: &mut Vec<StoredEvent>,
+) -> Result<(), StoreError> {
+    let map = |e| error::map_direct("reading events", e);
+    let values = [insert::integer(after.get())?, i64::try_from(limit).unwrap_or(i64::MAX)];
+    let mut statement = connection.prepare_cached(rows::SELECT_EVENTS).map_err(map)?;
+    let mut rows = statement.query(values).map_err(map)?;
     let mut bytes = 0_usize;
-    while let Some(row) = rows.next().await {
-        let event = match row {
-            Ok(row) => rows::event(&row).map_err(StoreError::from),
-            Err(error) => Err(with_offset(error::map("reading events", error), after)),
-        };
-        match event {
-            Ok(event) => {
-                bytes = bytes.saturating_add(event.payload.len());
-                events.push(event);
-            }
-            Err(error) if events.is_empty() => return Err(error),
-            // The next page begins with this row and reports the error.
-            Err(_) => break,
-        }
-        if bytes > READ_PAYLOAD_BYTES_MAX {
-            break;
-        }
+    while bytes <= READ_PAYLOAD_BYTES_MAX
+        && let Some(row) = rows.next().map_err(map)?
+    {
+        let event = rows::event(row)?;
+        bytes = bytes.saturating_add(event.payload.len());
+        events.push(event);
     }
-    Ok(events)
+    Ok(())
 }
 
 /// Adds the offset that could not be read, if the file itself is damaged.

@@ -6,7 +6,10 @@ use charter_store::{
     Fault, FaultKind,
     event_columns::{actor, hash, via},
 };
-use sqlx::{Decode, Row, Sqlite, sqlite::SqliteRow, types::Type};
+use rusqlite::{
+    Row,
+    types::{FromSqlResult, ValueRef},
+};
 use uuid::Uuid;
 
 /// Reads rows with the columns in the order that [`event`] expects.
@@ -18,40 +21,48 @@ pub(crate) const SELECT_EVENTS: &str = "SELECT \"offset\", event_id, command_id,
 ///
 /// # Errors
 /// The fault, at the row's offset.
-pub(crate) fn event(row: &SqliteRow) -> Result<StoredEvent, Fault> {
-    let offset = u64::try_from(get::<i64>(row, 0).unwrap_or(-1)).ok().and_then(Offset::new);
+pub(crate) fn event(row: &Row<'_>) -> Result<StoredEvent, Fault> {
+    let offset = u64::try_from(get(row, 0, ValueRef::as_i64).unwrap_or(-1)).ok().and_then(Offset::new);
     let Some(offset) = offset else {
         return Err(Fault::new(Offset::ZERO, FaultKind::Unreadable("its offset is out of range".into())));
     };
     read(row, offset).map_err(|why| Fault::new(offset, FaultKind::Unreadable(why)))
 }
 
-fn read(row: &SqliteRow, offset: Offset) -> Result<StoredEvent, String> {
+fn read(row: &Row<'_>, offset: Offset) -> Result<StoredEvent, String> {
+    let integer = |index| get(row, index, ValueRef::as_i64);
+    let bytes = |index| get(row, index, ValueRef::as_blob);
+    let text = |index| get(row, index, ValueRef::as_str);
     Ok(StoredEvent {
         offset,
-        event_id: EventId::new(uuid(get(row, 1)?, "event id")?),
+        event_id: EventId::new(uuid(bytes(1)?, "event id")?),
         command: CommandMeta {
-            command_id: CommandId::new(uuid(get(row, 2)?, "command id")?),
-            actor: actor(get(row, 8)?, get(row, 9)?)?,
-            via: via(get(row, 10)?)?,
-            request_id: get::<Option<&str>>(row, 11)?.map(str::to_owned),
-            reason: get::<Option<&str>>(row, 12)?.map(str::to_owned),
+            command_id: CommandId::new(uuid(bytes(2)?, "command id")?),
+            actor: actor(text(8)?, get(row, 9, ValueRef::as_blob_or_null)?)?,
+            via: via(text(10)?)?,
+            request_id: get(row, 11, ValueRef::as_str_or_null)?.map(str::to_owned),
+            reason: get(row, 12, ValueRef::as_str_or_null)?.map(str::to_owned),
         },
-        command_index: small(get(row, 3)?, "command index")?,
-        command_size: small(get(row, 4)?, "command size")?,
-        type_name: get::<&str>(row, 5)?.to_owned(),
-        schema: small(get(row, 6)?, "schema")?,
-        recorded_at: Timestamp::from_micros(get(row, 7)?).ok_or("its time is out of range")?,
-        payload: get::<&[u8]>(row, 13)?.to_vec(),
-        prev_hash: hash(get(row, 14)?)?,
-        hash: hash(get(row, 15)?)?,
+        command_index: small(integer(3)?, "command index")?,
+        command_size: small(integer(4)?, "command size")?,
+        type_name: text(5)?.to_owned(),
+        schema: small(integer(6)?, "schema")?,
+        recorded_at: Timestamp::from_micros(integer(7)?).ok_or("its time is out of range")?,
+        payload: bytes(13)?.to_vec(),
+        prev_hash: hash(bytes(14)?)?,
+        hash: hash(bytes(15)?)?,
     })
 }
 
 /// Reads a column by its index and checks its type, because a damaged row may have another type than its table
 /// declares.
-fn get<'r, T: Decode<'r, Sqlite> + Type<Sqlite>>(row: &'r SqliteRow, index: usize) -> Result<T, String> {
-    row.try_get(index).map_err(|e| e.to_string())
+fn get<'r, T>(
+    row: &'r Row<'_>,
+    index: usize,
+    as_type: impl FnOnce(&ValueRef<'r>) -> FromSqlResult<T>,
+) -> Result<T, String> {
+    let value = row.get_ref(index).map_err(|e| e.to_string())?;
+    as_type(&value).map_err(|e| format!("its column {index} can't be read: {e}"))
 }
 
 fn small<T: TryFrom<i64>>(value: i64, what: &str) -> Result<T, String> {

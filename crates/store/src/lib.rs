@@ -21,6 +21,7 @@ mod secret_export;
 mod secrets;
 mod servers;
 mod snapshot;
+mod snapshot_body;
 pub mod snapshot_files;
 pub mod table_checks;
 mod tables;
@@ -47,6 +48,7 @@ pub use servers::{
 pub use snapshot::{
     SkippedSnapshot, Snapshot, SnapshotFilter, SnapshotHeader, SnapshotSearch, SnapshotStore,
 };
+pub use snapshot_body::SnapshotBody;
 
 pub use tables::{
     Checkpoint, Filter, Generation, GenerationRef, OPERATIONS_KEPT, Operation, OperationState, Query,

@@ -1,7 +1,7 @@
 //! The port of snapshots: a stored state at an offset, so that a start need not replay the whole log. A snapshot can
 //! always be made again, so a doubtful one is skipped. Must not know what the state is.
 
-use crate::error::StoreError;
+use crate::{error::StoreError, snapshot_body::SnapshotBody};
 use async_trait::async_trait;
 use charter_events::{Hash, LogId, Offset};
 
@@ -21,18 +21,12 @@ pub struct SnapshotHeader {
 }
 
 /// A state at an offset of the log.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Snapshot {
     /// The metadata.
     pub header: SnapshotHeader,
     /// The state, in the format of the header.
-    pub body: Vec<u8>,
-}
-
-impl std::fmt::Debug for Snapshot {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Snapshot").field("header", &self.header).field("bytes", &self.body.len()).finish()
-    }
+    pub body: SnapshotBody,
 }
 
 /// Selects the snapshots that a reader can use.

@@ -21,6 +21,7 @@ use crate::{
     limits::{SNAPSHOT_BYTES_MAX, SNAPSHOTS_KEPT},
     log::LogStore,
     snapshot::{SkippedSnapshot, Snapshot, SnapshotFilter, SnapshotHeader, SnapshotSearch, mismatch},
+    snapshot_body::SnapshotBody,
 };
 use charter_events::{Hash, LogId, Offset};
 use sha2::{Digest, Sha256};
@@ -28,6 +29,8 @@ use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufReader, Read, Write},
     path::{Path, PathBuf},
+    sync::mpsc,
+    thread,
 };
 use uuid::Uuid;
 
@@ -36,6 +39,8 @@ const LAYOUT: u16 = 1;
 const ENDING: &str = ".snapshot";
 const UNFINISHED: &str = ".snapshot.new";
 const CODE_VERSION_BYTES_MAX: usize = 64;
+/// How many bytes of a body are read, and later freed, at once.
+const BLOCK_BYTES: usize = 1024 * 1024;
 
 /// A folder with snapshots.
 #[derive(Debug, Clone)]
@@ -136,7 +141,7 @@ impl SnapshotFiles {
         let mut file = create_private(&unfinished)?;
         let written = file
             .write_all(&header_bytes(snapshot))
-            .and_then(|()| file.write_all(&snapshot.body))
+            .and_then(|()| snapshot.body.blocks().try_for_each(|block| file.write_all(block)))
             .and_then(|()| file.sync_all());
         if let Err(error) = written {
             let _ = fs::remove_file(&unfinished);
@@ -183,14 +188,14 @@ fn header_bytes(snapshot: &Snapshot) -> Vec<u8> {
     bytes.extend(header.offset.get().to_be_bytes());
     bytes.extend(header.hash.as_bytes());
     bytes.extend(u64::try_from(snapshot.body.len()).unwrap_or(u64::MAX).to_be_bytes());
-    bytes.extend(Sha256::digest(&snapshot.body));
+    bytes.extend(snapshot.body.blocks().fold(Sha256::new(), |sum, block| sum.chain_update(block)).finalize());
     bytes
 }
 
 fn load(path: &Path, log_id: LogId, filter: &SnapshotFilter) -> Result<Snapshot, String> {
     let file = File::open(path).map_err(|e| format!("it can't be opened: {e}"))?;
     let size = file.metadata().map_err(|e| format!("it can't be read: {e}"))?.len();
-    let mut file = BufReader::with_capacity(256 * 1024, file);
+    let mut file = BufReader::new(file);
     let (header, length, digest, header_length) = read_header(&mut file)?;
     if let Some(why) = mismatch(&header, log_id, filter) {
         return Err(why);
@@ -198,12 +203,35 @@ fn load(path: &Path, log_id: LogId, filter: &SnapshotFilter) -> Result<Snapshot,
     if length > SNAPSHOT_BYTES_MAX || header_length.checked_add(length) != Some(size) {
         return Err("its length is not what its header says".to_owned());
     }
-    let mut body = Vec::with_capacity(usize::try_from(length).unwrap_or(0));
-    file.read_to_end(&mut body).map_err(|e| format!("it can't be read: {e}"))?;
-    if <[u8; 32]>::from(Sha256::digest(&body)) != digest {
+    let (body, found) = read_body(&mut file, length).map_err(|e| format!("it can't be read: {e}"))?;
+    if found != digest {
         return Err("its body does not match its hash".to_owned());
     }
     Ok(Snapshot { header, body })
+}
+
+/// Reads a body and computes its hash. Another thread reads ahead, because both take about equally long.
+fn read_body(from: &mut (impl Read + Send), length: u64) -> io::Result<(SnapshotBody, [u8; 32])> {
+    thread::scope(|scope| {
+        let (sender, blocks) = mpsc::channel();
+        let mut left = usize::try_from(length).map_err(io::Error::other)?;
+        thread::Builder::new().spawn_scoped(scope, move || {
+            while left > 0 {
+                let mut block = vec![0; left.min(BLOCK_BYTES)];
+                left -= block.len();
+                if sender.send(from.read_exact(&mut block).map(|()| block)).is_err() {
+                    break;
+                }
+            }
+        })?;
+        let (mut body, mut sum) = (SnapshotBody::default(), Sha256::new());
+        for block in blocks {
+            let block = block?;
+            sum.update(&block);
+            body.push(block);
+        }
+        Ok((body, sum.finalize().into()))
+    })
 }
 
 /// Reads the header. Returns it with the body's length and hash, and the header's own length.

@@ -52,7 +52,7 @@ async fn append(store: &MemoryStore, steps: &[Step], snapshot_every: Option<usiz
                 offset: head.offset,
                 hash: head.hash,
             };
-            store.save(Snapshot { header, body: policy.to_snapshot().unwrap() }).await.unwrap();
+            store.save(Snapshot { header, body: policy.to_snapshot().unwrap().into() }).await.unwrap();
         }
     }
 }

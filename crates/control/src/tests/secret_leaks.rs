@@ -42,7 +42,7 @@ async fn newest_snapshot(fixture: &Fixture) -> Vec<u8> {
         code_version: charter_policy::CODE_VERSION.to_owned(),
         at_most: None,
     };
-    fixture.store.latest(&filter).await.unwrap().snapshot.unwrap().body
+    fixture.store.latest(&filter).await.unwrap().snapshot.unwrap().body.to_vec()
 }
 
 #[tokio::test]

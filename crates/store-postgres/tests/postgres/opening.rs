@@ -150,7 +150,7 @@ async fn snapshots_are_in_the_folder_and_read_only_store_saves_none() {
     let log_id = store.head().await.unwrap().log_id;
     let (offset, hash) = (event.offset, event.hash);
     let header = SnapshotHeader { format: 1, code_version: "1".into(), log_id, offset, hash };
-    let snapshot = Snapshot { header, body: b"state".to_vec() };
+    let snapshot = Snapshot { header, body: b"state".to_vec().into() };
     store.save(snapshot.clone()).await.unwrap();
     assert_eq!(std::fs::read_dir(db.folder.path()).unwrap().count(), 1);
     let tool = db.reader().await;

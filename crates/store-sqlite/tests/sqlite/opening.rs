@@ -222,7 +222,7 @@ async fn snapshots_are_in_the_folder_and_read_only_store_saves_none() {
         offset: event.offset,
         hash: event.hash,
     };
-    let snapshot = Snapshot { header, body: b"state".to_vec() };
+    let snapshot = Snapshot { header, body: b"state".to_vec().into() };
     store.save(snapshot.clone()).await.unwrap();
     let tool = reader(dir.path()).await;
     let filter = SnapshotFilter { format: 1, code_version: "1".into(), at_most: None };

@@ -17,7 +17,7 @@ fn at(event: &StoredEvent, log_id: LogId) -> Snapshot {
         offset: event.offset,
         hash: event.hash,
     };
-    let body = format!("state at {}", event.offset).into_bytes();
+    let body = format!("state at {}", event.offset).into_bytes().into();
     Snapshot { header, body }
 }
 
@@ -36,7 +36,7 @@ pub(super) async fn newest(store: Arc<dyn Store>) {
     let too_early = SnapshotFilter { at_most: Offset::new(4), ..filter() };
     assert_eq!(store.latest(&too_early).await.unwrap().snapshot, None, "the oldest was deleted");
     let mut again = at(&events[8], log_id);
-    again.body = vec![0; 100_000];
+    again.body = (0..=250).cycle().take(2_500_000).collect::<Vec<u8>>().into();
     store.save(again.clone()).await.unwrap();
     assert_eq!(store.latest(&filter()).await.unwrap().snapshot, Some(again), "the same offset again");
     store.save(at(&events[6], log_id)).await.unwrap();

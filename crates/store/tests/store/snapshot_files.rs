@@ -27,7 +27,7 @@ async fn fixture() -> (Fixture, Vec<Snapshot>) {
     let snapshots = [1, 3, 5].map(|index| {
         let (offset, hash) = (events[index].offset, events[index].hash);
         let header = SnapshotHeader { format: 1, code_version: "0.1.0".into(), log_id, offset, hash };
-        Snapshot { header, body: (0..200_u8).collect() }
+        Snapshot { header, body: (0..200_u8).collect::<Vec<_>>().into() }
     });
     for snapshot in &snapshots {
         files.save(snapshot.clone()).await.unwrap();
