@@ -13,6 +13,9 @@ use charter_events::{DisplayName, ExternalId, NameTag, Offset, SealedProfile, Sl
 use imbl::OrdMap;
 use smallvec::SmallVec;
 
+/// Copying a page copies the values of each set on it, so a command that changes one set pays for all of them.
+const SETS_A_PAGE: usize = 8;
+
 /// The data of a user that every query reads, in one cache line.
 #[derive(Debug, Clone, Default)]
 #[repr(align(64))]
@@ -62,10 +65,10 @@ pub(crate) struct UserFacts {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Users {
     pub(crate) ids: Interner,
-    pub(crate) nodes: PersistentVec<UserNode, 63>,
+    pub(crate) nodes: PersistentVec<UserNode, 62>,
     pub(crate) facts: PersistentVec<Option<UserFacts>, 64>,
-    pub(crate) grants: PersistentVec<PersistentSet<SubjectGrant>, 64>,
-    pub(crate) owned: PersistentVec<PersistentSet<ObjectIx>, 64>,
+    pub(crate) grants: PersistentVec<PersistentSet<SubjectGrant>, SETS_A_PAGE>,
+    pub(crate) owned: PersistentVec<PersistentSet<ObjectIx>, SETS_A_PAGE>,
     pub(crate) tags: OrdMap<NameTag, UserIx>,
 }
 
@@ -130,8 +133,8 @@ pub(crate) struct GroupFacts {
 pub(crate) struct Groups {
     pub(crate) ids: Interner,
     pub(crate) facts: PersistentVec<Option<GroupFacts>, 64>,
-    pub(crate) members: PersistentVec<PersistentSet<UserIx>, 64>,
-    pub(crate) grants: PersistentVec<PersistentSet<SubjectGrant>, 64>,
+    pub(crate) members: PersistentVec<PersistentSet<UserIx>, SETS_A_PAGE>,
+    pub(crate) grants: PersistentVec<PersistentSet<SubjectGrant>, SETS_A_PAGE>,
     pub(crate) slugs: OrdMap<Slug, GroupIx>,
 }
 
