@@ -27,6 +27,9 @@ pub(crate) fn map(what: &'static str, error: sqlx::Error) -> StoreError {
 pub(crate) fn map_direct(what: &'static str, error: rusqlite::Error) -> StoreError {
     match error.sqlite_error().map(|failure| failure.extended_code) {
         Some(code) => by_code(what, code, error.into()),
+        None if matches!(error, rusqlite::Error::InvalidColumnType(..)) => {
+            damaged(format!("{what}: {error}"))
+        }
         None => StoreError::unavailable(what, error),
     }
 }

@@ -4,61 +4,6 @@ use crate::{error, writer::execute};
 use charter_events::StoredEvent;
 use charter_store::{IdempotencyRecord, StoreError, event_columns::actor_columns};
 use rusqlite::Connection;
-use sqlx::{
-    Arguments, AssertSqlSafe, SqlSafeStr, SqlStr, SqliteConnection,
-    sqlite::{Sqlite, SqliteArguments, SqliteRow},
-};
-
-/// A statement with its values.
-pub(crate) struct Statement {
-    pub(crate) sql: SqlStr,
-    pub(crate) values: SqliteArguments,
-    /// Whether the connection caches the prepared statement.
-    prepared: bool,
-}
-
-impl Statement {
-    pub(crate) fn new(sql: &'static str) -> Self {
-        Self::prepared(SqlStr::from_static(sql))
-    }
-
-    /// Creates a statement with generated text that will be used again.
-    pub(crate) fn prepared(sql: SqlStr) -> Self {
-        Self { sql, values: SqliteArguments::default(), prepared: true }
-    }
-
-    /// Creates a statement with generated text that is used only once.
-    pub(crate) fn once(sql: String) -> Self {
-        Self { sql: AssertSqlSafe(sql).into_sql_str(), values: SqliteArguments::default(), prepared: false }
-    }
-
-    /// Executes the statement and returns how many rows it changed.
-    pub(crate) async fn execute(self, connection: &mut SqliteConnection) -> Result<u64, sqlx::Error> {
-        let query = sqlx::query_with(self.sql, self.values).persistent(self.prepared);
-        Ok(query.execute(connection).await?.rows_affected())
-    }
-
-    /// Executes the statement and returns its rows.
-    pub(crate) async fn rows(self, connection: &mut SqliteConnection) -> Result<Vec<SqliteRow>, sqlx::Error> {
-        sqlx::query_with(self.sql, self.values).persistent(self.prepared).fetch_all(connection).await
-    }
-
-    /// Adds a value.
-    pub(crate) fn with<'t, T>(mut self, value: T) -> Result<Self, StoreError>
-    where
-        T: sqlx::Encode<'t, Sqlite> + sqlx::Type<Sqlite>,
-    {
-        self.add(value)?;
-        Ok(self)
-    }
-
-    fn add<'t, T>(&mut self, value: T) -> Result<(), StoreError>
-    where
-        T: sqlx::Encode<'t, Sqlite> + sqlx::Type<Sqlite>,
-    {
-        self.values.add(value).map_err(|e| StoreError::Refused(format!("a value can't be stored: {e}")))
-    }
-}
 
 /// Inserts events.
 pub(crate) fn events(connection: &Connection, events: &[StoredEvent]) -> Result<(), StoreError> {

@@ -1,5 +1,6 @@
-//! The connections that read pages of the log. They call SQLite directly, a whole page at a time on a blocking thread:
-//! sqlx copies every value and passes each row to another thread, which costs several times as much as reading it.
+//! The connections that read pages of the log, and users' keys. They call SQLite directly, a whole page at a time on a
+//! blocking thread: sqlx copies every value and passes each row to another thread, which costs several times as much as
+//! reading it.
 
 use crate::{
     error, file_system,
@@ -54,6 +55,23 @@ impl LogReaders {
         reading.await.map_err(|e| StoreError::unavailable("reading the log", e))?
     }
 
+    /// As [`Self::run`], for reading one row by its key. That takes less time than changing threads does, so it is done
+    /// on the caller's thread if a connection is idle.
+    pub(crate) async fn look_up<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Connection) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        if let Ok(_permit) = self.0.permits.try_acquire() {
+            let idle = self.0.idle().pop();
+            if let Some(connection) = idle {
+                let result = read(&connection);
+                self.0.idle().push(connection);
+                return result;
+            }
+        }
+        self.run(read).await
+    }
+
     /// Waits for the reads in progress, closes the connections, and refuses all later calls.
     pub(crate) async fn close(&self) {
         let _all = self.0.permits.acquire_many(CONNECTIONS_MAX).await;
@@ -68,7 +86,8 @@ impl Pool {
     }
 }
 
-fn connect(database: &Path) -> rusqlite::Result<Connection> {
+/// Opens a connection that only reads. This blocks.
+pub(crate) fn connect(database: &Path) -> rusqlite::Result<Connection> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = if file_system::is_read_only_copy(database) {
         Connection::open_with_flags(immutable_uri(database), flags | OpenFlags::SQLITE_OPEN_URI)?

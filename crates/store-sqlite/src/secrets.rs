@@ -8,9 +8,10 @@ use async_trait::async_trait;
 use charter_events::{NameTag, Offset, Timestamp, UserId};
 use charter_store::{
     CredentialKind, CredentialRow, DELETE_ROWS_MAX, InstallationSecrets, Key32, PasswordHash,
-    SESSIONS_LISTED_MAX, SecretHash, SecretStore, SecretWrite, ServerStore, SignInMethod, SignInOrigin,
-    Snapshot, SnapshotFilter, SnapshotSearch, SnapshotStore, StoreError, UserKey, check_writes,
+    SECRET_WRITES_MAX, SESSIONS_LISTED_MAX, SecretHash, SecretStore, SecretWrite, ServerStore, SignInMethod,
+    SignInOrigin, Snapshot, SnapshotFilter, SnapshotSearch, SnapshotStore, StoreError, UserKey, check_writes,
 };
+use rusqlite::{Connection, OptionalExtension};
 use sqlx::{Row, sqlite::SqliteRow};
 use uuid::Uuid;
 use zeroize::Zeroizing;
@@ -62,14 +63,20 @@ impl SecretStore for SqliteStore {
     }
 
     async fn user_key(&self, user: UserId) -> Result<Option<UserKey>, StoreError> {
-        let key: Option<Vec<u8>> = sqlx::query_scalar("SELECT key FROM user_keys WHERE user_id = ?")
-            .bind(user.as_uuid().as_bytes().as_slice())
-            .fetch_optional(&self.readers)
-            .await
-            .map_err(|e| error::map("reading a user's key", e))?;
-        let Some(key) = key.map(Zeroizing::new) else { return Ok(None) };
-        let bytes = key.as_slice().try_into().map_err(|_| error::damaged("a user's key can't be read"))?;
-        Ok(Some(UserKey::new(bytes)))
+        self.log_readers.look_up(move |connection| select_user_key(connection, user)).await
+    }
+
+    async fn user_keys(&self, users: &[UserId]) -> Result<Vec<(UserId, UserKey)>, StoreError> {
+        let users: Vec<UserId> = users.iter().copied().take(SECRET_WRITES_MAX).collect();
+        let is_one = users.len() == 1;
+        let select = move |connection: &Connection| -> Result<Vec<(UserId, UserKey)>, StoreError> {
+            let mut found = Vec::new();
+            for user in users {
+                found.extend(select_user_key(connection, user)?.map(|key| (user, key)));
+            }
+            Ok(found)
+        };
+        if is_one { self.log_readers.look_up(select).await } else { self.log_readers.run(select).await }
     }
 
     async fn password(&self, user: UserId) -> Result<Option<PasswordHash>, StoreError> {
@@ -127,6 +134,16 @@ impl SecretStore for SqliteStore {
         let values = (time.as_micros(), limit);
         self.writer()?.once(AfterCommit::RetryClearWal, move |log| execute(log, "writing", SQL, values)).await
     }
+}
+
+fn select_user_key(connection: &Connection, user: UserId) -> Result<Option<UserKey>, StoreError> {
+    let key: Option<Vec<u8>> = connection
+        .prepare_cached("SELECT key FROM user_keys WHERE user_id = ?")
+        .and_then(|mut select| select.query_row([user.as_uuid().into_bytes()], |row| row.get(0)).optional())
+        .map_err(|e| error::map_direct("reading a user's key", e))?;
+    let Some(key) = key.map(Zeroizing::new) else { return Ok(None) };
+    let bytes = key.as_slice().try_into().map_err(|_| error::damaged("a user's key can't be read"))?;
+    Ok(Some(UserKey::new(bytes)))
 }
 
 /// Decodes a row with the columns of a session, token or link.
