@@ -94,6 +94,9 @@ enum Child {
     /// Answer checks without deciding anything
     #[command(hide = true)]
     Bare { port: u16 },
+    /// Commit one row for each command without deciding anything
+    #[command(hide = true)]
+    BareCommands { port: u16, file: PathBuf },
 }
 
 impl Cli {
@@ -118,6 +121,7 @@ fn main() -> anyhow::Result<()> {
         }
         Some(Child::Load(plan)) => println!("{}", serde_json::to_string(&served::load::send(plan)?)?),
         Some(Child::Bare { port }) => served::bare::serve(*port)?,
+        Some(Child::BareCommands { port, file }) => served::bare_commands::serve(*port, file)?,
         None => bench(&cli)?,
     }
     Ok(())

@@ -1,8 +1,10 @@
 //! Measures commands over HTTP, beside bare commits to SQLite on the same disk. Both are durable.
 
 use super::{
+    bare_commands::BareLog,
     client::request,
     load::Requests,
+    process::Process,
     server::{Server, object_name},
 };
 use crate::{
@@ -14,15 +16,12 @@ use charter_testkit::{
     Rng,
     workload::{ROLES, RbacW, Size},
 };
-use rusqlite::Connection;
 use serde_json::json;
-use std::time::Instant;
+use std::{process::Command, time::Instant};
 
 const SECONDS: f64 = 1.5;
 /// More commands than a server accepts in that time.
 const COMMANDS_MAX: usize = 100_000;
-/// The size of an event with its metadata.
-const ROW_BYTES: usize = 424;
 
 /// A number of callers, and the bare commits that they are compared with.
 struct Case {
@@ -54,26 +53,41 @@ const CASES: [Case; 2] = [
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
     let server = Server::start(world)?;
     let folder = world.private_folder()?;
-    let mut bare = Connection::open(folder.path().join("bare.db"))?;
-    bare.execute_batch(
-        "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
-         CREATE TABLE events (position INTEGER PRIMARY KEY, payload TEXT NOT NULL);",
-    )?;
+    let mut bare = BareLog::create(&folder.path().join("bare.db"))?;
     let mut grants = grants(world, &server.administrator_token);
+    let port = charter_services::free_port()?;
+    let mut command = Command::new(std::env::current_exe()?);
+    command.args(["bare-commands", &port.to_string()]).arg(folder.path().join("served.db"));
+    let bare_server = Process::start(&mut command, port, &grants.next().unwrap_or_default())?;
     report.section(&format!("Commands at {}", world.name));
-    report.paragraph("Each command is `POST /grants`, and the tables follow as usual.");
-    report.head(&["what", "per second", "median latency", "p99", "limit", "per second", "ratio"]);
+    report.paragraph(
+        "Each command is `POST /grants`, and the tables follow as usual. Bare axum shows what bounds it: it \
+         commits one row for each request, together with all that wait, and does nothing else.",
+    );
+    report.head(&[
+        "what",
+        "per second",
+        "median latency",
+        "p99",
+        "limit",
+        "per second",
+        "ratio",
+        "bare axum, per second",
+        "its ratio",
+    ]);
     for case in CASES {
-        let (mut loads, mut limits) = (Vec::new(), Vec::new());
+        let (mut loads, mut limits, mut bounds) = (Vec::new(), Vec::new(), Vec::new());
         for _ in 0..world.options.repeats {
             let requests: Vec<_> = grants.by_ref().take(COMMANDS_MAX).collect();
             let requests = Requests::single_use(&world.folder, &requests)?;
             server.wait_for_tables()?;
             limits.push(bare_rows_per_second(&mut bare, case.rows_per_commit)?);
+            bounds.push(requests.load(bare_server.port, case.callers, SECONDS)?.per_second);
             loads.push(requests.load(server.port(), case.callers, SECONDS)?);
         }
         let rates: Vec<f64> = loads.iter().map(|load| load.per_second).collect();
         let share = Spread::of_ratios(&rates, &limits);
+        let bound_share = Spread::of_ratios(&bounds, &limits);
         let (rate, limit) = (Spread::of(rates), Spread::of(limits));
         report.row(&[
             case.what.to_owned(),
@@ -83,6 +97,8 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
             case.limit.to_owned(),
             limit.text(count),
             share.text(ratio),
+            Spread::of(bounds).text(count),
+            bound_share.text(ratio),
         ]);
         if world.size == Size::M {
             let measured =
@@ -110,14 +126,10 @@ fn grants<'a>(world: &World<'_>, token: &'a str) -> impl Iterator<Item = Vec<u8>
     })
 }
 
-fn bare_rows_per_second(database: &mut Connection, rows_per_commit: usize) -> anyhow::Result<f64> {
-    let (payload, started, mut rows) = ("x".repeat(ROW_BYTES), Instant::now(), 0);
+fn bare_rows_per_second(log: &mut BareLog, rows_per_commit: usize) -> anyhow::Result<f64> {
+    let (started, mut rows) = (Instant::now(), 0);
     while started.elapsed().as_secs_f64() < SECONDS {
-        let transaction = database.transaction()?;
-        for _ in 0..rows_per_commit {
-            transaction.prepare_cached("INSERT INTO events (payload) VALUES (?)")?.execute([&payload])?;
-        }
-        transaction.commit()?;
+        log.commit(rows_per_commit)?;
         rows += rows_per_commit;
     }
     Ok(rows as f64 / started.elapsed().as_secs_f64())

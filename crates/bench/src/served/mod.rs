@@ -1,6 +1,7 @@
 //! Measurements of the real program `charter`, over HTTP on loopback. The load comes from a process of its own.
 
 pub(crate) mod bare;
+pub(crate) mod bare_commands;
 pub(crate) mod cerbos;
 pub(crate) mod checks;
 pub(crate) mod commands;
