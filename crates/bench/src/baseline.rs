@@ -1,8 +1,15 @@
 //! The baseline: the same decisions on plain arrays of integers. It returns only yes or no, and has nothing else that a
 //! product needs: no ids, no explanations, no changes.
 
-use crate::facts::{Facts, Grant, Grantee};
-use charter_events::{Affects, ChildTypes, Reach, Timestamp};
+use crate::{
+    facts::{Facts, Grant, Grantee},
+    questions::CheckRequest,
+};
+use charter_events::{Affects, ChildTypes, PermissionKey, Reach, Scope, Timestamp};
+use std::{
+    collections::HashMap,
+    hash::{BuildHasherDefault, Hasher},
+};
 
 const NONE: u32 = u32::MAX;
 /// The global scope, in place of an object.
@@ -199,6 +206,62 @@ impl Baseline {
     fn counts(&self, index: usize, distance: usize, is_folder: bool, now: i64) -> bool {
         let Terms { not_before, expires_at, affects, child_types } = self.terms[index];
         not_before <= now && now < expires_at && Reach { affects, child_types }.reaches(distance, is_folder)
+    }
+}
+
+/// The indexes of ids and keys in plain hash tables. Callers send ids and text, so every product has to look these up
+/// before it can walk any array. With them the baseline shows what bounds a check: the memory of the look-ups.
+pub(crate) struct Numbers {
+    users: Table<u128>,
+    objects: Table<u128>,
+    keys: Table<PermissionKey>,
+}
+
+type Table<K> = HashMap<K, u32, BuildHasherDefault<MultiplyingHasher>>;
+
+/// Hashes sixteen bytes with one multiplication.
+#[derive(Default)]
+struct MultiplyingHasher(u64);
+
+impl Hasher for MultiplyingHasher {
+    #[inline]
+    fn write(&mut self, bytes: &[u8]) {
+        let (words, rest) = bytes.as_chunks::<16>();
+        words.iter().for_each(|word| self.write_u128(u128::from_le_bytes(*word)));
+        self.write_u128(rest.iter().fold(0, |word, byte| word << 8 | u128::from(*byte)));
+    }
+
+    #[inline]
+    fn write_u128(&mut self, number: u128) {
+        let folded = self.0 ^ ((number >> 64) as u64).rotate_left(26) ^ number as u64;
+        let product = u128::from(folded) * 0x9E37_79B9_7F4A_7C15;
+        self.0 = (product >> 64) as u64 ^ product as u64;
+    }
+
+    #[inline]
+    fn finish(&self) -> u64 {
+        self.0
+    }
+}
+
+impl Numbers {
+    /// Builds the tables.
+    pub(crate) fn new(facts: &Facts) -> Self {
+        Self {
+            users: facts.user_numbers.iter().map(|(id, number)| (id.as_u128(), *number)).collect(),
+            objects: facts.object_numbers.iter().map(|(id, number)| (id.as_u128(), *number)).collect(),
+            keys: facts.keys.iter().cloned().zip(0..).collect(),
+        }
+    }
+
+    /// Returns the indexes of a request's user, key and object.
+    #[inline]
+    pub(crate) fn of(&self, request: &CheckRequest) -> (u32, u32, u32) {
+        let object = match request.scope {
+            Scope::Global => GLOBAL,
+            Scope::Object(id) => self.objects[&id.as_uuid().as_u128()],
+        };
+        (self.users[&request.user.as_uuid().as_u128()], self.keys[&request.key], object)
     }
 }
 

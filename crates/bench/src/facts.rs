@@ -58,9 +58,9 @@ pub(crate) struct Facts {
     /// The permissions of roles and grants.
     pub(crate) contents: Vec<Vec<Pattern>>,
     pub(crate) grants: Vec<Grant>,
-    user_numbers: HashMap<Uuid, u32>,
+    pub(crate) user_numbers: HashMap<Uuid, u32>,
     group_numbers: HashMap<Uuid, u32>,
-    object_numbers: HashMap<Uuid, u32>,
+    pub(crate) object_numbers: HashMap<Uuid, u32>,
     roles: HashMap<Uuid, u32>,
     /// The index of each content that consists of keys.
     literals: HashMap<Vec<Pattern>, u32>,

@@ -2,7 +2,7 @@
 
 use crate::{
     agreement::{self, Counts, Engines},
-    baseline::Baseline,
+    baseline::{Baseline, Numbers},
     charter::{self, Kind, Writer},
     child,
     facts::Facts,
@@ -116,6 +116,7 @@ fn fold(report: &mut Report, folder: &Path, name: &str, workload: &Workload) -> 
 #[derive(Default)]
 struct Samples {
     floor: Vec<f64>,
+    floor_by_ids: Vec<f64>,
     check: Vec<f64>,
     batch: Vec<f64>,
     cedar: Vec<f64>,
@@ -128,10 +129,15 @@ impl Samples {
         let batches = charter::batches(questions, BATCH_QUESTIONS);
         let prepared: Vec<_> =
             questions[..CEDAR_QUESTIONS].iter().map(|q| cedar.prepare(q)).collect::<anyhow::Result<_>>()?;
+        let numbers = Numbers::new(engines.index.facts);
         let mut samples = Self::default();
         for _ in 0..REPEATS {
             let floor = measure::each(questions, PASSES, |q| {
                 black_box(baseline.check(black_box(q.user), q.key, q.object_index(), micros));
+            });
+            let floor_by_ids = measure::each(questions, PASSES, |q| {
+                let (user, key, object) = numbers.of(&q.request);
+                black_box(baseline.check(user, key, object, micros));
             });
             let check = measure::each(questions, PASSES, |q| {
                 black_box(policy.check(q.request.user, &q.request.key, q.request.scope, now));
@@ -143,6 +149,7 @@ impl Samples {
                 black_box(cedar.evaluate(p));
             });
             samples.floor.push(floor.median);
+            samples.floor_by_ids.push(floor_by_ids.median);
             samples.check.push(check.median);
             samples.batch.push(batch.median / BATCH_QUESTIONS as f64);
             samples.cedar.push(evaluation.median);
@@ -160,6 +167,7 @@ fn decisions(
     report.head(&["one decision", "time", "× `Policy::check`"]);
     for (what, nanos) in [
         ("floor: plain arrays of integers, no explanation", &samples.floor),
+        ("the same behind plain hash tables, ids and text in, no explanation", &samples.floor_by_ids),
         ("`Policy::check`, ids and text in, full explanation out", &samples.check),
         ("the same in a batch of 100, each", &samples.batch),
         ("Cedar, the action's own policy, evaluation only", &samples.cedar),

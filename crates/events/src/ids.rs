@@ -16,11 +16,13 @@ macro_rules! ids {
 
         impl $name {
             /// Returns the id with these bits.
+            #[inline]
             pub const fn new(id: Uuid) -> Self {
                 Self(id)
             }
 
             /// Returns the bits of the id.
+            #[inline]
             pub const fn as_uuid(self) -> Uuid {
                 self.0
             }

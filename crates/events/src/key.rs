@@ -43,6 +43,7 @@ fn segments(text: &str) -> Option<[&str; 3]> {
 
 impl PermissionKey {
     /// Returns the key as text.
+    #[inline]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -171,6 +172,7 @@ impl std::str::FromStr for Pattern {
 }
 
 impl std::borrow::Borrow<str> for PermissionKey {
+    #[inline]
     fn borrow(&self) -> &str {
         &self.0
     }

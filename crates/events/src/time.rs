@@ -24,6 +24,7 @@ impl Timestamp {
     }
 
     /// Returns the microseconds since 1970.
+    #[inline]
     pub const fn as_micros(self) -> i64 {
         self.0
     }

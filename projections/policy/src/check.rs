@@ -4,8 +4,8 @@
 use crate::{
     Decision, DecisionReason, EffectiveEntry, Policy,
     entries::SubjectGrant,
-    evaluator::{Evaluator, Principal, Target, subjects_of},
-    index::{GrantIx, ObjectIx, SubjectIx},
+    evaluator::{Evaluator, Principal, RequestedPermission, Target, subjects_of},
+    index::{GrantIx, ObjectIx, SubjectIx, UserIx},
     persistent_set::PersistentSet,
 };
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
@@ -37,10 +37,13 @@ impl Policy {
         key: &PermissionKey,
         scope: Scope,
     ) -> Decision {
-        // The object is least likely to be in a cache, so the user and the key are looked up while it is loaded.
-        let target = self.target(scope);
-        match self.active_principal(user) {
-            Some(principal) => self.check_principal(evaluator, principal, key, target),
+        // A check mostly waits for memory. In this order it waits for the object and the user at the same time, and
+        // finds the key meanwhile.
+        let (object, user) = (self.look_up_target(scope), self.users.ids.look_up(user.as_uuid()));
+        let requested = self.registered_permission(key);
+        let target = self.finish_target(object);
+        match user.finish().and_then(|user| self.active_principal_by_ix(UserIx(user))) {
+            Some(principal) => self.check_principal(evaluator, principal, requested, target),
             None => self.denied(DecisionReason::InactiveSubject, evaluator.now),
         }
     }
@@ -56,24 +59,25 @@ impl Policy {
             return questions.iter().map(|_| self.denied(DecisionReason::InactiveSubject, now)).collect();
         };
         let mut evaluator = Evaluator::new(self, now);
-        // In a loop of their own, the look-ups of the objects wait for memory at the same time.
-        let targets: Vec<Option<Target>> = questions.iter().map(|(_, scope)| self.target(*scope)).collect();
-        questions
-            .iter()
+        // In short loops of their own, the look-ups of many objects wait for memory at the same time.
+        let objects: Vec<_> = questions.iter().map(|(_, scope)| self.look_up_target(*scope)).collect();
+        let targets: Vec<_> = objects.iter().map(|object| self.finish_target(*object)).collect();
+        let permissions = questions.iter().map(|(key, _)| self.registered_permission(key));
+        permissions
             .zip(targets)
-            .map(|((key, _), target)| self.check_principal(&mut evaluator, principal, key, target))
+            .map(|(requested, target)| self.check_principal(&mut evaluator, principal, requested, target))
             .collect()
     }
 
-    #[inline]
+    #[inline(always)]
     fn check_principal<'p>(
         &'p self,
         evaluator: &mut Evaluator<'p>,
         principal: Principal<'p>,
-        key: &PermissionKey,
+        requested: Option<RequestedPermission<'p>>,
         target: Option<Target>,
     ) -> Decision {
-        let Some(requested) = self.registered_permission(key) else {
+        let Some(requested) = requested else {
             return self.denied(DecisionReason::UnknownPermission, evaluator.now);
         };
         let Some(target) = target else { return self.denied(DecisionReason::NotSet, evaluator.now) };
@@ -88,9 +92,13 @@ impl Policy {
         };
         let target = self.target(scope);
         let mut evaluator = Evaluator::new(self, now);
-        let keys = self.catalog.registered.keys();
-        keys.map(|key| {
-            EffectiveEntry::new(key.clone(), self.check_principal(&mut evaluator, principal, key, target))
+        let keys = self.catalog.registered.iter();
+        keys.map(|(key, ix)| {
+            let requested = self.registered_permission_by_ix(*ix);
+            EffectiveEntry::new(
+                key.clone(),
+                self.check_principal(&mut evaluator, principal, requested, target),
+            )
         })
         .collect()
     }

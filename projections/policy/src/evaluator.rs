@@ -8,11 +8,15 @@ use crate::{
     Decision, DecisionReason, Policy, SubjectKind, Verdict,
     entries::{Entries, Entry},
     index::{ContentIx, GrantIx, GroupIx, KeyIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
+    intern::Lookup,
     state::{keys::KeyRow, users::UserNode},
     subject_filter::SubjectFilter,
 };
 use charter_events::{GrantId, ObjectId, PermissionKey, Scope, Timestamp, UserId};
 use smallvec::SmallVec;
+
+/// The length from which it is quicker to search a list of entries for the user than to read it from its start.
+const SEARCHED_ENTRIES_MIN: usize = 6;
 
 /// What a permission is evaluated on: a scope, or an imaginary object some levels below a folder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,12 +49,11 @@ impl<'p> Principal<'p> {
 
     /// Whether a subject is the user or a group of theirs.
     #[inline]
-    fn includes(self, subject: SubjectIx) -> bool {
-        self.subjects.may_contain(subject)
-            && match subject.unpack() {
-                UserOrGroup::User(user) => user == self.user,
-                UserOrGroup::Group(group) => self.groups.binary_search(&group).is_ok(),
-            }
+    fn includes(&self, subject: SubjectIx) -> bool {
+        match subject.unpack() {
+            UserOrGroup::User(user) => user == self.user,
+            UserOrGroup::Group(group) => self.groups.binary_search(&group).is_ok(),
+        }
     }
 }
 
@@ -59,6 +62,14 @@ impl<'p> Principal<'p> {
 pub(crate) struct RequestedPermission<'p> {
     pub(crate) key: KeyIx,
     pub(crate) row: &'p KeyRow,
+}
+
+/// What is asked, in dense indexes.
+#[derive(Debug)]
+struct Question<'p> {
+    principal: Principal<'p>,
+    requested: RequestedPermission<'p>,
+    is_folder: bool,
 }
 
 /// The result of an evaluation, in dense indexes.
@@ -115,7 +126,7 @@ impl<'p> Evaluator<'p> {
     }
 
     /// Evaluates a registered key for an active user on a target.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn evaluate(
         &mut self,
         principal: Principal<'p>,
@@ -123,21 +134,50 @@ impl<'p> Evaluator<'p> {
         target: Target,
     ) -> Evaluation {
         let mut evaluation = Evaluation::default();
-        self.evaluate_administrators(principal, requested, &mut evaluation);
-        let mut chain = self.policy.scope_chain(target);
-        while evaluation.ruling.is_none()
-            && let Some(scope) = chain.next()
-        {
-            self.visited += for_each_addressed(scope.entries, principal, |entry| {
-                if self.content_includes(entry.content, requested)
-                    && entry.flags.reaches(scope.distance, target.is_folder)
-                    && is_active(self.policy, entry, self.now)
-                {
-                    evaluation.add(entry, scope.object);
-                }
-            });
-        }
+        self.walk(&Question { principal, requested, is_folder: target.is_folder }, target, &mut evaluation);
         evaluation
+    }
+
+    fn walk(&mut self, question: &Question<'p>, target: Target, evaluation: &mut Evaluation) {
+        let mut found = Vec::new();
+        self.add_administrator_grants(question, &mut found, evaluation);
+        if evaluation.ruling.is_some() {
+            return;
+        }
+        let subjects = question.principal.subjects;
+        let mut visited = 0;
+        for scope in self.policy.scope_chain(target) {
+            let (candidates, cost) = candidates(scope.entries, &question.principal, &mut found);
+            visited += cost;
+            for entry in candidates {
+                if subjects.may_contain(entry.subject) {
+                    self.add_if_it_counts(question, entry, scope.object, scope.distance, evaluation);
+                }
+            }
+            if evaluation.ruling.is_some() {
+                break;
+            }
+        }
+        self.visited += visited as u64;
+    }
+
+    /// Matches one entry of a scope. Few entries get this far, and the loop over all of them is quicker without it.
+    #[inline(never)]
+    fn add_if_it_counts(
+        &self,
+        question: &Question<'p>,
+        entry: &Entry,
+        scope: ObjectIx,
+        distance: usize,
+        evaluation: &mut Evaluation,
+    ) {
+        if self.content_includes(entry.content, question.requested)
+            && question.principal.includes(entry.subject)
+            && entry.flags.reaches(distance, question.is_folder)
+            && is_active(self.policy, *entry, self.now)
+        {
+            evaluation.add(*entry, scope);
+        }
     }
 
     /// Whether the user is allowed the key everywhere, as an administrator.
@@ -147,29 +187,32 @@ impl<'p> Evaluator<'p> {
         requested: RequestedPermission<'p>,
     ) -> bool {
         let mut evaluation = Evaluation::default();
-        self.evaluate_administrators(principal, requested, &mut evaluation);
+        let question = Question { principal, requested, is_folder: false };
+        self.add_administrator_grants(&question, &mut Vec::new(), &mut evaluation);
         evaluation.allowed()
     }
 
     /// Adds the active global grants, to the user or a group of theirs, of roles with a wildcard that matches.
-    #[inline]
-    fn evaluate_administrators(
+    #[inline(always)]
+    fn add_administrator_grants(
         &mut self,
-        principal: Principal<'p>,
-        requested: RequestedPermission<'p>,
+        question: &Question<'p>,
+        found: &mut Vec<Entry>,
         evaluation: &mut Evaluation,
     ) {
+        let Question { principal, requested, .. } = question;
         self.visited += 1 + principal.groups.len() as u64;
-        for_each_addressed(&self.policy.administrators, principal, |entry| {
-            let matches = matches!(
-                entry.content.unpack(),
-                RoleOrKeys::Role(role) if requested.row.wildcard_roles.contains(role)
-            );
-            if matches && is_active(self.policy, entry, self.now) {
+        for entry in candidates(&self.policy.administrators, principal, found).0 {
+            if principal.subjects.may_contain(entry.subject)
+                && principal.includes(entry.subject)
+                && let RoleOrKeys::Role(role) = entry.content.unpack()
+                && requested.row.wildcard_roles.contains(role)
+                && is_active(self.policy, *entry, self.now)
+            {
                 evaluation.ruling = Some(Ruling::Administrator);
                 evaluation.grants.push(entry.grant);
             }
-        });
+        }
     }
 
     /// Whether a grant's content includes the key.
@@ -196,33 +239,31 @@ impl<'p> Evaluator<'p> {
     }
 }
 
-/// Visits the entries that are addressed to a user, then those addressed to their groups. Returns how many entries and
-/// look-ups that took.
-#[inline]
-fn for_each_addressed(entries: &Entries, principal: Principal<'_>, mut visit: impl FnMut(Entry)) -> u64 {
-    let Some(short) = entries.as_short_list() else {
-        return search_addressed(entries, principal, &mut visit);
-    };
-    for entry in short {
-        if principal.includes(entry.subject) {
-            visit(*entry);
+/// Returns entries in order, among them all that are addressed to a user or their groups, and how many entries and
+/// look-ups they count as. Those of a long list are copied to `found`.
+#[inline(always)]
+fn candidates<'a>(
+    entries: &'a Entries,
+    principal: &Principal<'_>,
+    found: &'a mut Vec<Entry>,
+) -> (&'a [Entry], usize) {
+    match entries.as_short_list() {
+        Some(all) if all.len() < SEARCHED_ENTRIES_MIN => (all, all.len()),
+        Some(all) => {
+            let first = all.partition_point(|entry| entry.subject < SubjectIx::user(principal.user));
+            (all.get(first..).unwrap_or_default(), all.len())
+        }
+        None => {
+            search(entries, principal, found);
+            (found.as_slice(), 1 + principal.groups.len() + found.len())
         }
     }
-    short.len() as u64
 }
 
-/// Does the same as [`for_each_addressed`] in a long list. It is kept apart so that the usual loop stays small.
 #[inline(never)]
-fn search_addressed(entries: &Entries, principal: Principal<'_>, visit: &mut impl FnMut(Entry)) -> u64 {
-    let mut visited = 0;
-    for subject in subjects_of(principal) {
-        visited += 1;
-        for entry in entries.addressed_to(subject) {
-            visited += 1;
-            visit(entry);
-        }
-    }
-    visited
+fn search(entries: &Entries, principal: &Principal<'_>, found: &mut Vec<Entry>) {
+    found.clear();
+    found.extend(subjects_of(*principal).flat_map(|subject| entries.addressed_to(subject)));
 }
 
 /// One scope of a chain.
@@ -314,8 +355,20 @@ impl Policy {
     /// Returns the target for a scope; `None` if its object does not exist.
     #[inline]
     pub(crate) fn target(&self, scope: Scope) -> Option<Target> {
-        let Scope::Object(id) = scope else { return Some(Target::GLOBAL) };
-        self.target_of_object(self.objects.ids.get(id.as_uuid()).map(ObjectIx)?)
+        self.finish_target(self.look_up_target(scope))
+    }
+
+    /// Begins to look for the object of a scope; `None` for the global scope.
+    #[inline(always)]
+    pub(crate) fn look_up_target(&self, scope: Scope) -> Option<Lookup<'_>> {
+        let Scope::Object(id) = scope else { return None };
+        Some(self.objects.ids.look_up(id.as_uuid()))
+    }
+
+    #[inline(always)]
+    pub(crate) fn finish_target(&self, object: Option<Lookup<'_>>) -> Option<Target> {
+        let Some(object) = object else { return Some(Target::GLOBAL) };
+        self.target_of_object(ObjectIx(object.finish()?))
     }
 
     #[inline]
@@ -340,24 +393,19 @@ impl Policy {
     /// Converts an evaluation to a decision, with ids in place of indexes.
     #[inline]
     pub(crate) fn to_decision(&self, evaluation: &Evaluation, now: Timestamp) -> Decision {
-        let mut decision = self.denied(DecisionReason::NotSet, now);
-        match evaluation.ruling {
-            None => return decision,
-            Some(Ruling::Administrator) => {
-                decision.verdict = Verdict::Allow;
-                decision.because = DecisionReason::Administrator;
-            }
+        let (verdict, because, scope, subject) = match evaluation.ruling {
+            None => return self.denied(DecisionReason::NotSet, now),
+            Some(Ruling::Administrator) => (Verdict::Allow, DecisionReason::Administrator, None, None),
             Some(Ruling::Grant { verdict, scope, subject }) => {
-                decision.verdict = verdict;
-                decision.because = DecisionReason::Grant;
-                decision.scope = Some(self.scope_of(scope));
-                decision.subject = Some(subject);
+                (verdict, DecisionReason::Grant, Some(self.scope_of(scope)), Some(subject))
             }
-        }
-        for grant in &evaluation.grants {
-            decision.grants.push(self.grant_id(*grant));
-        }
-        decision
+        };
+        // Nearly always one grant decides, and collecting takes many more instructions.
+        let grants = match *evaluation.grants {
+            [only] => SmallVec::from_buf_and_len([self.grant_id(only); 2], 1),
+            ref several => several.iter().map(|grant| self.grant_id(*grant)).collect(),
+        };
+        Decision { verdict, because, scope, subject, grants, version: self.version(), at: now }
     }
 
     #[inline]

@@ -5,7 +5,10 @@
 //! a fast fixed hash is enough. Names that users choose are kept in ordered maps instead.
 
 use crate::{index::ITEMS_MAX, persistent_vec::PersistentVec};
-use std::{hint::select_unpredictable, sync::Arc};
+use std::{
+    hint::{black_box, select_unpredictable},
+    sync::Arc,
+};
 use uuid::Uuid;
 
 /// The average number of entries a bucket may hold before another bucket is added.
@@ -21,7 +24,8 @@ pub(crate) type Ids = PersistentVec<Uuid, 255>;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Interner {
     ids: Ids,
-    buckets: PersistentVec<Bucket, 63>,
+    buckets: PersistentVec<Bucket, 62>,
+    layout: Layout,
 }
 
 /// The hashes and indexes of some ids, in one cache line.
@@ -53,6 +57,9 @@ impl Bucket {
     #[inline]
     fn find(&self, id: Uuid, ids: &Ids) -> Option<u32> {
         let hash = hash(id);
+        if !self.hashes.contains(&hash) && self.overflow.is_none() {
+            return None;
+        }
         let found =
             self.slots().find(|(other, index)| *other == hash && ids.get(*index as usize) == Some(&id));
         found.map(|(_, index)| index)
@@ -75,11 +82,45 @@ fn hash(id: Uuid) -> u32 {
     ((mixed >> 32) as u32).max(FREE + 1)
 }
 
-#[inline]
-fn bucket_of(hash: u32, count: usize) -> usize {
-    let mask = count.next_power_of_two() - 1;
-    let slot = hash as usize & mask;
-    select_unpredictable(slot < count, slot, slot & (mask >> 1))
+/// How hashes are spread over a number of buckets.
+#[derive(Debug, Clone, Copy, Default)]
+struct Layout {
+    count: usize,
+    mask: usize,
+}
+
+impl Layout {
+    const fn of(count: usize) -> Self {
+        Self { count, mask: count.next_power_of_two() - 1 }
+    }
+
+    #[inline]
+    fn bucket_of(self, hash: u32) -> usize {
+        let slot = hash as usize & self.mask;
+        select_unpredictable(slot < self.count, slot, slot & (self.mask >> 1))
+    }
+}
+
+/// A look-up that has asked for the id's bucket. In a large table that takes as long as hundreds of instructions, so
+/// what the caller does before it finishes the look-up costs nearly nothing.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Lookup<'a> {
+    interner: &'a Interner,
+    id: Uuid,
+    likely_index: u32,
+}
+
+impl Lookup<'_> {
+    /// Returns the index of the id.
+    #[inline(always)]
+    pub(crate) fn finish(self) -> Option<u32> {
+        let Self { interner, id, likely_index } = self;
+        if interner.ids.get(likely_index as usize) == Some(&id) {
+            Some(likely_index)
+        } else {
+            interner.search(id)
+        }
+    }
 }
 
 impl Interner {
@@ -97,16 +138,29 @@ impl Interner {
     /// Returns the index of an id.
     #[inline]
     pub(crate) fn get(&self, id: Uuid) -> Option<u32> {
+        self.look_up(id).finish()
+    }
+
+    /// Begins to look for the index of an id.
+    #[inline(always)]
+    pub(crate) fn look_up(&self, id: Uuid) -> Lookup<'_> {
         let hash = hash(id);
-        let bucket = self.buckets.get(bucket_of(hash, self.buckets.len()))?;
-        let index = bucket.likely_index(hash);
-        if self.ids.get(index as usize) == Some(&id) { Some(index) } else { self.search(bucket, id) }
+        let bucket = self.buckets.get(self.layout.bucket_of(hash));
+        Lookup { interner: self, id, likely_index: bucket.map_or(0, |bucket| bucket.likely_index(hash)) }
     }
 
     /// Looks for an id that is unknown, is in the overflow, or shares its hash with another.
     #[cold]
-    fn search(&self, bucket: &Bucket, id: Uuid) -> Option<u32> {
-        bucket.find(id, &self.ids)
+    fn search(&self, id: Uuid) -> Option<u32> {
+        self.buckets.get(self.layout.bucket_of(hash(id)))?.find(id, &self.ids)
+    }
+
+    /// Starts to load what finding or interning an id needs, without waiting for it.
+    #[inline]
+    pub(crate) fn preload(&self, id: Uuid) {
+        let bucket = self.layout.bucket_of(hash(id));
+        self.buckets.preload_count(bucket);
+        black_box(self.buckets.get(bucket).map(|bucket| bucket.hashes.first().copied()));
     }
 
     /// Interns an id. Returns `None` if it is interned already or the table is full.
@@ -118,7 +172,7 @@ impl Interner {
             self.add_bucket();
         }
         let hash = hash(id);
-        let bucket = self.buckets.get_mut(bucket_of(hash, self.buckets.len()))?;
+        let bucket = self.buckets.get_mut(self.layout.bucket_of(hash))?;
         if bucket.find(id, &self.ids).is_some() {
             return None;
         }
@@ -134,26 +188,28 @@ impl Interner {
         }
         let count = ids.len().div_ceil(IDS_PER_BUCKET_MAX);
         let mut buckets: PersistentVec<Bucket, _> = (0..count).map(|_| Bucket::default()).collect();
+        let layout = Layout::of(count);
         let mut unshared = buckets.unshare();
         for (index, id) in (0..).zip(ids.iter()) {
             let hash = hash(*id);
-            let bucket = unshared.get_mut(bucket_of(hash, count))?;
+            let bucket = unshared.get_mut(layout.bucket_of(hash))?;
             if bucket.find(*id, &ids).is_some() {
                 return None;
             }
             bucket.push(hash, index);
         }
-        Some(Self { ids, buckets })
+        Some(Self { ids, buckets, layout })
     }
 
     /// Adds a bucket and moves the ids that belong there from the one bucket that may hold them.
     fn add_bucket(&mut self) {
         let new = self.buckets.len();
+        self.layout = Layout::of(new + 1);
         let mut moved = Bucket::default();
         if let Some(kept) = new.checked_ilog2().and_then(|bit| self.buckets.get_mut(new ^ (1 << bit))) {
             let old = std::mem::take(kept);
             for (hash, index) in old.slots().filter(|(hash, _)| *hash != FREE) {
-                let bucket = if bucket_of(hash, new + 1) == new { &mut moved } else { &mut *kept };
+                let bucket = if self.layout.bucket_of(hash) == new { &mut moved } else { &mut *kept };
                 bucket.push(hash, index);
             }
         }

@@ -3,7 +3,8 @@
 //! A read takes three loads. The first write after a clone copies a page, a middle and the root: a few microseconds at
 //! a million entries. While no clone shares them, writes are in place. Must not know what it holds.
 
-use std::sync::Arc;
+use crate::index::ITEMS_MAX;
+use std::{hint::black_box, sync::Arc};
 
 /// The number of pages in one middle.
 const MIDDLE: usize = 128;
@@ -46,8 +47,16 @@ impl<T, const N: usize> PersistentVec<T, N> {
         if index >= self.len {
             return None;
         }
+        // No vector is longer. The compiler divides a number that it knows to be small in half the instructions.
+        let index = index % ITEMS_MAX;
         let page = index / N;
         Some(&self.root.get(page / MIDDLE)?[page % MIDDLE][index % N])
+    }
+
+    /// Starts to load the reference count that a change of an entry checks, without waiting for it.
+    #[inline]
+    pub(crate) fn preload_count(&self, index: usize) {
+        black_box(self.page(index).map(Arc::strong_count));
     }
 
     /// Returns the indexes at which the two vectors may differ: those on pages they do not share. A clone shares all

@@ -17,6 +17,11 @@ use charter_events::{
 
 impl Fold<'_> {
     pub(super) fn grant_issued(&mut self, e: &GrantIssued) -> FoldResult {
+        // The ids of the grant, the object and the subject lie in three large tables. All three are asked at once.
+        self.policy.grants.ids.preload(e.grant.as_uuid());
+        if let Scope::Object(object) = e.scope {
+            self.policy.objects.ids.preload(object.as_uuid());
+        }
         let subject = match e.subject {
             Subject::User(user) => SubjectIx::user(self.user(user)?),
             Subject::Group(group) => SubjectIx::group(self.group(group)?),

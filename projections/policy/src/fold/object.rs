@@ -16,6 +16,7 @@ use uuid::Uuid;
 
 impl Fold<'_> {
     pub(super) fn object_created(&mut self, e: &ObjectCreated) -> FoldResult {
+        self.policy.objects.ids.preload(e.object.as_uuid());
         let parent = self.folder(e.parent)?;
         let owner = e.owner.map_or(Ok(UserIx::NONE), |owner| self.user(owner))?;
         let catalog = &self.policy.catalog;

@@ -4,8 +4,9 @@
 //! data is behind a format tag. A snapshot that can't be read is rebuilt from the log; it is never the only copy of
 //! anything. Only primary data is written, in order of dense indexes. Loading rebuilds every other index.
 //!
-//! After the tag come a block with everything but objects and grants, the list of objects, and the list of grants. The
-//! lists are written and read block by block, so that they are never in memory beside the policy.
+//! After the tag come a block with everything but objects and grants, then four lists: the ids of the objects, those of
+//! the grants, the objects, and the grants. The lists are written and read block by block, so that they are never in
+//! memory beside the policy. What comes first is indexed on other threads while the rest is read.
 
 mod blocks;
 mod escalations;
@@ -66,6 +67,8 @@ impl Policy {
         writer.write_all(&Self::SNAPSHOT_FORMAT.to_le_bytes()).map_err(codec_error)?;
         let mut blocks = BlockWriter::new(writer);
         blocks.block(&Head::of(self))?;
+        blocks.list(write::ids(&self.objects.ids))?;
+        blocks.list(write::ids(&self.grants.ids))?;
         blocks.list(write::objects(self))?;
         blocks.list(write::grants(self))
     }

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     Policy, SnapshotError,
-    entries::{Entries, GrantFlags},
+    entries::{Entries, GrantFlags, SubjectGrant},
     index::{GrantIx, ObjectIx, RoleOrKeys, SubjectIx, UserOrGroup},
     intern::{Ids, Interner},
     persistent_set::PersistentSet,
@@ -22,29 +22,37 @@ use crate::{
 use charter_events::Timestamp;
 use uuid::Uuid;
 
-/// Objects and grants without any index.
+/// Objects and grants, indexed only by their ids.
 #[derive(Default)]
 pub(super) struct Lists {
-    object_ids: Ids,
+    object_ids: Interner,
     nodes: NodeList,
     object_facts: ObjectFactsList,
-    grant_ids: Ids,
+    grant_ids: Interner,
     grants: GrantList,
     grant_facts: GrantFactsList,
 }
 
 impl Lists {
     pub(super) fn read(blocks: &mut BlockReader<'_>) -> Result<Self, SnapshotError> {
+        let (objects, grants) = (read_ids(blocks)?, read_ids(blocks)?);
+        let intern = || Interner::from_ids(objects).zip(Interner::from_ids(grants)).ok_or(DUPLICATE_ID);
+        let ((object_ids, grant_ids), lists) = in_parallel(intern, || Self::read_records(blocks))?;
+        if object_ids.len() != lists.nodes.len() || grant_ids.len() != lists.grants.len() {
+            return Err(SnapshotError::Contradiction("there are not as many ids as records"));
+        }
+        Ok(Self { object_ids, grant_ids, ..lists })
+    }
+
+    fn read_records(blocks: &mut BlockReader<'_>) -> Result<Self, SnapshotError> {
         let mut lists = Self::default();
-        while let Some(records) = blocks.records::<(u128, Option<ObjectRecord<'_>>)>()? {
-            lists.object_ids.extend(records.iter().map(|(id, _)| Uuid::from_u128(*id)));
-            let records = records.iter().map(|(_, record)| record.as_ref());
+        while let Some(records) = blocks.records::<Option<ObjectRecord<'_>>>()? {
+            let records = records.iter().map(Option::as_ref);
             lists.nodes.extend(records.clone().map(|record| record.map_or_else(Node::default, node)));
             let facts = records.map(|record| record.map(object_facts).transpose());
             lists.object_facts.extend(facts.collect::<Result<Vec<_>, _>>()?);
         }
         while let Some(records) = blocks.records::<GrantRecord>()? {
-            lists.grant_ids.extend(records.iter().map(|record| Uuid::from_u128(record.id)));
             lists.grants.extend(records.iter().map(grant));
             lists.grant_facts.extend(records.iter().map(|record| GrantFacts {
                 issued_at: record.issued_at,
@@ -58,16 +66,29 @@ impl Lists {
     /// Completes a policy that has everything else.
     pub(super) fn add_to(self, policy: &mut Policy) -> Result<(), SnapshotError> {
         let Self { object_ids, nodes, object_facts, grant_ids, grants, grant_facts } = self;
-        let intern = || Interner::from_ids(object_ids).zip(Interner::from_ids(grant_ids)).ok_or(DUPLICATE_ID);
-        let index = || {
-            policy.objects = Objects::from_lists(nodes, object_facts);
-            index_objects(policy).and_then(|()| index_grants(policy, &grants)).ok_or(UNKNOWN_REFERENCE)
+        let (users, groups, roles) =
+            (policy.users.ids.len(), policy.groups.ids.len(), policy.roles.ids.len());
+        let by_subject = || grants_by_subject(&grants, users, groups).ok_or(UNKNOWN_REFERENCE);
+        let others = || {
+            policy.objects = Objects::from_lists(object_ids, nodes, object_facts);
+            index_objects(policy).and_then(|()| index_grants(policy, &grants, roles)).ok_or(UNKNOWN_REFERENCE)
         };
-        ((policy.objects.ids, policy.grants.ids), ()) = in_parallel(intern, index)?;
+        let (mut of_subjects, ()) = in_parallel(by_subject, others)?;
+        policy.groups.grants = sets(of_subjects.split_off(users));
+        policy.users.grants = sets(of_subjects);
+        policy.grants.ids = grant_ids;
         policy.grants.hot = grants;
         policy.grants.facts = grant_facts;
         Ok(())
     }
+}
+
+fn read_ids(blocks: &mut BlockReader<'_>) -> Result<Ids, SnapshotError> {
+    let mut ids = Ids::default();
+    while let Some(numbers) = blocks.records::<u128>()? {
+        ids.extend(numbers.into_iter().map(Uuid::from_u128));
+    }
+    Ok(ids)
 }
 
 fn node(record: &ObjectRecord<'_>) -> Node {
@@ -117,35 +138,43 @@ fn index_objects(policy: &mut Policy) -> Option<()> {
     Some(())
 }
 
-/// Adds the grants to every index. Returns `None` if a grant's scope, subject or role is unknown.
-fn index_grants(policy: &mut Policy, grants: &GrantList) -> Option<()> {
-    let existing = || (0..).map(GrantIx).zip(grants.iter()).filter(|(_, grant)| grant.flags.exists());
-    // The lists of users come first, then those of groups.
-    let users = policy.users.ids.len();
+fn existing(grants: &GrantList) -> impl Iterator<Item = (GrantIx, &Grant)> {
+    (0..).map(GrantIx).zip(grants.iter()).filter(|(_, grant)| grant.flags.exists())
+}
+
+/// Returns the grants of each user, then those of each group; `None` if a grant's subject is unknown.
+fn grants_by_subject(grants: &GrantList, users: usize, groups: usize) -> Option<Vec<Vec<SubjectGrant>>> {
     let list_of = |subject: SubjectIx| match subject.unpack() {
         UserOrGroup::User(user) => Some(user.as_usize()).filter(|list| *list < users),
         UserOrGroup::Group(group) => Some(users + group.as_usize()),
     };
     // The lists are counted first, so that none grows or keeps spare room.
-    let mut lengths = vec![0_usize; users + policy.groups.ids.len()];
-    for (ix, grant) in existing() {
+    let mut lengths = vec![0_usize; users + groups];
+    for (_, grant) in existing(grants) {
         *lengths.get_mut(list_of(grant.subject)?)? += 1;
-        policy.add_to_shared_indexes(ix, grant);
     }
-    let mut of_subjects: Vec<_> = lengths.into_iter().map(Vec::with_capacity).collect();
-    let mut of_roles = vec![Vec::new(); policy.roles.ids.len()];
-    let mut nodes = policy.objects.nodes.unshare();
-    for (ix, grant) in existing() {
+    let mut lists: Vec<_> = lengths.into_iter().map(Vec::with_capacity).collect();
+    for (ix, grant) in existing(grants) {
+        lists.get_mut(list_of(grant.subject)?)?.push(grant.subject_grant(ix));
+    }
+    Some(lists)
+}
+
+/// Adds the grants to every index but the lists of their subjects. Returns `None` if a scope or role is unknown.
+fn index_grants(policy: &mut Policy, grants: &GrantList, roles: usize) -> Option<()> {
+    let mut of_roles = vec![Vec::new(); roles];
+    let mut all_nodes = std::mem::take(&mut policy.objects.nodes);
+    let mut nodes = all_nodes.unshare();
+    for (ix, grant) in existing(grants) {
         if let Some(object) = grant.scope.to_option() {
             nodes.get_mut(object.as_usize()).filter(|node| node.exists())?.entries.insert(grant.entry(ix));
         }
-        of_subjects.get_mut(list_of(grant.subject)?)?.push(grant.subject_grant(ix));
         if let RoleOrKeys::Role(role) = grant.content.unpack() {
             of_roles.get_mut(role.as_usize())?.push(ix);
         }
+        policy.add_to_shared_indexes(ix, grant);
     }
-    policy.groups.grants = sets(of_subjects.split_off(users));
-    policy.users.grants = sets(of_subjects);
+    policy.objects.nodes = all_nodes;
     policy.roles.grants = sets(of_roles);
     Some(())
 }

@@ -184,7 +184,6 @@ impl ActorRecord {
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct GrantRecord {
-    pub(super) id: u128,
     pub(super) subject: u32,
     pub(super) content: ContentIx,
     pub(super) scope: ObjectIx,

@@ -117,10 +117,14 @@ fn group(policy: &Policy, ix: GroupIx) -> Option<GroupRecord> {
     })
 }
 
+/// Returns every id that was ever interned.
+pub(super) fn ids(ids: &Interner) -> impl Iterator<Item = u128> {
+    (0..ids.len() as u32).map(move |ix| ids.id(ix).as_u128())
+}
+
 /// Returns one record for each object that was ever created.
-pub(super) fn objects(policy: &Policy) -> impl Iterator<Item = (u128, Option<ObjectRecord<'_>>)> {
-    let ids = &policy.objects.ids;
-    (0..ids.len() as u32).map(move |ix| (ids.id(ix).as_u128(), object(policy, ObjectIx(ix))))
+pub(super) fn objects(policy: &Policy) -> impl Iterator<Item = Option<ObjectRecord<'_>>> {
+    (0..policy.objects.ids.len() as u32).map(move |ix| object(policy, ObjectIx(ix)))
 }
 
 fn object(policy: &Policy, ix: ObjectIx) -> Option<ObjectRecord<'_>> {
@@ -141,9 +145,8 @@ fn object(policy: &Policy, ix: ObjectIx) -> Option<ObjectRecord<'_>> {
 
 /// Returns one record for each grant that was ever issued.
 pub(super) fn grants(policy: &Policy) -> impl Iterator<Item = GrantRecord> {
-    let both = policy.grants.hot.iter().zip(policy.grants.facts.iter()).enumerate();
-    both.map(move |(ix, (grant, facts))| GrantRecord {
-        id: policy.grants.ids.id(ix as u32).as_u128(),
+    let both = policy.grants.hot.iter().zip(policy.grants.facts.iter());
+    both.map(|(grant, facts)| GrantRecord {
         subject: grant.subject.0,
         content: grant.content,
         scope: grant.scope,

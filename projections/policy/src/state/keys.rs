@@ -74,13 +74,15 @@ impl KeyHasher {
 impl Hasher for KeyHasher {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
-        let mut chunks = bytes.chunks_exact(8);
-        for chunk in &mut chunks {
-            self.mix(chunk.try_into().map_or(0, u64::from_le_bytes));
+        for word in bytes.as_chunks::<8>().0 {
+            self.mix(u64::from_le_bytes(*word));
         }
-        let rest =
-            chunks.remainder().iter().fold(bytes.len() as u64, |word, byte| word << 8 | u64::from(*byte));
-        self.mix(rest);
+        // The last eight bytes overlap the word before them, which spares a loop over the rest.
+        let last = match bytes.last_chunk::<8>() {
+            Some(last) => u64::from_le_bytes(*last),
+            None => bytes.iter().fold(0, |word, byte| word << 8 | u64::from(*byte)),
+        };
+        self.mix(last ^ bytes.len() as u64);
     }
 
     #[inline]

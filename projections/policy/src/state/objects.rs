@@ -81,7 +81,7 @@ pub(crate) struct ObjectFacts {
     pub(crate) changed_at: Offset,
 }
 
-pub(crate) type NodeList = PersistentVec<Node, 63>;
+pub(crate) type NodeList = PersistentVec<Node, 62>;
 pub(crate) type ObjectFactsList = PersistentVec<Option<ObjectFacts>, 56>;
 
 type Children =
@@ -127,8 +127,8 @@ impl Objects {
         self.of_type.get(object_type.as_usize())
     }
 
-    /// Builds the data of all objects from lists, except for their ids.
-    pub(crate) fn from_lists(nodes: NodeList, facts: ObjectFactsList) -> Self {
+    /// Builds the data of all objects from lists.
+    pub(crate) fn from_lists(ids: Interner, nodes: NodeList, facts: ObjectFactsList) -> Self {
         let mut children = HashMap::<ObjectIx, Vec<ObjectIx>, BuildHasherDefault<IndexHasher>>::default();
         let mut of_type = Vec::<Vec<ObjectIx>>::new();
         let mut external = OrdMap::<TypeIx, OrdMap<ExternalId, ObjectIx>>::new();
@@ -148,7 +148,7 @@ impl Objects {
         }
         let children = children.into_iter().map(|(folder, list)| (folder, PersistentSet::from_sorted(list)));
         Self {
-            ids: Interner::default(),
+            ids,
             nodes,
             facts,
             children: children.collect(),
