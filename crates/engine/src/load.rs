@@ -175,8 +175,8 @@ async fn fold_until(
     let (progress, total) = (progress.cloned(), head.offset);
     let applying = tokio::task::spawn_blocking(move || {
         while let Some(page) = decoded_pages.blocking_recv() {
-            for (meta, event) in page {
-                apply(&mut policy, &mut erased, &meta, &event)?;
+            for (meta, event) in &page {
+                apply(&mut policy, &mut erased, meta, event)?;
             }
             if let Some(progress) = &progress {
                 progress(StartProgress { done: policy.version(), total });
@@ -208,8 +208,8 @@ fn verify_pages(
 ) -> Result<Verifier, LoadError> {
     while let Some(page) = pages.blocking_recv() {
         let mut decoded = Vec::with_capacity(page.len());
-        let verified = page.into_iter().try_for_each(|stored| {
-            verify_and_decode(&mut verifier, &stored).map(|event| decoded.push((stored.meta(), event)))
+        let verified = page.iter().try_for_each(|stored| {
+            verify_and_decode(&mut verifier, stored).map(|event| decoded.push((stored.meta(), event)))
         });
         let has_ended = to_policy.blocking_send(decoded).is_err();
         verified?;

@@ -30,6 +30,7 @@ mod write_connection;
 mod writer;
 
 use charter_store::snapshot_files::SnapshotFiles;
+use std::sync::Arc;
 
 pub use schema::{may_migrate, migrate, schema_version};
 pub use url::{SecretUrl, UrlError};
@@ -46,7 +47,7 @@ pub enum Access {
 /// The store in a PostgreSQL database.
 pub struct PostgresStore {
     /// Reads pages of events, idempotency records and secrets.
-    readers: pool::ConnectionPool,
+    readers: Arc<pool::ConnectionPool>,
     /// Reads the head and writes leases. It is separate, so that nothing else can delay these.
     quick_reads: pool::ConnectionPool,
     /// Looks up sessions and tokens. It is separate, because anonymous clients can cause many lookups.

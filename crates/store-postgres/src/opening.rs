@@ -52,7 +52,7 @@ impl PostgresStore {
         let writes = access == Access::Server;
         let route = |purpose| Route::new(url, purpose, access);
         let store = Arc::new(Self {
-            readers: ConnectionPool::new(route(ConnectionPurpose::Read), READERS_MAX),
+            readers: Arc::new(ConnectionPool::new(route(ConnectionPurpose::Read), READERS_MAX)),
             quick_reads: ConnectionPool::new(route(ConnectionPurpose::QuickRead), QUICK_READS_MAX),
             credentials: ConnectionPool::new(route(ConnectionPurpose::QuickRead), CREDENTIALS_MAX),
             writer: writes.then(|| Writer::start(route(ConnectionPurpose::Append))),
@@ -82,7 +82,7 @@ impl PostgresStore {
         if let Some(writer) = &self.writer {
             writer.close().await;
         }
-        for readers in [&self.readers, &self.quick_reads, &self.credentials] {
+        for readers in [&*self.readers, &self.quick_reads, &self.credentials] {
             readers.close().await;
         }
         self.tables.close().await;

@@ -10,6 +10,7 @@ use crate::{
 use charter_store::StoreError;
 use sqlx::{PgConnection, postgres::PgRow, raw_sql};
 use std::{
+    convert::identity,
     io,
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
@@ -59,7 +60,18 @@ impl ConnectionPool {
         statement: Statement,
         limit: Duration,
     ) -> Result<Vec<PgRow>, StoreError> {
-        self.try_rows(statement, limit).await.map_err(|error| match error {
+        self.rows_as(what, statement, limit, identity).await
+    }
+
+    /// As [`Self::rows`], and converts each row when it arrives.
+    pub(crate) async fn rows_as<T: Send + Unpin>(
+        &self,
+        what: &'static str,
+        statement: Statement,
+        limit: Duration,
+        convert: fn(PgRow) -> T,
+    ) -> Result<Vec<T>, StoreError> {
+        self.try_rows_as(statement, limit, convert).await.map_err(|error| match error {
             sqlx::Error::PoolClosed => StoreError::Closed,
             other => map(what, other),
         })
@@ -71,6 +83,15 @@ impl ConnectionPool {
         statement: Statement,
         limit: Duration,
     ) -> Result<Vec<PgRow>, sqlx::Error> {
+        self.try_rows_as(statement, limit, identity).await
+    }
+
+    async fn try_rows_as<T: Send + Unpin>(
+        &self,
+        statement: Statement,
+        limit: Duration,
+        convert: fn(PgRow) -> T,
+    ) -> Result<Vec<T>, sqlx::Error> {
         let run = async {
             // The wait for a connection is short, because all others may be waiting for a server that is unreachable.
             let permit = tokio::time::timeout(QUICK_READ_MAX, self.permits.acquire()).await;
@@ -78,13 +99,13 @@ impl ConnectionPool {
                 || sqlx::Error::Io(io::Error::new(io::ErrorKind::TimedOut, "all connections are busy"));
             let _permit = permit.map_err(|_| busy())?.map_err(|_| sqlx::Error::PoolClosed)?;
             if let Some(connection) = self.take_idle() {
-                match self.run(connection, statement.clone()).await {
+                match self.run(connection, statement.clone(), convert).await {
                     Err(error) if breaks_connection(&error) => self.drop_idle(),
                     done => return done,
                 }
             }
             let connection = self.route.connect().await?;
-            self.run(connection, statement).await
+            self.run(connection, statement, convert).await
         };
         within(limit, run).await
     }
@@ -123,12 +144,13 @@ impl ConnectionPool {
         Ok(self.rows(what, statement, limit).await?.pop())
     }
 
-    async fn run(
+    async fn run<T: Send + Unpin>(
         &self,
         mut connection: PgConnection,
         statement: Statement,
-    ) -> Result<Vec<PgRow>, sqlx::Error> {
-        let done = statement.rows(&mut connection).await;
+        convert: fn(PgRow) -> T,
+    ) -> Result<Vec<T>, sqlx::Error> {
+        let done = statement.rows_as(&mut connection, convert).await;
         if done.as_ref().err().is_none_or(|error| !breaks_connection(error)) && !self.permits.is_closed() {
             self.lock().push(connection);
         }

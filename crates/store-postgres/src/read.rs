@@ -14,6 +14,8 @@ use charter_store::{
     READ_HASHES_MAX, READ_PAYLOAD_BYTES_MAX, StoreError, consecutive_hashes,
 };
 use sqlx::{Row, postgres::PgRow};
+use std::sync::Arc;
+use tokio::task::JoinSet;
 
 pub(crate) const READING_HEAD: &str = "reading the head";
 pub(crate) const READING_EVENTS: &str = "reading events";
@@ -28,8 +30,14 @@ impl LogStore for PostgresStore {
 
     async fn read(&self, after: Offset, limit: usize) -> Result<Vec<StoredEvent>, StoreError> {
         let Some(statement) = page(after, Offset::MAX, limit)? else { return Ok(Vec::new()) };
-        let rows = self.readers.rows(READING_EVENTS, statement, pool::READ_MAX).await;
-        events(&rows.map_err(|error| with_offset(error, after))?)
+        // In a task of its own, a page arrives also while its caller works on the one before. Dropping the set ends it.
+        let (readers, mut task) = (Arc::clone(&self.readers), JoinSet::new());
+        task.spawn(async move {
+            readers.rows_as(READING_EVENTS, statement, pool::READ_MAX, |row| rows::event(&row)).await
+        });
+        let joined = task.join_next().await.ok_or(StoreError::Closed)?;
+        let decoded = joined.map_err(|error| StoreError::unavailable(READING_EVENTS, error))?;
+        readable(decoded.map_err(|error| with_offset(error, after))?.into_iter())
     }
 
     async fn hashes(&self, after: Offset, limit: usize) -> Result<Vec<Hash>, StoreError> {
@@ -108,11 +116,18 @@ pub(crate) fn page(after: Offset, up_to: Offset, limit: usize) -> Result<Option<
     Ok(Some(statement))
 }
 
-/// Decodes the events of a page. An unreadable row ends the page, or is the error if it is the first.
+/// Decodes the events of a page.
 pub(crate) fn events(rows: &[PgRow]) -> Result<Vec<StoredEvent>, StoreError> {
+    readable(rows.iter().map(rows::event))
+}
+
+/// Collects the events of a page. An unreadable row ends the page, or is the error if it is the first.
+fn readable(
+    rows: impl ExactSizeIterator<Item = Result<StoredEvent, Fault>>,
+) -> Result<Vec<StoredEvent>, StoreError> {
     let mut events = Vec::with_capacity(rows.len());
     for row in rows {
-        match rows::event(row) {
+        match row {
             Ok(event) => events.push(event),
             Err(fault) if events.is_empty() => return Err(fault.into()),
             // The next page begins with this row and reports the error.

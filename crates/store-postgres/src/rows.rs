@@ -13,13 +13,15 @@ use sqlx::{
 
 /// Reads the events after `$1` and up to `$2`, at most `$3`, until their payloads exceed `$4` bytes in total. The
 /// columns are in the order that [`event`] expects.
+///
+/// The upper bound is outside the scan. Without statistics, as after an import, the planner takes a range with two
+/// bounds for small, and sorts the rest of the log for every page.
 pub(crate) const SELECT_EVENTS: &str = "SELECT \"offset\", event_id, command_id, command_index, command_size, \
      type, schema, recorded_at, actor_kind, actor_id, via, request_id, reason, payload, prev_hash, hash \
-     FROM (SELECT *, sum(size) OVER (ORDER BY \"offset\" ROWS UNBOUNDED PRECEDING) AS bytes \
-           FROM (SELECT *, coalesce(octet_length(payload), 0) AS size \
-                 FROM log.events WHERE \"offset\" > $1 AND \"offset\" <= $2 ORDER BY \"offset\" LIMIT $3) \
-                AS page) AS measured \
-     WHERE bytes - size <= $4 ORDER BY \"offset\"";
+     FROM (SELECT *, sum(octet_length(payload)) \
+                     OVER (ORDER BY \"offset\" ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before \
+           FROM log.events WHERE \"offset\" > $1 ORDER BY \"offset\" LIMIT $3) AS page \
+     WHERE \"offset\" <= $2 AND coalesce(bytes_before, 0) <= $4 ORDER BY \"offset\"";
 
 /// Decodes one row.
 ///

@@ -46,6 +46,16 @@ impl Statement {
     pub(crate) async fn rows(self, connection: &mut PgConnection) -> Result<Vec<PgRow>, sqlx::Error> {
         sqlx::query_with(self.sql, self.values).persistent(self.prepared).fetch_all(connection).await
     }
+
+    /// Executes the statement and converts each row when it arrives, while the database produces the next ones.
+    pub(crate) async fn rows_as<T: Send + Unpin>(
+        self,
+        connection: &mut PgConnection,
+        convert: fn(PgRow) -> T,
+    ) -> Result<Vec<T>, sqlx::Error> {
+        let query = sqlx::query_with(self.sql, self.values).persistent(self.prepared);
+        query.map(convert).fetch_all(connection).await
+    }
 }
 
 /// Converts an offset to PostgreSQL's integer type.
