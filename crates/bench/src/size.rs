@@ -204,7 +204,12 @@ fn goals(report: &mut Report, name: &str, samples: &Samples) {
     report.goal(
         &format!("check in process at {name}, beside Cedar"),
         &format!("≥ {CEDAR_RATIO_MIN} × as fast as its evaluation alone"),
-        &format!("{} × ({check} to {})", to_cedar.text(measure::ratio), median(&samples.cedar)),
+        &format!(
+            "{} × ({check} to {}); the bare walk behind plain hash tables: {} ×",
+            to_cedar.text(measure::ratio),
+            median(&samples.cedar),
+            Spread::of_ratios(&samples.cedar, &samples.floor_by_ids).text(measure::ratio)
+        ),
         to_cedar.median >= CEDAR_RATIO_MIN,
     );
 }

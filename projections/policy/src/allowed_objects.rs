@@ -81,22 +81,23 @@ impl Policy {
         candidates: impl Iterator<Item = ObjectIx>,
         limit: usize,
     ) -> AllowedObjects {
-        let mut result = AllowedObjects::default();
-        let mut last = None;
-        for object in candidates {
+        let allowed = candidates.filter(|object| {
             evaluator.visited += 1;
-            let Some(target) = self.target_of_object(object) else { continue };
-            if !evaluator.evaluate(principal, requested, target).allowed() {
-                continue;
-            }
-            if result.objects.len() >= limit {
-                result.next = last.map(object_position);
-                break;
-            }
-            result.objects.push(self.object_id(object));
-            last = Some(object);
+            self.target_of_object(*object)
+                .is_some_and(|target| evaluator.evaluate(principal, requested, target).allowed())
+        });
+        self.page_of_objects(allowed, limit)
+    }
+
+    /// Returns the first objects of a list, and where to continue if there are more.
+    fn page_of_objects(&self, mut objects: impl Iterator<Item = ObjectIx>, limit: usize) -> AllowedObjects {
+        let rows: Vec<ObjectIx> = objects.by_ref().take(limit).collect();
+        let more = rows.len() == limit && objects.next().is_some();
+        AllowedObjects {
+            all: false,
+            next: rows.last().filter(|_| more).map(|last| object_position(*last)),
+            objects: rows.into_iter().map(|ix| self.object_id(ix)).collect(),
         }
-        result
     }
 
     /// Returns what the active allow grants of the key, to the user and their groups, reach.
@@ -107,19 +108,23 @@ impl Policy {
         requested: RequestedPermission<'_>,
         type_ix: TypeIx,
     ) -> ReachedObjects {
-        let mut objects = Vec::new();
+        let mut scopes = Vec::new();
         for (subject, grant) in self.grants_of_principal(principal) {
             evaluator.visited += 1;
-            if !evaluator.might_allow(grant.entry(subject), requested) {
-                continue;
+            if evaluator.might_allow(grant.entry(subject), requested) {
+                let Some(scope) = grant.scope.to_option() else { return ReachedObjects::All };
+                scopes.push((scope, grant.flags));
             }
-            let Some(scope) = grant.scope.to_option() else { return ReachedObjects::All };
+        }
+        // In a short loop of their own, the nodes of many scopes are loaded at the same time.
+        let mut objects = Vec::new();
+        for (scope, flags) in scopes {
             let Some(node) = self.objects.node(scope) else { continue };
             if node.object_type() == type_ix {
                 objects.push(scope);
             }
             if node.is_folder() {
-                self.collect_below(evaluator, scope, grant.flags, type_ix, &mut objects);
+                self.collect_below(evaluator, scope, flags, type_ix, &mut objects);
             }
         }
         ReachedObjects::Some(objects)
@@ -158,14 +163,8 @@ impl Policy {
     pub(crate) fn all_objects(&self, object_type: &str, page: Page) -> AllowedObjects {
         let of_type = self.catalog.type_ix(object_type).and_then(|ix| self.objects.of_type(ix));
         let from = ObjectIx(first_index_after(page.after));
-        let mut rest =
+        let rest =
             of_type.into_iter().flat_map(|objects: &PersistentSet<ObjectIx>| objects.range_from(&from));
-        let rows: Vec<ObjectIx> = rest.by_ref().take(page.limit).collect();
-        let more = rest.next().is_some();
-        AllowedObjects {
-            all: true,
-            next: rows.last().filter(|_| more).map(|last| object_position(*last)),
-            objects: rows.into_iter().map(|ix| self.object_id(ix)).collect(),
-        }
+        AllowedObjects { all: true, ..self.page_of_objects(rest, page.limit) }
     }
 }

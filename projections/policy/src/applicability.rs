@@ -17,8 +17,8 @@ impl Policy {
     /// Returns whether a permission means something on a scope. Every permission does platform-wide.
     pub fn permission_applies(&self, key: &PermissionKey, scope: Scope) -> bool {
         let Scope::Object(id) = scope else { return true };
-        let known = self.permission(key.as_str()).zip(self.object(id));
-        known.is_none_or(|(permission, object)| permission.applies_to_type(object.object_type))
+        let known = self.permission(key.as_str()).zip(self.type_of_object(id));
+        known.is_none_or(|(permission, object_type)| permission.applies_to_type(object_type))
     }
 }
 

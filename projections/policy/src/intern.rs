@@ -78,8 +78,9 @@ impl Bucket {
 #[inline]
 fn hash(id: Uuid) -> u32 {
     let (high, low) = id.as_u64_pair();
-    let mixed = (high.rotate_left(26) ^ low).wrapping_mul(0x9E37_79B9_7F4A_7C15);
-    ((mixed >> 32) as u32).max(FREE + 1)
+    // Both halves of the product count: with one of them, ids that differ only in a counter crowd into few buckets.
+    let product = u128::from(high.rotate_left(26) ^ low) * 0x9E37_79B9_7F4A_7C15;
+    ((product >> 64) as u32 ^ product as u32).max(FREE + 1)
 }
 
 /// How hashes are spread over a number of buckets.
@@ -237,6 +238,14 @@ mod tests {
             }
             assert_eq!(interner.get(colliding(20)), None);
         }
+    }
+
+    #[test]
+    fn consecutive_ids_rarely_overflow_their_buckets() {
+        let first = 0x019b_7600_0000_7004_8000_0000_0000_0000;
+        let interner = Interner::from_ids((first..first + 100_000).map(Uuid::from_u128).collect()).unwrap();
+        let overflowing: usize = interner.buckets.iter().map(|bucket| bucket.slots().count() - SLOTS).sum();
+        assert!(overflowing < 2_000, "{overflowing} ids");
     }
 
     #[test]

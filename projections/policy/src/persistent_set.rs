@@ -5,7 +5,7 @@
 //! leaf on the first write after a clone. Values usually arrive in ascending order, so the greatest ones are kept in a
 //! tail that is reached without descending the tree.
 
-use std::sync::Arc;
+use std::{hint::black_box, sync::Arc};
 
 /// As many entries as fit into one cache line together with their object's node.
 const INLINE: usize = 3;
@@ -116,6 +116,12 @@ impl<T: Copy + Ord + Default> PersistentSet<T> {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.len() == 0
+    }
+
+    /// Starts to load what inserting a greatest value needs, without waiting for it.
+    #[inline]
+    pub(crate) fn preload_end(&self) {
+        black_box(self.parts().1.last().copied());
     }
 
     /// Inserts a value. Returns `false` if it was there already.

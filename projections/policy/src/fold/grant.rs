@@ -26,6 +26,9 @@ impl Fold<'_> {
             Subject::User(user) => SubjectIx::user(self.user(user)?),
             Subject::Group(group) => SubjectIx::group(self.group(group)?),
         };
+        if let Some(grants) = self.policy.grant_list_of(subject) {
+            grants.preload_end();
+        }
         let scope = match e.scope {
             Scope::Global => ObjectIx::NONE,
             Scope::Object(object) => self.object(object)?,

@@ -4,12 +4,37 @@ use crate::{
     ObjectView, Policy, Position, ancestry::Ancestry, index::ObjectIx, persistent_set::PersistentSet,
     who_can::first_index_after,
 };
-use charter_events::{ObjectId, UserId};
+use charter_events::{ObjectId, ObjectType, UserId};
+use std::hint::black_box;
 
 impl Policy {
     /// Returns an object.
     pub fn object(&self, id: ObjectId) -> Option<ObjectView<'_>> {
         self.object_view(self.objects.find(id)?)
+    }
+
+    /// Returns the type of an object. This reads only memory that a check on the object reads too.
+    pub fn type_of_object(&self, id: ObjectId) -> Option<&ObjectType> {
+        let node = self.objects.node(ObjectIx(self.objects.ids.get(id.as_uuid())?))?;
+        Some(&self.catalog.type_facts(node.object_type())?.name)
+    }
+
+    /// Brings objects into the processor's cache before each is checked and shown. Every step is taken for all of them
+    /// in one short loop, so that the processor waits for their memory once, and not for one after the other.
+    pub fn preload_objects(&self, ids: &[ObjectId]) {
+        let lookups: Vec<_> = ids.iter().map(|id| self.objects.ids.look_up(id.as_uuid())).collect();
+        let found: Vec<_> = lookups.into_iter().filter_map(|lookup| lookup.finish().map(ObjectIx)).collect();
+        for ix in &found {
+            black_box(self.objects.nodes.get(ix.as_usize()).map(|node| node.parent));
+            let facts = self.objects.get(*ix);
+            black_box(
+                facts.map(|facts| (facts.name.as_str().len(), facts.external_id.is_some(), facts.owner)),
+            );
+        }
+        for node in found.iter().filter_map(|ix| self.objects.node(*ix)) {
+            black_box(node.entries.as_short_list().and_then(|entries| entries.first()).copied());
+            black_box(self.objects.nodes.get(node.parent.as_usize()).map(|parent| parent.parent));
+        }
     }
 
     /// Returns the object of a type with an external id. An object without an external id is found by its own id.
