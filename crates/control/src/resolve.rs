@@ -29,13 +29,20 @@ impl ControlPlane {
         self.resolve_object_of(policy, object_type, name)
     }
 
+    /// Prepares for resolving and checking many objects, which is then faster for those that are named by id.
+    pub fn preload_objects<'a>(&self, policy: &Policy, references: impl Iterator<Item = &'a str>) {
+        let ids: Vec<ObjectId> =
+            references.filter_map(|text| parse_id(text.split_once(':')?.1)).map(ObjectId::new).collect();
+        policy.preload_objects(&ids);
+    }
+
     /// Finds an object of a type by id or external id. An object without an external id is found by id only.
     pub fn resolve_object_of(&self, policy: &Policy, object_type: &str, name: &str) -> Option<ObjectId> {
         if object_type.len() + 1 + name.len() > REFERENCE_BYTES_MAX {
             return None;
         }
         match parse_id(name).map(ObjectId::new) {
-            Some(id) => policy.object(id).filter(|o| o.object_type.as_str() == object_type).map(|_| id),
+            Some(id) => policy.type_of_object(id).filter(|known| known.as_str() == object_type).map(|_| id),
             None => {
                 name.parse::<ExternalId>().ok()?;
                 policy.object_by_external_id(object_type, name)

@@ -1,6 +1,7 @@
 //! Measures checks over HTTP, in turns with a bare axum handler and with Cerbos, and while tables are rebuilt.
 
 use super::{
+    bare::WHOLE_ANSWER_PATH,
     cerbos::{Cerbos, Model},
     client::{Client, request},
     load::{Measured, Requests},
@@ -96,6 +97,13 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
         Contender::new(world, "`POST /check`", server.port(), &singles)?,
         Contender::new(world, "bare axum", bare.port, &singles)?,
         Contender::new(world, "`POST /check/batch` of 100", server.port(), &batch_requests)?,
+        Contender::new(
+            world,
+            "bare axum, with all members and headers",
+            bare.port,
+            &for_whole_answers(&singles),
+        )?,
+        Contender::new(world, "the same for a batch of 100", bare.port, &batch_requests)?,
     ];
     let cerbos = world.options.cerbos.as_ref().map(|program| Cerbos::start(program, &index)).transpose()?;
     if let Some(cerbos) = &cerbos {
@@ -131,6 +139,12 @@ fn single(rbac: &RbacW, token: &str, question: &Question) -> Vec<u8> {
     let mut body = check(rbac, question);
     body["user"] = json!(question.request.user);
     request("/api/v1/check", token, Some(&body))
+}
+
+/// Returns the same requests for the bare handler that writes a whole answer.
+fn for_whole_answers(singles: &[Vec<u8>]) -> Vec<Vec<u8>> {
+    let texts = singles.iter().map(|single| String::from_utf8_lossy(single));
+    texts.map(|text| text.replacen("/api/v1/check", WHOLE_ANSWER_PATH, 1).into_bytes()).collect()
 }
 
 /// A batch is about one user, so all of its questions get the user of the first.
@@ -184,7 +198,7 @@ fn show(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured]) 
 }
 
 fn goals(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured]) {
-    let [checks, bare, batches, cerbos @ ..] = contenders else { return };
+    let [checks, bare, batches, _, _, cerbos @ ..] = contenders else { return };
     let mut beside = |limit: &Contender, goal: f64| {
         let share = Spread::of_ratios(&checks.rates(), &limit.rates());
         let (ours, theirs) = (count(checks.rate().median), count(limit.rate().median));

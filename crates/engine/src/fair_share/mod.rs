@@ -13,12 +13,12 @@ pub use permit_pool::{PermitPool, Permits};
 use charter_events::UserId;
 use charter_policy::Caller;
 use std::{
-    collections::{HashMap, hash_map::Entry},
+    collections::{BTreeMap, btree_map::Entry},
     net::IpAddr,
 };
 
 /// The client for which the use of a shared resource is counted.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ClientKey {
     /// A user, with all their sessions, tokens and addresses. Other users at the same address are counted separately.
     User(UserId),
@@ -53,7 +53,8 @@ pub fn client_network(address: IpAddr) -> IpAddr {
 #[derive(Debug, Default)]
 struct Usage {
     total: usize,
-    by_client: HashMap<ClientKey, usize>,
+    /// Every request changes this several times, and comparing a few keys costs less than hashing one.
+    by_client: BTreeMap<ClientKey, usize>,
 }
 
 impl Usage {

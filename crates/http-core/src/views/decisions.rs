@@ -1,6 +1,6 @@
 //! Converts decisions of the policy to API responses.
 
-use super::{UserNames, group_ref, scope_ref};
+use super::resources::{UserNames, group_ref, scope_ref, scope_ref_if};
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
 use charter_events::{PermissionKey, Scope};
@@ -38,6 +38,15 @@ pub const fn permission_state(state: EffectiveState) -> dto::PermissionState {
 
 /// Converts a decision, without the scope and grants that the caller may not see.
 pub fn decision(request: &AuthenticatedRequest, decision: &Decision) -> dto::Decision {
+    decision_if(request, decision, false)
+}
+
+/// Converts a decision. With `may_see`, the caller is known to see its scope.
+pub(super) fn decision_if(
+    request: &AuthenticatedRequest,
+    decision: &Decision,
+    may_see: bool,
+) -> dto::Decision {
     dto::Decision {
         allowed: decision.allowed(),
         verdict: match decision.verdict {
@@ -45,7 +54,7 @@ pub fn decision(request: &AuthenticatedRequest, decision: &Decision) -> dto::Dec
             Verdict::Deny => dto::Verdict::Deny,
         },
         reason_code: decision_reason(decision.because),
-        scope: decision.scope.map(|scope| scope_ref(request, scope)),
+        scope: decision.scope.map(|scope| scope_ref_if(request, scope, may_see)),
         subject: decision.subject.map(to_subject_kind),
         grants: decision.grants.to_vec(),
         policy_version: decision.version,

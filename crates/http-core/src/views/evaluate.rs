@@ -4,10 +4,12 @@
 //! If callers ask about themselves, the permissions of their token apply: a permission that the token does not allow is
 //! denied.
 
+use super::decisions::decision_if;
 use crate::{
     problem::Problem,
     request_context::{AuthenticatedRequest, READ_DECISIONS, core_key},
 };
+use charter_api_types as dto;
 use charter_events::{ObjectId, PermissionKey, Scope, UserId};
 use charter_policy::{AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Verdict};
 use smallvec::SmallVec;
@@ -138,6 +140,23 @@ impl<'a> Questions<'a> {
         // A caller who may ask about another user reads decisions on the object, and so can see it.
         let may_know = !subject.is_caller || decision.allowed() || can_see();
         if may_know { Ok((subject, decision)) } else { Err(hidden()) }
+    }
+
+    /// Converts a decision that [`Self::evaluate`] returned for a permission on a scope.
+    pub fn to_response(
+        &self,
+        decision: &Decision,
+        permission: &PermissionKey,
+        scope: Scope,
+    ) -> dto::Decision {
+        // A caller who asks about another user reads decisions on the scope, and mostly on the folders above it too.
+        let reads_decisions =
+            |at: Scope| at == scope || self.request.has_permission(&self.read_decisions, at);
+        let may_see = !self.subject.is_caller && decision.scope.is_some_and(reads_decisions);
+        dto::Decision {
+            does_not_apply: !self.request.policy.permission_applies(permission, scope),
+            ..decision_if(self.request, decision, may_see)
+        }
     }
 }
 

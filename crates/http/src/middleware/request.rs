@@ -17,13 +17,14 @@ use charter_http_core::{
 };
 use charter_http_server::{Peer, client_ip};
 use charter_scim as scim;
-use futures_util::FutureExt;
+use futures_util::{FutureExt, poll};
 use std::{
     borrow::Cow,
     hash::{BuildHasher, RandomState},
     net::IpAddr,
     panic::AssertUnwindSafe,
     pin::{Pin, pin},
+    task::Poll,
     time::{Instant, SystemTime, UNIX_EPOCH},
 };
 use tracing::Instrument;
@@ -126,8 +127,13 @@ async fn respond_in_time<F: Future<Output = Result<Response, Problem>>>(
     app: &App,
     responding: Pin<&mut F>,
 ) -> Response {
-    let answering = AssertUnwindSafe(responding).catch_unwind();
-    match tokio::time::timeout(app.config.request_timeout, answering).await {
+    let mut answering = pin!(AssertUnwindSafe(responding).catch_unwind());
+    // A check waits for nothing, and so needs no timer.
+    let answered = match poll!(&mut answering) {
+        Poll::Ready(answered) => Ok(answered),
+        Poll::Pending => tokio::time::timeout(app.config.request_timeout, answering).await,
+    };
+    match answered {
         Ok(Ok(response)) => response.into_response(),
         Ok(Err(_)) => {
             tracing::error!("a handler panicked");

@@ -5,7 +5,7 @@
 //! Only the two ids and the sampling flag are taken from the caller's `traceparent`.
 
 use axum::{
-    http::{HeaderMap, HeaderValue},
+    http::{HeaderMap, HeaderName, HeaderValue},
     response::Response,
 };
 use charter_control::TRACES;
@@ -16,6 +16,8 @@ use opentelemetry::{
 };
 use tracing::{Span, field::Empty};
 use tracing_opentelemetry::OpenTelemetrySpanExt;
+
+const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
 
 /// The parts of a `traceparent` header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -83,7 +85,7 @@ pub(super) fn record_response(span: &Span, response: &Response) {
 }
 
 fn parent(headers: &HeaderMap) -> Option<TraceParent<'_>> {
-    let mut sent = headers.get_all("traceparent").iter();
+    let mut sent = headers.get_all(TRACEPARENT).iter();
     let (Some(value), None) = (sent.next(), sent.next()) else { return None };
     let mut parts = value.to_str().ok()?.split('-');
     let (version, trace, span, flags) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?);

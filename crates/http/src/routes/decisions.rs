@@ -2,14 +2,14 @@
 
 use crate::views::{self, Questions, UserNames, subject_access};
 use charter_api_types as dto;
-use charter_events::{ObjectType, PermissionKey, Scope, Subject};
+use charter_events::{ObjectType, Scope, Subject};
 use charter_http_core::{
     body::Body,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
-use charter_policy::{Decision, DecisionReason};
+use charter_policy::DecisionReason;
 
 /// The most checks in a batch.
 const BATCH_CHECKS_MAX: usize = 1_000;
@@ -26,8 +26,9 @@ pub(crate) async fn check(
 ) -> ApiResult<dto::Decision> {
     let question = body.value;
     let (user, object) = (question.user.as_deref(), question.object.as_deref());
-    let (_, scope, result) = Questions::about(&request, user)?.evaluate(&question.permission, object)?;
-    Ok(ApiResponse::ok(request.policy.version(), decision_on(&request, &result, &question.permission, scope)))
+    let questions = Questions::about(&request, user)?;
+    let (_, scope, result) = questions.evaluate(&question.permission, object)?;
+    Ok(ApiResponse::ok(request.policy.version(), questions.to_response(&result, &question.permission, scope)))
 }
 
 /// Checks several permissions of a user at the same policy version.
@@ -47,12 +48,14 @@ pub(crate) async fn check_batch(
         return Err(Problem::invalid_member("limit_exceeded", "checks", detail));
     }
     let questions = Questions::about(&request, batch.user.as_deref())?;
+    let objects = batch.checks.iter().filter_map(|item| item.object.as_deref());
+    request.app.control.preload_objects(&request.policy, objects);
     let mut results = Vec::with_capacity(batch.checks.len());
     for (index, item) in batch.checks.iter().enumerate() {
         let (_, scope, result) = questions
             .evaluate(&item.permission, item.object.as_deref())
             .map_err(|problem| in_batch(problem, index))?;
-        results.push(decision_on(&request, &result, &item.permission, scope));
+        results.push(questions.to_response(&result, &item.permission, scope));
     }
     let policy_version = request.policy.version();
     Ok(ApiResponse::ok(policy_version, dto::CheckBatchResponse { results, policy_version }))
@@ -71,9 +74,9 @@ pub(crate) async fn explain(
 ) -> ApiResult<dto::Explanation> {
     let question = body.value;
     let (user, object) = (question.user.as_deref(), question.object.as_deref());
-    let (subject, scope, result) =
-        Questions::about(&request, user)?.evaluate(&question.permission, object)?;
-    let decision = decision_on(&request, &result, &question.permission, scope);
+    let questions = Questions::about(&request, user)?;
+    let (subject, scope, result) = questions.evaluate(&question.permission, object)?;
+    let decision = questions.to_response(&result, &question.permission, scope);
     let unlimited = views::decision_without_token(&request, &result, &question.permission, scope);
     let visible_grants: Vec<_> = unlimited
         .as_ref()
@@ -237,17 +240,5 @@ fn in_batch(problem: Problem, index: usize) -> Problem {
             problem.with_field(&field)
         }
         _ => problem,
-    }
-}
-
-fn decision_on(
-    request: &AuthenticatedRequest,
-    result: &Decision,
-    key: &PermissionKey,
-    scope: Scope,
-) -> dto::Decision {
-    dto::Decision {
-        does_not_apply: !request.policy.permission_applies(key, scope),
-        ..views::decision(request, result)
     }
 }

@@ -48,6 +48,24 @@ async fn check_returns_decision_and_reason() {
 }
 
 #[tokio::test]
+async fn batch_about_another_user_hides_a_folder_on_which_the_caller_reads_no_decisions() {
+    let (api, _) = prepared().await;
+    let carol = api.user("carol").await;
+    api.grant("user:carol", &["core.decision.read"], "server:s1").await;
+    let server = api.admin("GET", "/objects/server/s1", Value::Null).await.ok(200);
+    let by_id = format!("server:{}", server.body["id"].as_str().unwrap());
+    let batch =
+        json!({"user": "bob", "checks": [{"permission": "minecraft.server.restart", "object": by_id}]});
+
+    let hidden = api.by(&carol, "POST", "/check/batch", batch.clone()).await.ok(200);
+    api.grant("user:carol", &["core.decision.read"], "folder:eu").await;
+    let shown = api.by(&carol, "POST", "/check/batch", batch).await.ok(200);
+
+    assert_eq!(hidden.body["results"][0]["scope"], json!({"kind": "hidden"}));
+    assert_eq!(shown.body["results"][0]["scope"]["object"]["external_id"], "eu");
+}
+
+#[tokio::test]
 async fn batch_check_agrees_with_single_checks_at_one_version() {
     let (api, bob) = prepared().await;
     let questions = [
