@@ -3,7 +3,7 @@
 
 use crate::shared::Shared;
 use charter_policy::{CODE_VERSION, Policy};
-use charter_store::{Snapshot, SnapshotHeader, causes};
+use charter_store::{Snapshot, SnapshotHeader, background::Priority, causes};
 use std::{
     sync::{Arc, atomic::Ordering},
     time::Instant,
@@ -32,8 +32,8 @@ pub(crate) async fn write_if_newer(inner: &Arc<Shared>) {
     }
     let started_at = Instant::now();
     let policy = Arc::clone(&state.policy);
-    // Encoding a large policy takes seconds of processor time, so it runs on a blocking thread.
-    let body = match tokio::task::spawn_blocking(move || policy.to_snapshot()).await {
+    // Encoding a large policy takes seconds of processor time, so it yields to requests.
+    let body = match Priority::Low.spawn(move || policy.to_snapshot()).await {
         Ok(Ok(body)) => body,
         Ok(Err(error)) => return tracing::error!(error = %causes(&error), "a snapshot can't be created"),
         Err(error) => return tracing::error!(error = %causes(&error), "a snapshot can't be created"),

@@ -4,7 +4,9 @@
 use crate::{engine::Engine, load::LoadError, shared::Shared};
 use charter_events::{Head, Offset};
 use charter_store::{
-    Fault, FaultKind, causes,
+    Fault, FaultKind, StoreError,
+    background::Priority,
+    causes,
     chain::{self, Verifier},
 };
 use std::{sync::Arc, time::Duration};
@@ -48,11 +50,13 @@ async fn verify_once(inner: &Shared, events_per_second: Option<u32>) -> Result<H
             let missing = verifier.head().offset.plus(1).unwrap_or(Offset::MAX);
             return Err(LoadError::Damaged(Fault::new(missing, FaultKind::Missing)));
         }
-        for event in &page {
-            verifier.next(event).map_err(LoadError::Damaged)?;
-        }
+        let events = u32::try_from(page.len()).unwrap_or(PAGE_EVENTS_MAX);
+        let verifying = Priority::for_items(page.len()).spawn(move || {
+            page.iter().try_for_each(|event| verifier.next(event).map(drop)).map(|()| verifier)
+        });
+        let verified = verifying.await.map_err(|e| StoreError::unavailable("verifying the log", e))?;
+        verifier = verified.map_err(LoadError::Damaged)?;
         if let Some(pace) = events_per_second {
-            let events = u32::try_from(page.len()).unwrap_or(PAGE_EVENTS_MAX);
             tokio::time::sleep(Duration::from_secs(1) * events / pace).await;
         }
     }

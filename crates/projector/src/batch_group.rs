@@ -1,6 +1,6 @@
 //! Generations at the same event advance as a group: the log is read and folded once for all of them. The rows and the
 //! checkpoint of each one are written in a separate transaction. So one that fails leaves the group, and does not delay
-//! the others.
+//! the others. While a group is far behind, it makes the rows of its next batch as those of the last are written.
 
 use crate::{
     events_to_rows::{Batch, Bounds, GenerationBatch, checkpoint, find_faulty_event, table_fault},
@@ -8,9 +8,15 @@ use crate::{
 };
 use charter_engine::{LoadError, State, page_limit, with_timeout};
 use charter_events::{Offset, StoredEvent};
-use charter_store::{Checkpoint, Fault, FaultKind, GenerationRef, StoreError, TableFault, causes};
+use charter_store::{
+    Checkpoint, Fault, FaultKind, GenerationRef, StoreError, TableFault,
+    background::{self, Priority},
+    causes,
+};
 use charter_tables::Projection;
+use futures_util::future::join_all;
 use std::{sync::Arc, time::Duration};
+use tokio_util::task::AbortOnDropHandle;
 
 /// The timeout for one page of events.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -32,6 +38,12 @@ impl GroupMember {
     }
 }
 
+impl PartialEq for GroupMember {
+    fn eq(&self, other: &Self) -> bool {
+        self.matches(other.projection.spec().name, other.number)
+    }
+}
+
 /// Generations at the same event.
 pub(crate) struct BatchGroup {
     /// The state at that event.
@@ -40,6 +52,16 @@ pub(crate) struct BatchGroup {
     /// The most commands in the next batch. After a row was refused, it is half of the last batch, until the faulty
     /// event is found.
     pub(crate) commands_max: usize,
+    /// Whether no member is active, so that the group may fall behind while the server is busy.
+    pub(crate) is_paced: bool,
+    next: Option<NextBatch>,
+}
+
+/// The batch after a group's state, while it is being made.
+struct NextBatch {
+    /// The members that it is made for.
+    members: Vec<GroupMember>,
+    task: AbortOnDropHandle<Result<Batch, RunnerError>>,
 }
 
 /// Why the tables could not be updated.
@@ -68,7 +90,7 @@ pub(crate) struct Step {
 
 impl BatchGroup {
     pub(crate) const fn new(state: Arc<State>, members: Vec<GroupMember>) -> Self {
-        Self { state, members, commands_max: usize::MAX }
+        Self { state, members, commands_max: usize::MAX, is_paced: false, next: None }
     }
 
     pub(crate) fn checkpoint(&self) -> Checkpoint {
@@ -83,11 +105,11 @@ impl BatchGroup {
     /// Advances by one batch, but not beyond the published state.
     pub(crate) async fn step(
         &mut self,
-        projector: &Projector,
+        projector: &Arc<Projector>,
         goal: &Arc<State>,
     ) -> Result<Step, RunnerError> {
         let before = Arc::clone(&self.state);
-        let batch = match self.batch(projector, goal).await {
+        let batch = match self.next_batch(projector, goal).await {
             Ok(batch) => batch,
             Err(RunnerError::Load(error)) if faulty_offset(&error).is_some() => {
                 return self.stop_all(projector, &error).await;
@@ -98,14 +120,27 @@ impl BatchGroup {
         let (policy, head, parts) = batch.into_parts();
         // At the published state, the two share their memory.
         let reached = head == goal.head;
-        self.state =
-            if reached { Arc::clone(goal) } else { Arc::new(State { policy: Arc::new(policy), head }) };
+        self.state = if reached {
+            background::discard(policy);
+            Arc::clone(goal)
+        } else {
+            Arc::new(State { policy: Arc::new(policy), head })
+        };
+        let more = self.commands_max.saturating_mul(2);
+        self.commands_max =
+            if reached || more > projector.config.tables_batch_events_max { usize::MAX } else { more };
+        self.prepare_next_batch(projector, goal);
         let events = head.offset.get().saturating_sub(before.head.offset.get());
-        let mut split_off =
-            Self { state: Arc::clone(&before), members: Vec::new(), commands_max: commands / 2 };
+        let mut split_off = Self { commands_max: commands / 2, ..Self::new(Arc::clone(&before), Vec::new()) };
         let mut is_outdated = false;
-        for (member, part) in std::mem::take(&mut self.members).into_iter().zip(parts) {
-            match write(projector, member, &before, part).await {
+        let members = std::mem::take(&mut self.members);
+        let writes: Vec<_> = members
+            .iter()
+            .zip(parts)
+            .map(|(member, part)| write(projector, *member, &before, part))
+            .collect();
+        for (member, written) in members.into_iter().zip(join_all(writes).await) {
+            match written {
                 Ok(true) => self.members.push(member),
                 Ok(false) | Err(StoreError::CheckpointMoved { .. }) => is_outdated = true,
                 Err(StoreError::Row { .. } | StoreError::Refused(_)) if commands > 1 => {
@@ -118,9 +153,6 @@ impl BatchGroup {
                 Err(error) => return Err(error.into()),
             }
         }
-        let more = self.commands_max.saturating_mul(2);
-        self.commands_max =
-            if reached || more > projector.config.tables_batch_events_max { usize::MAX } else { more };
         Ok(Step {
             events,
             split_off: Some(split_off).filter(|split_off| !split_off.members.is_empty()),
@@ -128,28 +160,32 @@ impl BatchGroup {
         })
     }
 
-    async fn batch(&self, projector: &Projector, goal: &Arc<State>) -> Result<Batch, RunnerError> {
-        let bounds =
-            Bounds { events_max: projector.config.tables_batch_events_max, commands_max: self.commands_max };
-        let projections = self.members.iter().map(|member| member.projection);
-        let State { policy, head } = self.state.as_ref();
-        let mut batch = Batch::new((**policy).clone(), *head, projections, bounds);
-        loop {
-            let at = batch.head().offset;
-            let limit = page_limit(at, &goal.head).min(bounds.events_max.max(1));
-            let page = projector.store.read(at, limit);
-            let page = with_timeout(PAGE_TIMEOUT, "reading events for the tables", page).await?;
-            if page.is_empty() {
-                let missing = at.plus(1).unwrap_or(Offset::MAX);
-                return Err(LoadError::Damaged(Fault::new(missing, FaultKind::Missing)).into());
-            }
-            let present = Arc::clone(&goal.policy);
-            let taken = tokio::task::spawn_blocking(move || batch.take(&page, &present).map(|()| batch));
-            batch = taken.await.map_err(|_| RunnerError::Panicked)??;
-            if !batch.is_open() {
-                return Ok(batch);
-            }
+    /// Returns the batch after the group's state. One that was prepared for other members is of no use.
+    async fn next_batch(&mut self, projector: &Projector, goal: &State) -> Result<Batch, RunnerError> {
+        match self.next.take().filter(|next| next.members == self.members) {
+            Some(next) => next.task.await.map_err(|_| RunnerError::Panicked)?,
+            None => fill(projector, self.empty_batch(projector), goal, self.is_paced).await,
         }
+    }
+
+    /// Starts to make the next batch, unless that is the last: it has to end at the goal of its own round, or the group
+    /// would never catch up with a log that keeps growing.
+    fn prepare_next_batch(&mut self, projector: &Arc<Projector>, goal: &Arc<State>) {
+        let behind = goal.head.offset.get().saturating_sub(self.state.head.offset.get());
+        if behind > projector.config.tables_batch_events_max as u64 {
+            let (batch, projector, goal) =
+                (self.empty_batch(projector), Arc::clone(projector), Arc::clone(goal));
+            let is_paced = self.is_paced;
+            let task = tokio::spawn(async move { fill(&projector, batch, &goal, is_paced).await });
+            self.next = Some(NextBatch { members: self.members.clone(), task: AbortOnDropHandle::new(task) });
+        }
+    }
+
+    fn empty_batch(&self, projector: &Projector) -> Batch {
+        let events_max = projector.config.tables_batch_events_max.max(1);
+        let bounds = Bounds { events_max, commands_max: self.commands_max };
+        let projections = self.members.iter().map(|member| member.projection);
+        Batch::new((*self.state.policy).clone(), self.state.head, projections, bounds)
     }
 
     /// The log can't be folded any further: stops all generations of the group before that event.
@@ -159,6 +195,33 @@ impl BatchGroup {
             record_fault(projector, member, table_fault(offset, &causes(error))).await?;
         }
         Ok(Step { events: 0, split_off: None, is_outdated: true })
+    }
+}
+
+/// Adds the next events of the log to a batch, until it is full or has reached the goal.
+async fn fill(
+    projector: &Projector,
+    mut batch: Batch,
+    goal: &State,
+    is_paced: bool,
+) -> Result<Batch, RunnerError> {
+    loop {
+        let at = batch.head().offset;
+        let limit = page_limit(at, &goal.head).min(projector.config.tables_batch_events_max.max(1));
+        let page = projector.store.read(at, limit);
+        let page = with_timeout(PAGE_TIMEOUT, "reading events for the tables", page).await?;
+        if page.is_empty() {
+            let missing = at.plus(1).unwrap_or(Offset::MAX);
+            return Err(LoadError::Damaged(Fault::new(missing, FaultKind::Missing)).into());
+        }
+        let present = Arc::clone(&goal.policy);
+        let priority = Priority::for_items(page.len());
+        let priority = if is_paced { priority.paced() } else { priority };
+        let taken = priority.spawn(move || batch.take(&page, &present).map(|()| batch));
+        batch = taken.await.map_err(|_| RunnerError::Panicked)??;
+        if !batch.is_open() && (batch.is_full() || batch.head().offset >= goal.head.offset) {
+            return Ok(batch);
+        }
     }
 }
 

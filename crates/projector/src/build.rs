@@ -5,7 +5,7 @@
 use crate::{
     batch_group::{GroupMember, RunnerError},
     runner::ProjectionRunner,
-    targets::{self, BUILD, REPAIR, ROLLBACK, active},
+    targets::{self, BUILD, REBUILD, REPAIR, ROLLBACK, active},
     work_in_progress::{Comparison, Digests, Phase},
 };
 use charter_engine::State;
@@ -113,7 +113,11 @@ impl ProjectionRunner {
         if !self.has_caught_up(&context, goal) {
             return Ok(());
         }
-        if context.operation.kind == ROLLBACK {
+        // A first build has nothing to be compared with, and its digest is not recorded.
+        let is_first_build = context.operation.kind == REBUILD
+            && context.operation.requested_by.is_none()
+            && active(&self.generations, context.name()).is_none();
+        if context.operation.kind == ROLLBACK || is_first_build {
             return self.index(&context);
         }
         self.compare(context).await

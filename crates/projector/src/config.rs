@@ -18,7 +18,7 @@ impl Default for ProjectorConfig {
     fn default() -> Self {
         Self {
             projections: PROJECTIONS.to_vec(),
-            tables_batch_events_max: 5_000,
+            tables_batch_events_max: 20_000,
             tables_poll_every: Duration::from_millis(500),
         }
     }

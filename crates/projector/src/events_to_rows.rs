@@ -23,14 +23,14 @@ pub(crate) struct Bounds {
 /// What a batch changes in one generation.
 pub(crate) struct GenerationBatch {
     projection: &'static dyn Projection,
-    /// The changes of complete commands.
+    /// The changes of complete commands, and while the batch is open, those of the next one so far.
     pub(crate) changes: Changes,
     /// The head after the last command in `changes`.
     pub(crate) head: Head,
     /// The event that the projection can't process.
     pub(crate) fault: Option<TableFault>,
-    /// The changes of the command that is not complete yet.
-    current: Changes,
+    /// How many of the changes are of complete commands.
+    complete: usize,
 }
 
 /// Commands of the log that are being turned into rows.
@@ -69,7 +69,7 @@ impl Batch {
             changes: Changes::default(),
             head,
             fault: None,
-            current: Changes::default(),
+            complete: 0,
         };
         Self {
             folding: Folding::new(policy, head),
@@ -113,7 +113,8 @@ impl Batch {
         Ok(())
     }
 
-    fn is_full(&self) -> bool {
+    /// Whether the batch has reached its size.
+    pub(crate) fn is_full(&self) -> bool {
         self.commands >= self.bounds.commands_max
             || self.events >= self.bounds.events_max
             || self.parts.iter().any(|part| part.changes.len() >= BATCH_CHANGES_MAX)
@@ -142,14 +143,15 @@ impl GenerationBatch {
         if self.fault.is_some() || present.is_skipped(self.projection.spec().name, offset) {
             return;
         }
-        if let Err(why) = project_event(self.projection, before, recorded, &mut self.current) {
+        if let Err(why) = project_event(self.projection, before, recorded, &mut self.changes) {
+            self.changes.truncate(self.complete);
             self.fault = Some(table_fault(offset, &why));
         }
     }
 
     fn finish_command(&mut self, head: Head) {
         if self.fault.is_none() {
-            self.changes.then(std::mem::take(&mut self.current));
+            self.complete = self.changes.len();
             self.head = head;
         }
     }
@@ -194,7 +196,9 @@ pub(crate) fn find_faulty_event(
                 misfit = Some(stored.offset);
             }
             let index = table.and_then(|name| spec.table(name)).map(|(index, _)| index);
-            if touches.is_none() && changes.iter().any(|(at, _, _)| index.is_none_or(|index| index == at)) {
+            if touches.is_none()
+                && changes.iter().any(|change| index.is_none_or(|index| index == change.table))
+            {
                 touches = Some(stored.offset);
             }
         })?;

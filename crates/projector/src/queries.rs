@@ -3,7 +3,7 @@
 
 use crate::{history::head_at, projector::Projector};
 use charter_events::Offset;
-use charter_store::{Backoff, Query, RowPage, StoreError};
+use charter_store::{Backoff, Query, RowPage, StoreError, background::Urgency};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
@@ -56,6 +56,7 @@ impl Projector {
         let mut moved = self.tables.moved.subscribe();
         let mut next_query = query.clone();
         let mut backoff = Backoff::new(RETRY_PAUSE_MIN, RETRY_PAUSE_MAX);
+        let mut urgency = None;
         loop {
             moved.mark_unchanged();
             let listed = self.store.list_rows(&next_query).await?;
@@ -68,7 +69,11 @@ impl Projector {
                     next_query = query.clone();
                     continue;
                 }
-                Some(listed) => Some(listed.checkpoint.offset),
+                Some(listed) => {
+                    urgency.get_or_insert_with(Urgency::begin);
+                    self.tables.awaited.notify_one();
+                    Some(listed.checkpoint.offset)
+                }
                 None => None,
             };
             let retry_at = Instant::now() + backoff.next_pause();

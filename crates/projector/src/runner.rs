@@ -10,7 +10,7 @@ use crate::{
 };
 use charter_engine::{OperationError, State, with_timeout};
 use charter_store::{
-    Checkpoint, Generation, Leadership, Operation, OperationState, StoreError, Task, causes,
+    Checkpoint, Generation, Leadership, Operation, OperationState, StoreError, Task, background, causes,
 };
 use charter_tables::Projection;
 use std::{
@@ -292,8 +292,8 @@ impl ProjectionRunner {
             }
         }
         self.remove_empty_groups();
-        if self.builds.is_empty() {
-            self.recent_states.clear();
+        if self.builds.is_empty() && !self.recent_states.is_empty() {
+            background::discard(std::mem::take(&mut self.recent_states));
         }
         Ok(())
     }

@@ -6,6 +6,7 @@ use crate::{
     status::record_metrics,
 };
 use charter_engine::State;
+use charter_store::background;
 use std::sync::Arc;
 
 /// How many states without a group are kept, in case a generation continues from there.
@@ -20,13 +21,15 @@ impl ProjectionRunner {
     /// Advances every group by one batch. Returns whether one is still behind.
     pub(crate) async fn advance_groups(&mut self, goal: &Arc<State>) -> Result<bool, RunnerError> {
         let projector = Arc::clone(&self.projector);
-        let mut moved = false;
         let mut split_off = Vec::new();
         for at in 0..self.groups.len() {
             let Some(group) = self.groups.get_mut(at) else { break };
             if group.state.head.offset >= goal.head.offset || group.members.is_empty() {
                 continue;
             }
+            let mut active = self.generations.iter().filter(|one| one.active);
+            group.is_paced = !active
+                .any(|one| group.members.iter().any(|member| member.matches(&one.projection, one.number)));
             let before = Arc::clone(&group.state);
             let step = match group.step(&projector, goal).await {
                 Ok(step) => step,
@@ -39,18 +42,20 @@ impl ProjectionRunner {
                     return Err(error);
                 }
             };
-            moved |= step.events > 0;
+            // Readers of this group need not wait for the next one.
+            if step.events > 0 {
+                self.update_checkpoints();
+            }
             metrics::counter!("charter_projection_events_total").increment(step.events);
             if step.is_outdated {
                 self.cache_state(before);
                 self.refreshed_at = None;
+            } else {
+                background::discard(before);
             }
             split_off.extend(step.split_off);
         }
         self.groups.append(&mut split_off);
-        if moved {
-            self.update_checkpoints();
-        }
         self.remove_empty_groups();
         Ok(self.groups.iter().any(|group| group.state.head.offset < goal.head.offset))
     }

@@ -12,7 +12,7 @@ use std::{
         atomic::{AtomicBool, Ordering},
     },
 };
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use uuid::Uuid;
 
 /// One generation of a projection's tables.
@@ -77,6 +77,8 @@ pub(crate) struct Tables {
     runner_ended: AtomicBool,
     /// Notified whenever this server advanced a checkpoint, or saw that one has advanced.
     pub(crate) moved: watch::Sender<()>,
+    /// Notified when a reader on this server waits for the tables.
+    pub(crate) awaited: Notify,
 }
 
 impl Default for Tables {
@@ -87,6 +89,7 @@ impl Default for Tables {
             of_this_log: Mutex::default(),
             runner_ended: AtomicBool::new(false),
             moved: watch::Sender::new(()),
+            awaited: Notify::new(),
         }
     }
 }

@@ -11,6 +11,11 @@ use tokio::{sync::watch, time::sleep};
 
 /// Changes that are closer together than this are processed together.
 const ROUND_INTERVAL_MIN: Duration = Duration::from_millis(10);
+/// Under a stream of commands the pause between rounds grows by this for each event of the last one. Every round has
+/// fixed costs, and writes the same pages of the database again.
+const ROUND_INTERVAL_PER_EVENT: Duration = Duration::from_millis(1);
+/// The longest pause. Readers on other servers, and with SQL, can't cut it short.
+const ROUND_INTERVAL_MAX: Duration = Duration::from_millis(100);
 /// The pause after a failure: at first, and at most.
 const FAILED_PAUSE_MIN: Duration = Duration::from_millis(100);
 const FAILED_PAUSE_MAX: Duration = Duration::from_secs(5);
@@ -42,7 +47,10 @@ async fn run_rounds(projector: &Arc<Projector>) {
     let mut versions = projector.engine.versions();
     let mut backoff = Backoff::new(FAILED_PAUSE_MIN, FAILED_PAUSE_MAX);
     let mut failing = false;
+    let mut seen = projector.engine.version();
     loop {
+        let version = projector.engine.version();
+        let events = version.get().saturating_sub(std::mem::replace(&mut seen, version).get());
         match runner.run_round().await {
             Ok(Progress::Unsupported) => return tracing::info!("this database does not support projections"),
             Ok(progress) => {
@@ -50,7 +58,7 @@ async fn run_rounds(projector: &Arc<Projector>) {
                 backoff.reset();
                 match progress {
                     Progress::More => tokio::task::yield_now().await,
-                    _ => wait_for_work(projector, &mut runner, &mut versions).await,
+                    _ => wait_for_work(projector, &mut runner, &mut versions, round_interval(events)).await,
                 }
             }
             Err(error) => {
@@ -65,15 +73,30 @@ async fn run_rounds(projector: &Arc<Projector>) {
     }
 }
 
-/// Waits until there may be something to do.
+/// Returns the pause after a round that found this many new events.
+fn round_interval(events: u64) -> Duration {
+    let events = u32::try_from(events).unwrap_or(u32::MAX);
+    ROUND_INTERVAL_PER_EVENT.saturating_mul(events).clamp(ROUND_INTERVAL_MIN, ROUND_INTERVAL_MAX)
+}
+
+/// Waits until there may be something to do. New events count only after `interval`, unless a reader waits for them.
 async fn wait_for_work(
     projector: &Projector,
     runner: &mut ProjectionRunner,
     versions: &mut watch::Receiver<Offset>,
+    interval: Duration,
 ) {
+    let pause = sleep(interval);
     sleep(ROUND_INTERVAL_MIN).await;
+    let new_events = async {
+        tokio::select! {
+            () = pause => {}
+            () = projector.tables.awaited.notified() => {}
+        }
+        versions.changed().await
+    };
     tokio::select! {
-        _ = versions.changed() => {}
+        _ = new_events => {}
         () = projector.operations.changed.notified() => runner.request_refresh(),
         () = sleep(projector.config.tables_poll_every) => {}
     }
@@ -83,5 +106,16 @@ impl Projector {
     /// Starts to update the tables in the background, whenever this server has the leadership for that.
     pub fn start(self: &Arc<Self>) {
         self.engine.spawn(run(Arc::clone(self)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pause_grows_only_under_a_stream_of_commands() {
+        let pauses = [0, 1, 10, 50, u64::MAX].map(|events| round_interval(events).as_millis());
+        assert_eq!(pauses, [10, 10, 10, 50, 100]);
     }
 }

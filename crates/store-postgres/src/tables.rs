@@ -3,6 +3,7 @@
 //! it never uses the connection that appends.
 
 mod change;
+mod copy;
 mod generations;
 mod layout;
 mod operations;

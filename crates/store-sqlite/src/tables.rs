@@ -5,94 +5,54 @@ mod change;
 mod file;
 mod generations;
 mod operations;
+mod pool;
 mod read;
 mod values;
 
-use crate::{SqliteStore, data_dir::DataDir, error};
+use crate::{SqliteStore, data_dir::DataDir, error, log_readers};
 use async_trait::async_trait;
 use charter_events::Timestamp;
 use charter_store::{
     Checkpoint, Generation, GenerationRef, Operation, OperationState, Query, RowPage, StoreError, TableFault,
-    TableStore,
+    TableStore, background::Priority,
 };
 use charter_tables::{Changes, Row, RowsDigest, Spec};
-use sqlx::{
-    ConnectOptions, Connection, Sqlite, SqliteConnection, SqlitePool, pool::PoolConnection,
-    sqlite::SqliteConnectOptions,
-};
-use std::{
-    sync::atomic::{AtomicBool, Ordering},
-    time::{Duration, Instant},
-};
-use tokio::sync::{Mutex, MutexGuard};
+use pool::{Failure, Pool};
+use rusqlite::Connection;
+use sqlx::SqlitePool;
+use std::sync::Arc;
+use tokio::sync::OnceCell;
 use uuid::Uuid;
 
-/// The time limit for reading a page.
-const READ_SECONDS_MAX: u64 = 10;
-/// The number of SQLite's virtual machine instructions between checks whether a read took too long.
-const STEPS_BETWEEN_LOOKS: i32 = 10_000;
+const READERS_MAX: u8 = 4;
+const METADATA_READERS_MAX: u8 = 2;
+const DIGEST_READERS_MAX: u8 = 2;
 
 /// The connections to the tables.
 pub(crate) struct Tables {
-    /// `None` for a tool if there is no usable file.
-    readers: Option<SqlitePool>,
-    /// Separate connections for generations and operations, so that slow searches don't delay them. `None` exactly if
-    /// `readers` is.
-    metadata_readers: Option<SqlitePool>,
-    /// `None` for a tool. The connection is taken out while a transaction runs, so that a cancelled caller drops the
-    /// connection, which rolls back.
-    writer: Option<Mutex<Option<SqliteConnection>>>,
-    options: SqliteConnectOptions,
+    /// For pages of rows.
+    readers: Arc<Pool>,
+    /// For generations and operations, so that slow searches don't delay them.
+    metadata_readers: Arc<Pool>,
+    /// For whole tables, which are read with low priority, so that no request waits for that.
+    digest_readers: Arc<Pool>,
+    /// `None` for a tool.
+    writer: Option<Arc<Pool>>,
     /// Connections to the log, to read its id.
     log: SqlitePool,
     data_dir: DataDir,
-    /// Whether the file is known to exist and to belong to this log.
-    is_ready: AtomicBool,
-}
-
-/// A transaction on the connection that writes.
-struct WriteTransaction<'a> {
-    connection: SqliteConnection,
-    slot: MutexGuard<'a, Option<SqliteConnection>>,
-    closed: bool,
-}
-
-impl WriteTransaction<'_> {
-    /// Commits if the work succeeded and rolls back if it failed. If the transaction can't be ended, its connection is
-    /// dropped, which rolls back too.
-    async fn finish<T>(mut self, what: &'static str, done: Result<T, StoreError>) -> Result<T, StoreError> {
-        const NO_TRANSACTION: Option<i32> = Some(1);
-        let statement = if done.is_ok() { "COMMIT" } else { "ROLLBACK" };
-        let ended = sqlx::query(statement).execute(&mut self.connection).await;
-        let can_be_reused = ended.as_ref().map_or_else(|e| error::code(e) == NO_TRANSACTION, |_| true);
-        if can_be_reused && !self.closed {
-            *self.slot = Some(self.connection);
-        }
-        match (done, ended) {
-            (Ok(_), Err(error)) => Err(failed(what, error)),
-            (done, _) => done,
-        }
-    }
+    /// Set once the file is known to exist and to be usable.
+    ready: OnceCell<()>,
 }
 
 impl Tables {
     /// Opens the tables for the server. An unusable file does not prevent the start: opening is tried again when the
     /// tables are needed.
     pub(crate) async fn open_server(data_dir: DataDir, log: SqlitePool) -> Self {
-        let options = file::writing(&data_dir);
-        let readers = Some(file::pool(&data_dir, file::READERS_MAX));
-        let metadata_readers = Some(file::pool(&data_dir, file::METADATA_READERS_MAX));
-        let writer = Some(Mutex::new(None));
-        let tables = Self {
-            readers,
-            metadata_readers,
-            writer,
-            options,
-            log,
-            data_dir,
-            is_ready: AtomicBool::new(false),
-        };
-        if let Err(error) = tables.open_file().await {
+        let path = data_dir.tables();
+        let writer = Pool::writing(move || file::connect_writer(&path));
+        let tables = Self { writer: Some(writer), ..Self::new(data_dir, log) };
+        if let Err(error) = tables.ready_writer().await {
             tracing::warn!(error = %charter_store::causes(&error), "the file with the tables can't be used now");
         }
         tables
@@ -100,123 +60,126 @@ impl Tables {
 
     /// Opens the tables for a tool.
     pub(crate) async fn open_reader(data_dir: DataDir, log: SqlitePool) -> Self {
-        let usable = file::is_usable(&data_dir).await;
-        let readers = usable.then(|| file::pool(&data_dir, file::READERS_MAX));
-        let metadata_readers = usable.then(|| file::pool(&data_dir, file::METADATA_READERS_MAX));
-        let options = file::writing(&data_dir);
+        let tables = Self::new(data_dir, log);
+        let check = |connection: &Connection| Ok(file::is_usable(connection));
+        let is_usable =
+            matches!(tables.metadata_readers.transaction(Priority::Normal, check).await, Ok(true));
+        Self { ready: OnceCell::new_with(is_usable.then_some(())), ..tables }
+    }
+
+    fn new(data_dir: DataDir, log: SqlitePool) -> Self {
+        let pool = |connections_max| {
+            let path = data_dir.tables();
+            Pool::reading(connections_max, move || log_readers::connect(&path))
+        };
         Self {
-            readers,
-            metadata_readers,
+            readers: pool(READERS_MAX),
+            metadata_readers: pool(METADATA_READERS_MAX),
+            digest_readers: pool(DIGEST_READERS_MAX),
             writer: None,
-            options,
             log,
             data_dir,
-            is_ready: AtomicBool::new(usable),
+            ready: OnceCell::new(),
         }
     }
 
     pub(crate) async fn close(&self) {
-        for pool in self.readers.iter().chain(&self.metadata_readers) {
+        for pool in [&self.readers, &self.metadata_readers, &self.digest_readers] {
             pool.close().await;
         }
-        let Some(writer) = &self.writer else { return };
-        if let Some(connection) = writer.lock().await.take() {
-            // Closing checkpoints the write-ahead log. If that fails, the next opening does it.
-            let _ = connection.close().await;
+        if let Some(writer) = &self.writer {
+            writer.close().await;
         }
     }
 
-    async fn open_file(&self) -> Result<(), StoreError> {
+    /// Returns the connection that writes. It first opens the file, unless that is done.
+    async fn ready_writer(&self) -> Result<&Arc<Pool>, StoreError> {
         let writer = self.writer.as_ref().ok_or(StoreError::ReadOnly)?;
-        let mut slot = writer.lock().await;
-        if !self.is_ready.load(Ordering::Acquire) {
-            let head = crate::read::head_row(&self.log).await?;
-            *slot = Some(file::open(&self.data_dir, &self.options, head.log_id).await?);
-            self.is_ready.store(true, Ordering::Release);
-        }
-        Ok(())
-    }
-
-    async fn begin(&self, what: &'static str) -> Result<WriteTransaction<'_>, StoreError> {
-        let writer = self.writer.as_ref().ok_or(StoreError::ReadOnly)?;
-        if !self.is_ready.load(Ordering::Acquire) {
-            self.open_file().await?;
-        }
-        let mut slot = writer.lock().await;
-        let closed = self.readers.as_ref().is_some_and(SqlitePool::is_closed);
-        if closed {
-            return Err(StoreError::Closed);
-        }
-        let mut connection = match slot.take() {
-            Some(connection) => connection,
-            None => self.options.connect().await.map_err(|e| self.failed(what, e))?,
+        let open = || async {
+            let (log_id, data_dir) = (crate::read::head_row(&self.log).await?.log_id, self.data_dir.clone());
+            let opened = tokio::task::spawn_blocking(move || file::open(&data_dir, log_id)).await;
+            writer.add(opened.map_err(|e| StoreError::unavailable(file::OPENING, e))??);
+            Ok::<_, StoreError>(())
         };
-        sqlx::query("BEGIN IMMEDIATE").execute(&mut connection).await.map_err(|e| self.failed(what, e))?;
-        Ok(WriteTransaction { connection, slot, closed })
+        self.ready.get_or_try_init(open).await?;
+        Ok(writer)
     }
 
-    /// Returns a connection that reads rows, with a time limit for each read; `None` if there is nothing to read.
-    async fn reader(
+    /// Runs a transaction that writes. If it has to give way to urgent work, it is repeated after that with normal
+    /// priority, so that it ends however often work is urgent.
+    async fn write<T: Send + 'static>(
         &self,
         what: &'static str,
-        limit: Option<Duration>,
-    ) -> Result<Option<PoolConnection<Sqlite>>, StoreError> {
-        let Some(mut connection) = self.acquire(self.readers.as_ref(), what).await? else { return Ok(None) };
-        let mut handle = connection.lock_handle().await.map_err(|e| self.failed(what, e))?;
-        match limit.and_then(|limit| Instant::now().checked_add(limit)) {
-            Some(until) => handle.set_progress_handler(STEPS_BETWEEN_LOOKS, move || Instant::now() < until),
-            None => handle.remove_progress_handler(),
+        priority: Priority,
+        work: impl Fn(&Connection) -> Result<T, Failure> + Send + Sync + 'static,
+    ) -> Result<T, StoreError> {
+        let (writer, work) = (self.ready_writer().await?, Arc::new(work));
+        let attempt = |priority| {
+            let work = Arc::clone(&work);
+            writer.transaction(priority, move |connection: &Connection| work(connection))
+        };
+        let mut done = attempt(priority).await;
+        if matches!(done, Err(Failure::GivenUp)) {
+            done = attempt(Priority::Normal).await;
         }
-        drop(handle);
-        Ok(Some(connection))
+        done.map_err(|failure| self.failed(what, failure))
     }
 
-    /// Returns a connection that reads generations and operations; `None` if there are none.
-    async fn metadata_reader(
+    /// Runs a transaction that reads; `None` if the file is not ready, because then nothing was ever written.
+    async fn read<T: Send + 'static>(
         &self,
+        pool: &Arc<Pool>,
         what: &'static str,
-    ) -> Result<Option<PoolConnection<Sqlite>>, StoreError> {
-        self.acquire(self.metadata_readers.as_ref(), what).await
-    }
-
-    async fn acquire(
-        &self,
-        pool: Option<&SqlitePool>,
-        what: &'static str,
-    ) -> Result<Option<PoolConnection<Sqlite>>, StoreError> {
-        // Until the file is ready, nothing was ever written.
-        let Some(pool) = pool.filter(|_| self.is_ready.load(Ordering::Acquire)) else { return Ok(None) };
-        pool.acquire().await.map(Some).map_err(|e| self.failed(what, e))
-    }
-
-    /// Maps the error of a failed statement. A damaged file is marked, so that the next start replaces it.
-    fn failed(&self, what: &'static str, error: sqlx::Error) -> StoreError {
-        if file::is_damaged(&error) {
-            let marked = std::fs::File::create(self.data_dir.tables_damaged());
-            tracing::error!(%error, marked = marked.is_ok(), "the tables are damaged: the next start rebuilds them");
+        priority: Priority,
+        work: impl FnOnce(&Connection) -> Result<T, Failure> + Send + 'static,
+    ) -> Result<Option<T>, StoreError> {
+        if !self.ready.initialized() {
+            return Ok(None);
         }
-        failed(what, error)
+        pool.transaction(priority, work).await.map(Some).map_err(|failure| self.failed(what, failure))
+    }
+
+    /// Reads all rows of a statement about generations or operations.
+    async fn read_metadata<T: Send + 'static>(
+        &self,
+        what: &'static str,
+        text: &'static str,
+        convert: fn(&rusqlite::Row<'_>) -> rusqlite::Result<T>,
+    ) -> Result<Vec<T>, StoreError> {
+        let work = move |connection: &Connection| {
+            let mut statement = connection.prepare_cached(text)?;
+            let all = statement.query_map([], convert)?.collect::<Result<Vec<_>, _>>()?;
+            Ok(all)
+        };
+        Ok(self.read(&self.metadata_readers, what, Priority::Normal, work).await?.unwrap_or_default())
+    }
+
+    /// Maps the failure of a transaction. A damaged file is marked, so that the next start replaces it.
+    fn failed(&self, what: &'static str, failure: Failure) -> StoreError {
+        match failure {
+            Failure::Store(error) => error,
+            Failure::GivenUp => StoreError::unavailable(what, failure),
+            Failure::Sqlite(error) => {
+                if file::is_damaged(&error) {
+                    let marked = std::fs::File::create(self.data_dir.tables_damaged()).is_ok();
+                    tracing::error!(%error, marked, "the tables are damaged: the next start rebuilds them");
+                }
+                failed(what, error)
+            }
+        }
     }
 }
 
 /// Maps the error of a failed statement. No fault of this file counts as damage of the log.
-fn failed(what: &'static str, error: sqlx::Error) -> StoreError {
-    let unreadable =
-        matches!(error, sqlx::Error::ColumnDecode { .. } | sqlx::Error::Decode(_) | sqlx::Error::RowNotFound);
-    if unreadable || file::is_damaged(&error) {
+fn failed(what: &'static str, error: rusqlite::Error) -> StoreError {
+    if error.sqlite_error().is_none() || file::is_damaged(&error) {
         return StoreError::unavailable(what, error);
     }
-    error::map(what, error)
+    error::map_direct(what, error)
 }
 
-/// Whether a table does not exist. SQLite has no error code for only that.
-fn is_missing_table(error: &sqlx::Error) -> bool {
-    let is_missing = |error: &dyn sqlx::error::DatabaseError| error.message().contains("no such table");
-    error::code(error) == Some(1) && error.as_database_error().is_some_and(is_missing)
-}
-
-fn checkpoint_moved(projection: &str) -> StoreError {
-    StoreError::CheckpointMoved { projection: projection.to_owned() }
+fn checkpoint_moved<E: From<StoreError>>(projection: &str) -> E {
+    StoreError::CheckpointMoved { projection: projection.to_owned() }.into()
 }
 
 #[async_trait]

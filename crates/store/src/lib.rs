@@ -7,6 +7,7 @@
 //! mean, or who the caller is. Nothing here reads a clock or generates an id.
 
 pub mod as_of;
+pub mod background;
 mod backoff;
 pub mod chain;
 pub mod conformance;

@@ -5,7 +5,7 @@ use crate::{
     error::StoreError,
     tables::{Filter, Operation, Query, TABLE_CHANGES_MAX, TABLE_ROWS_MAX, TABLE_TEXT_BYTES_MAX, TableFault},
 };
-use charter_tables::{Changes, Kind, Spec, TableSpec, Value};
+use charter_tables::{Action, Changes, Kind, Spec, TableSpec, Value};
 
 /// Returns a table of a projection.
 ///
@@ -22,9 +22,12 @@ pub fn table_at(spec: &'static Spec, table: usize) -> Result<&'static TableSpec,
 /// [`StoreError::Row`] for a row that does not match its table.
 pub fn check_changes(spec: &'static Spec, changes: &Changes) -> Result<(), StoreError> {
     check_count(changes.len())?;
-    for (table, key, row) in changes.iter() {
-        let table = table_at(spec, table)?;
-        let misfit = row.map_or_else(|| table.key_misfit(key), |row| table.misfit(row));
+    for change in changes.iter() {
+        let table = table_at(spec, change.table)?;
+        let misfit = match change.action {
+            Action::Insert | Action::Put => table.misfit(change.values.iter()),
+            Action::Delete => table.key_misfit(change.values.iter()),
+        };
         if let Some(why) = misfit {
             return Err(StoreError::Row { table: table.name.to_owned(), why });
         }

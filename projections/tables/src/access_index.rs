@@ -3,11 +3,12 @@
 //! permission on a scope.
 
 use crate::{
+    changes::Changes,
     column_values,
     grants::{GRANT_COLUMNS, GrantContent, GrantDetails, ROLE_ID, SCOPE_ID, SUBJECT_ID, SUBJECT_KIND},
     projection::{ApplyError, Projection, RecordedEvent},
     rows::{
-        Changes, Column,
+        Column,
         Kind::{Text, Uuid},
         Row, Spec, TableSpec, Value,
     },
@@ -37,7 +38,7 @@ const COLUMNS: &[Column] = &[
     SCOPE_ID,
     Column::new("grant_id", Uuid, "The id of the grant."),
     Column::new("gives", Text, "The permission key, or `role:` and the id of the role."),
-    Column::maybe("permission", Text, "The permission key; null for a role."),
+    Column::sparse("permission", Text, "The permission key; null for a role."),
     ROLE_ID,
     SUBJECT_KIND,
     SUBJECT_ID,
@@ -61,7 +62,7 @@ impl Projection for AccessIndex {
     ) -> Result<(), ApplyError> {
         match recorded.event.area() {
             Area::Grant(GrantEvent::Issued(e)) => {
-                rows(&GrantDetails::issued(e)).into_iter().for_each(|row| out.put(0, 3, row));
+                rows(&GrantDetails::issued(e)).into_iter().for_each(|row| out.insert(0, 3, row));
                 Ok(())
             }
             Area::Grant(GrantEvent::Revoked(e)) => grant_removed(before, e.grant, out),
@@ -111,7 +112,8 @@ fn key_of(mut row: Row) -> Row {
 fn rows(grant: &GrantDetails) -> Vec<Row> {
     match &grant.content {
         GrantContent::Role(role) => {
-            let content = Value::text(format!("role:{role}"));
+            let content =
+                Value::Text(["role:", role.as_uuid().hyphenated().encode_lower(&mut [0; 36])].concat());
             vec![row(grant, [content, Value::Null, Value::Uuid(role.as_uuid())])]
         }
         GrantContent::Keys(keys) => {
@@ -125,7 +127,8 @@ fn rows(grant: &GrantDetails) -> Vec<Row> {
 
 fn row(grant: &GrantDetails, content: [Value; 3]) -> Row {
     let (kind, subject) = column_values::subject(grant.subject);
-    let mut row = vec![Value::Uuid(column_values::scope(grant.scope)), Value::Uuid(grant.id.as_uuid())];
+    let mut row = Row::with_capacity(COLUMNS.len());
+    row.extend([Value::Uuid(column_values::scope(grant.scope)), Value::Uuid(grant.id.as_uuid())]);
     row.extend(content);
     row.push(Value::text(kind));
     row.push(Value::Uuid(subject));

@@ -24,16 +24,32 @@ pub(crate) fn count(count: impl TryInto<i64>) -> Value {
     Value::Int(count.try_into().unwrap_or(i64::MAX))
 }
 
-/// Returns a text as it is searched: in lower case and, if that differs, once more without accents.
-pub(crate) fn searchable(text: &str) -> String {
+/// Appends a text as it is searched: in lower case and, if that differs, once more without accents.
+pub(crate) fn push_searchable(out: &mut String, text: &str) {
+    if text.is_ascii() {
+        let start = out.len();
+        out.push_str(text);
+        out.get_mut(start..).into_iter().for_each(str::make_ascii_lowercase);
+        return;
+    }
     let (lower, key) = (text.to_lowercase(), search_key(text));
-    if lower == key { key } else { format!("{key}\n{lower}") }
+    out.push_str(&key);
+    if lower != key {
+        out.push('\n');
+        out.push_str(&lower);
+    }
 }
 
 /// Joins several texts into one to search in.
 pub(crate) fn search_text<'a>(texts: impl IntoIterator<Item = &'a str>) -> Value {
-    let all: Vec<_> = texts.into_iter().map(searchable).collect();
-    Value::text(all.join("\n"))
+    let mut all = String::new();
+    for (index, text) in texts.into_iter().enumerate() {
+        if index > 0 {
+            all.push('\n');
+        }
+        push_searchable(&mut all, text);
+    }
+    Value::owned_text(all)
 }
 
 /// Returns the kind of a subject, and its id.

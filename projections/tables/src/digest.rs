@@ -1,6 +1,6 @@
 //! The digest of a projection's rows, whatever the order in which they are read. It is used to compare two builds.
 
-use crate::rows::{Row, Value};
+use crate::rows::ValueRef;
 use sha2::{Digest, Sha256};
 
 /// The sum, modulo 2^256, of the hashes of all rows, and their number.
@@ -12,26 +12,27 @@ pub struct RowsDigest {
 
 impl RowsDigest {
     /// Adds a row of a table.
-    pub fn add(&mut self, table: &str, row: &Row) {
+    pub fn add<'a>(&mut self, table: &str, row: impl IntoIterator<Item: Into<ValueRef<'a>>>) {
         let mut hash = Sha256::new();
         bytes(&mut hash, table.as_bytes());
         for value in row {
+            let value: ValueRef<'_> = value.into();
             match value {
-                Value::Null => hash.update([0]),
-                Value::Uuid(id) => {
+                ValueRef::Null => hash.update([0]),
+                ValueRef::Uuid(id) => {
                     hash.update([1]);
                     hash.update(id.as_bytes());
                 }
-                Value::Text(text) => {
+                ValueRef::Text(text) => {
                     hash.update([2]);
                     bytes(&mut hash, text.as_bytes());
                 }
-                Value::Int(number) => {
+                ValueRef::Int(number) => {
                     hash.update([3]);
                     hash.update(number.to_be_bytes());
                 }
-                Value::Bool(truth) => hash.update([4, u8::from(*truth)]),
-                Value::Bytes(all) => {
+                ValueRef::Bool(truth) => hash.update([4, u8::from(truth)]),
+                ValueRef::Bytes(all) => {
                     hash.update([5]);
                     bytes(&mut hash, all);
                 }

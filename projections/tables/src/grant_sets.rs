@@ -1,11 +1,12 @@
 //! `grant_sets`: one row for each existing grant. The grants of a subject are stored together.
 
 use crate::{
+    changes::Changes,
     column_values::{self, missing},
     grants::{GRANT_COLUMNS, GrantContent, GrantDetails, ROLE_ID, SCOPE_ID, SUBJECT_ID, SUBJECT_KIND},
     projection::{ApplyError, Projection, RecordedEvent},
     rows::{
-        Changes, Column,
+        Column,
         Kind::{Int, Text, Uuid},
         Row, Spec, TableSpec, Value,
     },
@@ -105,7 +106,7 @@ fn issued(before: &Policy, recorded: RecordedEvent<'_>, e: &GrantIssued, out: &m
         changed_at: stored.offset,
         position: before.grant_count() as u64,
     };
-    out.put(0, 3, row(&GrantDetails::issued(e), &origin));
+    out.insert(0, 3, row(&GrantDetails::issued(e), &origin));
 }
 
 fn keys_removed(
@@ -141,14 +142,15 @@ fn row(grant: &GrantDetails, origin: &Origin<'_>) -> Row {
             (Value::Null, Value::text(serde_json::Value::from(keys).to_string()))
         }
     };
-    let mut row = vec![
+    let mut row = Row::with_capacity(COLUMNS.len());
+    row.extend([
         Value::text(kind),
         Value::Uuid(subject),
         Value::Uuid(grant.id.as_uuid()),
         Value::Uuid(column_values::scope(grant.scope)),
         role,
         keys,
-    ];
+    ]);
     row.extend(grant.values());
     row.push(column_values::timestamp(origin.issued_at));
     row.extend(column_values::actor(origin.issued_by));

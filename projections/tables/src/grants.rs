@@ -94,7 +94,7 @@ impl GrantDetails {
 pub(crate) const GRANT_COLUMNS: [Column; 5] = [
     Column::new("effect", Text, "`allow` or `deny`."),
     Column::maybe("not_before", Int, "The start of the grant; null if it starts at once."),
-    Column::maybe("expires_at", Int, "The end of the grant; null if it never expires."),
+    Column::sparse("expires_at", Int, "The end of the grant; null if it never expires."),
     Column::new(
         "affects",
         Text,
@@ -116,7 +116,7 @@ pub(crate) const SCOPE_ID: Column = Column::new(
 );
 /// The column of the granted role.
 pub(crate) const ROLE_ID: Column =
-    Column::maybe("role_id", Uuid, "The id of the granted role; null for permission keys.");
+    Column::sparse("role_id", Uuid, "The id of the granted role; null for permission keys.");
 /// The column of a subject's kind.
 pub(crate) const SUBJECT_KIND: Column = Column::new("subject_kind", Text, "`user` or `group`.");
 /// The column of a subject's id.

@@ -5,6 +5,7 @@
 
 mod access_index;
 mod audit_history;
+mod changes;
 mod column_values;
 mod digest;
 mod directory;
@@ -15,8 +16,9 @@ pub mod rows;
 
 pub use access_index::{ACCESS_INDEX, AccessIndex};
 pub use audit_history::{AUDIT_HISTORY, AuditHistory};
+pub use changes::{Action, Change, Changes, Values};
 pub use digest::RowsDigest;
 pub use directory::{DIRECTORY, Directory};
 pub use grant_sets::{GRANT_SETS, GrantSets};
 pub use projection::{ApplyError, PROJECTIONS, Projection, RecordedEvent, projection};
-pub use rows::{Change, Changes, Column, Kind, Row, Spec, TableSpec, Value};
+pub use rows::{Column, Kind, Row, Spec, TableSpec, Value, ValueRef};

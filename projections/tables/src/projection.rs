@@ -1,11 +1,8 @@
 //! The trait of a projection, and the registry of all of them. To add one, add a module and list it in [`PROJECTIONS`].
 
 use crate::{
-    access_index::AccessIndex,
-    audit_history::AuditHistory,
-    directory::Directory,
-    grant_sets::GrantSets,
-    rows::{Changes, Spec},
+    access_index::AccessIndex, audit_history::AuditHistory, changes::Changes, directory::Directory,
+    grant_sets::GrantSets, rows::Spec,
 };
 use charter_events::{Event, StoredEvent};
 use charter_policy::Policy;

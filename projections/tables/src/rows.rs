@@ -1,6 +1,5 @@
-//! Tables, rows, and changes of rows, in a form that every database supports.
+//! Tables and rows, in a form that every database supports.
 
-use std::collections::BTreeMap;
 use uuid::Uuid;
 
 /// The type of a column.
@@ -27,6 +26,8 @@ pub struct Column {
     pub kind: Kind,
     /// Whether it may be `NULL`.
     pub optional: bool,
+    /// Whether an index that begins with it leaves out the rows in which it is `NULL`.
+    pub sparse: bool,
     /// A description for users who read the table with SQL.
     pub about: &'static str,
 }
@@ -34,12 +35,17 @@ pub struct Column {
 impl Column {
     /// Returns a column that is never `NULL`.
     pub const fn new(name: &'static str, kind: Kind, about: &'static str) -> Self {
-        Self { name, kind, optional: false, about }
+        Self { name, kind, optional: false, sparse: false, about }
     }
 
     /// Returns a column that may be `NULL`.
     pub const fn maybe(name: &'static str, kind: Kind, about: &'static str) -> Self {
-        Self { name, kind, optional: true, about }
+        Self { name, kind, optional: true, sparse: false, about }
+    }
+
+    /// Returns a column that is `NULL` in many rows, which are not looked up or sorted by it.
+    pub const fn sparse(name: &'static str, kind: Kind, about: &'static str) -> Self {
+        Self { name, kind, optional: true, sparse: true, about }
     }
 }
 
@@ -70,29 +76,38 @@ impl TableSpec {
     }
 
     /// Returns why a row does not fit the table; `None` if it fits.
-    pub fn misfit(&self, row: &[Value]) -> Option<String> {
+    pub fn misfit<'a>(&self, row: impl IntoIterator<Item: Into<ValueRef<'a>>>) -> Option<String> {
         misfit(self.columns, row)
     }
 
     /// Returns why a key does not fit the table; `None` if it fits.
-    pub fn key_misfit(&self, key: &[Value]) -> Option<String> {
+    pub fn key_misfit<'a>(&self, key: impl IntoIterator<Item: Into<ValueRef<'a>>>) -> Option<String> {
         misfit(self.key_columns(), key)
     }
 }
 
-fn misfit(columns: &[Column], values: &[Value]) -> Option<String> {
-    if columns.len() != values.len() {
-        return Some(format!("{} values for {} columns", values.len(), columns.len()));
-    }
-    columns.iter().zip(values).find_map(|(column, value)| {
-        let name = column.name;
-        match value {
-            Value::Null if !column.optional => Some(format!("`{name}` is empty")),
-            Value::Text(text) if text.contains('\0') => Some(format!("`{name}` contains a NUL")),
-            value if !value.fits(column.kind) => Some(format!("`{name}` has another type of value")),
-            _ => None,
+fn misfit<'a>(columns: &[Column], values: impl IntoIterator<Item: Into<ValueRef<'a>>>) -> Option<String> {
+    let mut count = 0_usize;
+    for value in values {
+        if let Some(column) = columns.get(count) {
+            let name = column.name;
+            let value: ValueRef<'_> = value.into();
+            match value {
+                ValueRef::Null if !column.optional => return Some(format!("`{name}` is empty")),
+                ValueRef::Text(text) if has_nul(text) => return Some(format!("`{name}` contains a NUL")),
+                _ if !value.fits(column.kind) => return Some(format!("`{name}` has another type of value")),
+                _ => {}
+            }
         }
-    })
+        count += 1;
+    }
+    (count != columns.len()).then(|| format!("{count} values for {} columns", columns.len()))
+}
+
+/// Has no early exit, so that the compiler compares many bytes at once.
+#[inline]
+fn has_nul(text: &str) -> bool {
+    text.bytes().fold(false, |found, byte| found | (byte == 0))
 }
 
 /// The specification of a projection.
@@ -136,8 +151,12 @@ pub enum Value {
 impl Value {
     /// Returns text as a database accepts it: a NUL character becomes U+FFFD.
     pub fn text(text: impl AsRef<str>) -> Self {
-        let text = text.as_ref();
-        Self::Text(if text.contains('\0') { text.replace('\0', "\u{FFFD}") } else { text.to_owned() })
+        Self::owned_text(text.as_ref().to_owned())
+    }
+
+    /// As [`Value::text`], without a copy.
+    pub(crate) fn owned_text(text: String) -> Self {
+        Self::Text(if has_nul(&text) { text.replace('\0', "\u{FFFD}") } else { text })
     }
 
     /// Converts an optional value; `None` becomes `NULL`.
@@ -146,7 +165,58 @@ impl Value {
     }
 
     /// Whether a column of this type can hold the value, except that `NULL` always fits.
-    pub const fn fits(&self, kind: Kind) -> bool {
+    pub fn fits(&self, kind: Kind) -> bool {
+        ValueRef::from(self).fits(kind)
+    }
+}
+
+/// A borrowed [`Value`], with the same order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ValueRef<'a> {
+    /// `NULL`.
+    Null,
+    /// An id.
+    Uuid(Uuid),
+    /// Text.
+    Text(&'a str),
+    /// A whole number.
+    Int(i64),
+    /// True or false.
+    Bool(bool),
+    /// Bytes.
+    Bytes(&'a [u8]),
+}
+
+impl<'a> From<&'a Value> for ValueRef<'a> {
+    #[inline]
+    fn from(value: &'a Value) -> Self {
+        match value {
+            Value::Null => Self::Null,
+            Value::Uuid(id) => Self::Uuid(*id),
+            Value::Text(text) => Self::Text(text),
+            Value::Int(number) => Self::Int(*number),
+            Value::Bool(truth) => Self::Bool(*truth),
+            Value::Bytes(bytes) => Self::Bytes(bytes),
+        }
+    }
+}
+
+impl From<ValueRef<'_>> for Value {
+    fn from(value: ValueRef<'_>) -> Self {
+        match value {
+            ValueRef::Null => Self::Null,
+            ValueRef::Uuid(id) => Self::Uuid(id),
+            ValueRef::Text(text) => Self::Text(text.to_owned()),
+            ValueRef::Int(number) => Self::Int(number),
+            ValueRef::Bool(truth) => Self::Bool(truth),
+            ValueRef::Bytes(bytes) => Self::Bytes(bytes.to_vec()),
+        }
+    }
+}
+
+impl ValueRef<'_> {
+    #[inline]
+    const fn fits(self, kind: Kind) -> bool {
         matches!(
             (self, kind),
             (Self::Null, _)
@@ -161,79 +231,3 @@ impl Value {
 
 /// One value for each column of a table or a key.
 pub type Row = Vec<Value>;
-
-/// A change of one row.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Change {
-    /// Inserts the row, or replaces the row with the same key.
-    Put {
-        /// The table's index in its [`Spec`].
-        table: usize,
-        /// The values of all columns.
-        row: Row,
-    },
-    /// Deletes the row with this key, if there is one.
-    Delete {
-        /// The table's index in its [`Spec`].
-        table: usize,
-        /// The values of the key.
-        key: Row,
-    },
-}
-
-/// Changes of rows, at most one for each key: a later change replaces an earlier one, so they may be written in any
-/// order.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Changes {
-    /// By table and key: the whole row, or `None` if it is deleted.
-    rows: BTreeMap<(usize, Row), Option<Row>>,
-}
-
-impl Changes {
-    /// Inserts or replaces a row. Its key is the first `key` columns.
-    pub fn put(&mut self, table: usize, key: usize, row: Row) {
-        let of = row.iter().take(key).cloned().collect();
-        self.rows.insert((table, of), Some(row));
-    }
-
-    /// Deletes the row with a key.
-    pub fn delete(&mut self, table: usize, key: Row) {
-        self.rows.insert((table, key), None);
-    }
-
-    /// Adds later changes to these.
-    pub fn then(&mut self, later: Self) {
-        self.rows.extend(later.rows);
-    }
-
-    /// Returns the number of changed rows.
-    pub fn len(&self) -> usize {
-        self.rows.len()
-    }
-
-    /// Whether no row changes.
-    pub fn is_empty(&self) -> bool {
-        self.rows.is_empty()
-    }
-
-    /// Returns the rows of a table that are inserted or replaced, in order of their keys.
-    pub fn puts(&self, table: usize) -> impl Iterator<Item = &Row> {
-        self.of(table).filter_map(|(_, row)| row)
-    }
-
-    /// Returns the keys of the deleted rows of a table, in order.
-    pub fn deletes(&self, table: usize) -> impl Iterator<Item = &Row> {
-        self.of(table).filter(|(_, row)| row.is_none()).map(|(key, _)| key)
-    }
-
-    /// Returns every change: the table's index, the key, and the row, or `None` if it is deleted.
-    pub fn iter(&self) -> impl Iterator<Item = (usize, &Row, Option<&Row>)> {
-        self.rows.iter().map(|((table, key), row)| (*table, key, row.as_ref()))
-    }
-
-    fn of(&self, table: usize) -> impl Iterator<Item = (&Row, Option<&Row>)> {
-        // An empty key sorts before every other.
-        let from = self.rows.range((table, Row::new())..);
-        from.take_while(move |((of, _), _)| *of == table).map(|((_, key), row)| (key, row.as_ref()))
-    }
-}

@@ -9,12 +9,13 @@ use crate::{
 };
 use charter_store::{
     Checkpoint, GenerationRef, Query, RowPage, StoreError,
+    background::Priority,
     table_checks::table_at,
     tables_sql::{self, Dialect},
 };
 use charter_tables::{Row, RowsDigest, TableSpec};
 use futures_util::StreamExt;
-use sqlx::{AssertSqlSafe, Row as _};
+use sqlx::{AssertSqlSafe, Row as _, postgres::PgRow};
 
 const LISTING: &str = "reading a page of a table";
 const COMPARING: &str = "reading tables to compare them";
@@ -24,6 +25,9 @@ const ACTIVE: &str = "SELECT g.number FROM tables.projections AS p JOIN tables.g
 
 /// How often a list is tried again if another generation is activated meanwhile.
 const TRIES_MAX: usize = 5;
+
+/// How many rows are passed to another thread at once, to be added to a digest.
+const DIGEST_ROWS_MAX: usize = 5_000;
 
 /// The snapshot is taken by the next statement.
 const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL statement_timeout = 0; \
@@ -60,7 +64,7 @@ pub(super) async fn list(tables: &Tables, query: &Query) -> Result<Option<RowPag
 }
 
 /// Whether no table row matched: a key is never null otherwise.
-fn is_null(row: &sqlx::postgres::PgRow, table: &TableSpec) -> bool {
+fn is_null(row: &PgRow, table: &TableSpec) -> bool {
     use sqlx::ValueRef;
     table.key == 0 || row.try_get_raw(3).is_ok_and(|value| value.is_null())
 }
@@ -137,13 +141,33 @@ async fn checkpoints(
 async fn digest_table(
     transaction: &mut PooledTransaction<'_>,
     target: GenerationRef,
-    table: &TableSpec,
+    table: &'static TableSpec,
     digest: &mut RowsDigest,
 ) -> Result<(), sqlx::Error> {
     let text = tables_sql::all_rows(Dialect::Postgres, table, target.number);
     let mut rows = sqlx::query(AssertSqlSafe(text)).persistent(false).fetch(&mut transaction.connection);
+    let mut chunk = Vec::new();
     while let Some(row) = rows.next().await {
-        digest.add(table.name, &values::row(table.columns, &row?, 0)?);
+        chunk.push(row?);
+        if chunk.len() == DIGEST_ROWS_MAX {
+            *digest = with_rows(*digest, table, std::mem::take(&mut chunk)).await?;
+        }
     }
+    *digest = with_rows(*digest, table, chunk).await?;
     Ok(())
+}
+
+/// Adds rows to a digest in the background.
+async fn with_rows(
+    mut digest: RowsDigest,
+    table: &'static TableSpec,
+    rows: Vec<PgRow>,
+) -> Result<RowsDigest, sqlx::Error> {
+    let adding = Priority::for_items(rows.len()).paced().spawn(move || {
+        for row in rows {
+            digest.add(table.name, &values::row(table.columns, &row, 0)?);
+        }
+        Ok::<_, sqlx::Error>(digest)
+    });
+    adding.await.map_err(std::io::Error::other)?
 }

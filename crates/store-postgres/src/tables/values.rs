@@ -7,7 +7,7 @@ use charter_store::{
     Checkpoint, StoreError,
     tables_sql::{Param, Sql},
 };
-use charter_tables::{Column, Kind, Row, Value};
+use charter_tables::{Column, Kind, Row, Value, ValueRef, Values};
 use sqlx::{Row as _, postgres::PgRow};
 use uuid::Uuid;
 
@@ -29,31 +29,30 @@ pub(super) fn once(sql: Sql) -> Result<Statement, StoreError> {
 pub(super) fn with_columns(
     mut statement: Statement,
     columns: &[Column],
-    rows: &[&Row],
+    rows: &[Values<'_>],
 ) -> Result<Statement, StoreError> {
-    fn column<'a, T>(rows: &[&'a Row], at: usize, of: impl Fn(&'a Value) -> Option<T>) -> Vec<Option<T>> {
-        rows.iter().map(|row| row.get(at).and_then(&of)).collect()
-    }
-    for (at, of) in columns.iter().enumerate() {
-        statement = match of.kind {
-            Kind::Uuid => statement.with(column(rows, at, |value| match value {
-                Value::Uuid(id) => Some(*id),
+    let mut rows: Vec<_> = rows.iter().map(|row| row.iter()).collect();
+    for column in columns {
+        let values = rows.iter_mut().map(Iterator::next);
+        statement = match column.kind {
+            Kind::Uuid => statement.with(array(values, |value| match value {
+                ValueRef::Uuid(id) => Some(id),
                 _ => None,
             }))?,
-            Kind::Text => statement.with(column(rows, at, |value| match value {
-                Value::Text(text) => Some(text.as_str()),
+            Kind::Text => statement.with(array(values, |value| match value {
+                ValueRef::Text(text) => Some(text),
                 _ => None,
             }))?,
-            Kind::Int => statement.with(column(rows, at, |value| match value {
-                Value::Int(number) => Some(*number),
+            Kind::Int => statement.with(array(values, |value| match value {
+                ValueRef::Int(number) => Some(number),
                 _ => None,
             }))?,
-            Kind::Bool => statement.with(column(rows, at, |value| match value {
-                Value::Bool(truth) => Some(*truth),
+            Kind::Bool => statement.with(array(values, |value| match value {
+                ValueRef::Bool(truth) => Some(truth),
                 _ => None,
             }))?,
-            Kind::Bytes => statement.with(column(rows, at, |value| match value {
-                Value::Bytes(bytes) => Some(bytes.as_slice()),
+            Kind::Bytes => statement.with(array(values, |value| match value {
+                ValueRef::Bytes(bytes) => Some(bytes),
                 _ => None,
             }))?,
         };
@@ -61,11 +60,18 @@ pub(super) fn with_columns(
     Ok(statement)
 }
 
+fn array<'a, T>(
+    values: impl Iterator<Item = Option<ValueRef<'a>>>,
+    convert: impl Fn(ValueRef<'a>) -> Option<T>,
+) -> Vec<Option<T>> {
+    values.map(|value| value.and_then(&convert)).collect()
+}
+
 /// Estimates how many bytes a row takes in a message.
-pub(super) fn size(row: &Row) -> usize {
-    let of = |value: &Value| match value {
-        Value::Text(text) => text.len(),
-        Value::Bytes(bytes) => bytes.len(),
+pub(super) fn size(row: Values<'_>) -> usize {
+    let of = |value: ValueRef<'_>| match value {
+        ValueRef::Text(text) => text.len(),
+        ValueRef::Bytes(bytes) => bytes.len(),
         _ => 16,
     };
     row.iter().map(of).sum()

@@ -2,35 +2,42 @@
 //! rebuilt from the log, so it never prevents a server from starting.
 
 use super::failed;
-use crate::{data_dir::DataDir, error, file_system};
+use crate::{
+    data_dir::DataDir,
+    open::{BUSY_SECONDS_MAX, SETTINGS},
+};
 use charter_events::LogId;
 use charter_store::StoreError;
-use sqlx::{
-    ConnectOptions, Connection, SqliteConnection, SqlitePool, raw_sql,
-    sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePoolOptions, SqliteSynchronous},
-};
+use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
 use std::{fs, io, path::Path, time::Duration};
-use uuid::Uuid;
 
-const OPENING: &str = "opening the file with the tables";
+pub(super) const OPENING: &str = "opening the file with the tables";
 
 /// `CHTB`: the application id of Charter's files of tables.
 const APPLICATION_ID: i64 = 0x4348_5442;
 /// The version of the bookkeeping tables.
 const LAYOUT_VERSION: i64 = 1;
 
-const CORRUPT: i32 = 11;
+/// Each table has two statements for each generation.
+const STATEMENTS_KEPT: usize = 100;
 
-const BUSY_SECONDS_MAX: u64 = 5;
-pub(super) const READERS_MAX: u32 = 4;
-/// Connections for generations and operations.
-pub(super) const METADATA_READERS_MAX: u32 = 2;
-const ROWS_BUFFERED_MAX: usize = 1024;
-const WAL_BYTES_KEPT: &str = "67108864";
 /// A negative number is a size in KiB.
-const CACHE: &str = "-65536";
-/// Each table has a few statements of each size for each generation.
-const STATEMENTS_KEPT: usize = 500;
+const CACHE_SIZE: &str = "-65536";
+const SORTING_CACHE_SIZE: &str = "-1000";
+
+/// The further settings of the connection that writes.
+const WRITE_SETTINGS: [(&str, &str); 7] = [
+    ("journal_mode", "WAL"),
+    // A power failure may lose the last changes, but never part of one. SQLite syncs only at checkpoints.
+    ("synchronous", "NORMAL"),
+    ("secure_delete", "ON"),
+    ("cache_size", CACHE_SIZE),
+    // In pages. Rare checkpoints copy a page that changes often only once, and leave the disk to the log.
+    ("wal_autocheckpoint", "8000"),
+    // Further threads that sort for an index. They inherit the priority of the one that creates it.
+    ("threads", "2"),
+    ("journal_size_limit", "67108864"),
+];
 
 /// One row of `projections` records which generation is active. `names` has the names of a generation's tables, for
 /// builds that drop a generation of an unknown version.
@@ -51,63 +58,49 @@ CREATE TABLE operations (
 PRAGMA application_id = 1128813634;
 PRAGMA user_version = 1";
 
-fn base(data_dir: &DataDir) -> SqliteConnectOptions {
-    SqliteConnectOptions::new()
-        .filename(data_dir.tables())
-        .create_if_missing(false)
-        .busy_timeout(Duration::from_secs(BUSY_SECONDS_MAX))
-        .pragma("trusted_schema", "OFF")
-        .pragma("cell_size_check", "ON")
-        .row_buffer_size(ROWS_BUFFERED_MAX)
-        .disable_statement_logging()
+pub(super) fn connect_writer(path: &Path) -> rusqlite::Result<Connection> {
+    let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+    let connection = Connection::open_with_flags(path, flags)?;
+    connection.busy_timeout(Duration::from_secs(BUSY_SECONDS_MAX))?;
+    connection.set_prepared_statement_cache_capacity(STATEMENTS_KEPT);
+    for (name, value) in SETTINGS.iter().chain(&WRITE_SETTINGS) {
+        connection.execute_batch(&format!("PRAGMA {name} = {value}"))?;
+    }
+    Ok(connection)
 }
 
-/// A power failure may lose the last changes, but never part of one: with `NORMAL`, SQLite syncs only at checkpoints.
-pub(super) fn writing(data_dir: &DataDir) -> SqliteConnectOptions {
-    base(data_dir)
-        .journal_mode(SqliteJournalMode::Wal)
-        .synchronous(SqliteSynchronous::Normal)
-        .statement_cache_capacity(STATEMENTS_KEPT)
-        .pragma("secure_delete", "ON")
-        .pragma("cache_size", CACHE)
-        .pragma("journal_size_limit", WAL_BYTES_KEPT)
-}
-
-fn reading(data_dir: &DataDir) -> SqliteConnectOptions {
-    base(data_dir).read_only(true).immutable(file_system::is_read_only_copy(&data_dir.tables()))
-}
-
-pub(super) fn pool(data_dir: &DataDir, connections_max: u32) -> SqlitePool {
-    SqlitePoolOptions::new()
-        .max_connections(connections_max)
-        .test_before_acquire(false)
-        .idle_timeout(None)
-        .max_lifetime(None)
-        .connect_lazy_with(reading(data_dir))
+/// Runs work that sorts a whole table. SQLite sorts as much at once as its cache holds, and then merges the runs from a
+/// temporary file. Small runs fit into a processor's cache, and are sorted while the table is still being read.
+pub(super) fn sorting(
+    connection: &Connection,
+    work: impl FnOnce() -> rusqlite::Result<()>,
+) -> rusqlite::Result<()> {
+    let set_cache = |size: &str| connection.execute_batch(&format!("PRAGMA cache_size = {size}"));
+    set_cache(SORTING_CACHE_SIZE)?;
+    let done = work();
+    done.and(set_cache(CACHE_SIZE))
 }
 
 /// Whether a tool can read the file.
-pub(super) async fn is_usable(data_dir: &DataDir) -> bool {
-    let Ok(mut connection) = reading(data_dir).connect().await else { return false };
-    matches!(file_content(&mut connection).await, Ok(FileContent::Charter))
+pub(super) fn is_usable(connection: &Connection) -> bool {
+    matches!(file_content(connection), Ok(FileContent::Charter))
 }
 
 /// Opens the connection that writes. A file that is damaged, or made from another log or by another build, is renamed.
-pub(super) async fn open(
-    data_dir: &DataDir,
-    options: &SqliteConnectOptions,
-    log: LogId,
-) -> Result<SqliteConnection, StoreError> {
+pub(super) fn open(data_dir: &DataDir, log: LogId) -> Result<Connection, StoreError> {
+    let make_file = || data_dir.make_tables().map_err(|e| StoreError::unavailable(OPENING, e));
     if data_dir.tables_damaged().is_file() {
         set_aside(data_dir, "it was found damaged")?;
     }
-    match try_open(data_dir, options, log).await {
+    make_file()?;
+    match try_open(data_dir, log) {
         Ok(Ok(connection)) => return Ok(connection),
         Ok(Err(why)) => set_aside(data_dir, why)?,
         Err(error) if is_damaged(&error) => set_aside(data_dir, "it is damaged, or not a database")?,
         Err(error) => return Err(failed(OPENING, error)),
     }
-    match try_open(data_dir, options, log).await.map_err(|e| failed(OPENING, e))? {
+    make_file()?;
+    match try_open(data_dir, log).map_err(|e| failed(OPENING, e))? {
         Ok(connection) => Ok(connection),
         Err(why) => Err(StoreError::Refused(format!("the new file with the tables can't be used: {why}"))),
     }
@@ -120,42 +113,31 @@ enum FileContent {
 }
 
 /// Returns the connection, or why this file can't be used.
-async fn try_open(
-    data_dir: &DataDir,
-    options: &SqliteConnectOptions,
-    log: LogId,
-) -> Result<Result<SqliteConnection, &'static str>, sqlx::Error> {
-    data_dir.make_tables().map_err(sqlx::Error::Io)?;
-    let mut connection = options.connect().await?;
-    match file_content(&mut connection).await? {
+fn try_open(data_dir: &DataDir, log: LogId) -> rusqlite::Result<Result<Connection, &'static str>> {
+    let mut connection = connect_writer(&data_dir.tables())?;
+    match file_content(&connection)? {
         FileContent::Empty => {
-            let mut transaction = connection.begin_with("BEGIN IMMEDIATE").await?;
-            raw_sql(LAYOUT).execute(&mut *transaction).await?;
-            transaction.commit().await?;
+            let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+            transaction.execute_batch(LAYOUT)?;
+            transaction.commit()?;
         }
         FileContent::Charter => {
             let others = "SELECT count(*) FROM generations WHERE log_id <> ?";
-            let log = log.as_uuid();
-            let query = sqlx::query_scalar(others).bind(log.as_bytes().as_slice());
-            let others: i64 = query.fetch_one(&mut connection).await?;
+            let others: i64 = connection.query_row(others, [log.as_uuid().as_bytes()], |row| row.get(0))?;
             if others > 0 {
-                connection.close().await?;
                 return Ok(Err("it was made from another log"));
             }
         }
-        FileContent::Foreign(why) => {
-            connection.close().await?;
-            return Ok(Err(why));
-        }
+        FileContent::Foreign(why) => return Ok(Err(why)),
     }
     Ok(Ok(connection))
 }
 
-async fn file_content(connection: &mut SqliteConnection) -> Result<FileContent, sqlx::Error> {
+fn file_content(connection: &Connection) -> rusqlite::Result<FileContent> {
     let mut numbers = [0_i64; 3];
     let queries = ["PRAGMA application_id", "PRAGMA user_version", "SELECT count(*) FROM sqlite_schema"];
     for (number, query) in numbers.iter_mut().zip(queries) {
-        *number = sqlx::query_scalar(query).fetch_one(&mut *connection).await?;
+        *number = connection.query_row(query, [], |row| row.get(0))?;
     }
     Ok(match numbers {
         [0, 0, 0] => FileContent::Empty,
@@ -190,13 +172,8 @@ fn ignore_missing(done: io::Result<()>) -> io::Result<()> {
 }
 
 /// Whether the error means that the file is damaged.
-pub(super) fn is_damaged(error: &sqlx::Error) -> bool {
-    matches!(error::code(error).map(|code| code & 0xff), Some(CORRUPT | error::NOT_A_DATABASE))
-}
-
-/// Decodes a stored id.
-pub(super) fn id(bytes: &[u8]) -> Result<Uuid, sqlx::Error> {
-    Uuid::from_slice(bytes).map_err(|e| sqlx::Error::Decode(e.into()))
+pub(super) fn is_damaged(error: &rusqlite::Error) -> bool {
+    matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase))
 }
 
 #[cfg(test)]

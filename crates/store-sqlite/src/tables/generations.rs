@@ -1,15 +1,15 @@
 //! Generations: created, indexed, activated, removed, and their faults. Only one connection writes, so the changes are
 //! serialised.
 
-use super::{Tables, checkpoint_moved, is_missing_table, values};
-use crate::insert::{Statement, integer};
-use charter_events::{Hash, Offset, Timestamp};
+use super::{Failure, Tables, checkpoint_moved, file, values};
+use charter_events::{Hash, Timestamp};
 use charter_store::{
     Generation, GenerationRef, StoreError, TableFault,
+    background::{Priority, Urgency},
     tables_sql::{self, Dialect},
 };
 use charter_tables::Spec;
-use sqlx::{AssertSqlSafe, Row, SqliteConnection, raw_sql, sqlite::SqliteRow};
+use rusqlite::{Connection, OptionalExtension, Row, params};
 
 const READING: &str = "reading the generations of the tables";
 const CREATING: &str = "creating a generation of tables";
@@ -38,63 +38,47 @@ const READ_NOTHING: &str = "UPDATE projections SET active = NULL WHERE projectio
 const REMOVE: &str = "DELETE FROM generations WHERE projection = ? AND number = ?";
 
 pub(super) async fn all(tables: &Tables) -> Result<Vec<Generation>, StoreError> {
-    let map = |e| tables.failed(READING, e);
-    let Some(mut connection) = tables.metadata_reader(READING).await? else { return Ok(Vec::new()) };
-    let rows = match Statement::new(ALL).rows(&mut connection).await {
-        Err(error) if is_missing_table(&error) => return Ok(Vec::new()),
-        rows => rows.map_err(map)?,
-    };
-    rows.iter().map(generation).collect::<Result<_, _>>().map_err(map)
+    tables.read_metadata(READING, ALL, generation).await
 }
 
-fn generation(row: &SqliteRow) -> Result<Generation, sqlx::Error> {
-    let unreadable = |what: &str| sqlx::Error::Decode(format!("a generation's {what} can't be read").into());
-    let number = |at| u32::try_from(row.try_get::<i64, _>(at)?).map_err(|_| unreadable("number"));
-    let fault = match row.try_get::<Option<i64>, _>(8)? {
+fn generation(row: &Row<'_>) -> rusqlite::Result<Generation> {
+    let fault = match row.get::<_, Option<i64>>(8)? {
         None => None,
-        Some(offset) => {
-            let offset = u64::try_from(offset).ok().and_then(Offset::new);
-            let why = row.try_get::<Option<String>, _>(9)?.unwrap_or_default();
-            Some(TableFault { offset: offset.ok_or_else(|| unreadable("fault"))?, why })
+        Some(_) => {
+            let why = row.get::<_, Option<String>>(9)?.unwrap_or_default();
+            Some(TableFault { offset: values::offset_at(row, 8)?, why })
         }
     };
     Ok(Generation {
-        projection: row.try_get(3)?,
-        number: number(4)?,
-        version: number(5)?,
-        checkpoint: values::checkpoint(row, 0)?,
-        active: row.try_get::<i64, _>(6)? != 0,
-        indexed: row.try_get::<i64, _>(7)? != 0,
+        projection: row.get(3)?,
+        number: row.get(4)?,
+        version: row.get(5)?,
+        checkpoint: values::checkpoint(row)?,
+        active: row.get(6)?,
+        indexed: row.get(7)?,
         fault,
-        created_at: Timestamp::from_micros(row.try_get(10)?).ok_or_else(|| unreadable("time"))?,
+        created_at: values::checked(row, 10, Timestamp::from_micros)?,
     })
 }
 
 pub(super) async fn create(tables: &Tables, spec: &'static Spec, now: Timestamp) -> Result<u32, StoreError> {
-    let log = crate::read::head_row(&tables.log).await?.log_id;
-    let mut transaction = tables.begin(CREATING).await?;
-    let connection = &mut transaction.connection;
-    let done = async {
-        let map = |e| tables.failed(CREATING, e);
-        let row = one(connection, Statement::new(NUMBER).with(spec.name)?).await.map_err(map)?;
-        let found: i64 = row.ok_or_else(|| checkpoint_moved(spec.name))?.try_get(0).map_err(map)?;
+    let log = crate::read::head_row(&tables.log).await?.log_id.as_uuid();
+    let work = move |connection: &Connection| {
+        let found: i64 = connection.query_row(NUMBER, [spec.name], |row| row.get(0))?;
         let number = u32::try_from(found).map_err(|_| StoreError::Refused("too many generations".into()))?;
-        let statement = Statement::new(CREATE)
-            .with(spec.name)?
-            .with(found)?
-            .with(i64::from(spec.version))?
-            .with(tables_sql::table_names(spec))?
-            .with(log.as_uuid().as_bytes().as_slice())?
-            .with(Hash::ZERO.as_bytes().as_slice())?
-            .with(now.as_micros())?;
-        statement.execute(connection).await.map_err(map)?;
+        let (names, hash) = (tables_sql::table_names(spec), Hash::ZERO);
+        connection.execute(
+            CREATE,
+            params![spec.name, number, spec.version, names, log.as_bytes(), hash.as_bytes(), now.as_micros()],
+        )?;
         for table in spec.tables {
-            run(connection, tables_sql::create_table(Dialect::Sqlite, table, number)).await.map_err(map)?;
+            connection.execute_batch(&tables_sql::create_table(Dialect::Sqlite, table, number))?;
         }
         Ok(number)
     };
-    let done = done.await;
-    transaction.finish(CREATING, done).await
+    // The user who requested a rebuild waits for this.
+    let _urgency = Urgency::begin();
+    tables.write(CREATING, Priority::Normal, work).await
 }
 
 pub(super) async fn set_fault(
@@ -103,35 +87,42 @@ pub(super) async fn set_fault(
     fault: Option<TableFault>,
 ) -> Result<(), StoreError> {
     fault.as_ref().map_or(Ok(()), TableFault::check)?;
-    let (offset, why) = match fault {
-        Some(fault) => (Some(integer(fault.offset.get())?), Some(fault.why)),
-        None => (None, None),
+    let (offset, why) = fault.map(|fault| (values::offset(fault.offset), fault.why)).unzip();
+    let work = move |connection: &Connection| {
+        require_found(
+            target,
+            connection.execute(NOTE, params![offset, why, target.spec.name, target.number])?,
+        )
     };
-    change_one(tables, NOTING, target, Statement::new(NOTE).with(offset)?.with(why)?).await
+    tables.write(NOTING, Priority::Normal, work).await
 }
 
 /// Each index has its own transaction, so that others can write in between.
 pub(super) async fn index(tables: &Tables, target: GenerationRef) -> Result<(), StoreError> {
     for table in target.spec.tables {
         for text in tables_sql::create_indexes(Dialect::Sqlite, table, target.number) {
-            let mut transaction = tables.begin(INDEXING).await?;
-            let connection = &mut transaction.connection;
-            let done = async {
-                let map = |e| tables.failed(INDEXING, e);
-                let query = with_generation(Statement::new(IS_INDEXED), target)?;
-                let row = one(connection, query).await.map_err(map)?;
-                let indexed: i64 =
-                    row.ok_or_else(|| checkpoint_moved(target.spec.name))?.try_get(0).map_err(map)?;
-                if indexed == 0 {
-                    run(connection, text).await.map_err(map)?;
+            let work = move |connection: &Connection| {
+                if !has_indexes(connection, target)? {
+                    file::sorting(connection, || connection.execute_batch(&text))?;
                 }
                 Ok(())
             };
-            let done = done.await;
-            transaction.finish(INDEXING, done).await?;
+            tables.write(INDEXING, Priority::Paced, work).await?;
         }
     }
-    change_one(tables, INDEXING, target, Statement::new(INDEXED)).await
+    let key = (target.spec.name, target.number);
+    let work = move |connection: &Connection| require_found(target, connection.execute(INDEXED, key)?);
+    tables.write(INDEXING, Priority::Normal, work).await
+}
+
+pub(super) async fn is_indexed(tables: &Tables, target: GenerationRef) -> Result<bool, StoreError> {
+    let work = move |connection: &Connection| has_indexes(connection, target);
+    Ok(tables.read(&tables.metadata_readers, READING, Priority::Normal, work).await?.unwrap_or_default())
+}
+
+fn has_indexes(connection: &Connection, target: GenerationRef) -> Result<bool, Failure> {
+    let found = connection.query_row(IS_INDEXED, (target.spec.name, target.number), |row| row.get(0));
+    found.optional()?.ok_or_else(|| checkpoint_moved(target.spec.name))
 }
 
 pub(super) async fn activate(
@@ -139,143 +130,89 @@ pub(super) async fn activate(
     target: GenerationRef,
     instead_of: Option<u32>,
 ) -> Result<(), StoreError> {
-    let mut transaction = tables.begin(ACTIVATING).await?;
-    let done = activate_in(tables, &mut transaction.connection, target, instead_of).await;
-    transaction.finish(ACTIVATING, done).await
+    let work = move |connection: &Connection| activate_in(connection, target, instead_of);
+    tables.write(ACTIVATING, Priority::Normal, work).await
 }
 
-async fn activate_in(
-    tables: &Tables,
-    connection: &mut SqliteConnection,
+fn activate_in(
+    connection: &Connection,
     target: GenerationRef,
     instead_of: Option<u32>,
-) -> Result<(), StoreError> {
-    let map = |e| tables.failed(ACTIVATING, e);
+) -> Result<(), Failure> {
     let name = target.spec.name;
-    let row = one(connection, Statement::new(READ).with(name)?).await.map_err(map)?;
-    let read: Option<i64> = row.ok_or_else(|| checkpoint_moved(name))?.try_get(0).map_err(map)?;
-    if read != instead_of.map(i64::from) {
+    if active(connection, name)? != instead_of {
         return Err(checkpoint_moved(name));
     }
-    let (reached, names) =
-        find(tables, connection, name, target.number).await?.ok_or_else(|| checkpoint_moved(name))?;
-    let mut views = names;
+    let Some((reached, mut views)) = find(connection, name, target.number)? else {
+        return Err(checkpoint_moved(name));
+    };
     if let Some(old) = instead_of
-        && let Some((behind, names)) = find(tables, connection, name, old).await?
+        && let Some((behind, names)) = find(connection, name, old)?
     {
         if reached < behind {
             return Err(checkpoint_moved(name));
         }
         views = format!("{names},{views}");
     }
-    let statement = Statement::new(ACTIVATE).with(i64::from(target.number))?.with(name)?;
-    statement.execute(connection).await.map_err(map)?;
-    for view in tables_sql::parse_table_names(&views) {
-        run(connection, tables_sql::drop_view(Dialect::Sqlite, view)).await.map_err(map)?;
-    }
+    connection.execute(ACTIVATE, (target.number, name))?;
+    drop_views(connection, &views)?;
     for table in target.spec.tables {
-        run(connection, tables_sql::create_view(Dialect::Sqlite, table, target.number)).await.map_err(map)?;
+        connection.execute_batch(&tables_sql::create_view(Dialect::Sqlite, table, target.number))?;
     }
     Ok(())
 }
 
 pub(super) async fn remove(tables: &Tables, projection: &str, number: u32) -> Result<(), StoreError> {
-    let mut transaction = tables.begin(REMOVING).await?;
-    let connection = &mut transaction.connection;
-    let done = async {
-        let map = |e| tables.failed(REMOVING, e);
-        if active(connection, projection).await.map_err(map)? == Some(i64::from(number)) {
-            return Err(StoreError::Refused("tables in use can't be removed".into()));
+    let projection = projection.to_owned();
+    let work = move |connection: &Connection| {
+        if active(connection, &projection)? == Some(number) {
+            return Err(StoreError::Refused("tables in use can't be removed".into()).into());
         }
-        let Some((_, names)) = find(tables, connection, projection, number).await? else { return Ok(()) };
-        erase(connection, projection, number, &names).await.map_err(map)
+        let Some((_, names)) = find(connection, &projection, number)? else { return Ok(()) };
+        Ok(erase(connection, &projection, number, &names)?)
     };
-    let done = done.await;
-    transaction.finish(REMOVING, done).await
+    // SQLite can't interrupt the dropping of a table, so with low priority others could wait long for the connection.
+    tables.write(REMOVING, Priority::Normal, work).await
 }
 
 /// Deactivates and removes a generation in one transaction.
 pub(super) async fn retire(tables: &Tables, projection: &str, number: u32) -> Result<(), StoreError> {
-    let mut transaction = tables.begin(RETIRING).await?;
-    let connection = &mut transaction.connection;
-    let done = async {
-        let map = |e| tables.failed(RETIRING, e);
-        let Some((_, names)) = find(tables, connection, projection, number).await? else { return Ok(()) };
-        if active(connection, projection).await.map_err(map)? == Some(i64::from(number)) {
-            let statement = Statement::new(READ_NOTHING).with(projection)?;
-            statement.execute(connection).await.map_err(map)?;
-            for view in tables_sql::parse_table_names(&names) {
-                run(connection, tables_sql::drop_view(Dialect::Sqlite, view)).await.map_err(map)?;
-            }
+    let projection = projection.to_owned();
+    let work = move |connection: &Connection| {
+        let Some((_, names)) = find(connection, &projection, number)? else { return Ok(()) };
+        if active(connection, &projection)? == Some(number) {
+            connection.execute(READ_NOTHING, [&projection])?;
+            drop_views(connection, &names)?;
         }
-        erase(connection, projection, number, &names).await.map_err(map)
+        Ok(erase(connection, &projection, number, &names)?)
     };
-    let done = done.await;
-    transaction.finish(RETIRING, done).await
+    tables.write(RETIRING, Priority::Normal, work).await
 }
 
 /// Returns the number of the active generation.
-async fn active(connection: &mut SqliteConnection, projection: &str) -> Result<Option<i64>, sqlx::Error> {
-    let query = Statement::new(READ).with(projection).map_err(|e| sqlx::Error::Encode(e.into()))?;
-    one(connection, query).await?.map_or(Ok(None), |row| row.try_get(0))
+fn active(connection: &Connection, projection: &str) -> rusqlite::Result<Option<u32>> {
+    let found = connection.query_row(READ, [projection], |row| row.get::<_, Option<u32>>(0));
+    Ok(found.optional()?.flatten())
 }
 
-async fn erase(
-    connection: &mut SqliteConnection,
-    projection: &str,
-    number: u32,
-    names: &str,
-) -> Result<(), sqlx::Error> {
-    let removed = Statement::new(REMOVE).with(projection).and_then(|s| s.with(i64::from(number)));
-    removed.map_err(|e| sqlx::Error::Encode(e.into()))?.execute(connection).await?;
-    for table in tables_sql::parse_table_names(names) {
-        run(connection, tables_sql::drop_table(Dialect::Sqlite, table, number)).await?;
-    }
-    Ok(())
+fn drop_views(connection: &Connection, names: &str) -> rusqlite::Result<()> {
+    tables_sql::parse_table_names(names)
+        .try_for_each(|view| connection.execute_batch(&tables_sql::drop_view(Dialect::Sqlite, view)))
+}
+
+fn erase(connection: &Connection, projection: &str, number: u32, names: &str) -> rusqlite::Result<()> {
+    connection.execute(REMOVE, (projection, number))?;
+    tables_sql::parse_table_names(names).try_for_each(|table| {
+        connection.execute_batch(&tables_sql::drop_table(Dialect::Sqlite, table, number))
+    })
 }
 
 /// Returns the checkpoint's offset and the table names of a generation.
-async fn find(
-    tables: &Tables,
-    connection: &mut SqliteConnection,
-    projection: &str,
-    number: u32,
-) -> Result<Option<(i64, String)>, StoreError> {
-    let map = |e| tables.failed(READING, e);
-    let query = Statement::new(ONE).with(projection)?.with(i64::from(number))?;
-    let Some(row) = one(connection, query).await.map_err(map)? else { return Ok(None) };
-    Ok(Some((row.try_get(0).map_err(map)?, row.try_get(1).map_err(map)?)))
+fn find(connection: &Connection, projection: &str, number: u32) -> rusqlite::Result<Option<(i64, String)>> {
+    connection.query_row(ONE, (projection, number), |row| Ok((row.get(0)?, row.get(1)?))).optional()
 }
 
-/// Updates the row of a generation. If there is none, the generation was removed.
-async fn change_one(
-    tables: &Tables,
-    what: &'static str,
-    target: GenerationRef,
-    statement: Statement,
-) -> Result<(), StoreError> {
-    let statement = with_generation(statement, target)?;
-    let mut transaction = tables.begin(what).await?;
-    let done = match statement.execute(&mut transaction.connection).await {
-        Ok(0) => Err(checkpoint_moved(target.spec.name)),
-        Ok(_) => Ok(()),
-        Err(error) => Err(tables.failed(what, error)),
-    };
-    transaction.finish(what, done).await
-}
-
-/// Adds a generation's projection and number as the next values.
-fn with_generation(statement: Statement, target: GenerationRef) -> Result<Statement, StoreError> {
-    statement.with(target.spec.name)?.with(i64::from(target.number))
-}
-
-async fn one(
-    connection: &mut SqliteConnection,
-    statement: Statement,
-) -> Result<Option<SqliteRow>, sqlx::Error> {
-    Ok(statement.rows(connection).await?.pop())
-}
-
-async fn run(connection: &mut SqliteConnection, text: String) -> Result<(), sqlx::Error> {
-    raw_sql(AssertSqlSafe(text)).execute(connection).await.map(drop)
+/// If a statement found no row of the generation to update, that was removed.
+fn require_found(target: GenerationRef, updated_rows: usize) -> Result<(), Failure> {
+    if updated_rows == 0 { Err(checkpoint_moved(target.spec.name)) } else { Ok(()) }
 }

@@ -1,10 +1,12 @@
 //! Long-running operations.
 
-use super::{Tables, file, is_missing_table};
-use crate::insert::Statement;
+use super::{Tables, values};
 use charter_events::Timestamp;
-use charter_store::{OPERATIONS_KEPT, Operation, OperationState, StoreError};
-use sqlx::{Row, sqlite::SqliteRow};
+use charter_store::{
+    OPERATIONS_KEPT, Operation, OperationState, StoreError,
+    background::{Priority, Urgency},
+};
+use rusqlite::{Connection, Row, params, types::Type};
 use uuid::Uuid;
 
 const NOTING: &str = "storing an operation";
@@ -25,7 +27,9 @@ const ALL: &str = "SELECT id, kind, target, state, detail, done, total, asked_by
                    FROM operations ORDER BY started_at DESC, id DESC";
 
 pub(super) async fn put(tables: &Tables, operation: &Operation) -> Result<(), StoreError> {
-    write(tables, put_statements(operation)?).await.map(drop)
+    operation.check()?;
+    let operation = operation.clone();
+    tables.write(NOTING, Priority::Normal, move |connection| Ok(store(connection, &operation)?)).await
 }
 
 pub(super) async fn begin(
@@ -33,43 +37,39 @@ pub(super) async fn begin(
     operation: &Operation,
     running: &[Uuid],
 ) -> Result<bool, StoreError> {
-    let map = |e| tables.failed(NOTING, e);
-    let statements = put_statements(operation)?;
-    let mut transaction = tables.begin(NOTING).await?;
-    let connection = &mut transaction.connection;
-    let done = async {
-        for row in Statement::new(RUNNING).rows(connection).await.map_err(map)? {
-            let runs = row.try_get(0).and_then(file::id).map_err(map)?;
-            if !running.contains(&runs) {
-                return Ok(false);
-            }
+    operation.check()?;
+    let (operation, seen) = (operation.clone(), running.to_vec());
+    let work = move |connection: &Connection| {
+        let mut statement = connection.prepare_cached(RUNNING)?;
+        let running = statement.query_map([], |row| row.get(0).map(Uuid::from_bytes))?;
+        if running.collect::<Result<Vec<_>, _>>()?.iter().any(|id| !seen.contains(id)) {
+            return Ok(false);
         }
-        for statement in statements {
-            statement.execute(connection).await.map_err(map)?;
-        }
+        store(connection, &operation)?;
         Ok(true)
     };
-    let done = done.await;
-    transaction.finish(NOTING, done).await
+    // The user who requested the operation waits for this.
+    let _urgency = Urgency::begin();
+    tables.write(NOTING, Priority::Normal, work).await
 }
 
-/// Returns the statements that store an operation and delete the oldest finished ones.
-fn put_statements(operation: &Operation) -> Result<[Statement; 2], StoreError> {
-    operation.check()?;
+/// Stores an operation and deletes the oldest finished ones.
+fn store(connection: &Connection, operation: &Operation) -> rusqlite::Result<()> {
     let number = |number: u64| i64::try_from(number).unwrap_or(i64::MAX);
-    let put = Statement::new(PUT)
-        .with(operation.id.as_bytes().as_slice())?
-        .with(operation.kind.as_str())?
-        .with(operation.target.as_str())?
-        .with(operation.state.as_str())?
-        .with(operation.detail.as_str())?
-        .with(number(operation.done))?
-        .with(number(operation.total))?
-        .with(operation.requested_by.as_ref().map(|id| id.as_bytes().as_slice()))?
-        .with(operation.started_at.as_micros())?
-        .with(operation.updated_at.as_micros())?;
+    connection.prepare_cached(PUT)?.execute(params![
+        operation.id.as_bytes(),
+        operation.kind,
+        operation.target,
+        operation.state.as_str(),
+        operation.detail,
+        number(operation.done),
+        number(operation.total),
+        operation.requested_by.map(Uuid::into_bytes),
+        operation.started_at.as_micros(),
+        operation.updated_at.as_micros(),
+    ])?;
     let retained = i64::try_from(OPERATIONS_KEPT).unwrap_or(i64::MAX);
-    Ok([put, Statement::new(DELETE_OLD).with(retained)?])
+    connection.prepare_cached(DELETE_OLD)?.execute([retained]).map(drop)
 }
 
 pub(super) async fn change_state(
@@ -79,54 +79,32 @@ pub(super) async fn change_state(
     to: OperationState,
     now: Timestamp,
 ) -> Result<bool, StoreError> {
-    let statement = Statement::new(TURN)
-        .with(to.as_str())?
-        .with(now.as_micros())?
-        .with(id.as_bytes().as_slice())?
-        .with(from.as_str())?;
-    Ok(write(tables, [statement]).await? > 0)
-}
-
-/// Executes statements in one transaction and returns how many rows the last one changed.
-async fn write(
-    tables: &Tables,
-    statements: impl IntoIterator<Item = Statement, IntoIter: Send>,
-) -> Result<u64, StoreError> {
-    let statements = statements.into_iter();
-    let mut transaction = tables.begin(NOTING).await?;
-    let mut done = Ok(0);
-    for statement in statements {
-        done = statement.execute(&mut transaction.connection).await.map_err(|e| tables.failed(NOTING, e));
-        if done.is_err() {
-            break;
-        }
-    }
-    transaction.finish(NOTING, done).await
+    let work = move |connection: &Connection| {
+        Ok(connection.execute(TURN, params![to.as_str(), now.as_micros(), id.as_bytes(), from.as_str()])? > 0)
+    };
+    // The user who cancels or resumes the operation waits for this.
+    let _urgency = Urgency::begin();
+    tables.write(NOTING, Priority::Normal, work).await
 }
 
 pub(super) async fn all(tables: &Tables) -> Result<Vec<Operation>, StoreError> {
-    let map = |e| tables.failed(READING, e);
-    let Some(mut connection) = tables.metadata_reader(READING).await? else { return Ok(Vec::new()) };
-    let rows = match Statement::new(ALL).rows(&mut connection).await {
-        Err(error) if is_missing_table(&error) => return Ok(Vec::new()),
-        rows => rows.map_err(map)?,
-    };
-    rows.iter().map(operation).collect::<Result<_, _>>().map_err(map)
+    tables.read_metadata(READING, ALL, operation).await
 }
 
-fn operation(row: &SqliteRow) -> Result<Operation, sqlx::Error> {
-    let unreadable = |what: &str| sqlx::Error::Decode(format!("an operation's {what} can't be read").into());
-    let number = |at| u64::try_from(row.try_get::<i64, _>(at)?).map_err(|_| unreadable("progress"));
-    let time = |at| Timestamp::from_micros(row.try_get(at)?).ok_or_else(|| unreadable("time"));
+fn operation(row: &Row<'_>) -> rusqlite::Result<Operation> {
+    let number = |at| values::checked(row, at, |number| u64::try_from(number).ok());
+    let time = |at| values::checked(row, at, Timestamp::from_micros);
+    let unknown_state =
+        || rusqlite::Error::FromSqlConversionFailure(3, Type::Text, "an unknown state".into());
     Ok(Operation {
-        id: file::id(row.try_get(0)?)?,
-        kind: row.try_get(1)?,
-        target: row.try_get(2)?,
-        state: OperationState::parse(row.try_get(3)?).ok_or_else(|| unreadable("state"))?,
-        detail: row.try_get(4)?,
+        id: Uuid::from_bytes(row.get(0)?),
+        kind: row.get(1)?,
+        target: row.get(2)?,
+        state: OperationState::parse(&row.get::<_, String>(3)?).ok_or_else(unknown_state)?,
+        detail: row.get(4)?,
         done: number(5)?,
         total: number(6)?,
-        requested_by: row.try_get::<Option<&[u8]>, _>(7)?.map(file::id).transpose()?,
+        requested_by: row.get::<_, Option<[u8; 16]>>(7)?.map(Uuid::from_bytes),
         started_at: time(8)?,
         updated_at: time(9)?,
     })

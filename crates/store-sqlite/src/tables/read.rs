@@ -1,16 +1,15 @@
-//! Reads rows: a page of the active generation with its checkpoint in one statement, pages of any generation, and
-//! digests of several generations in one read transaction.
+//! Reads rows: a page of the active generation with its checkpoint, pages of any generation, and digests of several
+//! generations. Each is read in one transaction, which sees the state of its first statement until it ends.
 
-use super::{READ_SECONDS_MAX, Tables, checkpoint_moved, is_missing_table, values};
-use crate::insert::Statement;
+use super::{Failure, Tables, checkpoint_moved, values};
 use charter_store::{
     Checkpoint, GenerationRef, Query, RowPage, StoreError,
+    background::Priority,
     table_checks::table_at,
     tables_sql::{self, Dialect},
 };
-use charter_tables::{Row, RowsDigest, TableSpec};
-use futures_util::StreamExt;
-use sqlx::{AssertSqlSafe, Connection, Row as _, SqliteConnection, ValueRef, sqlite::SqliteRow};
+use charter_tables::{Row, RowsDigest, TableSpec, ValueRef};
+use rusqlite::{Connection, OptionalExtension, params, types};
 use std::time::Duration;
 
 const LISTING: &str = "reading a page of a table";
@@ -21,41 +20,30 @@ const ACTIVE: &str = "SELECT g.number FROM projections AS p JOIN generations AS 
 const CHECKPOINT: &str =
     "SELECT log_id, at_offset, hash FROM generations WHERE projection = ? AND number = ?";
 
-/// How often a list is tried again if another generation is activated meanwhile.
-const TRIES_MAX: usize = 5;
-
-const LIMIT: Duration = Duration::from_secs(READ_SECONDS_MAX);
+/// The time limit for reading a page, including the wait for a connection.
+const PAGE_TIME_MAX: Duration = Duration::from_secs(10);
+/// The index of a table's first column in a listed row, after the checkpoint.
+const FIRST_COLUMN: usize = 3;
 
 pub(super) async fn list(tables: &Tables, query: &Query) -> Result<Option<RowPage>, StoreError> {
-    let table = query.check()?;
-    let map = |e| tables.failed(LISTING, e);
-    let Some(mut connection) = tables.reader(LISTING, Some(LIMIT)).await? else { return Ok(None) };
-    for _ in 0..TRIES_MAX {
-        let lookup = Statement::new(ACTIVE).with(query.spec.name)?.with(i64::from(query.spec.version))?;
-        let Some(row) = lookup.rows(&mut connection).await.map_err(map)?.pop() else { return Ok(None) };
-        let Ok(number) = u32::try_from(row.try_get::<i64, _>(0).map_err(map)?) else { return Ok(None) };
-        let statement = values::once(tables_sql::list_rows(Dialect::Sqlite, query, number)?)?;
-        let rows = match statement.rows(&mut connection).await {
-            // The generation was removed after its number was read.
-            Err(error) if is_missing_table(&error) => continue,
-            rows => rows.map_err(map)?,
-        };
-        if rows.is_empty() {
-            continue;
+    let (table, query) = (query.check()?, query.clone());
+    let work = move |connection: &Connection| {
+        let mut lookup = connection.prepare_cached(ACTIVE)?;
+        let active = lookup.query_row(params![query.spec.name, query.spec.version], |row| row.get(0));
+        let Some(generation) = active.optional()? else { return Ok(None) };
+        let sql = tables_sql::list_rows(Dialect::Sqlite, &query, generation)?;
+        let mut statement = values::prepare(connection, &sql)?;
+        let (mut found, mut checkpoint, mut rows) = (statement.raw_query(), None, Vec::new());
+        while let Some(row) = found.next()? {
+            checkpoint = Some(values::checkpoint(row)?);
+            // A key is null only if no row of the table matched.
+            if !matches!(row.get_ref(FIRST_COLUMN)?, types::ValueRef::Null) {
+                rows.push(values::row(table.columns, row, FIRST_COLUMN)?);
+            }
         }
-        return row_page(table, &rows, number).map(Some).map_err(map);
-    }
-    Err(StoreError::Unavailable { what: "the tables in use changed too often", source: None })
-}
-
-fn row_page(table: &TableSpec, rows: &[SqliteRow], generation: u32) -> Result<RowPage, sqlx::Error> {
-    let first = rows.first().ok_or(sqlx::Error::RowNotFound)?;
-    let checkpoint = values::checkpoint(first, 0)?;
-    // A key is never null, so this means that no table row matched.
-    let none = first.try_get_raw(3)?.is_null();
-    let rows = if none { &[] } else { rows };
-    let rows = rows.iter().map(|row| values::row(table.columns, row, 3)).collect::<Result<_, _>>()?;
-    Ok(RowPage { rows, checkpoint, generation })
+        Ok(checkpoint.map(|checkpoint| RowPage { rows, checkpoint, generation }))
+    };
+    Ok(read_page(tables, LISTING, work).await?.flatten())
 }
 
 pub(super) async fn scan(
@@ -65,16 +53,24 @@ pub(super) async fn scan(
     after: Option<&Row>,
     limit: usize,
 ) -> Result<Vec<Row>, StoreError> {
-    let map = |e| tables.failed(COMPARING, e);
     let table = table_at(target.spec, table)?;
     let sql = tables_sql::scan_rows(Dialect::Sqlite, table, target.number, after, limit)?;
-    let removed = || checkpoint_moved(target.spec.name);
-    let mut connection = tables.reader(COMPARING, Some(LIMIT)).await?.ok_or_else(removed)?;
-    let rows = match values::once(sql)?.rows(&mut connection).await {
-        Err(error) if is_missing_table(&error) => return Err(removed()),
-        rows => rows.map_err(map)?,
+    let work = move |connection: &Connection| {
+        checkpoint_of(connection, target)?;
+        let mut statement = values::prepare(connection, &sql)?;
+        let rows = statement.raw_query().mapped(|row| values::row(table.columns, row, 0));
+        Ok(rows.collect::<Result<Vec<_>, _>>()?)
     };
-    rows.iter().map(|row| values::row(table.columns, row, 0)).collect::<Result<_, _>>().map_err(map)
+    read_page(tables, COMPARING, work).await?.ok_or_else(|| checkpoint_moved(target.spec.name))
+}
+
+async fn read_page<T: Send + 'static>(
+    tables: &Tables,
+    what: &'static str,
+    work: impl FnOnce(&Connection) -> Result<T, Failure> + Send + 'static,
+) -> Result<Option<T>, StoreError> {
+    let reading = tables.read(&tables.readers, what, Priority::Normal, work);
+    tokio::time::timeout(PAGE_TIME_MAX, reading).await.map_err(|e| StoreError::unavailable(what, e))?
 }
 
 pub(super) async fn digests(
@@ -82,37 +78,44 @@ pub(super) async fn digests(
     targets: &[GenerationRef],
 ) -> Result<Vec<(Checkpoint, RowsDigest)>, StoreError> {
     let Some(first) = targets.first() else { return Ok(Vec::new()) };
-    let removed = || checkpoint_moved(first.spec.name);
-    let map = |e| tables.failed(COMPARING, e);
-    let mut connection = tables.reader(COMPARING, None).await?.ok_or_else(removed)?;
-    // The transaction sees the state of its first statement until it ends.
-    let mut transaction = connection.begin().await.map_err(map)?;
-    let mut all = Vec::with_capacity(targets.len());
-    for target in targets {
-        let lookup = Statement::new(CHECKPOINT).with(target.spec.name)?.with(i64::from(target.number))?;
-        let row = lookup.rows(&mut transaction).await.map_err(map)?.pop();
-        let row = row.ok_or_else(|| checkpoint_moved(target.spec.name))?;
-        all.push((values::checkpoint(&row, 0).map_err(map)?, RowsDigest::default()));
-    }
-    for (target, (_, digest)) in targets.iter().zip(&mut all) {
-        for table in target.spec.tables {
-            digest_table(&mut transaction, *target, table, digest).await.map_err(map)?;
+    let targets = targets.to_vec();
+    let work = move |connection: &Connection| {
+        let mut all = Vec::with_capacity(targets.len());
+        for target in &targets {
+            all.push((checkpoint_of(connection, *target)?, RowsDigest::default()));
         }
-    }
-    transaction.rollback().await.map_err(map)?;
-    Ok(all)
+        for (target, (_, digest)) in targets.iter().zip(&mut all) {
+            for table in target.spec.tables {
+                digest_table(connection, table, target.number, digest)?;
+            }
+        }
+        Ok(all)
+    };
+    let all = tables.read(&tables.digest_readers, COMPARING, Priority::Paced, work).await?;
+    all.ok_or_else(|| checkpoint_moved(first.spec.name))
 }
 
-async fn digest_table(
-    connection: &mut SqliteConnection,
-    target: GenerationRef,
+/// Fails if the generation was removed.
+fn checkpoint_of(connection: &Connection, target: GenerationRef) -> Result<Checkpoint, Failure> {
+    let mut lookup = connection.prepare_cached(CHECKPOINT)?;
+    let found = lookup.query_row(params![target.spec.name, target.number], values::checkpoint).optional()?;
+    found.ok_or_else(|| checkpoint_moved(target.spec.name))
+}
+
+fn digest_table(
+    connection: &Connection,
     table: &TableSpec,
+    number: u32,
     digest: &mut RowsDigest,
-) -> Result<(), sqlx::Error> {
-    let text = tables_sql::all_rows(Dialect::Sqlite, table, target.number);
-    let mut rows = sqlx::query(AssertSqlSafe(text)).persistent(false).fetch(connection);
-    while let Some(row) = rows.next().await {
-        digest.add(table.name, &values::row(table.columns, &row?, 0)?);
+) -> rusqlite::Result<()> {
+    let mut statement = connection.prepare(&tables_sql::all_rows(Dialect::Sqlite, table, number))?;
+    let mut rows = statement.raw_query();
+    while let Some(row) = rows.next()? {
+        let mut all: Vec<ValueRef<'_>> = Vec::with_capacity(table.columns.len());
+        for (at, column) in table.columns.iter().enumerate() {
+            all.push(values::value(column, row, at)?);
+        }
+        digest.add(table.name, all);
     }
     Ok(())
 }

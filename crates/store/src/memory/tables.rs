@@ -11,7 +11,7 @@ use crate::{
 };
 use async_trait::async_trait;
 use charter_events::{Hash, Offset, Timestamp};
-use charter_tables::{Changes, Row, RowsDigest, Spec, TableSpec, Value};
+use charter_tables::{Action, Changes, Row, RowsDigest, Spec, TableSpec, Value};
 use std::{
     cmp::{Ordering, Reverse},
     collections::BTreeMap,
@@ -83,11 +83,12 @@ impl StoredGeneration {
     }
 
     fn change(&mut self, changes: &Changes) {
-        for (table, key, row) in changes.iter() {
-            let Some(rows) = self.tables.get_mut(table) else { continue };
-            match row {
-                Some(row) => drop(rows.insert(key.clone(), row.clone())),
-                None => drop(rows.remove(key)),
+        for change in changes.iter() {
+            let Some(rows) = self.tables.get_mut(change.table) else { continue };
+            let key: Row = change.key().map(Value::from).collect();
+            match change.action {
+                Action::Insert | Action::Put => drop(rows.insert(key, change.values.to_row())),
+                Action::Delete => drop(rows.remove(&key)),
             }
         }
     }

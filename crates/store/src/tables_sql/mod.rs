@@ -8,7 +8,7 @@ mod select;
 mod write;
 
 pub use select::{all_rows, list_rows, scan_rows};
-pub use write::{delete_rows, put_rows};
+pub use write::{copy_rows, delete_rows, put_rows};
 
 use charter_tables::{Column, Kind, Spec, TableSpec, Value};
 use std::fmt::Write as _;
@@ -118,17 +118,28 @@ pub fn create_indexes(dialect: Dialect, table: &TableSpec, number: u32) -> Vec<S
         let rest =
             table.key_columns().iter().map(|column| column.name).filter(|name| !columns.contains(name));
         let all: Vec<_> = match dialect {
-            // SQLite appends the key by itself.
-            Dialect::Sqlite => columns.iter().map(|name| quoted(name)).collect(),
+            // SQLite appends the key by itself, and would store a row number twice.
+            Dialect::Sqlite => {
+                let columns = match (columns.split_last(), table.key_columns()) {
+                    (Some((last, first @ [_, ..])), [key]) if *last == key.name => first,
+                    _ => *columns,
+                };
+                columns.iter().map(|name| quoted(name)).collect()
+            }
             Dialect::Postgres => {
                 let columns = columns.iter().copied().chain(rest);
                 columns.map(|name| format!("{} NULLS FIRST", quoted(name))).collect()
             }
         };
         let name = quoted(&format!("{of}_x{}", at + 1));
+        let first = table.columns.iter().find(|column| columns.first() == Some(&column.name));
+        let condition = match first.filter(|column| column.sparse) {
+            Some(column) => format!(" WHERE {} IS NOT NULL", quoted(column.name)),
+            None => String::new(),
+        };
         let table = quoted(&of);
         let schema = dialect.schema();
-        format!("CREATE INDEX IF NOT EXISTS {name} ON {schema}{table} ({})", all.join(", "))
+        format!("CREATE INDEX IF NOT EXISTS {name} ON {schema}{table} ({}){condition}", all.join(", "))
     };
     table.indexes.iter().enumerate().map(index).collect()
 }

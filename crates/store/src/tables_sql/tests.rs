@@ -71,6 +71,24 @@ fn index_ends_with_the_key_and_has_nulls_first() {
 }
 
 #[test]
+fn index_of_a_sparse_column_leaves_out_nulls() {
+    const COLUMNS: &[Column] =
+        &[Column::new("offset", Kind::Int, "which"), Column::sparse("user", Kind::Uuid, "about whom")];
+    let table = TableSpec { columns: COLUMNS, indexes: &[&["user", "offset"]], ..TABLES[2] };
+    assert_eq!(
+        create_indexes(Dialect::Postgres, &table, 1),
+        ["CREATE INDEX IF NOT EXISTS \"entries_g1_x1\" ON tables.\"entries_g1\" \
+          (\"user\" NULLS FIRST, \"offset\" NULLS FIRST) WHERE \"user\" IS NOT NULL"]
+    );
+    assert_eq!(
+        create_indexes(Dialect::Sqlite, &table, 1),
+        [
+            "CREATE INDEX IF NOT EXISTS \"entries_g1_x1\" ON \"entries_g1\" (\"user\") WHERE \"user\" IS NOT NULL"
+        ]
+    );
+}
+
+#[test]
 fn descriptions_become_escaped_comments() {
     assert_eq!(
         comments(&TABLES[0])[0],
@@ -86,16 +104,16 @@ fn descriptions_become_escaped_comments() {
 #[test]
 fn rows_are_upserted_and_deleted_by_key() {
     assert_eq!(
-        put_rows(Dialect::Postgres, &TABLES[2], 1, 99),
+        put_rows(Dialect::Postgres, &TABLES[2], 1),
         "INSERT INTO tables.\"entries_g1\" (\"offset\", \"raw\") SELECT * FROM unnest($1::bigint[], $2::bytea[]) \
          ON CONFLICT (\"offset\") DO UPDATE SET \"raw\" = excluded.\"raw\""
     );
     assert_eq!(
-        put_rows(Dialect::Sqlite, &TABLES[1], 1, 2),
-        "INSERT INTO \"links_g1\" (\"a\", \"b\") VALUES (?,?),(?,?) ON CONFLICT (\"a\", \"b\") DO NOTHING"
+        put_rows(Dialect::Sqlite, &TABLES[1], 1),
+        "INSERT INTO \"links_g1\" (\"a\", \"b\") VALUES (?,?) ON CONFLICT (\"a\", \"b\") DO NOTHING"
     );
     assert_eq!(
-        delete_rows(Dialect::Postgres, &TABLES[1], 1, 2),
+        delete_rows(Dialect::Postgres, &TABLES[1], 1),
         "DELETE FROM tables.\"links_g1\" AS t USING unnest($1::uuid[], $2::bigint[]) AS k (\"a\", \"b\") \
          WHERE t.\"a\" = k.\"a\" AND t.\"b\" = k.\"b\""
     );

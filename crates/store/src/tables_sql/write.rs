@@ -1,18 +1,18 @@
-//! Statements that write and delete many rows. SQLite gets a list of values for each row; PostgreSQL gets one array for
-//! each column, so that the text is the same for any number of rows.
+//! Statements that write and delete rows. SQLite gets one row at a time; PostgreSQL gets one array for each column, so
+//! that the text is the same for any number of rows.
 
 use super::{Dialect, column_list, generation_table, quoted};
 use charter_tables::{Column, TableSpec};
 use std::fmt::Write as _;
 
-/// Inserts rows, or replaces those with the same key. The parameters are the values of one row after the other
-/// (SQLite), or an array for each column (PostgreSQL).
-pub fn put_rows(dialect: Dialect, table: &TableSpec, number: u32, rows: usize) -> String {
+/// Inserts rows, or replaces those with the same key. The parameters are the values of a row (SQLite), or an
+/// array for each column (PostgreSQL).
+pub fn put_rows(dialect: Dialect, table: &TableSpec, number: u32) -> String {
     let (schema, of) = (dialect.schema(), quoted(&generation_table(table, number)));
     let mut text = format!("INSERT INTO {schema}{of} ({}) ", column_list(table.columns));
     match dialect {
         Dialect::Sqlite => {
-            let _ = write!(text, "VALUES {}", placeholders(table.columns.len(), rows));
+            let _ = write!(text, "VALUES {}", placeholders(table.columns));
         }
         Dialect::Postgres => {
             let _ = write!(text, "SELECT * FROM unnest({})", arrays(table.columns));
@@ -29,14 +29,19 @@ pub fn put_rows(dialect: Dialect, table: &TableSpec, number: u32, rows: usize) -
     text
 }
 
+/// Inserts new rows into PostgreSQL, which follow in the binary format of `COPY`.
+pub fn copy_rows(table: &TableSpec, number: u32) -> String {
+    let (schema, of) = (Dialect::Postgres.schema(), quoted(&generation_table(table, number)));
+    format!("COPY {schema}{of} ({}) FROM STDIN (FORMAT binary)", column_list(table.columns))
+}
+
 /// Deletes rows by their keys, which are passed like the rows of [`put_rows`].
-pub fn delete_rows(dialect: Dialect, table: &TableSpec, number: u32, rows: usize) -> String {
+pub fn delete_rows(dialect: Dialect, table: &TableSpec, number: u32) -> String {
     let (schema, of) = (dialect.schema(), quoted(&generation_table(table, number)));
     let columns = table.key_columns();
     match dialect {
         Dialect::Sqlite => {
-            let placeholders = placeholders(columns.len(), rows);
-            format!("DELETE FROM {of} WHERE ({}) IN (VALUES {placeholders})", column_list(columns))
+            format!("DELETE FROM {of} WHERE ({}) = {}", column_list(columns), placeholders(columns))
         }
         Dialect::Postgres => {
             let same = |column: &Column| format!("t.{0} = k.{0}", quoted(column.name));
@@ -50,9 +55,8 @@ pub fn delete_rows(dialect: Dialect, table: &TableSpec, number: u32, rows: usize
     }
 }
 
-fn placeholders(columns: usize, rows: usize) -> String {
-    let row = format!("({})", vec!["?"; columns].join(","));
-    vec![row; rows].join(",")
+fn placeholders(columns: &[Column]) -> String {
+    format!("({})", vec!["?"; columns.len()].join(","))
 }
 
 fn arrays(columns: &[Column]) -> String {

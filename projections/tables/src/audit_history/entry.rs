@@ -1,17 +1,20 @@
 //! Builds an audit entry: what an event is about, and the values before and after.
 
+use super::{members::Members, tables::TABLES};
 use crate::{
-    column_values::{self, searchable},
+    column_values::{self, push_searchable},
     rows::{Row, Value},
 };
 use charter_events::{Actor, GrantId, GroupId, Namespace, ObjectId, RoleId, Scope, StoredEvent, UserId};
 use charter_policy::Policy;
-use serde_json::{Map, Value as Json};
+use serde_json::Value as Json;
 
 /// The maximum number of items of a list in an entry. A longer list has its length beside it.
 pub(super) const LIST_ITEMS_MAX: usize = 100;
 /// The maximum length of an entry's search text, in bytes; the rest is cut off.
 pub(super) const SEARCH_BYTES_MAX: usize = 8 * 1024;
+/// Most search texts fit into this many bytes.
+const SEARCH_BYTES_TYPICAL: usize = 128;
 
 pub(super) struct Entry<'a> {
     pub(super) before: &'a Policy,
@@ -22,10 +25,11 @@ pub(super) struct Entry<'a> {
     grant: Option<GrantId>,
     object: Option<ObjectId>,
     scope: Option<Scope>,
-    names: Map<String, Json>,
-    old: Map<String, Json>,
-    new: Map<String, Json>,
-    search_terms: Vec<String>,
+    names: Members,
+    old: Members,
+    new: Members,
+    /// The terms as they are searched, each after a line break.
+    search_terms: String,
 }
 
 impl<'a> Entry<'a> {
@@ -39,10 +43,10 @@ impl<'a> Entry<'a> {
             grant: None,
             object: None,
             scope: None,
-            names: Map::new(),
-            old: Map::new(),
-            new: Map::new(),
-            search_terms: Vec::new(),
+            names: Members::default(),
+            old: Members::default(),
+            new: Members::default(),
+            search_terms: String::with_capacity(SEARCH_BYTES_TYPICAL),
         }
     }
 
@@ -93,7 +97,7 @@ impl<'a> Entry<'a> {
 
     pub(super) fn named_object(self, id: ObjectId, object_type: &str, name: &str) -> Self {
         let mut entry = self.name("object", name).search_term(object_type);
-        entry.names.insert("object_type".into(), object_type.into());
+        entry.names.insert("object_type", object_type.into());
         Self { object: Some(id), ..entry }
     }
 
@@ -117,35 +121,36 @@ impl<'a> Entry<'a> {
     }
 
     /// Adds the name of a resource, and makes it searchable.
-    pub(super) fn name(mut self, member: &str, name: &str) -> Self {
-        self.names.insert(member.to_owned(), name.into());
+    pub(super) fn name(mut self, member: &'static str, name: &str) -> Self {
+        self.names.insert(member, name.into());
         self.search_term(name)
     }
 
     /// Adds a search term.
     pub(super) fn search_term(mut self, term: &str) -> Self {
-        self.search_terms.push(searchable(term));
+        self.search_terms.push('\n');
+        push_searchable(&mut self.search_terms, term);
         self
     }
 
-    pub(super) fn old_value(mut self, member: &str, value: impl Into<Json>) -> Self {
-        self.old.insert(member.to_owned(), value.into());
+    pub(super) fn old_value(mut self, member: &'static str, value: impl Into<Json>) -> Self {
+        self.old.insert(member, value.into());
         self
     }
 
-    pub(super) fn optional_old_value(self, member: &str, value: Option<impl Into<Json>>) -> Self {
+    pub(super) fn optional_old_value(self, member: &'static str, value: Option<impl Into<Json>>) -> Self {
         match value {
             Some(value) => self.old_value(member, value),
             None => self,
         }
     }
 
-    pub(super) fn new_value(mut self, member: &str, value: impl Into<Json>) -> Self {
-        self.new.insert(member.to_owned(), value.into());
+    pub(super) fn new_value(mut self, member: &'static str, value: impl Into<Json>) -> Self {
+        self.new.insert(member, value.into());
         self
     }
 
-    pub(super) fn optional_new_value(self, member: &str, value: Option<impl Into<Json>>) -> Self {
+    pub(super) fn optional_new_value(self, member: &'static str, value: Option<impl Into<Json>>) -> Self {
         match value {
             Some(value) => self.new_value(member, value),
             None => self,
@@ -153,14 +158,22 @@ impl<'a> Entry<'a> {
     }
 
     /// Adds a list of old values, and makes its items searchable.
-    pub(super) fn old_list<'b>(mut self, member: &str, items: impl IntoIterator<Item = &'b str>) -> Self {
+    pub(super) fn old_list<'b>(
+        mut self,
+        member: &'static str,
+        items: impl IntoIterator<Item = &'b str>,
+    ) -> Self {
         let items: Vec<_> = items.into_iter().collect();
         list(&mut self.old, member, &items);
         items.into_iter().fold(self, Self::search_term)
     }
 
     /// Adds a list of new values, and makes its items searchable.
-    pub(super) fn new_list<'b>(mut self, member: &str, items: impl IntoIterator<Item = &'b str>) -> Self {
+    pub(super) fn new_list<'b>(
+        mut self,
+        member: &'static str,
+        items: impl IntoIterator<Item = &'b str>,
+    ) -> Self {
         let items: Vec<_> = items.into_iter().collect();
         list(&mut self.new, member, &items);
         items.into_iter().fold(self, Self::search_term)
@@ -172,13 +185,14 @@ impl<'a> Entry<'a> {
         let id = |id: Option<uuid::Uuid>| Value::maybe(id, Value::Uuid);
         let scope = |scope: Scope| Value::text(if scope == Scope::Global { "global" } else { "object" });
         let search = self.search(stored);
-        let mut row = vec![
+        let mut row = Row::with_capacity(TABLES.first().map_or(0, |table| table.columns.len()));
+        row.extend([
             column_values::offset(stored.offset),
             Value::Uuid(command.command_id.as_uuid()),
             column_values::count(stored.command_index),
             column_values::timestamp(stored.recorded_at),
             Value::text(&stored.type_name),
-        ];
+        ]);
         row.extend(column_values::actor(&command.actor));
         row.extend([
             id(self.asked_by.or_else(|| acting_user(&command.actor)).map(UserId::as_uuid)),
@@ -191,29 +205,29 @@ impl<'a> Entry<'a> {
             id(self.grant.map(GrantId::as_uuid)),
             id(self.object.map(ObjectId::as_uuid)),
             Value::maybe(self.scope, scope),
-            json(self.names),
-            json(self.old),
-            json(self.new),
+            self.names.to_value(),
+            self.old.to_value(),
+            self.new.to_value(),
             search,
         ]);
         row
     }
 
     fn search(&self, stored: &StoredEvent) -> Value {
-        let mut text = stored.type_name.clone();
-        let module = match &stored.command.actor {
-            Actor::Module(module) => Some(module.as_str()),
-            Actor::User(_) | Actor::Service(_) | Actor::System => None,
-        };
-        let reason = stored.command.reason.as_deref().map(searchable);
-        let first = reason.as_deref().into_iter().chain(module);
-        for term in first.chain(self.search_terms.iter().map(String::as_str)) {
+        let mut text = String::with_capacity(SEARCH_BYTES_TYPICAL);
+        text.push_str(&stored.type_name);
+        if let Some(reason) = &stored.command.reason {
             text.push('\n');
-            text.push_str(term);
+            push_searchable(&mut text, reason);
         }
+        if let Actor::Module(module) = &stored.command.actor {
+            text.push('\n');
+            text.push_str(module.as_str());
+        }
+        text.push_str(&self.search_terms);
         let end = text.floor_char_boundary(SEARCH_BYTES_MAX);
         text.truncate(end);
-        Value::text(text)
+        Value::owned_text(text)
     }
 }
 
@@ -225,13 +239,9 @@ const fn acting_user(actor: &Actor) -> Option<UserId> {
     }
 }
 
-fn json(members: Map<String, Json>) -> Value {
-    if members.is_empty() { Value::Null } else { Value::text(Json::Object(members).to_string()) }
-}
-
-fn list(members: &mut Map<String, Json>, member: &str, items: &[&str]) {
+fn list(members: &mut Members, member: &'static str, items: &[&str]) {
     let listed: Vec<_> = items.iter().take(LIST_ITEMS_MAX).copied().collect();
-    members.insert(member.to_owned(), listed.into());
+    members.insert(member, listed.into());
     if items.len() > LIST_ITEMS_MAX {
         members.insert(format!("{member}_count"), items.len().into());
     }

@@ -8,6 +8,7 @@ mod access;
 mod agents;
 mod entry;
 mod escalations;
+mod members;
 mod modules;
 mod objects;
 mod operations;
@@ -15,8 +16,9 @@ mod tables;
 mod users;
 
 use crate::{
+    changes::Changes,
     projection::{ApplyError, Projection, RecordedEvent},
-    rows::{Changes, Spec},
+    rows::Spec,
 };
 use charter_events::{
     Area, CatalogEvent, CredentialEvent, Event, GrantEvent, GroupEvent, InstallationEvent, ObjectEvent,
@@ -48,7 +50,7 @@ impl Projection for AuditHistory {
         recorded: RecordedEvent<'_>,
         out: &mut Changes,
     ) -> Result<(), ApplyError> {
-        out.put(0, 1, entry_of(Entry::new(before), recorded.event)?.row(recorded.stored));
+        out.insert(0, 1, entry_of(Entry::new(before), recorded.event)?.row(recorded.stored));
         Ok(())
     }
 }

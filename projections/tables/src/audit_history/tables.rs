@@ -18,7 +18,7 @@ pub(super) const TABLES: &[TableSpec] = &[TableSpec {
         Column::new("actor_kind", Text, "The kind of the actor: `user`, `service`, `module` or `system`."),
         Column::maybe("actor_id", Uuid, "The id of the user who made the change."),
         Column::maybe("actor_module", Text, "The namespace of the module that made the change."),
-        Column::maybe(
+        Column::sparse(
             "asked_by_id",
             Uuid,
             "The id of the user who made or requested the change, such as a rebuild or a backup by the system.",
@@ -26,11 +26,11 @@ pub(super) const TABLES: &[TableSpec] = &[TableSpec {
         Column::new("via", Text, "The source of the command: `api`, `cli`, `module`, `import` or `system`."),
         Column::maybe("request_id", Text, "The id of the request."),
         Column::maybe("reason", Text, "The reason that the actor gave."),
-        Column::maybe("user_id", Uuid, "The id of the affected user, group member, subject or owner."),
-        Column::maybe("group_id", Uuid, "The id of the affected group or subject."),
-        Column::maybe("role_id", Uuid, "The id of the affected or granted role."),
-        Column::maybe("grant_id", Uuid, "The id of the affected grant."),
-        Column::maybe(
+        Column::sparse("user_id", Uuid, "The id of the affected user, group member, subject or owner."),
+        Column::sparse("group_id", Uuid, "The id of the affected group or subject."),
+        Column::sparse("role_id", Uuid, "The id of the affected or granted role."),
+        Column::sparse("grant_id", Uuid, "The id of the affected grant."),
+        Column::sparse(
             "object_id",
             Uuid,
             "The id of the affected object, or of the object that a grant is on.",

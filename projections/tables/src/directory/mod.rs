@@ -7,8 +7,9 @@ mod tables;
 mod users;
 
 use crate::{
+    changes::Changes,
     projection::{ApplyError, Projection, RecordedEvent},
-    rows::{Changes, Row, Spec, Value},
+    rows::{Row, Spec, Value},
 };
 use charter_events::{Area, CredentialEvent, GroupEvent, ObjectEvent, RoleEvent, UserEvent};
 use charter_policy::Policy;
@@ -102,11 +103,18 @@ struct Rows<'a> {
 
 impl Rows<'_> {
     fn put(&mut self, table: usize, row: Row) {
-        let key = tables::TABLES.get(table).map_or(1, |table| table.key);
-        self.out.put(table, key, row);
+        self.out.put(table, key_columns(table), row);
+    }
+
+    fn insert(&mut self, table: usize, row: Row) {
+        self.out.insert(table, key_columns(table), row);
     }
 
     fn delete(&mut self, table: usize, key: impl IntoIterator<Item = Value>) {
         self.out.delete(table, key.into_iter().collect());
     }
+}
+
+fn key_columns(table: usize) -> usize {
+    tables::TABLES.get(table).map_or(1, |table| table.key)
 }

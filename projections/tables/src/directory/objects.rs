@@ -31,7 +31,7 @@ impl Object<'_> {
             Value::text(self.object_type),
             Value::maybe(self.external_id, Value::text),
             Value::text(self.name),
-            Value::text(search_key(self.name)),
+            Value::owned_text(search_key(self.name)),
             search_text([self.name].into_iter().chain(self.external_id)),
             Value::maybe(self.parent, |id| Value::Uuid(id.as_uuid())),
             Value::maybe(self.owner, |id| Value::Uuid(id.as_uuid())),
@@ -74,7 +74,7 @@ impl<'a> Rows<'a> {
             changed_at: stored.offset,
             position: self.before.object_count() as u64,
         };
-        self.put(OBJECTS, object.row());
+        self.insert(OBJECTS, object.row());
         Ok(())
     }
 

@@ -118,7 +118,7 @@ pub(super) const TABLES: &[TableSpec] = &[
                 Uuid,
                 "The id of the folder that contains the object; null at the top.",
             ),
-            Column::maybe("owner_id", Uuid, "The id of the owner."),
+            Column::sparse("owner_id", Uuid, "The id of the owner."),
             Column::new("inherits", Bool, "Whether the object inherits the grants of the folders above it."),
             Column::new("created_at", Int, "When the object was created."),
             CHANGED_AT,

@@ -206,7 +206,7 @@ impl Rows<'_> {
             column_values::timestamp(stored.recorded_at),
             column_values::offset(stored.offset),
         ];
-        self.put(GROUP_MEMBERS, row);
+        self.insert(GROUP_MEMBERS, row);
         self.update_group(e.group, None, None, |count| count.saturating_add(1))
     }
 

@@ -2,7 +2,9 @@
 
 use charter_events::{CommandId, CommandMeta, Event, EventId, EventMeta, Hash, StoredEvent, Via};
 use charter_policy::Policy;
-use charter_tables::{ApplyError, Changes, PROJECTIONS, Projection, RecordedEvent, Row, RowsDigest};
+use charter_tables::{
+    Action, ApplyError, Changes, PROJECTIONS, Projection, RecordedEvent, Row, RowsDigest, Value,
+};
 use std::collections::BTreeMap;
 
 /// Returns an event as a log would store it, in a separate command.
@@ -33,10 +35,12 @@ pub(crate) fn stored(meta: &EventMeta, event: &Event) -> StoredEvent {
 pub(crate) type Tables = BTreeMap<(usize, Row), Row>;
 
 pub(crate) fn write_changes(tables: &mut Tables, changes: &Changes) {
-    for (table, key, row) in changes.iter() {
-        match row {
-            Some(row) => drop(tables.insert((table, key.clone()), row.clone())),
-            None => drop(tables.remove(&(table, key.clone()))),
+    for change in changes.clone().merged().iter() {
+        let place = (change.table, change.key().map(Value::from).collect());
+        match change.action {
+            Action::Insert => assert_eq!(tables.insert(place, change.values.to_row()), None, "it is not new"),
+            Action::Put => drop(tables.insert(place, change.values.to_row())),
+            Action::Delete => drop(tables.remove(&place)),
         }
     }
 }

@@ -16,7 +16,7 @@ use charter_commands::DeleteGroup;
 use charter_events::{Event, Offset, ProjectionRebuilt};
 use charter_policy::Caller;
 use charter_store::{MemoryStore, OperationState, StoreError, TableStore};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// A store with an administrator and this many groups.
 pub(super) async fn with_groups(count: usize) -> (MemoryStore, Caller) {
@@ -264,6 +264,27 @@ async fn rebuild_of_vanished_server_continues_on_another() {
     assert_eq!(recorded(&store).await.len(), 1);
     let both = digests(&other, slow).await;
     assert_eq!(both.len(), 2);
+}
+
+#[tokio::test]
+async fn rebuild_in_many_batches_catches_up_with_a_log_that_keeps_growing() {
+    let (store, admin) = with_groups(100).await;
+    let groups = test_projection("groups", 1, Quirk::None);
+    let config = config_with(&[groups]).with(|config| config.projector.tables_batch_events_max = 20);
+    let control = start_server(store.clone(), config).await;
+    slugs(&control, groups).await;
+    wait_until_idle(&control).await;
+
+    let operation = control.projector().rebuild("groups", OnBuilt::Switch, &admin).await.unwrap();
+    let created = AtomicUsize::new(100);
+    wait_until("the new generation is active", || async {
+        create_group(&control, &admin, &format!("more-{}", created.fetch_add(1, Ordering::SeqCst))).await;
+        active_generation(&control, groups).await == Some(2)
+    })
+    .await;
+
+    wait_until_done(&control, operation.id).await;
+    assert_eq!(slugs(&control, groups).await.len(), created.into_inner());
 }
 
 #[tokio::test]

@@ -18,6 +18,7 @@ cases! {
     "an invalid row is reported as such, and nothing of its call is stored" => rows::refuses_rows,
     "changes of an unknown table are refused" => rows::refuses_no_table,
     "a large call is stored completely" => rows::large,
+    "many new rows keep their values, and replace those that exist" => rows::inserted,
     "random changes of rows agree with a naive model" => rows::random_changes,
     "generations are numbered, and no number is reused" => generations::numbered,
     "a removed generation accepts and returns nothing" => generations::removed,

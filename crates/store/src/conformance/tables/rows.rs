@@ -222,6 +222,19 @@ pub(super) async fn large(store: Arc<dyn Store>) {
     assert_eq!(all_rows(&*store, target, NOTES).await, [note("00000", 0)]);
 }
 
+pub(super) async fn inserted(store: Arc<dyn Store>) {
+    let target = fresh(&*store, &SAMPLE).await;
+    for label in ["first", "again"] {
+        let mut rows = extremes();
+        rows.extend((0..1_000).map(|number| thing(7, number, label)));
+        let mut changes = Changes::default();
+        rows.iter().for_each(|row| changes.insert(THINGS, 2, row.clone()));
+        change(&*store, target, &changes).await;
+        rows.sort();
+        assert_eq!(all_rows(&*store, target, THINGS).await, rows, "{label}");
+    }
+}
+
 pub(super) async fn random_changes(store: Arc<dyn Store>) {
     let mut dice = Dice(7);
     let target = fresh(&*store, &SAMPLE).await;
