@@ -1,5 +1,5 @@
-//! Reads the log: the head and pages. Each call is one statement, and so sees one state. Statements are made and their
-//! rows decoded here; the caller chooses the connection.
+//! Reads the log: the head and pages. Each result comes from one statement, and so from one state. Statements are
+//! made and their rows decoded here; the caller chooses the connection.
 
 use crate::{
     PostgresStore,
@@ -33,11 +33,14 @@ impl LogStore for PostgresStore {
         // In a task of its own, a page arrives also while its caller works on the one before. Dropping the set ends it.
         let (readers, mut task) = (Arc::clone(&self.readers), JoinSet::new());
         task.spawn(async move {
-            readers.rows_as(READING_EVENTS, statement, pool::READ_MAX, |row| rows::event(&row)).await
+            match small_events(&readers, after, limit).await? {
+                Some(events) => Ok(events),
+                None => events(&readers.rows(READING_EVENTS, statement, pool::READ_MAX).await?),
+            }
         });
         let joined = task.join_next().await.ok_or(StoreError::Closed)?;
-        let decoded = joined.map_err(|error| StoreError::unavailable(READING_EVENTS, error))?;
-        readable(decoded.map_err(|error| with_offset(error, after))?.into_iter())
+        let page = joined.map_err(|error| StoreError::unavailable(READING_EVENTS, error))?;
+        page.map_err(|error| with_offset(error, after))
     }
 
     async fn hashes(&self, after: Offset, limit: usize) -> Result<Vec<Hash>, StoreError> {
@@ -116,18 +119,28 @@ pub(crate) fn page(after: Offset, up_to: Offset, limit: usize) -> Result<Option<
     Ok(Some(statement))
 }
 
-/// Decodes the events of a page.
-pub(crate) fn events(rows: &[PgRow]) -> Result<Vec<StoredEvent>, StoreError> {
-    readable(rows.iter().map(rows::event))
+/// Reads a page without the running total of its bytes, which is about a quarter of the database's work. Returns `None`
+/// if a row is unreadable, or a payload is so large that a page of such payloads would exceed the limit.
+async fn small_events(
+    from: &pool::ConnectionPool,
+    after: Offset,
+    limit: usize,
+) -> Result<Option<Vec<StoredEvent>>, StoreError> {
+    let limit = limit.min(READ_EVENTS_MAX);
+    let statement = Statement::new(rows::SELECT_SMALL_EVENTS)
+        .with(integer(after.get())?)?
+        .with(statement::limit(limit))?
+        .with(statement::limit(READ_PAYLOAD_BYTES_MAX / limit.max(1)))?;
+    let events =
+        from.rows_as(READING_EVENTS, statement, pool::READ_MAX, |row| rows::event(&row).ok()).await?;
+    Ok(events.into_iter().collect())
 }
 
-/// Collects the events of a page. An unreadable row ends the page, or is the error if it is the first.
-fn readable(
-    rows: impl ExactSizeIterator<Item = Result<StoredEvent, Fault>>,
-) -> Result<Vec<StoredEvent>, StoreError> {
+/// Decodes the events of a page. An unreadable row ends the page, or is the error if it is the first.
+pub(crate) fn events(rows: &[PgRow]) -> Result<Vec<StoredEvent>, StoreError> {
     let mut events = Vec::with_capacity(rows.len());
     for row in rows {
-        match row {
+        match rows::event(row) {
             Ok(event) => events.push(event),
             Err(fault) if events.is_empty() => return Err(fault.into()),
             // The next page begins with this row and reports the error.
