@@ -199,8 +199,8 @@ schemas: ## write the event schemas and the documents of the API and the stream 
 
 bench: need-cargo need-cc ## measure against the goals and the peers; writes target/bench/report.md
 	@$(MAKE) --no-print-directory --silent $(CERBOS) || echo "NOT MEASURED: Cerbos, which needs npm and Linux on x86-64"
-	$(CARGO) build $(FLAGS) --release --package charter-cli --package charter-bench
-	$(BUILT)/release/charter-bench --sizes $(SIZES) $$([ ! -x $(CERBOS) ] || echo --cerbos $(CERBOS)) $(BENCH)
+	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-bench
+	$(BUILT)/dist/charter-bench --sizes $(SIZES) $$([ ! -x $(CERBOS) ] || echo --cerbos $(CERBOS)) $(BENCH)
 
 $(CERBOS):
 	npm install --silent --no-save --ignore-scripts --prefix target/tools/cerbos @cerbos/cerbos-linux-x64@0.55.0

@@ -107,7 +107,7 @@ impl Cli {
             _ if !self.only.is_empty() => &self.only,
             Size::Xs | Size::S | Size::M => Part::value_variants(),
             Size::L => &[Part::Start, Part::Process],
-            _ => &[Part::Start],
+            Size::Xl => &[Part::Start],
         }
     }
 }

@@ -21,6 +21,10 @@ use tokio_util::task::AbortOnDropHandle;
 /// The timeout for one page of events.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// By how much the batches of a paced group are smaller while other groups wait for them. A reader on another server
+/// can't end the rests of this one, and would otherwise wait for seconds.
+const PACED_BATCH_DIVISOR: usize = 4;
+
 /// A generation that advances.
 #[derive(Clone, Copy)]
 pub(crate) struct GroupMember {
@@ -54,6 +58,8 @@ pub(crate) struct BatchGroup {
     pub(crate) commands_max: usize,
     /// Whether no member is active, so that the group may fall behind while the server is busy.
     pub(crate) is_paced: bool,
+    /// Whether other groups wait for the batches of this one.
+    pub(crate) delays_others: bool,
     next: Option<NextBatch>,
 }
 
@@ -90,7 +96,7 @@ pub(crate) struct Step {
 
 impl BatchGroup {
     pub(crate) const fn new(state: Arc<State>, members: Vec<GroupMember>) -> Self {
-        Self { state, members, commands_max: usize::MAX, is_paced: false, next: None }
+        Self { state, members, commands_max: usize::MAX, is_paced: false, delays_others: false, next: None }
     }
 
     pub(crate) fn checkpoint(&self) -> Checkpoint {
@@ -182,7 +188,8 @@ impl BatchGroup {
     }
 
     fn empty_batch(&self, projector: &Projector) -> Batch {
-        let events_max = projector.config.tables_batch_events_max.max(1);
+        let share = if self.is_paced && self.delays_others { PACED_BATCH_DIVISOR } else { 1 };
+        let events_max = (projector.config.tables_batch_events_max / share).max(1);
         let bounds = Bounds { events_max, commands_max: self.commands_max };
         let projections = self.members.iter().map(|member| member.projection);
         Batch::new((*self.state.policy).clone(), self.state.head, projections, bounds)

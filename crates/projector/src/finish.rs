@@ -13,7 +13,7 @@ use charter_commands::RecordRebuild;
 use charter_engine::{CommandError, Request, RequestMeta, truncated};
 use charter_events::{Hash, ProjectionRebuilt, UserId, Via};
 use charter_policy::Caller;
-use charter_store::{Generation, OperationState, StoreError, causes};
+use charter_store::{Generation, OperationState, StoreError, background::Urgency, causes};
 use std::{
     sync::Arc,
     time::{Duration, Instant},
@@ -73,6 +73,8 @@ impl ProjectionRunner {
     }
 
     async fn digest_of(&self, context: &BuildContext) -> Result<Comparison, RunnerError> {
+        // All tables wait until this is done.
+        let _urgency = Urgency::begin();
         let digests = self.projector.store.digest_rows(&[context.target()]).await?;
         let found = digests.first().map(|(at, digest)| (at.offset, Hash::new(digest.finish())));
         let (up_to, digest) = found.unwrap_or_default();

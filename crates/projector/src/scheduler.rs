@@ -22,7 +22,8 @@ impl ProjectionRunner {
     pub(crate) async fn advance_groups(&mut self, goal: &Arc<State>) -> Result<bool, RunnerError> {
         let projector = Arc::clone(&self.projector);
         let mut split_off = Vec::new();
-        for at in 0..self.groups.len() {
+        let count = self.groups.len();
+        for at in 0..count {
             let Some(group) = self.groups.get_mut(at) else { break };
             if group.state.head.offset >= goal.head.offset || group.members.is_empty() {
                 continue;
@@ -30,6 +31,7 @@ impl ProjectionRunner {
             let mut active = self.generations.iter().filter(|one| one.active);
             group.is_paced = !active
                 .any(|one| group.members.iter().any(|member| member.matches(&one.projection, one.number)));
+            group.delays_others = count > 1;
             let before = Arc::clone(&group.state);
             let step = match group.step(&projector, goal).await {
                 Ok(step) => step,

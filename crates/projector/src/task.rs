@@ -13,9 +13,9 @@ use tokio::{sync::watch, time::sleep};
 const ROUND_INTERVAL_MIN: Duration = Duration::from_millis(10);
 /// Under a stream of commands the pause between rounds grows by this for each event of the last one. Every round has
 /// fixed costs, and writes the same pages of the database again.
-const ROUND_INTERVAL_PER_EVENT: Duration = Duration::from_millis(1);
+const ROUND_INTERVAL_PER_EVENT: Duration = Duration::from_millis(5);
 /// The longest pause. Readers on other servers, and with SQL, can't cut it short.
-const ROUND_INTERVAL_MAX: Duration = Duration::from_millis(100);
+const ROUND_INTERVAL_MAX: Duration = Duration::from_millis(250);
 /// The pause after a failure: at first, and at most.
 const FAILED_PAUSE_MIN: Duration = Duration::from_millis(100);
 const FAILED_PAUSE_MAX: Duration = Duration::from_secs(5);
@@ -115,7 +115,7 @@ mod tests {
 
     #[test]
     fn pause_grows_only_under_a_stream_of_commands() {
-        let pauses = [0, 1, 10, 50, u64::MAX].map(|events| round_interval(events).as_millis());
-        assert_eq!(pauses, [10, 10, 10, 50, 100]);
+        let pauses = [0, 1, 2, 10, u64::MAX].map(|events| round_interval(events).as_millis());
+        assert_eq!(pauses, [10, 10, 10, 50, 250]);
     }
 }

@@ -131,6 +131,9 @@ impl StagedBatch {
         };
         self.replies.push((reply, result));
         self.spans.push(span);
+        if self.is_policy_spoiled {
+            return Err(StoreError::Refused("the commands of a batch can't be applied again".to_owned()));
+        }
         Ok(())
     }
 
@@ -199,11 +202,9 @@ impl StagedBatch {
     /// each command would make every one of them copy the pages that it changes.
     fn restore_policy(&mut self) {
         self.policy = (*self.policy_before).clone();
-        for (stored, event) in self.batch.events.iter().zip(&self.applied) {
-            // It succeeded on the same policy before.
-            let _ = self.policy.apply(&stored.meta(), event);
-        }
-        self.is_policy_spoiled = false;
+        let mut accepted = self.batch.events.iter().zip(&self.applied);
+        self.is_policy_spoiled =
+            accepted.any(|(stored, event)| self.policy.apply(&stored.meta(), event).is_err());
     }
 
     /// Makes the events, and applies them to the staged policy.

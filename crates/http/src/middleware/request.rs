@@ -71,7 +71,7 @@ pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     let entry = AccessLogEntry::new(&request, route, client_ip, trace::exported_trace_id(&span), id);
     let is_scim = scim::is_path(request.uri().path());
     let responding = pin!(respond(request, client_ip));
-    let mut response = respond_in_time(app, responding).instrument(span.clone()).await;
+    let mut response = respond_in_time(app, began, responding).instrument(span.clone()).await;
     complete_response(app, &mut response, echo);
     if is_scim {
         response = scim::into_scim_error(response);
@@ -125,13 +125,16 @@ fn echoed_id(request: &Request) -> Option<HeaderValue> {
 /// Returns the handler's response, or a problem if the handler takes too long or panics.
 async fn respond_in_time<F: Future<Output = Result<Response, Problem>>>(
     app: &App,
+    began: Instant,
     responding: Pin<&mut F>,
 ) -> Response {
     let mut answering = pin!(AssertUnwindSafe(responding).catch_unwind());
     // A check waits for nothing, and so needs no timer.
     let answered = match poll!(&mut answering) {
         Poll::Ready(answered) => Ok(answered),
-        Poll::Pending => tokio::time::timeout(app.config.request_timeout, answering).await,
+        Poll::Pending => {
+            tokio::time::timeout(app.config.request_timeout.saturating_sub(began.elapsed()), answering).await
+        }
     };
     match answered {
         Ok(Ok(response)) => response.into_response(),

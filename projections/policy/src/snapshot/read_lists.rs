@@ -123,13 +123,13 @@ fn grant(record: &GrantRecord) -> Grant {
     }
 }
 
-/// Builds the lists of what each user owns. Returns `None` if an object's type or owner is unknown.
+/// Builds the lists of what each user owns. Returns `None` if an object's type or owner is wrong.
 fn index_objects(policy: &mut Policy) -> Option<()> {
     let mut owned = vec![Vec::new(); policy.users.ids.len()];
     let objects = policy.objects.nodes.iter().zip(policy.objects.facts.iter());
     for (ix, (node, facts)) in (0..).map(ObjectIx).zip(objects) {
         let Some(facts) = facts else { continue };
-        policy.catalog.type_facts(node.object_type())?;
+        policy.catalog.type_facts(node.object_type()).filter(|of| of.name.is_folder() == node.is_folder())?;
         if let Some(owner) = facts.owner.to_option() {
             owned.get_mut(owner.as_usize())?.push(ix);
         }
