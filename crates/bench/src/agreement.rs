@@ -62,7 +62,7 @@ pub(crate) fn show(
         anyhow::Ok(())
     };
     let micros = now.as_micros();
-    compare("floor", "all of it", counts.all, &mut |q| {
+    compare("baseline", "all of it", counts.all, &mut |q| {
         Ok(engines.baseline.check(q.user, q.key, q.object_index(), micros))
     })?;
     if let Some(model) = model {

@@ -82,7 +82,7 @@ fn machine() -> String {
     let memory_gib = memory.map_or(0.0, |kb: f64| kb / 1024.0 / 1024.0);
     let load = read("/proc/loadavg");
     format!(
-        "- machine: {}, {cores} cores, {memory_gib:.0} GiB, load at the end {}\n- {}, release profile\n\
+        "- machine: {}, {cores} cores, {memory_gib:.0} GiB, load at the end {}\n- {}\n\
          - charter {}, cedar-policy 4.14, casbin 2.20; figures are the median [least–greatest] of their repeats\n",
         model.unwrap_or("unknown").trim(),
         load.split(' ').next().unwrap_or("?"),

@@ -166,7 +166,7 @@ fn decisions(
 ) -> anyhow::Result<()> {
     report.head(&["one decision", "time", "× `Policy::check`"]);
     for (what, nanos) in [
-        ("floor: plain arrays of integers, no explanation", &samples.floor),
+        ("baseline: plain arrays of integers, no explanation", &samples.floor),
         ("the same behind plain hash tables, ids and text in, no explanation", &samples.floor_by_ids),
         ("`Policy::check`, ids and text in, full explanation out", &samples.check),
         ("the same in a batch of 100, each", &samples.batch),

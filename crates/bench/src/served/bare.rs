@@ -17,10 +17,8 @@ use tokio::net::TcpListener;
 pub(super) const WHOLE_ANSWER_PATH: &str = "/api/v1/whole";
 const ID: &str = "0190e9a0-0000-7000-8000-000000000001";
 const VERSION: u64 = 461_069;
-static HEADERS: [(HeaderName, HeaderValue); 8] = [
+static HEADERS: [(HeaderName, HeaderValue); 6] = [
     header("policy-version", "461069"),
-    header("ratelimit-policy", "\"credential\";q=2000000;w=2, \"caller\";q=2000000;w=2"),
-    header("ratelimit", "\"credential\";r=1999999, \"caller\";r=1999999"),
     header("x-request-id", ID),
     header("cache-control", "no-store"),
     header("x-content-type-options", "nosniff"),

@@ -68,7 +68,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let (baseline, index) = (Baseline::new(&facts), Index::new(&facts, workload.now()));
     let expect = |q: &Question| baseline.check(q.user, q.key, q.object_index(), workload.now().as_micros());
 
-    let server = Server::start(world)?;
+    let server = Server::start(world, &[])?;
     let (rbac, token) = (RbacW::new(world.size, world.options.seed), &server.service_token);
     let singles: Vec<_> = questions.iter().map(|question| single(&rbac, token, question)).collect();
     let batches: Vec<_> = questions.chunks(BATCH_CHECKS).map(batch_of_one_user).collect();
@@ -77,16 +77,16 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let expected: Vec<bool> = compared.iter().map(expect).collect();
     let mut client = Client::connect(server.port())?;
     for (request, expected) in singles.iter().zip(&expected) {
-        ensure!(client.ask(request)?["allowed"] == *expected, "the server and the floor disagree");
+        ensure!(client.ask(request)?["allowed"] == *expected, "the server and the baseline disagree");
     }
     for (batch, request) in batches.iter().zip(&batch_requests).take(COMPARED_QUESTIONS / BATCH_CHECKS) {
         let results = &client.ask(request)?["results"];
         let agree =
             batch.iter().enumerate().all(|(nth, question)| results[nth]["allowed"] == expect(question));
-        ensure!(agree, "a batch and the floor disagree");
+        ensure!(agree, "a batch and the baseline disagree");
     }
     report.paragraph(&format!(
-        "A service asks with its token, on {CONNECTIONS} connections. The server agrees with the floor on all of \
+        "A service asks with its token, on {CONNECTIONS} connections. The server agrees with the baseline on all of \
          {COMPARED_QUESTIONS} questions, alone and in batches."
     ));
 

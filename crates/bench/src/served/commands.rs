@@ -22,6 +22,8 @@ use std::{process::Command, time::Instant};
 const SECONDS: f64 = 1.5;
 /// More commands than a server accepts in that time.
 const COMMANDS_MAX: usize = 100_000;
+/// The defaults would refuse most of the commands.
+const RAISED_RATE_LIMITS: [&str; 4] = ["--caller-rate", "1000000", "--credential-rate", "1000000"];
 
 /// A number of callers, and the bare commits that they are compared with.
 struct Case {
@@ -51,7 +53,7 @@ const CASES: [Case; 2] = [
 
 /// Measures each case, in turns with its limit.
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
-    let server = Server::start(world)?;
+    let server = Server::start(world, &RAISED_RATE_LIMITS)?;
     let folder = world.private_folder()?;
     let mut bare = BareLog::create(&folder.path().join("bare.db"))?;
     let mut grants = grants(world, &server.administrator_token);

@@ -30,12 +30,12 @@ pub(super) struct Server {
 }
 
 impl Server {
-    /// Starts a server on a copy of the world's installation.
-    pub(super) fn start(world: &World<'_>) -> anyhow::Result<Self> {
+    /// Starts a server on a copy of the world's installation, with further options.
+    pub(super) fn start(world: &World<'_>, options: &[&str]) -> anyhow::Result<Self> {
         let data = world.copy_of(&world.once("installation", |folder| install(world, folder))?)?;
         let token = |name: &str| std::fs::read_to_string(data.path().join(name));
         let server = Self {
-            process: serve(data.path())?,
+            process: serve(data.path(), options)?,
             administrator_token: token(ADMINISTRATOR_TOKEN)?,
             service_token: token(SERVICE_TOKEN)?,
             _data: data,
@@ -71,11 +71,11 @@ pub(super) fn object_name(rbac: &RbacW, number: usize) -> String {
     format!("{of}:{}", RbacW::object_id(number))
 }
 
-/// Starts a server on a data folder. Only the rate limits differ from the defaults: they would refuse the commands.
-pub(super) fn serve(data: &Path) -> anyhow::Result<Process> {
+/// Starts a server on a data folder, with its defaults except for the given options.
+pub(super) fn serve(data: &Path, options: &[&str]) -> anyhow::Result<Process> {
     let port = charter_services::free_port()?;
     let mut command = charter(data)?;
-    command.args(["serve", "--caller-rate", "1000000", "--credential-rate", "1000000", "--listen"]);
+    command.arg("serve").args(options).arg("--listen");
     Process::start(command.arg(format!("127.0.0.1:{port}")), port, &request("/readyz", "", None))
 }
 
@@ -102,7 +102,7 @@ fn install(world: &World<'_>, folder: &Path) -> anyhow::Result<()> {
         Ok(output.stdout)
     };
     run(0, "recover-admin --username bench")?;
-    let process = serve(folder)?;
+    let process = serve(folder, &[])?;
     let port = process.port;
     run(port, "login bench")?;
     run(port, "user create application --kind service")?;

@@ -30,7 +30,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
         ensure!(!has_snapshot(), "a server that was killed left a snapshot");
         Ok(())
     })?;
-    serve(data.path())?.stop()?;
+    serve(data.path(), &[])?.stop()?;
     let loaded = starts(data.path(), repeats, || {
         ensure!(has_snapshot(), "a server that was stopped left no snapshot");
         Ok(())
@@ -58,7 +58,7 @@ fn starts(data: &Path, repeats: u8, check: impl Fn() -> anyhow::Result<()>) -> a
     let (mut times, mut peaks) = (Vec::new(), Vec::new());
     for _ in 0..repeats {
         check()?;
-        let process = serve(data)?;
+        let process = serve(data, &[])?;
         times.push(process.ready_after);
         peaks.push(process.peak_bytes()? / GIB);
     }
