@@ -231,9 +231,6 @@ async fn forward_notifications(
 
 /// Notifies the other servers of this server's commits. Several commits may share a notification.
 pub(crate) async fn announce(inner: Arc<Shared>) {
-    if inner.config.follow_every.is_none() {
-        return;
-    }
     let mut committed_head = inner.log_follower.committed_head.subscribe();
     let task = async {
         while committed_head.changed().await.is_ok() {
