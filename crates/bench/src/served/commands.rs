@@ -17,7 +17,7 @@ use charter_testkit::{
     workload::{ROLES, RbacW, Size},
 };
 use serde_json::json;
-use std::{process::Command, time::Instant};
+use std::{collections::HashSet, process::Command, time::Instant};
 
 const SECONDS: f64 = 1.5;
 /// More commands than a server accepts in that time.
@@ -118,14 +118,22 @@ fn grants<'a>(world: &World<'_>, token: &'a str) -> impl Iterator<Item = Vec<u8>
     let (users, objects) = world.size.counts();
     let rbac = RbacW::new(world.size, world.options.seed);
     let mut rng = Rng::part(world.options.seed, 100, 0);
-    std::iter::repeat_with(move || {
-        let body = json!({
-            "subject": format!("user:{}", RbacW::user_id(rng.below(users))),
-            "role": format!("role-{}", rng.below(ROLES)),
-            "scope": object_name(&rbac, rng.below(objects)),
-        });
-        request("/api/v1/grants", token, Some(&body))
-    })
+    let mut granted = HashSet::new();
+    std::iter::repeat_with(move || (rng.below(users), rng.below(ROLES), rng.below(objects))).filter_map(
+        move |(user, role, object)| {
+            // The server refuses a grant that exists.
+            let exists = rbac.grants_on(object).iter().any(|grant| !grant.to_group && grant.subject == user);
+            if exists || !granted.insert((user, role, object)) {
+                return None;
+            }
+            let body = json!({
+                "subject": format!("user:{}", RbacW::user_id(user)),
+                "role": format!("role-{role}"),
+                "scope": object_name(&rbac, object),
+            });
+            Some(request("/api/v1/grants", token, Some(&body)))
+        },
+    )
 }
 
 fn bare_rows_per_second(log: &mut BareLog, rows_per_commit: usize) -> anyhow::Result<f64> {
