@@ -19,6 +19,8 @@ const COMMAND_SECONDS_MAX: u64 = 120;
 const RESPONSE_SECONDS_MAX: u64 = 5;
 /// The pause between two attempts.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// The pause before each command of a throttled load.
+const THROTTLED_PAUSE: Duration = Duration::from_millis(200);
 
 /// The URLs of the servers, by their numbers.
 #[derive(Debug, Clone)]
@@ -46,6 +48,7 @@ pub struct Load {
     caller: Caller,
     acknowledged: Arc<Mutex<BTreeMap<String, u64>>>,
     stop: Arc<AtomicBool>,
+    is_throttled: Arc<AtomicBool>,
 }
 
 impl Load {
@@ -57,6 +60,7 @@ impl Load {
             caller: caller.clone(),
             acknowledged: Arc::default(),
             stop: Arc::default(),
+            is_throttled: Arc::default(),
         }
     }
 
@@ -69,6 +73,9 @@ impl Load {
                     for number in 0..commands_each {
                         if load.stop.load(Ordering::Relaxed) {
                             break;
+                        }
+                        if load.is_throttled.load(Ordering::Relaxed) {
+                            tokio::time::sleep(THROTTLED_PAUSE).await;
                         }
                         load.send_one(caller, number).await?;
                     }
@@ -97,6 +104,11 @@ impl Load {
     /// Makes each caller finish after its current command.
     pub fn stop(&self) {
         self.stop.store(true, Ordering::Relaxed);
+    }
+
+    /// Lets each caller pause before their commands, so that the load lasts until something else has happened.
+    pub fn set_throttled(&self, is_throttled: bool) {
+        self.is_throttled.store(is_throttled, Ordering::Relaxed);
     }
 
     /// The number of acknowledged commands.

@@ -18,7 +18,7 @@ use std::{
     collections::BTreeMap,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -31,6 +31,8 @@ const SECONDS_MAX: u64 = 120;
 const READ_EVERY: Duration = Duration::from_millis(20);
 /// One of so many actions is to kill the server.
 const KILL_ONCE_IN: usize = 6;
+/// How often the reader must see another generation.
+const SWITCHES_MIN: usize = 2;
 
 fn directory_spec() -> &'static Spec {
     projection("directory").unwrap().spec()
@@ -68,11 +70,19 @@ async fn read_groups(store: &dyn Store) -> Option<RowPage> {
     store.list_rows(&query).await.ok().flatten()
 }
 
-/// Reads pages until `stop` is set. Returns the offset, the generation and the number of groups of each page.
-async fn reader(store: Arc<dyn Store>, stop: Arc<AtomicBool>) -> Vec<(Offset, u32, usize)> {
-    let mut pages = Vec::new();
+/// Reads pages until `stop` is set. Returns the offset, the generation and the number of groups of each page, and
+/// counts how often the generation changes.
+async fn reader(
+    store: Arc<dyn Store>,
+    stop: Arc<AtomicBool>,
+    switches: Arc<AtomicUsize>,
+) -> Vec<(Offset, u32, usize)> {
+    let mut pages: Vec<(Offset, u32, usize)> = Vec::new();
     while !stop.load(Ordering::Relaxed) {
         if let Some(RowPage { rows, checkpoint, generation }) = read_groups(store.as_ref()).await {
+            if pages.last().is_some_and(|(_, before, _)| *before != generation) {
+                switches.fetch_add(1, Ordering::Relaxed);
+            }
             pages.push((checkpoint.offset, generation, rows.len()));
         }
         tokio::time::sleep(READ_EVERY).await;
@@ -149,10 +159,16 @@ async fn disturb(
     load: &Load,
     mut server: Server,
     port: u16,
+    switches: &AtomicUsize,
 ) -> Server {
     let mut rng = Rng::new(4);
     let mut kills = 0;
-    while load.count() < CALLERS * COMMANDS_EACH || kills < 3 {
+    let needs_switches = || switches.load(Ordering::Relaxed) < SWITCHES_MIN;
+    let started = std::time::Instant::now();
+    while load.count() < CALLERS * COMMANDS_EACH || kills < 3 || needs_switches() {
+        assert!(!needs_switches() || started.elapsed().as_secs() < SECONDS_MAX, "no rebuild is activated");
+        // Rebuilds yield to commands. So half of the load waits for them, however fast the server is.
+        load.set_throttled(needs_switches() && load.count() > CALLERS * COMMANDS_EACH / 2);
         tokio::time::sleep(Duration::from_millis(20 + u64::try_from(rng.below(250)).unwrap())).await;
         if rng.below(KILL_ONCE_IN) == 0 {
             server.kill().unwrap();
@@ -227,10 +243,11 @@ async fn rebuilds_under_load_always_show_consistent_rows(installation: Installat
     wait_until_idle(&admin).await;
     let store = open_store(&installation).await;
     let stop = Arc::new(AtomicBool::new(false));
-    let reading = tokio::spawn(reader(Arc::clone(&store), Arc::clone(&stop)));
+    let switches = Arc::new(AtomicUsize::new(0));
+    let reading = tokio::spawn(reader(Arc::clone(&store), Arc::clone(&stop), Arc::clone(&switches)));
     let load = Load::new("g", Urls::new([server.url.clone()]), &admin);
     let callers = load.start(CALLERS, COMMANDS_EACH);
-    let server = disturb(&installation, &admin, &load, server, port).await;
+    let server = disturb(&installation, &admin, &load, server, port, &switches).await;
     Load::join(callers).await.unwrap();
     wait_until_idle(&admin).await;
     stop.store(true, Ordering::Relaxed);
