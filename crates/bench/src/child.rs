@@ -9,7 +9,7 @@ use std::{hint::black_box, path::Path, process::Command};
 /// Loads a snapshot, and returns the memory of the process in bytes.
 pub(crate) fn resident(snapshot: &Path) -> anyhow::Result<u64> {
     let policy = load(snapshot)?;
-    let bytes = resident_bytes()?;
+    let bytes = memory_bytes(std::process::id(), "VmRSS:")?;
     drop(black_box(policy));
     Ok(bytes)
 }
@@ -18,12 +18,12 @@ fn load(snapshot: &Path) -> anyhow::Result<Policy> {
     Ok(Policy::read_snapshot(std::fs::File::open(snapshot).context("open the snapshot")?)?)
 }
 
-/// Returns the resident memory of this process, in bytes.
-fn resident_bytes() -> anyhow::Result<u64> {
-    let status = std::fs::read_to_string("/proc/self/status").context("read the process's status")?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).context("find VmRSS")?;
-    let kib: u64 = line.trim().trim_end_matches(" kB").parse().context("read VmRSS")?;
-    Ok(kib * 1024)
+/// Returns a figure of a process's memory in bytes, by its label in the status that Linux keeps.
+pub(crate) fn memory_bytes(pid: u32, label: &str) -> anyhow::Result<u64> {
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).context("read a process's status")?;
+    let line =
+        status.lines().find_map(|line| line.strip_prefix(label)).with_context(|| format!("find {label}"))?;
+    Ok(line.trim().trim_end_matches(" kB").parse::<u64>()? * 1024)
 }
 
 /// Evaluates the questions of a file `rounds` times, and returns how many were allowed.

@@ -84,7 +84,9 @@ pub(crate) fn shown(spread: Spread) -> String {
 pub(crate) fn count(value: f64) -> String {
     let step = 10_f64.powf((value.max(1.0).log10().floor() - 2.0).max(0.0));
     let mut digits = format!("{:.0}", (value / step).round() * step);
-    for at in (1..digits.len()).rev().skip(2).step_by(3) {
+    let mut at = digits.len();
+    while at > 3 {
+        at -= 3;
         digits.insert(at, ',');
     }
     digits

@@ -41,9 +41,7 @@ impl Process {
 
     /// Returns the most memory that it has occupied, in bytes.
     pub(super) fn peak_bytes(&self) -> anyhow::Result<f64> {
-        let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id()))?;
-        let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("find VmHWM")?;
-        Ok(line.trim().trim_end_matches(" kB").parse::<f64>()? * 1024.0)
+        Ok(crate::child::memory_bytes(self.child.id(), "VmHWM:")? as f64)
     }
 
     /// Returns what it has written.

@@ -178,7 +178,7 @@ fn snapshot_of_many_blocks_is_read_piece_by_piece() {
     assert!(Policy::read_snapshot(first).is_err());
 }
 
-/// A snapshot is decoded while its checksum is still being computed.
+/// The reader is public, and does not rely on a checksum.
 #[test]
 fn damaged_snapshot_never_makes_the_reader_panic() {
     let bytes = folded(&everything()).to_snapshot().unwrap();
