@@ -35,6 +35,11 @@ PYTHON := .venv/bin/python3
 PIP := .venv/bin/pip install --quiet --disable-pip-version-check --requirement
 NATS := .venv/bin/nats-server
 OLDEST_NATS := .venv/oldest-nats/bin/nats-server
+SEAWEEDFS := .venv/bin/weed
+# the compiler of the committed actors, and what builds and checks the one in Python
+GUEST_TOOLCHAIN ?= target/tools/guests
+COMPONENTIZE := .venv/bin/componentize-py
+ROOM := crates/actors/examples/room
 CARGO_DEB := target/tools/bin/cargo-deb
 CERBOS := target/tools/cerbos/node_modules/@cerbos/cerbos-linux-x64/cerbos-linux-x64
 BUILT := $(or $(CARGO_TARGET_DIR),target)
@@ -52,6 +57,7 @@ CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services test compat check fmt schemas bench lint-api \
   package test-package dashboard pictures lint-dashboard test-dashboard \
+  actors guests guest-tools lint-guests need-room need-s3 \
   kubernetes kubernetes-tools need-enforcers need-chromium need-oldest-nats need-modules need-samba minetest \
   need-cargo need-nextest need-cc need-npm need-postgres need-nats need-checks need-provider need-none need-sqlite
 
@@ -86,6 +92,39 @@ minetest: need-cargo need-cc ## build the modules, their runtimes and the agent,
 kubernetes: need-cargo need-cc ## build the connector and `kubectl escalate`, beside the program of `make run`
 	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-kubernetes
 
+actors: need-cargo need-cc ## build the node that runs actors, beside the program of `make run`
+	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-actors
+
+guests: need-cc guest-tools need-room ## build the example actors and the probe again; those in Rust are committed
+	$(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) $(TOOLS)/guests.sh write $(GUEST_TOOLCHAIN)
+
+guest-tools:
+	@[ -x $(GUEST_TOOLCHAIN)/bin/cargo ] || $(TOOLS)/guests.sh install $(GUEST_TOOLCHAIN)
+
+# The tests run the committed components, so they have to be what the sources give.
+lint-guests:
+	@if [ "$${CI:-}" = true ]; then $(MAKE) --no-print-directory guest-tools; fi
+	@if [ -x $(GUEST_TOOLCHAIN)/bin/cargo ]; then \
+	  $(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) $(TOOLS)/guests.sh check $(GUEST_TOOLCHAIN); \
+	else echo "NOT TESTED: that the committed actors match their sources. 'make guest-tools' installs their compiler"; fi
+
+need-room: target/guests/room.wasm
+
+# It contains a Python interpreter, which is too large to commit.
+target/guests/room.wasm: $(ROOM)/room.py $(ROOM)/ruff.toml crates/actors/wit/actor.wit $(COMPONENTIZE)
+	rm -rf $(@D)/room
+	$(COMPONENTIZE) --quiet --wit-path $(ROOM)/wit --world actor bindings $(@D)/room
+	.venv/bin/ruff format --quiet --no-cache --diff $<
+	.venv/bin/ruff check --quiet --no-cache $<
+	MYPYPATH=$(@D)/room .venv/bin/mypy --strict --follow-imports silent --cache-dir $(@D)/mypy $<
+	@# from a copy, because Python writes its cache beside the source
+	install -D -t $(@D)/room/source $<
+	$(COMPONENTIZE) --quiet --wit-path $(ROOM)/wit --world actor componentize --stub-wasi -p $(@D)/room/source room -o $@
+
+$(COMPONENTIZE): $(TOOLS)/guests.txt | $(PYTHON)
+	$(PIP) $<
+	@touch $@
+
 kubernetes-tools: $(KUBERNETES_TOOLS) ## fetch Kubernetes and Traefik for the tests, with micromamba (530 MB)
 
 $(KUBERNETES_TOOLS): $(TOOLS)/install-kubernetes.sh
@@ -106,10 +145,10 @@ need-enforcers:
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
 	@$(SERVICES)
 
-test: need-enforcers need-oldest-nats need-modules need-chromium need-samba
+test: need-enforcers need-oldest-nats need-modules need-chromium need-samba need-s3 need-room
 test: need-cargo need-cc need-nextest need-postgres need-nats need-checks need-provider ## everything CI runs
 	$(CARGO) fmt --all --check
-	@$(MAKE) --no-print-directory lint-dashboard
+	@$(MAKE) --no-print-directory lint-dashboard lint-guests
 	$(CARGO) clippy $(FLAGS) --workspace --all-targets -- -D warnings
 	@# programs and tests in one build: apart, they would have other features, and everything would compile twice
 	$(CARGO) build $(FLAGS) $(TESTED) --bins --tests
@@ -251,6 +290,9 @@ need-postgres:
 need-nats:
 	@[ -n "$${CHARTER_NATS_SERVER:-}" ] || $(MAKE) --no-print-directory $(NATS)
 
+need-s3:
+	@[ -n "$${CHARTER_SEAWEEDFS:-}" ] || $(MAKE) --no-print-directory $(SEAWEEDFS)
+
 need-checks:
 	@[ -n "$${CHARTER_TEST_PYTHON:-}" ] || $(MAKE) --no-print-directory $(CHECKS)
 	@hash promtool 2>/dev/null || $(call debian,prometheus)
@@ -259,6 +301,10 @@ need-checks:
 need-provider: $(SPECTRAL)
 
 $(NATS): $(TOOLS)/requirements.txt | $(PYTHON)
+	$(PIP) $<
+	@touch $@
+
+$(SEAWEEDFS): $(TOOLS)/s3.txt | $(PYTHON)
 	$(PIP) $<
 	@touch $@
 
