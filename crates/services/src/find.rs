@@ -1,4 +1,4 @@
-//! Finds the programs of PostgreSQL and NATS. An error names the missing program and how to install it.
+//! Finds the programs of the servers. An error names the missing program and how to install it.
 
 use anyhow::{Context, bail, ensure};
 use std::{
@@ -81,6 +81,19 @@ pub(crate) fn nats_server() -> anyhow::Result<PathBuf> {
     bail!(
         "nats-server 2.10 or newer is missing{found}: install it with `make need-nats`, or set CHARTER_NATS_SERVER"
     )
+}
+
+/// Returns the program of SeaweedFS: `CHARTER_SEAWEEDFS`, or the one that `make` installed in this checkout.
+pub(crate) fn seaweedfs() -> anyhow::Result<PathBuf> {
+    let named = std::env::var_os("CHARTER_SEAWEEDFS").map(PathBuf::from);
+    let program = named.unwrap_or_else(|| checkout().join(".venv/bin/weed"));
+    // The server runs in its own folder, where a relative path would lead elsewhere.
+    program.canonicalize().with_context(|| {
+        format!(
+            "{} is missing: install SeaweedFS with `make need-s3`, or set CHARTER_SEAWEEDFS",
+            program.display()
+        )
+    })
 }
 
 /// Returns the checkout that this crate was built from.

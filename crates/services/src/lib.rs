@@ -1,4 +1,4 @@
-//! Temporary PostgreSQL, NATS, Samba and Kubernetes servers on loopback, for development and tests.
+//! Temporary PostgreSQL, NATS, S3, Samba and Kubernetes servers on loopback, for development and tests.
 //!
 //! Owns finding the programs, starting them on free ports in separate folders, and removing everything afterwards, even
 //! if the parent process is killed. Must not know the product: it only handles URLs and folders.
@@ -11,6 +11,7 @@ mod kubernetes;
 mod nats;
 mod postgres;
 mod process;
+mod s3;
 mod samba;
 mod shared;
 
@@ -20,5 +21,6 @@ pub use kubernetes::{Kubernetes, are_installed, path_with_tools};
 pub use nats::{Nats, NatsSettings};
 pub use postgres::{Postgres, PostgresSettings, StopMode};
 pub use process::{free_port, signal};
+pub use s3::S3;
 pub use samba::Samba;
 pub use shared::{shared_nats, shared_postgres};
