@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { delimiter, join, resolve } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "@playwright/test";
 
 export const ROOT = resolve(import.meta.dirname, "../../..");
@@ -25,10 +26,17 @@ export async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Returns a port below those that the system hands out, so that no connection takes it meanwhile. */
+const PORTS_OF_WORKER = 500;
+let triedPorts = Math.floor(Math.random() * PORTS_OF_WORKER);
+
+/**
+ * Returns a port that stays free until its server starts. Each worker has a range of its own, below those in which
+ * `charter-services` and the system choose, and takes its ports in turn.
+ */
 export async function freePort(): Promise<number> {
+  const first = 10_000 + Number(process.env.TEST_PARALLEL_INDEX ?? 0) * PORTS_OF_WORKER;
   for (;;) {
-    const [port, server] = [20_000 + Math.floor(Math.random() * 10_000), createServer()];
+    const [port, server] = [first + (triedPorts++ % PORTS_OF_WORKER), createServer()];
     const isFree = await new Promise((resolve) =>
       server.once("error", () => resolve(false)).listen(port, "127.0.0.1", () => resolve(true)),
     );
@@ -40,6 +48,7 @@ export async function freePort(): Promise<number> {
 
 export class Process {
   output = "";
+  private hasEnded = false;
   private readonly child: ChildProcess;
   private readonly ended: Promise<unknown>;
 
@@ -47,12 +56,17 @@ export class Process {
     this.child = spawn(program, args, { env: { ...process.env, ...env }, cwd: ROOT, detached: true });
     for (const stream of [this.child.stdout, this.child.stderr])
       stream?.on("data", (chunk) => (this.output += String(chunk)));
-    this.ended = once(this.child, "close");
+    this.ended = once(this.child, "close").then(() => (this.hasEnded = true));
     this.child.stdin?.end(input || undefined);
   }
 
+  /** Waits for a text. Fails as soon as the process has ended without it. */
   async printed(text: string) {
-    await expect.poll(() => this.output, { timeout: 90_000, intervals: [50] }).toContain(text);
+    const isSettled = () => this.hasEnded || this.output.includes(text);
+    const deadline = Date.now() + 90_000;
+    while (!isSettled() && Date.now() < deadline) await setTimeout(50);
+    if (this.output.includes(text)) return;
+    throw new Error(`The process ${this.hasEnded ? "ended" : "hangs"} without printing "${text}":\n${this.output}`);
   }
 
   async succeeded(): Promise<string> {
