@@ -1,0 +1,59 @@
+//! Why a deploy or a read fails. No message contains a configuration value.
+
+use crate::{difference::Difference, format::names::VersionId};
+
+/// The result of this crate's functions.
+pub type Result<T, E = Error> = std::result::Result<T, E>;
+
+/// Why a deploy or a read fails.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// The input is wrong.
+    #[error("{0}")]
+    Invalid(String),
+    /// An object in the bucket is missing, or is not what it has to be.
+    #[error("`{object}` can't be used: {problem}")]
+    Damaged {
+        /// The object's key.
+        object: String,
+        /// What is wrong with it.
+        problem: String,
+    },
+    /// The bucket has no manifest of this version.
+    #[error("version {0} is not in the bucket: it was collected, or never existed")]
+    NoSuchVersion(VersionId),
+    /// There is no earlier version.
+    #[error("there is no earlier version to roll back to")]
+    NoPreviousVersion,
+    /// A rollback would make these rules more open.
+    #[error("the rollback would make access more open ({}): add --allow-reopen if that is intended", list(.0))]
+    Reopens(Vec<Difference>),
+    /// Another deploy switched the version first.
+    #[error("conflict: another deploy changed the app meanwhile, and this one changed nothing; run it again")]
+    Conflict,
+    /// The bucket did not answer. A write may have happened, or may still happen.
+    #[error("the bucket is unavailable: {0}")]
+    Unavailable(String),
+}
+
+fn list(differences: &[Difference]) -> String {
+    differences.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
+}
+
+pub(crate) fn invalid<T>(message: impl Into<String>) -> Result<T> {
+    Err(Error::Invalid(message.into()))
+}
+
+impl Error {
+    /// Creates the error for an object that can't be used.
+    pub fn damaged(object: &str, problem: impl ToString) -> Self {
+        Self::Damaged { object: object.to_owned(), problem: problem.to_string() }
+    }
+}
+
+/// Returns a user's text so that a message can show it: short, and with control characters escaped.
+pub(crate) fn shown(text: &str) -> String {
+    const CHARS_MAX: usize = 80;
+    let start: String = text.chars().take(CHARS_MAX).collect();
+    format!("`{}{}`", start.escape_debug(), if start.len() < text.len() { "…" } else { "" })
+}
