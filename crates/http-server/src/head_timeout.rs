@@ -1,6 +1,7 @@
 //! Limits the time for the first bytes of a connection, and for an HTTP/1.1 request head that has begun. hyper has one
 //! timer for idle connections and heads, and idle connections have to stay open much longer.
 
+use axum::{http::StatusCode, response::Response};
 use std::{
     future::Future,
     io,
@@ -25,12 +26,18 @@ const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 pub(crate) struct RequestCounter(Arc<AtomicU64>);
 
 impl RequestCounter {
-    /// Counts a beginning now, and an end when the response is ready.
-    pub(crate) fn count<F: Future>(self, response: F) -> impl Future<Output = F::Output> {
+    /// Counts a beginning now, and an end when the response is ready. A request that switches to another protocol never
+    /// ends, because what the client sends afterwards is no head.
+    pub(crate) fn count<E>(
+        self,
+        response: impl Future<Output = Result<Response, E>>,
+    ) -> impl Future<Output = Result<Response, E>> {
         self.0.fetch_add(1, Ordering::Relaxed);
         async move {
             let response = response.await;
-            self.0.fetch_add(1, Ordering::Relaxed);
+            if !response.as_ref().is_ok_and(|response| response.status() == StatusCode::SWITCHING_PROTOCOLS) {
+                self.0.fetch_add(1, Ordering::Relaxed);
+            }
             response
         }
     }

@@ -4,12 +4,14 @@
 mod client_ip;
 mod connection_limit;
 mod head_timeout;
+mod open_files;
 mod server;
 mod shutdown;
 mod tls;
 mod write_timeout;
 
 pub use client_ip::{Peer, client_ip};
+pub use open_files::raise_open_files_limit;
 pub use server::{CONNECTIONS_MAX, ServerOptions, serve, serve_with};
 pub use shutdown::ShutdownSignal;
 pub use tls::{Tls, TlsError};

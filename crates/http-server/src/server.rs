@@ -174,7 +174,7 @@ impl ConnectionHandler {
         let service = TowerToHyperService::new(MapFuture::new(service, move |response| {
             requests.clone().count(response)
         }));
-        let connection = self.server.serve_connection(stream, service).into_owned();
+        let connection = self.server.serve_connection_with_upgrades(stream, service).into_owned();
         if let Err(error) = watcher.watch(connection).await {
             tracing::debug!(error = %error, "a connection was interrupted");
         }

@@ -16,11 +16,11 @@ use tokio_rustls::TlsAcceptor;
 /// The protocols that a client may choose, in order of preference.
 const PROTOCOLS: [&[u8]; 2] = [b"h2", b"http/1.1"];
 
-/// A certificate and its key, from two files.
+/// A certificate and its key.
 #[derive(Clone)]
 pub struct Tls {
-    certificate: Arc<Path>,
-    key: Arc<Path>,
+    /// The files of both, if they were read from files.
+    files: Option<(Arc<Path>, Arc<Path>)>,
     current: Arc<RwLock<Arc<ServerConfig>>>,
 }
 
@@ -38,7 +38,7 @@ impl std::error::Error for TlsError {}
 
 impl fmt::Debug for Tls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Tls").field("certificate", &self.certificate).field("key", &self.key).finish()
+        f.debug_struct("Tls").field("files", &self.files).finish()
     }
 }
 
@@ -49,7 +49,19 @@ impl Tls {
     /// When a file can't be read, or the key is not that of the certificate.
     pub fn from_files(certificate: &Path, key: &Path) -> Result<Self, TlsError> {
         let current = Arc::new(RwLock::new(load(certificate, key)?));
-        Ok(Self { certificate: certificate.into(), key: key.into(), current })
+        Ok(Self { files: Some((certificate.into(), key.into())), current })
+    }
+
+    /// Takes a certificate and its key that are only in memory.
+    ///
+    /// # Errors
+    /// When the key is not that of the certificate.
+    pub fn from_der(
+        certificate: CertificateDer<'static>,
+        key: PrivateKeyDer<'static>,
+    ) -> Result<Self, TlsError> {
+        let config = configure(vec![certificate], key).map_err(|error| TlsError(error.to_string()))?;
+        Ok(Self { files: None, current: Arc::new(RwLock::new(config)) })
     }
 
     /// Reads both files again, for new connections.
@@ -57,7 +69,8 @@ impl Tls {
     /// # Errors
     /// As [`Tls::from_files`]. The previous certificate stays in use then.
     pub fn reload(&self) -> Result<(), TlsError> {
-        let config = load(&self.certificate, &self.key)?;
+        let Some((certificate, key)) = &self.files else { return Ok(()) };
+        let config = load(certificate, key)?;
         *self.current.write().unwrap_or_else(PoisonError::into_inner) = config;
         Ok(())
     }
@@ -76,17 +89,23 @@ fn load(certificate: &Path, key: &Path) -> Result<Arc<ServerConfig>, TlsError> {
         return Err(error_in(certificate, &"the file contains no PEM certificate"));
     }
     let private = PrivateKeyDer::from_pem_file(key).map_err(|error| error_in(key, &error))?;
-    let builder = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
-        .with_safe_default_protocol_versions()
-        .map_err(|error| error_in(certificate, &error))?;
-    let config = builder.with_no_client_auth().with_single_cert(chain, private);
-    let mut config = config.map_err(|error| {
+    configure(chain, private).map_err(|error| {
         TlsError(format!(
             "`{}` and `{}` are not a certificate and its key: {error}",
             certificate.display(),
             key.display()
         ))
-    })?;
+    })
+}
+
+fn configure(
+    chain: Vec<CertificateDer<'static>>,
+    key: PrivateKeyDer<'static>,
+) -> Result<Arc<ServerConfig>, rustls::Error> {
+    let mut config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()?
+        .with_no_client_auth()
+        .with_single_cert(chain, key)?;
     config.alpn_protocols = PROTOCOLS.map(<[u8]>::to_vec).into();
     Ok(Arc::new(config))
 }

@@ -12,7 +12,7 @@ from componentize_py_types import Err
 from wit_world.imports import actors, alarm, env, host, sockets, storage, types
 
 HISTORY_MESSAGES_MAX = 100
-MESSAGE_BYTES_MAX = 4096
+MESSAGE_BYTES_MAX = 2000
 REFUSAL = f"A message is a text of 1 to {MESSAGE_BYTES_MAX} bytes."
 
 

@@ -1,0 +1,173 @@
+//! One event of one actor: it takes a version once, is admitted by that version's rule, and runs that version's code.
+
+use super::{
+    record::{Record, State},
+    resident::{Admitted, BUCKET_TIMEOUT, Resident},
+};
+use crate::{
+    bindings::{Caller, Response, types},
+    event::{Address, Dispatch, Event, Handled, Kind, Refusal, Reply, Source},
+    faults::{Mutant, Point},
+    shared::Shared,
+    sync::within,
+    version::{ActorClass, RunningVersion},
+};
+use charter_deploys::{Admission, Error};
+use std::sync::Arc;
+
+pub(super) struct Actor {
+    pub(super) shared: Arc<Shared>,
+    pub(super) dispatch: Dispatch,
+    pub(super) address: Address,
+    pub(super) resident: Option<Resident>,
+}
+
+/// What an event needs of its actor.
+#[derive(Clone, Copy)]
+struct Needs {
+    must_exist: bool,
+    /// The lowest sequence of the nodes that have the event.
+    sequence: u64,
+}
+
+impl Actor {
+    /// Returns the next event that the actor's state calls for, and its time.
+    pub(super) fn next_own_event(&self) -> Option<(u64, Kind)> {
+        let state = self.resident.as_ref()?.record.state();
+        let close = state.lost_sockets.first().map(|socket| (0, Kind::SocketClose(socket.clone())));
+        close.or(state.alarm.map(|alarm| (alarm.at, Kind::Alarm(alarm))))
+    }
+
+    /// `forwarded_at` is the sequence of the node that has forwarded the event, if one has.
+    pub(super) async fn handle(&mut self, event: &Event, forwarded_at: Option<u64>) -> Handled {
+        let Some(version) = self.shared.follower.take() else { return Handled::Behind(0) };
+        if forwarded_at.is_some_and(|theirs| theirs > version.current.sequence) {
+            // The client must not get an older rule than their own node has, so that node gets the actor.
+            return self
+                .release()
+                .await
+                .map_or_else(|error| self.unavailable(&error), |()| Handled::Elsewhere(None));
+        }
+        let outcome = match self.admit_and_run(&version, event, forwarded_at).await {
+            Ok(response) => Ok(response),
+            Err(Handled::Replied(reply)) => reply.outcome,
+            Err(not_here) => return not_here,
+        };
+        let decided_by = Some((version.current.version.clone(), version.current.sequence));
+        Handled::Replied(Reply { outcome, decided_by })
+    }
+
+    async fn admit_and_run(
+        &mut self,
+        version: &RunningVersion,
+        event: &Event,
+        forwarded_at: Option<u64>,
+    ) -> Result<Option<Response>, Handled> {
+        let (shared, dispatch) = (Arc::clone(&self.shared), Arc::clone(&self.dispatch));
+        let class = version.classes.get(&event.to.class).ok_or(Refusal::NoSuchClass)?;
+        let (caller, must_exist) = admit(&shared, class, event).await?;
+        let sequence = version.current.sequence;
+        let (mut resident, is_new) =
+            self.own(Needs { must_exist, sequence: forwarded_at.unwrap_or(sequence) }).await?;
+        shared.faults.pass(Point::Open).await;
+        let mutated = shared.faults.has(Mutant::TakeClassAgain).then(|| shared.follower.take()).flatten();
+        let class =
+            mutated.as_ref().and_then(|version| version.classes.get(&event.to.class)).unwrap_or(class);
+        let callers = match &event.source {
+            Source::Inside { callers } => callers.as_slice(),
+            Source::Outside { .. } => &[],
+        };
+        let admitted =
+            Admitted { shared: &shared, dispatch: &dispatch, address: &event.to, class, sequence, callers };
+        if is_new {
+            resident.forget_closed_sockets(&admitted).await.map_err(|_| Refusal::Unavailable)?;
+        }
+        let outcome = resident.run(&admitted, caller, event.kind.clone()).await;
+        if !matches!(outcome, Err(Refusal::OutcomeUnknown)) {
+            self.resident = Some(resident);
+        }
+        Ok(outcome?)
+    }
+
+    /// Returns the actor if this node owns it or can claim it, and whether it was just read.
+    async fn own(&mut self, needs: Needs) -> Result<(Resident, bool), Handled> {
+        let lease = self.shared.lease.id();
+        self.resident.take_if(|resident| lease.is_none() || resident.record.state().owner != lease);
+        self.resident.iter().try_for_each(|resident| needs.check(resident.record.state()))?;
+        if let Some(resident) = self.resident.take() {
+            return Ok((resident, false));
+        }
+        let own = lease.ok_or(Refusal::Unavailable)?;
+        self.shared.faults.pass(Point::Existence).await;
+        let (shared, address) = (&self.shared, &self.address);
+        let claim = async {
+            let mut record = Record::read(&shared.app, address).await?;
+            if let Err(refused) = needs.check(record.state()) {
+                return Ok(Err(refused));
+            }
+            if let Some(owner) = record.state().owner.as_ref().filter(|owner| **owner != own)
+                && shared.members.find(owner).await?.is_some()
+            {
+                return Ok(Err(Handled::Elsewhere(Some(owner.clone()))));
+            }
+            // This also happens if the node is the owner: it fences a write of its own that it gave up waiting for.
+            record.write(State { owner: Some(own), ..record.state().clone() }, None).await?;
+            record.load_snapshot().await?;
+            Ok(Ok((Resident::new(record), true)))
+        };
+        match within(BUCKET_TIMEOUT, claim).await {
+            Err(Error::Conflict) => Err(Handled::Elsewhere(None)),
+            claimed => claimed.map_err(|error| self.unavailable(&error))?,
+        }
+    }
+
+    async fn release(&mut self) -> Result<(), Error> {
+        self.resident = None;
+        let (shared, address) = (&self.shared, &self.address);
+        within(BUCKET_TIMEOUT, async {
+            let mut record = Record::read(&shared.app, address).await?;
+            if record.state().owner.is_some() && record.state().owner == shared.lease.id() {
+                record.write(State { owner: None, ..record.state().clone() }, None).await?;
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    fn unavailable(&self, error: &Error) -> Handled {
+        tracing::warn!(actor = %self.address, "the actor's state can't be used: {error}");
+        Refusal::Unavailable.into()
+    }
+}
+
+impl Needs {
+    fn check(self, state: &State) -> Result<(), Handled> {
+        if self.must_exist && state.initialized_by.is_none() {
+            return Err(Refusal::NoSuchActor.into());
+        }
+        if state.sequence > self.sequence { Err(Handled::Behind(state.sequence)) } else { Ok(()) }
+    }
+}
+
+/// Applies the rule of the class. Returns the caller, and whether the actor has to exist already.
+async fn admit(shared: &Shared, class: &ActorClass, event: &Event) -> Result<(Caller, bool), Refusal> {
+    let credential = match &event.source {
+        Source::Outside { credential } => credential.as_deref(),
+        Source::Inside { callers } => {
+            let actor = |from: &Address| types::Address {
+                class: from.class.to_string(),
+                name: from.name.to_string(),
+            };
+            return Ok((callers.last().map(actor).map_or(Caller::Anonymous, Caller::Actor), false));
+        }
+    };
+    match class.access.admission(&event.to.name) {
+        _ if shared.faults.has(Mutant::FrontDoorDecides) => Ok((Caller::Anonymous, false)),
+        Admission::Always => Ok((Caller::Anonymous, false)),
+        Admission::IfActorExists => Ok((Caller::Anonymous, true)),
+        Admission::IfPermitted(permission) => {
+            Ok((Caller::User(shared.permissions.require(permission, &event.to, credential).await?), false))
+        }
+        Admission::Never => Err(Refusal::InternalClass),
+    }
+}

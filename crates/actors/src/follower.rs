@@ -1,0 +1,174 @@
+//! Follows an app's deploys: applies a version whole, or keeps the one it has and says why.
+
+use crate::{
+    faults::{Faults, Point},
+    options::Options,
+    version::{Builder, RunningVersion},
+};
+use anyhow::{Result, bail};
+use charter_deploys::{App, Current, Error};
+use std::{sync::Arc, time::Duration};
+use tokio::sync::{Notify, watch};
+
+const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+/// After this many failed reads of a version in a row, each while `current` could be read, it is no outage.
+const READ_FAILURES_MAX: u32 = 3;
+const PROBLEM_CHARS_MAX: usize = 1_000;
+
+#[derive(Clone, Default)]
+pub(crate) struct Status {
+    pub(crate) running: Option<Arc<RunningVersion>>,
+    /// Why the node is not on the current version. An outage of the bucket is no such reason: all nodes share it.
+    pub(crate) problem: Option<String>,
+}
+
+impl Status {
+    pub(crate) fn has_reached(&self, sequence: u64) -> bool {
+        self.running.as_ref().is_some_and(|running| running.current.sequence >= sequence)
+    }
+}
+
+pub(crate) struct Follower {
+    /// A node with `--actor` follows none.
+    app: Option<App>,
+    builder: Arc<Builder>,
+    status: watch::Sender<Status>,
+    /// What `current` said last.
+    wanted: watch::Sender<Result<Option<Current>, Error>>,
+    /// Asks for the next heartbeat at once.
+    pub(crate) hurry: Notify,
+}
+
+impl Follower {
+    /// Fails if the flags contradict what is deployed, or if that can't be known.
+    pub(crate) async fn new(app: &App, options: &Options) -> Result<Self> {
+        let builder = Arc::new(Builder::new(options)?);
+        let (mut status, mut wanted) = (Status::default(), None);
+        if options.app.is_none() {
+            let (builder, options) = (Arc::clone(&builder), options.clone());
+            let built = tokio::task::spawn_blocking(move || builder.build_from_files(&options)).await??;
+            status.running = Some(Arc::new(built));
+        } else {
+            wanted = app.current().await?;
+            check_flags(app, wanted.as_ref(), &builder)?;
+        }
+        let app = options.app.is_some().then(|| app.clone());
+        let (status, wanted) = (watch::Sender::new(status), watch::Sender::new(Ok(wanted)));
+        Ok(Self { app, builder, status, wanted, hurry: Notify::new() })
+    }
+
+    pub(crate) fn status(&self) -> Status {
+        self.status.borrow().clone()
+    }
+
+    /// Returns the version for one event. The event must not take another one.
+    pub(crate) fn take(&self) -> Option<Arc<RunningVersion>> {
+        self.status.borrow().running.clone()
+    }
+
+    /// Returns whether the node reaches a sequence. It waits while it may still do so.
+    pub(crate) async fn catch_up(&self, sequence: u64, patience: Duration) -> bool {
+        if !self.status.borrow().has_reached(sequence) {
+            self.hurry.notify_one();
+            let mut status = self.status.subscribe();
+            let settled = status.wait_for(|status| status.has_reached(sequence) || status.problem.is_some());
+            drop(tokio::time::timeout(patience, settled).await);
+        }
+        self.status.borrow().has_reached(sequence)
+    }
+
+    /// Reads `current`. Fails only in an outage.
+    pub(crate) async fn look(&self) -> Result<(), Error> {
+        let Some(app) = &self.app else { return Ok(()) };
+        match app.current().await {
+            Err(outage @ Error::Unavailable(_)) => return Err(outage),
+            read => self.wanted.send_if_modified(|wanted| std::mem::replace(wanted, read.clone()) != read),
+        };
+        Ok(())
+    }
+
+    /// Applies what [`Follower::look`] finds. It is a task of its own, so that compiling delays no heartbeat.
+    pub(crate) async fn run(&self, first_pause: Duration, faults: &Faults) {
+        let Some(app) = &self.app else { return };
+        let (mut wanted, mut pause, mut read_failures) = (self.wanted.subscribe(), first_pause, 0);
+        loop {
+            let current = wanted.borrow_and_update().clone();
+            faults.pass(Point::Load).await;
+            let applied = self.apply(app, current).await;
+            let is_outage = applied
+                .as_ref()
+                .is_err_and(|error| matches!(error.downcast_ref(), Some(Error::Unavailable(_))));
+            read_failures = if is_outage && app.current().await.is_ok() { read_failures + 1 } else { 0 };
+            if !is_outage || read_failures >= READ_FAILURES_MAX {
+                self.report(applied.as_ref().err());
+            }
+            tokio::select! {
+                _ = wanted.changed() => pause = first_pause,
+                () = tokio::time::sleep(pause), if applied.is_err() => {
+                    pause = if is_outage { first_pause } else { LONGEST_PAUSE.min(pause * 2) };
+                }
+            }
+        }
+    }
+
+    async fn apply(&self, app: &App, wanted: Result<Option<Current>, Error>) -> Result<()> {
+        let before = self.take();
+        let wanted = match (wanted?, before.as_ref().map(|before| &before.current)) {
+            (None, None) => bail!("nothing is deployed as {} in {}", app.name(), app.bucket()),
+            (None, Some(_)) => bail!("`current` is gone from the bucket"),
+            (Some(wanted), Some(own))
+                if (&wanted.version, wanted.sequence) == (&own.version, own.sequence) =>
+            {
+                return Ok(());
+            }
+            (Some(wanted), Some(own)) if wanted.sequence <= own.sequence => bail!(
+                "`current` has sequence {}, and this node has applied {} already: if the bucket was restored, deploy again",
+                wanted.sequence,
+                own.sequence
+            ),
+            (Some(wanted), _) => wanted,
+        };
+        let refused = format!("version {} is refused", wanted.version);
+        let version = app
+            .load(&wanted.version)
+            .await
+            .map_err(|error| anyhow::Error::from(error).context(refused.clone()))?;
+        let builder = Arc::clone(&self.builder);
+        let built =
+            tokio::task::spawn_blocking(move || builder.build(wanted, &version, before.as_deref())).await?;
+        let running = Some(Arc::new(built.map_err(|error| error.context(refused))?));
+        self.status.send_replace(Status { running, problem: None });
+        self.hurry.notify_one();
+        Ok(())
+    }
+
+    fn report(&self, error: Option<&anyhow::Error>) {
+        let one_line = |c: char| if c.is_control() { ' ' } else { c };
+        let problem =
+            error.map(|error| format!("{error:#}").chars().take(PROBLEM_CHARS_MAX).map(one_line).collect());
+        if self.status.borrow().problem != problem {
+            if let Some(problem) = &problem {
+                tracing::error!("the node is not ready: {problem}");
+            }
+            self.status.send_modify(|status| status.problem = problem);
+            self.hurry.notify_one();
+        }
+    }
+}
+
+fn check_flags(app: &App, current: Option<&Current>, builder: &Builder) -> Result<()> {
+    let has_marker = current.is_some_and(|current| current.has_marker);
+    if has_marker && !builder.access.is_empty() {
+        let flags: String =
+            builder.access.iter().map(|(class, rule)| format!(" --access '{class}={rule}'")).collect();
+        bail!(
+            "{0} deploys its access rules, so a node takes no --access: remove the flag, \
+             and run `charter deploy --app {0}{flags}` if the deployed rules are not these",
+            app.name()
+        );
+    }
+    if !has_marker && builder.access.is_empty() {
+        tracing::warn!("{} has never deployed access rules, so every class is open", app.name());
+    }
+    Ok(())
+}

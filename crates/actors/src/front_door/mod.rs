@@ -1,0 +1,145 @@
+//! Where clients connect. It may refuse a request early, but it never admits one: the event does that.
+
+mod known_callers;
+mod messages;
+mod sockets;
+
+use crate::{
+    event::{Address, BODY_BYTES_MAX, Event, Kind, Refusal, Reply, Source},
+    router::Router,
+};
+use axum::{
+    Json,
+    body::Body,
+    extract::{FromRequestParts, Request, State, WebSocketUpgrade},
+    http::StatusCode,
+    response::{IntoResponse, Response},
+    routing::{any, get},
+};
+use charter_deploys::Admission;
+use futures_util::StreamExt;
+use known_callers::KnownCallers;
+use messages::{Problem, Target};
+use std::{sync::Arc, time::Duration};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
+
+/// The most bytes of all bodies that the node holds at once.
+const ALL_BODIES_BYTES_MAX: usize = 512 << 20;
+const BODY_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub(crate) struct FrontDoor {
+    router: Arc<Router>,
+    bodies: Arc<Semaphore>,
+    known_callers: KnownCallers,
+    stopping: CancellationToken,
+    sockets: TaskTracker,
+}
+
+pub(crate) fn routes(router: Arc<Router>, stopping: CancellationToken, sockets: TaskTracker) -> axum::Router {
+    let door = FrontDoor {
+        router,
+        bodies: Arc::new(Semaphore::new(ALL_BODIES_BYTES_MAX)),
+        known_callers: KnownCallers::default(),
+        stopping,
+        sockets,
+    };
+    axum::Router::new()
+        .route("/healthz", get(|| async { "ok\n" }))
+        .route("/readyz", get(readiness))
+        .route("/actors/{*rest}", any(to_actor))
+        .fallback(|| async { Problem::no_route() })
+        .with_state(Arc::new(door))
+}
+
+async fn readiness(State(door): State<Arc<FrontDoor>>) -> impl IntoResponse {
+    let status = door.router.shared.follower.status();
+    let current = status.running.as_ref().map(|running| &running.current);
+    let is_ready = current.is_some() && status.problem.is_none();
+    let body = serde_json::json!({
+        "ready": is_ready,
+        "version": current.map(|current| &current.version),
+        "sequence": current.map(|current| current.sequence),
+        "problem": status.problem,
+    });
+    (if is_ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }, Json(body))
+}
+
+async fn to_actor(State(door): State<Arc<FrontDoor>>, request: Request) -> Result<Response, Problem> {
+    let (mut head, body) = request.into_parts();
+    let Target { to, credential, mut request } = Target::of(&head)?;
+    if let Some(refused) = door.refuse_early(&to, credential.as_deref()).await {
+        return Ok(messages::response(refused));
+    }
+    let source = Source::Outside { credential };
+    if let Ok(upgrade) = WebSocketUpgrade::from_request_parts(&mut head, &()).await {
+        return sockets::open(&door, upgrade, (to, source), request).await;
+    }
+    let read = tokio::time::timeout(BODY_TIMEOUT, door.read(body, &mut request.body)).await;
+    let space =
+        read.map_err(|_| Problem::new(408, "timeout", "the body did not arrive within 30 seconds"))??;
+    Ok(messages::response(
+        door.dispatch(Event { to, source, kind: Kind::Request(request), _space: Some(space) }).await,
+    ))
+}
+
+impl FrontDoor {
+    async fn dispatch(&self, event: Event) -> Reply {
+        let caller = match &event.source {
+            Source::Outside { credential: Some(credential) } => {
+                Some(KnownCallers::key(credential, &event.to))
+            }
+            _ => None,
+        };
+        let reply = self.router.dispatch(event).await;
+        if let (Some(caller), Err(Refusal::Unauthenticated | Refusal::Forbidden)) = (caller, &reply.outcome) {
+            self.known_callers.forget(&caller);
+        }
+        reply
+    }
+
+    fn reserve(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Refusal> {
+        let bytes = bytes.try_into().map_err(|_| Refusal::Busy)?;
+        Arc::clone(&self.bodies).try_acquire_many_owned(bytes).map_err(|_| Refusal::Busy)
+    }
+
+    async fn refuse_early(&self, to: &Address, credential: Option<&str>) -> Option<Reply> {
+        let version = self.router.shared.follower.take()?;
+        let refusal = match version.classes.get(&to.class).map(|class| class.access.admission(&to.name)) {
+            None => Refusal::NoSuchClass,
+            Some(Admission::Never) => Refusal::InternalClass,
+            Some(Admission::IfPermitted(permission)) => {
+                let caller = KnownCallers::key(credential.unwrap_or_default(), to);
+                if self.known_callers.contains(&caller) {
+                    return None;
+                }
+                let asked = self.router.shared.permissions.require(permission, to, credential).await;
+                asked.map(|_| self.known_callers.add(caller)).err()?
+            }
+            Some(_) => return None,
+        };
+        Some(Reply {
+            outcome: Err(refusal),
+            decided_by: Some((version.current.version.clone(), version.current.sequence)),
+        })
+    }
+
+    /// Bytes count against the node's limit as they arrive, so a client can't reserve what they never send.
+    async fn read(&self, body: Body, bytes: &mut Vec<u8>) -> Result<OwnedSemaphorePermit, Problem> {
+        let too_large = || Problem::new(413, "too_large", "a body has at most 4 MiB");
+        if axum::body::HttpBody::size_hint(&body).lower() > BODY_BYTES_MAX as u64 {
+            return Err(too_large());
+        }
+
+        let (mut chunks, mut space) = (body.into_data_stream(), self.reserve(0)?);
+        while let Some(chunk) = chunks.next().await {
+            let chunk = chunk.map_err(|_| Problem::new(400, "invalid_request", "the body was cut short"))?;
+            if bytes.len() + chunk.len() > BODY_BYTES_MAX {
+                return Err(too_large());
+            }
+            space.merge(self.reserve(chunk.len())?);
+            bytes.extend_from_slice(&chunk);
+        }
+        Ok(space)
+    }
+}

@@ -1,0 +1,149 @@
+//! A client's WebSocket. Each of its messages is an event like a request, under the rule of that moment.
+
+use super::{
+    FrontDoor,
+    messages::{self, Problem, SOCKET_PROTOCOL},
+};
+use crate::{
+    bindings::{Message, Request},
+    event::{Address, BODY_BYTES_MAX, Event, Kind, Output, Refusal, Reply, Source},
+    open_sockets::Registration,
+};
+use axum::{
+    extract::ws::{CloseFrame, Message as Frame, WebSocket, WebSocketUpgrade, close_code},
+    response::Response,
+};
+use futures_util::StreamExt;
+use std::{sync::Arc, time::Duration};
+use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
+
+const READ_BUFFER_BYTES: usize = 8 * 1024;
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
+
+struct Connection {
+    door: Arc<FrontDoor>,
+    to: Address,
+    source: Source,
+    registration: Registration,
+}
+
+/// Why a socket ends. Without a frame, the client has closed it or is gone.
+type End = Option<CloseFrame>;
+
+pub(super) async fn open(
+    door: &Arc<FrontDoor>,
+    upgrade: WebSocketUpgrade,
+    (to, source): (Address, Source),
+    request: Request,
+) -> Result<Response, Problem> {
+    let shared = &door.router.shared;
+    let registration =
+        shared.sockets.register(shared.lease.id().ok_or(Refusal::Unavailable)?).ok_or(Refusal::Busy)?;
+    let connection = Connection { door: Arc::clone(door), to, source, registration };
+    let reply = connection.dispatch(Kind::SocketOpen(connection.registration.id.clone(), request)).await;
+    if !matches!(reply.outcome, Ok(None)) {
+        return Ok(messages::response(reply));
+    }
+    let tracked = door.sockets.token();
+    let upgrade = upgrade.protocols([SOCKET_PROTOCOL]).read_buffer_size(READ_BUFFER_BYTES);
+    Ok(upgrade.max_message_size(BODY_BYTES_MAX).max_frame_size(BODY_BYTES_MAX).on_upgrade(
+        |socket| async move {
+            connection.serve(socket).await;
+            drop(tracked);
+        },
+    ))
+}
+
+impl Connection {
+    async fn dispatch(&self, kind: Kind) -> Reply {
+        let bytes = match &kind {
+            Kind::SocketMessage(_, message) => message.len(),
+            _ => 0,
+        };
+        let Ok(space) = self.door.reserve(bytes) else { return Refusal::Busy.into() };
+        self.door
+            .dispatch(Event { to: self.to.clone(), source: self.source.clone(), kind, _space: Some(space) })
+            .await
+    }
+
+    async fn serve(mut self, mut socket: WebSocket) {
+        let Err(frame) = self.relay(&mut socket).await;
+        let close = async {
+            // If this fails, the client is gone or has closed first. Reading to the end completes the closing handshake.
+            drop(socket.send(Frame::Close(frame)).await);
+            socket.count().await
+        };
+        // If the actor does not learn of it now, it does when it next sends to the socket.
+        drop(tokio::join!(
+            timeout(CLOSE_TIMEOUT, close),
+            self.dispatch(Kind::SocketClose(self.registration.id.clone()))
+        ));
+    }
+
+    async fn relay(&mut self, socket: &mut WebSocket) -> Result<std::convert::Infallible, End> {
+        // A client that only listens causes no event, and would keep its socket after a revocation.
+        let period = self.door.router.shared.options.lease * 2;
+        let mut checks = interval_at(Instant::now() + period, period);
+        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (id, mut silent_periods) = (self.registration.id.clone(), 0);
+        loop {
+            let kind = tokio::select! {
+                biased;
+                () = self.door.stopping.cancelled() => return Err(closed(close_code::AWAY, "the node stops")),
+                _ = checks.tick() => {
+                    silent_periods += 1;
+                    if silent_periods > 2 {
+                        return Err(closed(close_code::AWAY, "the client does not answer pings"));
+                    }
+                    socket.send(Frame::Ping(Default::default())).await.map_err(|_| None)?;
+                    Kind::SocketCheck(id.clone())
+                }
+                output = self.registration.outputs.recv() => {
+                    let (output, _space) = output.ok_or_else(|| closed(close_code::AGAIN, "messages could not be delivered"))?;
+                    send(socket, output).await?;
+                    continue;
+                }
+                frame = socket.recv() => {
+                    silent_periods = 0;
+                    let Some(message) = received(frame)? else { continue };
+                    Kind::SocketMessage(id.clone(), message)
+                }
+            };
+            self.dispatch(kind).await.outcome.map_err(refused)?;
+        }
+    }
+}
+
+async fn send(socket: &mut WebSocket, output: Output) -> Result<(), End> {
+    let frame = match output {
+        Output::Message(Message::Text(text)) => Frame::Text(text.into()),
+        Output::Message(Message::Binary(bytes)) => Frame::Binary(bytes.into()),
+        Output::Close(code, reason) => return Err(closed(code, &reason)),
+        Output::Nothing => return Ok(()),
+    };
+    socket.send(frame).await.map_err(|_| None)
+}
+
+fn received(frame: Option<Result<Frame, axum::Error>>) -> Result<Option<Message>, End> {
+    match frame {
+        Some(Ok(Frame::Text(text))) => Ok(Some(Message::Text(text.as_str().to_owned()))),
+        Some(Ok(Frame::Binary(bytes))) => Ok(Some(Message::Binary(bytes.into()))),
+        Some(Ok(Frame::Ping(_) | Frame::Pong(_))) => Ok(None),
+        Some(Ok(Frame::Close(_))) | None => Err(None),
+        Some(Err(_)) => Err(closed(close_code::PROTOCOL, "a message is not valid, or has more than 4 MiB")),
+    }
+}
+
+fn refused(refusal: Refusal) -> End {
+    let (status, name) = refusal.status_and_code();
+    let code = match status {
+        400..500 => close_code::POLICY,
+        500 => close_code::ERROR,
+        _ => close_code::AGAIN,
+    };
+    closed(code, name)
+}
+
+fn closed(code: u16, reason: &str) -> End {
+    Some(CloseFrame { code, reason: reason.into() })
+}

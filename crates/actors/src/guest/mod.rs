@@ -1,0 +1,9 @@
+//! Runs an actor's code. Everything here blocks its thread, and stores nothing in the bucket.
+
+mod database;
+pub(crate) mod engine;
+mod imports;
+pub(crate) mod instance;
+mod memory_limit;
+
+pub(crate) use imports::Turn;

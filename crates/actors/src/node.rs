@@ -1,0 +1,229 @@
+//! Starts a node's listeners and its periodic work, and stops them in order.
+
+use crate::{
+    alarm_markers::{self, Marker},
+    cluster::{lease::Lease, members::Members, protocol::Identity},
+    event::{Event, Kind, now},
+    faults::Faults,
+    follower::Follower,
+    front_door,
+    open_sockets::OpenSockets,
+    options::Options,
+    peer_listener,
+    permissions::Permissions,
+    router::Router,
+    shared::{RUNS_MAX, Shared},
+    sync::within,
+};
+use anyhow::{Context, Result};
+use charter_deploys::Error;
+use charter_http_server::{ServerOptions, Tls, raise_open_files_limit, serve_with};
+use futures_util::{StreamExt, stream};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
+use tokio::{
+    net::TcpListener,
+    sync::Semaphore,
+    task::JoinSet,
+    time::{sleep, timeout},
+};
+use tokio_util::{
+    sync::{CancellationToken, DropGuard},
+    task::TaskTracker,
+};
+
+/// The connections of both listeners, the sockets, and those to the bucket and to other nodes.
+const OPEN_FILES: u64 = 32_768;
+const ALARMS_AT_ONCE_MAX: usize = 32;
+/// Bounds how often events can make the node read `current`.
+const HEARTBEAT_PAUSE_MIN: Duration = Duration::from_millis(10);
+/// How long clients, and then other nodes, have to finish at a stop.
+const DRAIN_TIME_MAX: Duration = Duration::from_secs(8);
+
+/// A running node. Dropping it ends its work as a crash would; [`Node::stop`] hands its actors over.
+pub struct Node {
+    /// The URL for clients.
+    pub url: String,
+    pub(crate) router: Arc<Router>,
+    clients: Listener,
+    peers: Listener,
+    sockets: TaskTracker,
+    periodic: JoinSet<()>,
+    stop_actors: DropGuard,
+}
+
+struct Listener {
+    stop: DropGuard,
+    task: TaskTracker,
+}
+
+impl Listener {
+    fn start(listener: TcpListener, tls: Option<Tls>, routes: axum::Router, stop: CancellationToken) -> Self {
+        let (task, options) = (TaskTracker::new(), ServerOptions { tls, ..ServerOptions::default() });
+        task.spawn(serve_with(listener, options, routes, stop.clone().cancelled_owned()));
+        task.close();
+        Self { stop: stop.drop_guard(), task }
+    }
+
+    async fn drain(self) {
+        drop(self.stop);
+        self.task.wait().await;
+    }
+}
+
+impl Node {
+    /// Starts a node. It listens at once, and is ready when it has applied a version.
+    ///
+    /// # Errors
+    /// Fails if the options are wrong, or if the bucket can't be read and written.
+    pub async fn start(options: Options) -> Result<Self> {
+        options.check()?;
+        raise_open_files_limit(OPEN_FILES);
+        // It fails only if the program has installed one already.
+        drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
+        let files = options.tls_certificate.as_deref().zip(options.tls_key.as_deref());
+        let tls = files.map(|(certificate, key)| Tls::from_files(certificate, key)).transpose()?;
+        let (clients, peers) = (bind(options.listen).await?, bind(options.peer_listen).await?);
+        let address = clients.local_addr()?;
+        let url = format!("{}://{address}", if tls.is_some() { "https" } else { "http" });
+        let shared = Arc::new(share(options, address, peers.local_addr()?).await?);
+        shared.lease.renew(&shared.follower.status()).await?;
+
+        let [stop_clients, stop_peers, stop_actors] = std::array::from_fn(|_| CancellationToken::new());
+        let (router, sockets) = (Router::new(Arc::clone(&shared), stop_actors.clone()), TaskTracker::new());
+        let front_door = front_door::routes(Arc::clone(&router), stop_clients.clone(), sockets.clone());
+        let peer_routes = peer_listener::routes(Arc::clone(&router));
+        Ok(Self {
+            url,
+            clients: Listener::start(clients, tls, front_door, stop_clients),
+            peers: Listener::start(peers, Some(shared.identity.tls.clone()), peer_routes, stop_peers),
+            periodic: periodic_work(&router),
+            router,
+            sockets,
+            stop_actors: stop_actors.drop_guard(),
+        })
+    }
+
+    /// Lets running requests finish, closes the sockets, and gives up the lease.
+    pub async fn stop(mut self) {
+        self.sockets.close();
+        let clients = async { tokio::join!(self.clients.drain(), self.sockets.wait()) };
+        if timeout(DRAIN_TIME_MAX, clients)
+            .await
+            .and(timeout(DRAIN_TIME_MAX, self.peers.drain()).await)
+            .is_err()
+        {
+            tracing::warn!("the node stops before all requests have finished");
+        }
+        drop(self.stop_actors);
+        self.periodic.shutdown().await;
+        if let Err(error) = self.router.shared.lease.end().await {
+            tracing::warn!("other nodes take the actors only when the lease is over: {error}");
+        }
+    }
+}
+
+async fn bind(address: SocketAddr) -> Result<TcpListener> {
+    TcpListener::bind(address).await.with_context(|| format!("the node can't listen on {address}"))
+}
+
+async fn share(options: Options, clients: SocketAddr, peers: SocketAddr) -> Result<Shared> {
+    let app = options.open_app()?;
+    let identity = Identity::new(options.peer_address.clone().unwrap_or_else(|| peers.to_string()))?;
+    let name = options.name.clone().unwrap_or_else(|| {
+        let host =
+            std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_else(|_| clients.ip().to_string());
+        format!("{}:{}", host.trim(), clients.port())
+    });
+    Ok(Shared {
+        permissions: Permissions::new(&options)?,
+        follower: Follower::new(&app, &options).await?,
+        lease: Lease::new(app.clone(), name, identity.peer.clone(), options.lease),
+        members: Members::new(app.clone()),
+        sockets: OpenSockets::new(),
+        runs: RUNS_MAX.map(Semaphore::new),
+        faults: Faults::default(),
+        identity,
+        app,
+        options,
+    })
+}
+
+fn periodic_work(router: &Arc<Router>) -> JoinSet<()> {
+    let (mut tasks, Options { heartbeat, lease, .. }) = (JoinSet::new(), &router.shared.options);
+    let (heartbeat, lease) = (*heartbeat, *lease);
+    let shared = Arc::clone(&router.shared);
+    tasks.spawn(async move { shared.follower.run(heartbeat, &shared.faults).await });
+    let shared = Arc::clone(&router.shared);
+    tasks.spawn(async move {
+        let mut failures = Failures::new("renew its lease");
+        loop {
+            sleep(HEARTBEAT_PAUSE_MIN).await;
+            drop(timeout(heartbeat, shared.follower.hurry.notified()).await);
+            // A node that can't see deploys loses its lease, so it does not decide under old rules for long.
+            failures.note(match within(lease / 3, shared.follower.look()).await {
+                Ok(()) => shared.lease.renew(&shared.follower.status()).await,
+                outage => outage,
+            });
+            shared.sockets.close_all_but(shared.lease.id().as_ref());
+        }
+    });
+    let shared = Arc::clone(&router.shared);
+    tasks.spawn(async move {
+        let mut failures = Failures::new("read the other nodes' heartbeats");
+        loop {
+            failures.note(within(lease, shared.members.review(&shared.lease)).await);
+            sleep(heartbeat).await;
+        }
+    });
+    let router = Arc::clone(router);
+    tasks.spawn(async move {
+        let mut failures = Failures::new("look for alarms");
+        loop {
+            sleep(heartbeat).await;
+            failures.note(ring_due_alarms(&router).await);
+        }
+    });
+    tasks
+}
+
+/// Every node does this, and the alarm runs on the one that owns the actor or claims it.
+async fn ring_due_alarms(router: &Router) -> Result<(), Error> {
+    let Shared { app, follower, options, .. } = &*router.shared;
+    let mut due = within(options.lease, alarm_markers::due(app, now())).await?;
+    let version = follower.take();
+    due.retain(|marker| version.as_ref().is_some_and(|version| version.classes.contains_key(&marker.class)));
+    let ring = |marker: Marker| async move {
+        if let Some(actor) = within(options.lease, marker.actor(app)).await? {
+            // Whatever comes of it, the marker stays until the alarm has run.
+            router.post(Arc::new(Event::of_node(actor, Kind::Alarm(marker.alarm))), None).await;
+        }
+        Ok(())
+    };
+    stream::iter(due)
+        .map(ring)
+        .buffer_unordered(ALARMS_AT_ONCE_MAX)
+        .collect::<Vec<_>>()
+        .await
+        .into_iter()
+        .collect()
+}
+
+/// Logs when repeated work begins to fail, and when it works again.
+struct Failures {
+    work: &'static str,
+    is_failing: bool,
+}
+
+impl Failures {
+    fn new(work: &'static str) -> Self {
+        Self { work, is_failing: false }
+    }
+
+    fn note(&mut self, result: Result<(), Error>) {
+        match (std::mem::replace(&mut self.is_failing, result.is_err()), result) {
+            (false, Err(error)) => tracing::warn!("the node can't {}: {error}", self.work),
+            (true, Ok(())) => tracing::info!("the node can {} again", self.work),
+            _ => {}
+        }
+    }
+}
