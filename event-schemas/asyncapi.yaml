@@ -228,6 +228,42 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/agent.superseded_credential_used.v1'
+  app.deploy_started:
+    address: charter.{log}.app.deploy_started
+    title: app.deploy_started
+    description: "A user was permitted to switch an app to a version. Only `app.deployed` or `app.rolled_back` with this sequence says that it happened: another deploy may come first."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/app.deploy_started.v1'
+  app.deployed:
+    address: charter.{log}.app.deployed
+    title: app.deployed
+    description: "An app was switched to a version."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/app.deployed.v1'
+  app.rolled_back:
+    address: charter.{log}.app.rolled_back
+    title: app.rolled_back
+    description: "An app was switched back to the version that the current one had replaced."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/app.rolled_back.v1'
   catalog.object_types_registered:
     address: charter.{log}.catalog.object_types_registered
     title: catalog.object_types_registered
@@ -1201,6 +1237,30 @@ operations:
       $ref: '#/channels/agent.superseded_credential_used'
     messages:
       - $ref: '#/channels/agent.superseded_credential_used/messages/v1'
+  app.deploy_started:
+    action: send
+    summary: Charter publishes each `app.deploy_started`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/app.deploy_started'
+    messages:
+      - $ref: '#/channels/app.deploy_started/messages/v1'
+  app.deployed:
+    action: send
+    summary: Charter publishes each `app.deployed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/app.deployed'
+    messages:
+      - $ref: '#/channels/app.deployed/messages/v1'
+  app.rolled_back:
+    action: send
+    summary: Charter publishes each `app.rolled_back`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/app.rolled_back'
+    messages:
+      - $ref: '#/channels/app.rolled_back/messages/v1'
   catalog.object_types_registered:
     action: send
     summary: Charter publishes each `catalog.object_types_registered`.
@@ -2356,6 +2416,123 @@ components:
             charter-hash: "937d008c634f82df14219f3c642552ef1d4b3a613d4842a9a1f946ef33ef91ab"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"agent.superseded_credential_used","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"agent":"019b0000-0000-7000-8000-0000000000a1","fingerprint":"bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"937d008c634f82df14219f3c642552ef1d4b3a613d4842a9a1f946ef33ef91ab"}
+    app.deploy_started.v1:
+      name: app.deploy_started.v1
+      title: app.deploy_started, version 1
+      summary: "A user was permitted to switch an app to a version. Only `app.deployed` or `app.rolled_back` with this sequence says that it happened: another deploy may come first."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.app.deploy_started.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: app.deploy_started
+              schema:
+                const: 1
+              payload:
+                $ref: './app.deploy_started.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.app.deploy_started.v1"
+            charter-hash: "06293906b9ba531d48289cc5cef82e3f7f98135b08f7125fd3531c10aedc307d"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"app.deploy_started","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"app":"acme/chat","object":"019b0000-0000-7000-8000-0000000000b1","version":"9d2e41c07ab3f688","previous":"3f1c9a7be2d04c55","sequence":2,"rollback":false,"requested_by":"019b0000-0000-7000-8000-0000000000a3"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"06293906b9ba531d48289cc5cef82e3f7f98135b08f7125fd3531c10aedc307d"}
+    app.deployed.v1:
+      name: app.deployed.v1
+      title: app.deployed, version 1
+      summary: "An app was switched to a version."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.app.deployed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: app.deployed
+              schema:
+                const: 1
+              payload:
+                $ref: './app.deployed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.app.deployed.v1"
+            charter-hash: "cd15d14ccd2ce5174ff31dbbcaca0392298c5cb3268da4dce9a4bbc7ac6fc8ad"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"app.deployed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"app":"acme/chat","object":"019b0000-0000-7000-8000-0000000000b1","switch":{"version":"9d2e41c07ab3f688","previous":"3f1c9a7be2d04c55","sequence":2,"started":41,"requested_by":"019b0000-0000-7000-8000-0000000000a3","classes":[{"name":"room","component":"5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d","access":"existing"}],"differences":["access room: open -> existing","config room: GREETING added"],"omitted_differences":0}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"cd15d14ccd2ce5174ff31dbbcaca0392298c5cb3268da4dce9a4bbc7ac6fc8ad"}
+    app.rolled_back.v1:
+      name: app.rolled_back.v1
+      title: app.rolled_back, version 1
+      summary: "An app was switched back to the version that the current one had replaced."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.app.rolled_back.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: app.rolled_back
+              schema:
+                const: 1
+              payload:
+                $ref: './app.rolled_back.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.app.rolled_back.v1"
+            charter-hash: "b684c22df8f9b8a06b7938c6ea599912093315d11948eb13a52c2a28848274aa"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"app.rolled_back","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"app":"acme/chat","object":"019b0000-0000-7000-8000-0000000000b1","switch":{"version":"3f1c9a7be2d04c55","previous":"9d2e41c07ab3f688","sequence":3,"started":43,"requested_by":"019b0000-0000-7000-8000-0000000000a3","classes":[{"name":"room","component":"5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d","access":"open"}],"differences":["access room: existing -> open","config room: GREETING removed"],"omitted_differences":0}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"b684c22df8f9b8a06b7938c6ea599912093315d11948eb13a52c2a28848274aa"}
     catalog.object_types_registered.v1:
       name: catalog.object_types_registered.v1
       title: catalog.object_types_registered, version 1

@@ -5,6 +5,7 @@
 
 mod access;
 mod agents;
+mod apps;
 mod audit;
 mod catalog;
 mod changes;
@@ -29,6 +30,7 @@ mod users;
 
 pub use access::*;
 pub use agents::*;
+pub use apps::*;
 pub use audit::*;
 pub use catalog::*;
 pub use changes::*;

@@ -82,6 +82,9 @@ pub(crate) enum Verb {
     /// Enroll, list and revoke the agents of nodes
     #[command(subcommand, display_order = MANAGE)]
     Agent(cmd::agent::Verb),
+    /// Deploy an app with its access rules, or roll it back
+    #[command(display_order = MANAGE)]
+    Deploy(cmd::deploy::Args),
     /// Take a role for a time; approve, end and review escalations
     #[command(display_order = MANAGE)]
     Escalate(cmd::escalate::Args),
@@ -216,6 +219,7 @@ impl Verb {
                 | Self::Escalate(_)
                 | Self::Eligibility(_)
                 | Self::Agent(_)
+                | Self::Deploy(_)
                 | Self::Token(_)
                 | Self::Session(_)
                 | Self::Undo(_)
@@ -274,6 +278,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Escalate(args) => cmd::escalate::run(app, args).await,
         Verb::Eligibility(verb) => cmd::eligibility::run(app, verb).await,
         Verb::Agent(verb) => cmd::agent::run(app, verb).await,
+        Verb::Deploy(args) => cmd::deploy::run(app, args).await,
         Verb::Token(verb) => cmd::token::run(app, verb).await,
         Verb::Session(verb) => cmd::session::run(app, verb).await,
         Verb::Import(verb) => cmd::import::run(app, verb).await,

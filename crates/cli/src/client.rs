@@ -14,6 +14,8 @@ use serde_json::Value;
 use std::{sync::Arc, time::Duration};
 
 const REQUEST_SECONDS_MAX: u64 = 60;
+/// A little more than the server allows for a deploy.
+const UPLOAD_SECONDS_MAX: u64 = 660;
 const CONNECT_SECONDS_MAX: u64 = 5;
 const PAGE_ROWS_MAX: usize = 500;
 /// A longer response body is an error.
@@ -136,6 +138,20 @@ impl Client {
         self.execute(self.request(Method::POST, &format!("{path}{}", query_string(query))).json(body)).await
     }
 
+    /// Sends a `POST` request with JSON that may be large, and waits long for its response. It is never previewed.
+    pub(crate) async fn upload(&self, path: &str, json: Vec<u8>) -> Outcome<ApiResponse> {
+        let request = self.request(Method::POST, path).header(header::CONTENT_TYPE, "application/json");
+        match self.execute_within(request.body(json), UPLOAD_SECONDS_MAX).await {
+            // The cause is left out: the program takes a broken pipe for a reader that has left, and exits with 0.
+            Err(failure) if failure.status.is_none() => Err(Failure::error(format!(
+                "{} gave no response, and the change may or may not have been made",
+                self.server
+            ))
+            .hint("check that before you repeat it")),
+            response => response,
+        }
+    }
+
     /// Sends a request without a body and without a precondition.
     pub(crate) async fn send(&self, method: Method, path: &str) -> Outcome<ApiResponse> {
         self.send_or_preview(method, path, None, None).await
@@ -206,7 +222,11 @@ impl Client {
     }
 
     async fn execute(&self, request: reqwest::RequestBuilder) -> Outcome<ApiResponse> {
-        let request = request.timeout(Duration::from_secs(REQUEST_SECONDS_MAX));
+        self.execute_within(request, REQUEST_SECONDS_MAX).await
+    }
+
+    async fn execute_within(&self, request: reqwest::RequestBuilder, seconds: u64) -> Outcome<ApiResponse> {
+        let request = request.timeout(Duration::from_secs(seconds));
         let response = request.send().await.map_err(|error| self.unreachable(&error))?;
         if !response.status().is_success() {
             return Err(self.read_failure(response).await);

@@ -2,6 +2,7 @@
 
 use crate::{
     agents::*,
+    apps::*,
     batch::CommandBatch,
     catalog::*,
     context::{CommandEvents, Context},
@@ -78,6 +79,8 @@ commands! {
     "agent.record_superseded_use" RecordSupersededUse;
     "agent.queue_job" QueueJob;
     "agent.end_queued_jobs" EndQueuedJobs;
+    "app.start_deploy" StartDeploy;
+    "app.record_switch" RecordSwitch;
     "escalation.give_eligibility" GiveEligibility;
     "escalation.withdraw_eligibility" WithdrawEligibility;
     "escalation.request" RequestEscalation;

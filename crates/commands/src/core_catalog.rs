@@ -1,4 +1,4 @@
-//! The catalog of the control plane itself: its permissions, its object type, and the roles of every new installation.
+//! The catalog of the control plane itself: its permissions, its object types, and the roles of new installations.
 //!
 //! It is declared only here. It enters the log when an installation is created, and at start when the revision of this
 //! build is higher than the logged one.
@@ -12,7 +12,7 @@ use std::str::FromStr;
 
 /// The revision of this catalog. Raise it by one with every change below, so that an older build never overwrites a
 /// newer catalog.
-pub const REVISION: u32 = 3;
+pub const REVISION: u32 = 4;
 
 /// The scopes besides the platform where a key can be granted directly.
 #[derive(Clone, Copy)]
@@ -23,6 +23,8 @@ enum On {
     Any,
     /// The key can be granted on folders.
     Folder,
+    /// The key can be granted on apps, and so on folders.
+    App,
 }
 
 #[rustfmt::skip]
@@ -30,6 +32,10 @@ const PERMISSIONS: &[(&str, On, &str)] = &[
     ("core.agent.enroll", On::Platform, "Enroll agents"),
     ("core.agent.read", On::Platform, "See agents"),
     ("core.agent.revoke", On::Platform, "Revoke agents' credentials"),
+    ("core.app.create", On::Platform, "Create apps by deploying them"),
+    ("core.app.deploy", On::App, "Deploy and roll back apps, and collect their old versions"),
+    ("core.app.manage", On::App, "Rename and delete the objects of apps"),
+    ("core.app.read", On::App, "See apps, their versions and their nodes"),
     ("core.audit.read", On::Any, "Read the recorded history"),
     ("core.backup.create", On::Platform, "Take backups"),
     ("core.decision.read", On::Any, "Check what other users may do"),
@@ -103,6 +109,7 @@ pub fn permissions() -> Result<Vec<PermissionDefinition>, Refusal> {
                 On::Platform => Vec::new(),
                 On::Any => vec![parse_constant(charter_events::names::ANY_TYPE)?],
                 On::Folder => vec![ObjectType::folder()],
+                On::App => vec![parse_constant(charter_events::names::APP)?],
             };
             Ok(PermissionDefinition {
                 key: parse_constant(key)?,
@@ -113,7 +120,18 @@ pub fn permissions() -> Result<Vec<PermissionDefinition>, Refusal> {
         .collect()
 }
 
-/// Returns the only object type of `core`.
+/// Returns the type of apps. The first deploy of an installation registers it.
+pub(crate) fn app_type() -> Result<ObjectTypeDefinition, Refusal> {
+    Ok(ObjectTypeDefinition {
+        name: parse_constant(charter_events::names::APP)?,
+        read: parse_constant("core.app.read")?,
+        create: parse_constant("core.app.create")?,
+        manage: parse_constant("core.app.manage")?,
+        aliases: Vec::new(),
+    })
+}
+
+/// Returns the type of folders.
 ///
 /// # Errors
 /// Returns no error while its keys are well-formed.

@@ -85,5 +85,7 @@ const fn may_be_large(event: &Event) -> bool {
             | Event::UserInvited(_)
             | Event::UserRegistered(_)
             | Event::UserProfileChanged(_)
+            | Event::AppDeployed(_)
+            | Event::AppRolledBack(_)
     )
 }

@@ -6,6 +6,7 @@
 //! [`Refusal`].
 
 pub mod agents;
+pub mod apps;
 mod authorize;
 mod batch;
 pub mod catalog;
@@ -33,6 +34,7 @@ pub mod roles;
 pub mod users;
 
 pub use agents::*;
+pub use apps::*;
 pub use batch::{BATCH_COMMANDS_MAX, BatchStep, CommandBatch};
 pub use catalog::*;
 pub use command::Command;

@@ -117,6 +117,8 @@ codes! {
     IdentityNotConfirmed "identity_not_confirmed" Conflict;
     /// A logged command can't be undone; the detail contains the event and the reason.
     NotUndoable "not_undoable" Conflict;
+    /// Another deploy changed the app first.
+    Conflict "conflict" Conflict;
 
     /// The target changed since the caller saw it.
     Stale "stale" PreconditionFailed;

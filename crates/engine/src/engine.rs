@@ -179,6 +179,15 @@ impl Engine {
         writer::precheck(&self.inner, request).await
     }
 
+    /// Returns the result of an earlier request with the same idempotency key, for use cases that do work before their
+    /// command.
+    ///
+    /// # Errors
+    /// [`CommandError::IdempotencyKeyReused`], and an outage of the store.
+    pub async fn earlier_receipt(&self, request: &Request) -> Result<Option<Receipt>, CommandError> {
+        writer::earlier_receipt(&self.inner, request).await
+    }
+
     /// Decides a request on the newest policy, without writing anything.
     ///
     /// # Errors

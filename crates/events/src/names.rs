@@ -128,8 +128,10 @@ name! {
 
 /// The namespace of the control plane's own keys.
 pub const CORE: &str = "core";
-/// The type of folders, the only object type of core.
+/// The type of folders.
 pub const FOLDER: &str = "folder";
+/// The type of apps. An installation may have a type `app` of its own.
+pub const APP: &str = "core-app";
 /// Every type, also those registered later; used in the object types of a permission.
 pub const ANY_TYPE: &str = "any";
 

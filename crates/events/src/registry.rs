@@ -6,8 +6,8 @@
 //! is read.
 
 use crate::areas::{
-    agent::*, catalog::*, credential::*, escalation::*, grant::*, group::*, installation::*, module::*,
-    object::*, operations::*, role::*, user::*,
+    agent::*, app::*, catalog::*, credential::*, escalation::*, grant::*, group::*, installation::*,
+    module::*, object::*, operations::*, role::*, user::*,
 };
 
 /// The maximum size of a payload, in bytes.
@@ -272,6 +272,11 @@ areas! {
         Reviewed = "escalation.reviewed" v 1 EscalationReviewed;
         EligibilityWithdrawn = "escalation.eligibility_withdrawn" v 1 EligibilityWithdrawn;
         Notified = "escalation.notified" v 1 EscalationNotified;
+    }
+    App(AppEvent) {
+        DeployStarted = "app.deploy_started" v 1 AppDeployStarted;
+        Deployed = "app.deployed" v 1 AppDeployed;
+        RolledBack = "app.rolled_back" v 1 AppRolledBack;
     }
 }
 

@@ -58,6 +58,14 @@ impl App {
         }))
     }
 
+    /// Returns the use cases of apps.
+    ///
+    /// # Errors
+    /// 409, if the server has no bucket.
+    pub fn require_apps(&self) -> Result<&charter_apps::Apps, Problem> {
+        self.config.apps.as_ref().ok_or_else(Problem::deploys_disabled)
+    }
+
     /// Returns the state of sign-in at the identity provider.
     ///
     /// # Errors

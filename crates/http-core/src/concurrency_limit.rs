@@ -2,14 +2,15 @@
 //! counts as a user, any other one as an address; [`Pool`] describes how they share.
 //!
 //! A request takes a place among those that are answered only when it has arrived completely. Until then it only takes
-//! memory, which is limited, as is the time that a body may take to arrive.
+//! memory, which is limited, as is the time that a body may take to arrive. An upload takes its place earlier; few of
+//! them run at once.
 
 use crate::{
     body,
     config::HttpConfig,
     oidc,
     problem::Problem,
-    rule::{Gate, RouteRule},
+    rule::{Gate, RouteRule, UPLOAD_PATH},
 };
 use axum::extract::Request;
 use charter_control::{ClientKey, PermitPool, Permits};
@@ -87,7 +88,8 @@ impl ConcurrencyLimits {
         request: &mut Request,
     ) -> Result<Admission, Problem> {
         let mut memory = self.memory.try_acquire(share, HEAD_BYTES).ok_or_else(overloaded)?;
-        let waited = body::buffer_body(request, |bytes| memory.try_acquire_more(bytes)).await?;
+        let waited = route.path != UPLOAD_PATH
+            && body::buffer_body(request, |bytes| memory.try_acquire_more(bytes)).await?;
         let at_provider = oidc::PROVIDER_ROUTES.contains(&route.path);
         let at_provider =
             at_provider.then(|| self.at_provider.try_acquire(share, 1).ok_or_else(overloaded)).transpose()?;

@@ -45,6 +45,8 @@ pub struct HttpConfig {
     pub address_rate: Option<RateLimit>,
     /// The modules of this server. Without them it runs none.
     pub modules: Option<charter_modules::Modules>,
+    /// The apps in the bucket of the installation. Without them nothing can be deployed.
+    pub apps: Option<charter_apps::Apps>,
 }
 
 /// A limit on how many requests a client may send.
@@ -90,6 +92,7 @@ impl Default for HttpConfig {
             credential_rate: None,
             address_rate: None,
             modules: None,
+            apps: None,
         }
     }
 }

@@ -1,5 +1,6 @@
 //! The one place where an error becomes a response: `application/problem+json` (RFC 9457) with a stable code.
 
+mod apps;
 mod backups;
 mod modules;
 mod oidc;

@@ -3,6 +3,9 @@
 /// The routes of health checks.
 pub const PROBE_PATHS: [&str; 2] = ["/healthz", "/readyz"];
 
+/// The route whose body may be large. Its handler reads it, once it has checked the permission.
+pub const UPLOAD_PATH: &str = "/api/v1/apps/{tenant}/{app}/deploy";
+
 /// The permission to read the log, and so every historical state.
 pub const READ_HISTORY: &str = "core.audit.read";
 

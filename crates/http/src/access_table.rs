@@ -178,6 +178,17 @@ access_table! {
     write  POST   "/api/v1/agents/{id}/revoke", Key("core.agent.revoke"), [], agents::revoke;
     write  DELETE "/api/v1/agents/{id}", Key("core.agent.revoke"), [], agents::remove;
 
+    read   GET    "/api/v1/apps", Key("core.app.read"), ["limit", "cursor"], apps::list;
+    read   POST   "/api/v1/apps/check", SignedIn, [], apps::check;
+    read   GET    "/api/v1/apps/{tenant}/{app}", Key("core.app.read"), [], apps::get;
+    read   GET    "/api/v1/apps/{tenant}/{app}/history", Key("core.app.read"), ["limit", "cursor"], apps::history;
+    read   GET    "/api/v1/apps/{tenant}/{app}/versions/{version}", Key("core.app.read"), [], apps::version;
+    read   GET    "/api/v1/apps/{tenant}/{app}/diff/{from}/{to}", Key("core.app.read"), [], apps::diff;
+    // The first deploy needs `core.app.create`, and every later one `core.app.deploy`.
+    write  POST   "/api/v1/apps/{tenant}/{app}/deploy", SignedIn, [], deploys::deploy;
+    write  POST   "/api/v1/apps/{tenant}/{app}/rollback", Key("core.app.deploy"), [], deploys::rollback;
+    read   POST   "/api/v1/apps/{tenant}/{app}/collect", Key("core.app.deploy"), [], deploys::collect;
+
     read   GET    "/api/v1/eligibilities", SignedIn, ["limit", "cursor", "as_of"], eligibilities::list;
     write  POST   "/api/v1/eligibilities", Key("core.escalation.configure"), [], eligibilities::give;
     write  DELETE "/api/v1/eligibilities/{id}", Key("core.escalation.configure"), [], eligibilities::withdraw;

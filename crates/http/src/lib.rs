@@ -30,7 +30,9 @@ pub use charter_http_core::{
     request_context::PAGE_ROWS_MAX,
     rule::{Gate, RouteRule, TypeKey},
 };
-pub use charter_http_server::{CONNECTIONS_MAX, ServerOptions, Tls, TlsError, serve, serve_with};
+pub use charter_http_server::{
+    CONNECTIONS_MAX, ServerOptions, Tls, TlsError, raise_open_files_limit, serve, serve_with,
+};
 pub use ipnet::IpNet;
 
 use crate::{preview_router::PreviewRouter, routes::preview::PREVIEW_PATH};

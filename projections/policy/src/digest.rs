@@ -64,6 +64,18 @@ impl DigestWriter {
         }
     }
 
+    fn app(&mut self, name: &str, deploys: &crate::AppDeploys) {
+        self.text("app");
+        self.text(name);
+        self.optional(deploys.last.as_ref(), |digest, last| digest.text(&last.version));
+        self.number(deploys.sequence());
+        self.number(deploys.started.len() as u64);
+        for started in &deploys.started {
+            self.debug(&(&started.version, started.sequence, started.rollback));
+            self.id(started.requested_by.as_uuid());
+        }
+    }
+
     fn optional<T>(&mut self, value: Option<T>, write: impl FnOnce(&mut Self, T)) {
         self.0.update([u8::from(value.is_some())]);
         if let Some(value) = value {
@@ -152,6 +164,7 @@ impl Policy {
             digest.debug(&(&module.connection, &module.uninstall));
         }
         self.agents().for_each(|agent| digest.agent(agent));
+        self.apps().for_each(|(name, deploys)| digest.app(name.as_str(), deploys));
         self.eligibilities().for_each(|eligibility| digest.debug(eligibility));
         for it in self.escalations() {
             digest.id(it.id.as_uuid());

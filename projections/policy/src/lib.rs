@@ -47,6 +47,7 @@ pub use query_types::{
     MissingPermissions, Page, Position, RequiredDuration, SubjectKind, Verdict, WhoCan,
 };
 pub use state::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
+pub use state::apps::{AppDeploys, LastSwitch, StartedDeploy};
 pub use state::escalations::{Escalation, EscalationNote, EscalationState};
 pub use state::modules::{InstalledModule, ModuleConnection, UninstallStage};
 pub use views::{

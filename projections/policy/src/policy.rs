@@ -4,6 +4,7 @@ use crate::{
     entries::Entries,
     state::{
         agents::Agent,
+        apps::AppDeploys,
         catalog::Catalog,
         credentials::Credentials,
         escalations::Escalations,
@@ -14,7 +15,7 @@ use crate::{
         users::{Groups, Users},
     },
 };
-use charter_events::{AgentId, DisplayName, Namespace, Offset, Slug, Timestamp};
+use charter_events::{AgentId, DisplayName, ExternalId, Namespace, Offset, Slug, Timestamp};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The state of an installation at one policy version.
@@ -39,6 +40,7 @@ pub struct Policy {
     pub(crate) modules: imbl::OrdMap<Namespace, InstalledModule>,
     pub(crate) escalations: Escalations,
     pub(crate) agents: imbl::OrdMap<AgentId, Arc<Agent>>,
+    pub(crate) apps: imbl::OrdMap<ExternalId, Arc<AppDeploys>>,
     /// Events that an operator let a projection skip.
     pub(crate) skipped: Arc<BTreeSet<(Slug, Offset)>>,
 }

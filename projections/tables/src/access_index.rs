@@ -81,6 +81,7 @@ impl Projection for AccessIndex {
             | Area::Module(_)
             | Area::Escalation(_)
             | Area::Agent(_)
+            | Area::App(_)
             | Area::Operations(_) => Ok(()),
         }
     }

@@ -93,6 +93,7 @@ impl Projection for GrantSets {
             | Area::Module(_)
             | Area::Escalation(_)
             | Area::Agent(_)
+            | Area::App(_)
             | Area::Operations(_) => Ok(()),
         }
     }

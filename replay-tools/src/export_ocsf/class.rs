@@ -8,9 +8,9 @@ use super::{
     entities::{entity, group, new_user, object, privileges, privileges_of, resource, role, user},
 };
 use charter_events::{
-    Actor, AgentEvent, Area, CatalogEvent, CredentialEvent, Effect, EscalationEvent, Event, GrantEvent,
-    GrantId, GrantIssued, GroupEvent, InstallationEvent, LogId, ModuleEvent, ObjectEvent, OperationsEvent,
-    PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
+    Actor, AgentEvent, AppEvent, Area, CatalogEvent, CredentialEvent, Effect, EscalationEvent, Event,
+    GrantEvent, GrantId, GrantIssued, GroupEvent, InstallationEvent, LogId, ModuleEvent, ObjectEvent,
+    OperationsEvent, PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
 };
 use charter_policy::Policy;
 use serde_json::{Value, json};
@@ -107,6 +107,7 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Module(event) => modules(before, event),
         Area::Escalation(event) => escalations(log_id, event),
         Area::Agent(event) => agents(before, log_id, event),
+        Area::App(event) => apps(event),
         Area::User(event) => accounts(before, event),
         Area::Credential(event) => credentials(before, actor, event),
         Area::Operations(OperationsEvent::ProjectionRebuilt(e)) => {
@@ -286,6 +287,15 @@ fn agents(before: &Policy, log_id: LogId, event: AgentEvent<'_>) -> ClassifiedEv
         AgentEvent::Removed(e) => (DELETE, e.agent),
     };
     managed(activity, entity("agent", id, before.agent(id).map(|agent| agent.name.as_str())))
+}
+
+fn apps(event: AppEvent<'_>) -> ClassifiedEvent {
+    let (activity, name) = match event {
+        AppEvent::DeployStarted(e) => (activity(OTHER, "Start Deploy"), &e.app),
+        AppEvent::Deployed(e) => (UPDATE, &e.app),
+        AppEvent::RolledBack(e) => (activity(OTHER, "Roll Back"), &e.app),
+    };
+    managed(activity, entity("app", name, Some(name.as_str())))
 }
 
 /// The grant of an escalation has events of its own, which say who got which privileges.

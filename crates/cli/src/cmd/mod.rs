@@ -14,6 +14,7 @@ pub(crate) mod config;
 pub(crate) mod context;
 pub(crate) mod decisions;
 pub(crate) mod demo;
+pub(crate) mod deploy;
 mod device;
 pub(crate) mod doctor;
 mod duration;

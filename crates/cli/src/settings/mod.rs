@@ -38,6 +38,10 @@ pub(crate) fn parse_command_line() -> Outcome<Cli> {
             matches = help::parse(file.set_defaults(help::command(), verb));
         }
     }
+    if matches.subcommand_name() == Some("deploy") {
+        // Its `--config` names the values of a class, and would take the server's file from the variable.
+        matches = help::parse(help::command().mut_arg("config", |arg| arg.env(None::<&str>)));
+    }
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| Failure::usage(error.to_string()))
 }
 

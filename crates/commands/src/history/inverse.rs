@@ -238,6 +238,7 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         }
         Area::Module(_) => Undoability::Impossible(NotUndoableReason::Module),
         Area::Agent(_) => Undoability::Impossible(NotUndoableReason::Agent),
+        Area::App(_) => Undoability::Impossible(NotUndoableReason::App),
         Area::Escalation(_) => Undoability::NotUndone(NotUndoableReason::Escalation),
     })
 }

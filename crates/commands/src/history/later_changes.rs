@@ -94,6 +94,7 @@ impl UndoTarget {
             | Area::Module(_)
             | Area::Escalation(_)
             | Area::Agent(_)
+            | Area::App(_)
             | Area::Operations(_) => return None,
         })
     }

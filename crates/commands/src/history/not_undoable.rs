@@ -23,6 +23,9 @@ pub enum NotUndoableReason {
     /// The event concerns an agent or its job.
     #[error("a change of an agent can't be undone: enroll or revoke the node instead")]
     Agent,
+    /// The event concerns a deploy or a rollback.
+    #[error("a deploy can't be undone: use `charter deploy --rollback`, or deploy again")]
+    App,
     /// The event deleted an object.
     #[error("a deleted object can't be restored: create a new one")]
     Deleted,
@@ -73,6 +76,7 @@ impl NotUndoableReason {
             Self::Module => "module",
             Self::Escalation => "escalation",
             Self::Agent => "agent",
+            Self::App => "app",
             Self::Deleted => "deleted",
             Self::Erased => "erased",
             Self::Secret => "secret",

@@ -71,7 +71,7 @@ pub(crate) const fn command_number(command: &Command) -> usize {
         Command::RenewToken(_) => 47,
         Command::ConfirmIdentity(_) => 48,
         Command::ChangeGroupSlug(_) => 49,
-        // Those of modules, agents and escalations need their own state, and have their own cases.
+        // Those of modules, agents, apps and escalations need their own state, and have their own cases.
         _ => COMMAND_KINDS,
     }
 }

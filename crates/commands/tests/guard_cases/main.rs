@@ -9,6 +9,7 @@ mod cases;
 
 mod accounts;
 mod agents;
+mod apps;
 mod batch;
 mod catalog;
 mod commands;
@@ -57,6 +58,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         escalation::CASES,
         escalation_duties::CASES,
         agents::CASES,
+        apps::CASES,
         roles::CASES,
         rules_catalog_and_users::CASES,
         rules_grants_and_roles::CASES,

@@ -340,7 +340,10 @@ pub(crate) fn preview(inner: &Shared, request: Request, slot: &PreviewSlot) -> C
 }
 
 /// Returns the first result again, if the request is the same.
-fn repeated_receipt(request: &Request, record: &IdempotencyRecord) -> Result<Receipt, CommandError> {
+pub(super) fn repeated_receipt(
+    request: &Request,
+    record: &IdempotencyRecord,
+) -> Result<Receipt, CommandError> {
     let hash: Option<Hash> = request.meta.idempotency.as_ref().map(|(_, hash)| *hash);
     if hash != Some(record.request_hash) {
         return Err(CommandError::IdempotencyKeyReused);

@@ -29,7 +29,7 @@ use crate::{
     shared::Shared,
     store_connectivity::with_timeout,
 };
-use batch::{decide_at, idempotency_key};
+use batch::{decide_at, idempotency_key, repeated_receipt};
 use charter_commands::{Code, Command, CommandEvents, Refusal};
 use charter_events::envelope::{REASON_BYTES_MAX, REQUEST_ID_BYTES_MAX};
 use charter_policy::Policy;
@@ -122,6 +122,16 @@ pub(crate) async fn precheck(inner: &Arc<Shared>, request: &Request) -> Result<(
         }
         Ok(_) | Err(_) => Ok(()),
     }
+}
+
+pub(crate) async fn earlier_receipt(
+    inner: &Shared,
+    request: &Request,
+) -> Result<Option<Receipt>, CommandError> {
+    let Some(key) = idempotency_key(request) else { return Ok(None) };
+    let record = inner.store.idempotency_record(&key);
+    let record = with_timeout(inner.config.store_wait, "reading an idempotency record", record).await?;
+    record.map(|record| repeated_receipt(request, &record)).transpose()
 }
 
 /// Decides a request on a policy, without writing anything.

@@ -2,6 +2,7 @@
 //! must stop, because a skipped revocation grants access.
 
 pub mod agent;
+pub mod app;
 pub mod catalog;
 pub mod credential;
 pub mod escalation;

@@ -162,9 +162,16 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "module",
         "escalation",
         "agent",
+        "app",
     ];
-    let irregular =
-        ["ended", "projection_rebuilt", "backup_taken", "eligibility_given", "eligibility_withdrawn"];
+    let irregular = [
+        "ended",
+        "projection_rebuilt",
+        "backup_taken",
+        "eligibility_given",
+        "eligibility_withdrawn",
+        "rolled_back",
+    ];
     let names: BTreeSet<_> = EVENT_TYPES.iter().map(|t| t.name).collect();
     assert_eq!(names.len(), EVENT_TYPES.len(), "each name is unique");
     for name in names {

@@ -31,6 +31,10 @@ pub use strict::{from_json_value, parse};
 pub const BODY_BYTES_MAX: usize = 1024 * 1024;
 /// How long a body may take to arrive, in seconds.
 const BODY_SECONDS_MAX: u64 = 10;
+/// The largest upload, in bytes: the components of a deploy in Base64, and its configuration.
+const UPLOAD_BYTES_MAX: usize = 192 << 20;
+/// How long an upload may take to arrive, in seconds.
+const UPLOAD_SECONDS_MAX: u64 = 300;
 /// The header that lets a client repeat a command safely.
 pub(crate) const IDEMPOTENCY_KEY: &str = "idempotency-key";
 
@@ -137,7 +141,7 @@ pub async fn read_bytes(request: Request) -> Result<(Bytes, Hash), Problem> {
     if parts.headers.contains_key(header::CONTENT_ENCODING) {
         return Err(Problem::unsupported_encoding());
     }
-    if is_too_large(&parts.headers) {
+    if is_too_large(&parts.headers, BODY_BYTES_MAX) {
         return Err(Problem::body_too_large(BODY_BYTES_MAX));
     }
     let (bytes, _) = collect_in_time(body, |_| true).await?;
@@ -146,6 +150,33 @@ pub async fn read_bytes(request: Request) -> Result<(Bytes, Hash), Problem> {
     }
     let target = parts.uri.path_and_query().map(|p| p.as_str()).unwrap_or_default();
     let hash = request_hash(parts.method.as_str(), target, &bytes);
+    Ok((bytes, hash))
+}
+
+/// Does the same as [`read_bytes`] for a large JSON body without secrets. `has_room` is called for each part of it with
+/// its size in bytes.
+///
+/// # Errors
+/// 408, 413, 415 or 400, if the body does not arrive completely and in time; 503, if there is no memory for it.
+pub async fn read_upload(
+    request: Request,
+    has_room: impl FnMut(usize) -> bool,
+) -> Result<(Bytes, Hash), Problem> {
+    let (parts, body) = request.into_parts();
+    content_type(&parts.headers, &["application/json"])?;
+    if parts.headers.contains_key(header::CONTENT_ENCODING) {
+        return Err(Problem::unsupported_encoding());
+    }
+    if is_too_large(&parts.headers, UPLOAD_BYTES_MAX) {
+        return Err(Problem::body_too_large(UPLOAD_BYTES_MAX));
+    }
+    let collecting = collect(body, UPLOAD_BYTES_MAX, has_room);
+    let collected = tokio::time::timeout(Duration::from_secs(UPLOAD_SECONDS_MAX), collecting).await;
+    let bytes = collected.map_err(|_| Problem::body_timeout())??;
+    if !parts.headers.contains_key(IDEMPOTENCY_KEY) {
+        return Ok((bytes, Hash::default()));
+    }
+    let hash = Hash::new(digest(&[parts.method.as_str().as_bytes(), parts.uri.path().as_bytes(), &bytes]));
     Ok((bytes, hash))
 }
 
@@ -182,7 +213,7 @@ pub(crate) async fn buffer_body(
     has_room: impl FnMut(usize) -> bool,
 ) -> Result<bool, Problem> {
     let headers = request.headers();
-    let refused = headers.contains_key(header::CONTENT_ENCODING) || is_too_large(headers);
+    let refused = headers.contains_key(header::CONTENT_ENCODING) || is_too_large(headers, BODY_BYTES_MAX);
     let reads = [Method::GET, Method::HEAD].contains(request.method());
     if refused || reads || request.body().is_end_stream() {
         return Ok(false);
@@ -193,9 +224,9 @@ pub(crate) async fn buffer_body(
 }
 
 /// Whether the declared length is above the limit.
-fn is_too_large(headers: &HeaderMap) -> bool {
+fn is_too_large(headers: &HeaderMap, bytes_max: usize) -> bool {
     let declared = headers.get(header::CONTENT_LENGTH).and_then(|v| v.to_str().ok()?.parse::<u64>().ok());
-    declared.is_some_and(|length| length > BODY_BYTES_MAX as u64)
+    declared.is_some_and(|length| length > bytes_max as u64)
 }
 
 /// Returns the bytes of a body, and whether it had to wait for them. Most bodies arrive with their head, and need no
@@ -204,7 +235,7 @@ async fn collect_in_time(
     body: HttpBody,
     has_room: impl FnMut(usize) -> bool,
 ) -> Result<(Bytes, bool), Problem> {
-    let mut collecting = pin!(collect(body, has_room));
+    let mut collecting = pin!(collect(body, BODY_BYTES_MAX, has_room));
     if let Poll::Ready(bytes) = poll!(&mut collecting) {
         return Ok((bytes?, false));
     }
@@ -212,13 +243,17 @@ async fn collect_in_time(
     Ok((collected.map_err(|_| Problem::body_timeout())??, true))
 }
 
-async fn collect(mut body: HttpBody, mut has_room: impl FnMut(usize) -> bool) -> Result<Bytes, Problem> {
+async fn collect(
+    mut body: HttpBody,
+    bytes_max: usize,
+    mut has_room: impl FnMut(usize) -> bool,
+) -> Result<Bytes, Problem> {
     let mut bytes = Vec::new();
     while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
         let frame = frame.map_err(|_| Problem::malformed("the body is incomplete"))?;
         let Ok(part) = frame.into_data() else { continue };
-        if bytes.len().saturating_add(part.len()) > BODY_BYTES_MAX {
-            return Err(Problem::body_too_large(BODY_BYTES_MAX));
+        if bytes.len().saturating_add(part.len()) > bytes_max {
+            return Err(Problem::body_too_large(bytes_max));
         }
         if !has_room(part.len()) {
             return Err(Problem::overloaded("overloaded", "the server is busy: try again later"));

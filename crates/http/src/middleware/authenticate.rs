@@ -13,7 +13,7 @@ use charter_http_core::{
 use std::net::IpAddr;
 
 /// The routes that return decisions, besides those of AuthZEN.
-const DECISION_PATHS: [&str; 2] = ["/api/v1/check", "/api/v1/check/batch"];
+const DECISION_PATHS: [&str; 3] = ["/api/v1/check", "/api/v1/check/batch", "/api/v1/apps/check"];
 
 /// Authenticates the caller, unless the route is public, and counts the request in the rate limits.
 pub(super) async fn authenticate_and_limit(

@@ -25,7 +25,7 @@ use std::{
     panic::AssertUnwindSafe,
     pin::{Pin, pin},
     task::Poll,
-    time::{Instant, SystemTime, UNIX_EPOCH},
+    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 use tracing::Instrument;
 use uuid::{Builder, Uuid};
@@ -71,7 +71,8 @@ pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     let entry = AccessLogEntry::new(&request, route, client_ip, trace::exported_trace_id(&span), id);
     let is_scim = scim::is_path(request.uri().path());
     let responding = pin!(respond(request, client_ip));
-    let mut response = respond_in_time(app, began, responding).instrument(span.clone()).await;
+    let mut response =
+        respond_in_time(time_limit(app, route), began, responding).instrument(span.clone()).await;
     complete_response(app, &mut response, echo);
     if is_scim {
         response = scim::into_scim_error(response);
@@ -122,9 +123,18 @@ fn echoed_id(request: &Request) -> Option<HeaderValue> {
     only.filter(|_| other.is_none()).cloned()
 }
 
+/// The routes that move whole components, and how much longer than others they may take.
+const SLOW_ROUTES: [&str; 2] = [charter_http_core::rule::UPLOAD_PATH, "/api/v1/apps/{tenant}/{app}/rollback"];
+const SLOW_ROUTE_TIME_MAX: Duration = Duration::from_secs(600);
+
+fn time_limit(app: &App, route: &str) -> Duration {
+    let more = if SLOW_ROUTES.contains(&route) { SLOW_ROUTE_TIME_MAX } else { Duration::ZERO };
+    app.config.request_timeout.saturating_add(more)
+}
+
 /// Returns the handler's response, or a problem if the handler takes too long or panics.
 async fn respond_in_time<F: Future<Output = Result<Response, Problem>>>(
-    app: &App,
+    time_limit: Duration,
     began: Instant,
     responding: Pin<&mut F>,
 ) -> Response {
@@ -132,9 +142,7 @@ async fn respond_in_time<F: Future<Output = Result<Response, Problem>>>(
     // A check waits for nothing, and so needs no timer.
     let answered = match poll!(&mut answering) {
         Poll::Ready(answered) => Ok(answered),
-        Poll::Pending => {
-            tokio::time::timeout(app.config.request_timeout.saturating_sub(began.elapsed()), answering).await
-        }
+        Poll::Pending => tokio::time::timeout(time_limit.saturating_sub(began.elapsed()), answering).await,
     };
     match answered {
         Ok(Ok(response)) => response.into_response(),
@@ -203,13 +211,14 @@ struct AccessLogEntry<'a> {
 }
 
 /// Routes that machines request all the time. They are logged at level `info` only when they fail.
-const FREQUENT_ROUTES: [&str; 8] = [
+const FREQUENT_ROUTES: [&str; 9] = [
     "/healthz",
     "/readyz",
     "/metrics",
     "/api/v1/log",
     "/api/v1/check",
     "/api/v1/check/batch",
+    "/api/v1/apps/check",
     "/access/v1/evaluation",
     "/access/v1/evaluations",
 ];
@@ -296,7 +305,7 @@ mod tests {
     use axum::{Router, body::Body, routing::get};
     use charter_control::{Config, ControlPlane};
     use charter_store::MemoryStore;
-    use std::{sync::Arc, time::Duration};
+    use std::sync::Arc;
     use tower::ServiceExt;
 
     async fn respond_to(config: HttpConfig, path: &str) -> (u16, String, HeaderMap) {

@@ -4,8 +4,10 @@
 pub(crate) mod audit;
 
 pub(crate) mod agents;
+pub(crate) mod apps;
 pub(crate) mod backups;
 pub(crate) mod decisions;
+pub(crate) mod deploys;
 pub(crate) mod diff;
 pub(crate) mod eligibilities;
 pub(crate) mod escalations;

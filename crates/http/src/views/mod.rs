@@ -1,6 +1,7 @@
 //! The views that only the native API has, beside those that all protocols share.
 
 mod access_changes;
+pub(crate) mod apps;
 mod audit;
 pub(crate) mod escalation_metrics;
 pub(crate) mod escalations;

@@ -147,6 +147,7 @@ impl<'s> Reader<'s> {
             )
             | Area::Module(_)
             | Area::Agent(_)
+            | Area::App(_)
             | Area::Operations(_) => Visibility::All,
         }
     }

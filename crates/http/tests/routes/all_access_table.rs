@@ -47,6 +47,7 @@ fn filled_path(row: &RouteRule, grant: &str) -> String {
         .replace("{user}", "ada")
         .replace("{token}", "00000000-0000-7000-8000-000000000000")
         .replace("{file}", "icon.svg")
+        .replace("{tenant}/{app}", "acme/chat")
         .replace("{type}", "folder")
         .replace("{namespace}", "game")
         .replace("{*tile}", "0/000.p/1")

@@ -24,10 +24,13 @@ fn pairs() -> Vec<(&'static str, &'static str, bool)> {
 /// Returns the path of a single row.
 fn row_path(one: &str, row: &Value) -> String {
     let text = |name: &str| row[name].as_str().unwrap_or_default().to_owned();
-    one.replace("{type}", &text("type")).replace("{id}", id(row)).replace("{name}", id(row))
+    one.replace("{tenant}/{app}", id(row))
+        .replace("{type}", &text("type"))
+        .replace("{id}", id(row))
+        .replace("{name}", id(row))
 }
 
-/// A module has only its name.
+/// A module and an app have only their name.
 fn id(row: &Value) -> &str {
     row.get("id").unwrap_or(&row["name"]).as_str().unwrap()
 }
@@ -72,6 +75,7 @@ const PLATFORM_READS: &[&str] = &[
     "core.module.read",
     "core.escalation.read",
     "core.agent.read",
+    "core.app.read",
 ];
 
 /// Returns an installation with resources of every kind, and its callers by description. Each has a few permissions on
@@ -97,7 +101,10 @@ async fn fixture() -> (Api, Vec<(&'static str, String)>) {
             "evaluates others on one object and reads another",
             &[(&["core.decision.read"], "server:s1"), (&["minecraft.server.read"], "server:s2")],
         ),
-        ("evaluates others everywhere", &[(&["core.decision.read"], "global")]),
+        (
+            "evaluates others everywhere, and reads one app",
+            &[(&["core.decision.read"], "global"), (&["core.app.read"], "core-app:acme/b")],
+        ),
         ("reads users and groups", &[(&["core.user.read", "core.group.read"], "global")]),
         (
             "reads roles, projections and folders",
@@ -213,6 +220,9 @@ async fn with_rows_in_every_list() -> Api {
             .ok(201);
     }
     crate::agents::enroll(&api, "eu-1").await;
+    for name in ["acme/a", "acme/b", "acme/c", "other/a"] {
+        crate::apps::deploy_twice(&api, name).await;
+    }
     let own = json!({"type": "server", "name": "Three", "external_id": "s3", "parent": "folder:eu"});
     api.admin("POST", "/objects", own).await.ok(201);
     api

@@ -18,6 +18,7 @@ mod all_panics;
 mod all_query_parameters;
 mod all_responses;
 mod all_strict_json;
+mod apps;
 mod as_of;
 mod audit;
 mod authzen;

@@ -490,10 +490,11 @@ async fn preview_of_large_change_is_truncated_and_has_the_count() {
     assert_eq!(visible["complete"], true);
 }
 
-/// The end-to-end tests preview what needs a module's process, and the next test removals and agents.
+/// The end-to-end tests preview what needs a module's process, the next test removals and agents, and `apps` deploys.
 fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
     TESTED_ELSEWHERE.contains(&row.path)
         || row.path.starts_with("/api/v1/agents")
+        || row.path.starts_with("/api/v1/apps")
         || is_about_escalations(row)
         || crate::modules::code_without_prerequisite(row).is_some()
         || matches!(

@@ -4,7 +4,7 @@
 
 use crate::protocol_bodies::{authzen_body, scim_body};
 use crate::{
-    agents,
+    agents, apps,
     invitations::RecordingMailer,
     projections::GROUPS,
     scim::USER,
@@ -234,6 +234,7 @@ impl RouteFixture {
                 prepared.set("{id}", if area == "grants" { grant } else { format!("t{}", prepared.n) });
             }
             "agents" => prepared.set("{id}", agents::enroll(&self.api, &format!("n{}", prepared.n)).await),
+            "apps" => self.prepare_app(&mut prepared).await,
             "modules" => {
                 crate::modules::register(&self.api).await;
                 prepared.set("{name}", "idle");
@@ -262,6 +263,15 @@ impl RouteFixture {
         };
         prepared.body = self.body(row, prepared.n).await;
         prepared
+    }
+
+    async fn prepare_app(&self, prepared: &mut PreparedRequest) {
+        let version = apps::deploy_twice(&self.api, &format!("acme/a{}", prepared.n)).await;
+        prepared.set("{tenant}", "acme");
+        prepared.set("{app}", format!("a{}", prepared.n));
+        for name in ["{version}", "{from}", "{to}"] {
+            prepared.set(name, &version);
+        }
     }
 
     async fn prepare_escalation(&self, row: &RouteRule, mut prepared: PreparedRequest) -> PreparedRequest {
@@ -475,6 +485,7 @@ impl RouteFixture {
         Some(match route {
             ("GET" | "DELETE", _) => return None,
             (_, path) if path.starts_with("/access/") => authzen_body(path, n),
+            (_, path) if path.starts_with("/apps/") => apps::body(path),
             (_, path) if path.starts_with("/scim/") => scim_body(row.method, path, n),
             (_, path) if path.contains("/invitations") || path.contains("/password") => {
                 return self.link_body(path, n).await;

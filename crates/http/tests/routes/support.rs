@@ -21,6 +21,8 @@ pub(crate) struct Api {
     pub(crate) router: Router,
     pub(crate) control: ControlPlane,
     pub(crate) store: Arc<MemoryStore>,
+    /// The folder of its apps.
+    pub(crate) bucket: tempfile::TempDir,
     /// The setup code, until the installation is set up.
     pub(crate) setup_code: Option<String>,
     /// The secret of the administrator's session.
@@ -135,8 +137,11 @@ impl Api {
         let started = ControlPlane::start(store.clone(), config).await.unwrap();
         let code = started.setup_code.map(|code| code.expose().to_owned());
         let control = started.control;
-        let router = router(control.clone(), HttpConfig::default());
-        Self { router, control, store, setup_code: code, admin: String::new() }
+        let bucket = tempfile::tempdir().unwrap();
+        let opened = charter_deploys::Bucket::open(bucket.path().to_str().unwrap(), None).unwrap();
+        let apps = Some(charter_apps::Apps::new(control.clone(), opened, 10));
+        let router = router(control.clone(), HttpConfig { apps, ..HttpConfig::default() });
+        Self { router, control, store, bucket, setup_code: code, admin: String::new() }
     }
 
     /// Returns an installation with the administrator `ada`.

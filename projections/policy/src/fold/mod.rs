@@ -4,6 +4,7 @@
 //! An event that does not fit the state is an error, never skipped: a skipped revocation grants access.
 
 mod agent;
+mod app;
 mod catalog;
 mod credential;
 mod escalation;
@@ -101,6 +102,7 @@ impl Fold<'_> {
             Area::Operations(OperationsEvent::ProjectionSkipped(e)) => self.projection_skipped(e),
             Area::Module(event) => self.module_event(event),
             Area::Agent(event) => self.agent_event(event),
+            Area::App(event) => self.app_event(event),
             Area::Escalation(event) => self.escalation_event(event),
             Area::Operations(OperationsEvent::ProjectionRebuilt(_))
             | Area::Operations(OperationsEvent::BackupTaken(_))

@@ -2,6 +2,7 @@
 //! decide anything.
 
 mod agents;
+mod apps;
 mod catalog;
 pub(crate) mod escalations;
 mod grants;

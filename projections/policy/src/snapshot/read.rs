@@ -28,6 +28,7 @@ impl Head {
             recorded_at: self.recorded_at,
             installation: self.installation,
             agents: self.agents.into_iter().map(|agent| (agent.id, agent)).collect(),
+            apps: self.apps.into_iter().map(|(name, deploys)| (name, std::sync::Arc::new(deploys))).collect(),
             escalations: self.escalations,
             modules: self.modules.into_iter().collect(),
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),

@@ -33,6 +33,7 @@ pub(super) struct Head {
     pub(super) modules: Vec<(Namespace, crate::InstalledModule)>,
     pub(super) escalations: crate::state::escalations::Escalations,
     pub(super) agents: Vec<crate::Agent>,
+    pub(super) apps: Vec<(ExternalId, crate::AppDeploys)>,
 }
 
 #[derive(Serialize, Deserialize)]

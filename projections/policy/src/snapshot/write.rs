@@ -26,6 +26,7 @@ impl Head {
             recorded_at: policy.recorded_at,
             installation: policy.installation.clone(),
             agents: policy.agents().cloned().collect(),
+            apps: policy.apps().map(|(name, deploys)| (name.clone(), deploys.clone())).collect(),
             escalations: policy.escalations.clone(),
             modules: policy.modules.clone().into_iter().collect(),
             keys: keys(policy),

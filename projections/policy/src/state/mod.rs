@@ -2,6 +2,7 @@
 //! area owns its indexes, and the fold keeps them consistent. Must not know events.
 
 pub(crate) mod agents;
+pub(crate) mod apps;
 pub(crate) mod catalog;
 pub(crate) mod credentials;
 pub(crate) mod escalations;

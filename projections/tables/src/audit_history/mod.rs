@@ -6,6 +6,7 @@
 
 mod access;
 mod agents;
+mod apps;
 mod entry;
 mod escalations;
 mod members;
@@ -71,6 +72,7 @@ fn entry_of<'a>(entry: Entry<'a>, event: &Event) -> Result<Entry<'a>, ApplyError
         Area::Module(event) => entry.module_event(event),
         Area::Escalation(event) => entry.escalation_event(event),
         Area::Agent(event) => entry.agent_event(event),
+        Area::App(event) => entry.app_event(event),
     })
 }
 

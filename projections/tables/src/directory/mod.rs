@@ -87,6 +87,7 @@ impl Projection for Directory {
             | Area::Module(_)
             | Area::Escalation(_)
             | Area::Agent(_)
+            | Area::App(_)
             | Area::Operations(_) => Ok(()),
         }
     }

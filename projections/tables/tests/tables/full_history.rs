@@ -23,11 +23,13 @@ pub(crate) fn full_history() -> Vec<(EventMeta, Event)> {
     add_examples(add_deletions(add_resources(add_users(history)))).into_events()
 }
 
-/// The examples of these events are about one module, agent and escalation, in the order of the registry.
+/// The examples of these events are about one module, agent, escalation and app, in the order of the registry.
 fn add_examples(history: History) -> History {
     EVENT_TYPES
         .iter()
-        .filter(|kind| ["module.", "agent.", "escalation."].iter().any(|area| kind.name.starts_with(area)))
+        .filter(|kind| {
+            ["module.", "agent.", "escalation.", "app."].iter().any(|area| kind.name.starts_with(area))
+        })
         .fold(history, |history, kind| {
             let path =
                 format!("{}/../../event-schemas/examples/{}.v1.json", env!("CARGO_MANIFEST_DIR"), kind.name);

@@ -2,6 +2,7 @@
 //! shuts down in order.
 
 mod accounts;
+mod apps;
 mod banner;
 mod escalations;
 mod gateway;
@@ -10,8 +11,7 @@ mod logs;
 mod metrics;
 mod modules;
 mod oidc;
-#[cfg(unix)]
-mod open_files;
+
 mod smtp_mailer;
 mod stream;
 mod traces;
@@ -99,6 +99,8 @@ pub(crate) struct Args {
     escalations: escalations::EscalationArgs,
     #[command(flatten)]
     gateway: gateway::GatewayArgs,
+    #[command(flatten)]
+    apps: apps::AppArgs,
     /// Subject type in AuthZEN requests that also means a user, besides `user`, such as identity. Can be repeated
     #[arg(long, env = "CHARTER_AUTHZEN_SUBJECT_TYPE", value_name = "TYPE", value_delimiter = ',')]
     authzen_subject_type: Vec<SubjectType>,
@@ -129,6 +131,7 @@ impl Args {
             ("trusted_proxy", self.listening.refuse_trust_in_all()),
             ("webhook_url", self.escalations.webhook().map(drop)),
             ("gateway_routes", self.gateway_routes().map(drop)),
+            ("bucket", self.apps.check()),
             ("smtp_url", self.mail.check()),
             ("otlp_endpoint", self.traces.address().map(drop)),
             ("oidc_issuer", self.mail.public_url().map_or(Ok(()), |url| self.oidc.check(url.as_ref()))),
@@ -149,6 +152,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let tls = args.listening.tls()?;
     args.mail.check()?;
     args.escalations.webhook()?;
+    args.apps.check()?;
     let provider = args.oidc.provider(args.mail.public_url()?.as_ref())?;
     args.accounts.check(&args.oidc)?;
     let routes = args.gateway_routes()?;
@@ -156,8 +160,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let nats = args.nats.config("charter server")?;
     let traces = args.traces.begin()?;
     let _access_log = start_logs(args.log_format, &args.log, traces.as_ref().map(Traces::tracer))?;
-    #[cfg(unix)]
-    open_files::raise_limit();
+    // As many again are for the store, NATS and files. macOS allows no more than 10,240.
+    charter_http::raise_open_files_limit(2 * charter_http::CONNECTIONS_MAX as u64);
     if let Some(file) = location.unused_sqlite_file() {
         app.out.warn(&format!(
             "`{}` exists and is not used: the data is in the database {location}.",
@@ -202,16 +206,12 @@ async fn serve(
     let parts = async {
         let publishing = start_publishing(bus, &control, args.nats_max_bytes).await?;
         if let Some(endpoint) = args.escalations.webhook()? {
-            control.spawn(
-                control
-                    .stop_signal()
-                    .clone()
-                    .run_until_cancelled_owned(charter_webhook::deliver(control.clone(), endpoint)),
-            );
+            let delivering = charter_webhook::deliver(control.clone(), endpoint);
+            control.spawn(control.stop_signal().clone().run_until_cancelled_owned(delivering));
         }
-        Ok((publishing, args.modules.start(&control, location).await?))
+        Ok((publishing, args.apps.start(&control)?, args.modules.start(&control, location).await?))
     };
-    let (publishing, modules) = match parts.await {
+    let (publishing, apps, modules) = match parts.await {
         Ok(parts) => parts,
         Err(failure) => {
             control.shutdown().await;
@@ -230,6 +230,7 @@ async fn serve(
     app.out.text(&banner_text(location, &started, &others, publishing.as_ref(), addresses))?;
     let config = args.listening.http_config(HttpConfig {
         modules: Some(modules.clone()),
+        apps,
         metrics: Some(metrics),
         encrypted: tls.is_some(),
         public_url: args.mail.public_url()?,

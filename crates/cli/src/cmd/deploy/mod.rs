@@ -1,0 +1,116 @@
+//! `charter deploy`: deploys an app, or rolls it back. The server writes the bucket.
+
+mod input;
+mod verbs;
+
+use crate::{
+    app::{App, path_or_empty},
+    client::{ApiResponse, Client},
+    exit::{Exit, Failure, Outcome, ResultExt},
+    help::example,
+};
+use charter_api_types::{DeployRequest, DeployResult, RollbackRequest};
+use charter_deploys::AppName;
+use std::path::PathBuf;
+use verbs::{lines, printable};
+
+#[derive(Debug, clap::Args)]
+#[command(subcommand_negates_reqs = true)]
+#[command(after_help = example(&[
+    "charter deploy --app acme/chat --actor room=room.wasm --access room=existing",
+    "charter deploy --app acme/chat --rollback",
+]))]
+pub(crate) struct Args {
+    /// The app
+    #[arg(long, value_name = "TENANT/APP", required = true)]
+    app: Option<AppName>,
+    /// Deploy only if this is the server's bucket
+    #[arg(long, value_name = "ADDRESS")]
+    bucket: Option<String>,
+    /// A class and its component. Can be repeated; classes that are left out are removed, unless all are
+    #[arg(long, value_name = "CLASS=PATH")]
+    actor: Vec<String>,
+    /// A class and its rule: open, existing, existing:NAME,NAME, permission:KEY or internal. Can be repeated
+    #[arg(long, value_name = "CLASS=MODE")]
+    access: Vec<String>,
+    // It replaces the global option of this name, and so has its type.
+    /// A class and a file of NAME=value lines, which are stored in the clear; `CLASS=` removes them. Can be repeated
+    #[arg(long, value_name = "CLASS=FILE", value_parser = path_or_empty())]
+    config: Vec<PathBuf>,
+    /// Go back to the version before, with its rules and its configuration
+    #[arg(long, conflicts_with_all = ["actor", "access", "config"])]
+    rollback: bool,
+    /// Roll back even if a class becomes more open
+    #[arg(long, requires = "rollback")]
+    allow_reopen: bool,
+    /// Refuse unless the app has this sequence; 0 before its first deploy
+    #[arg(long, value_name = "SEQUENCE")]
+    expect_sequence: Option<u64>,
+    /// Only say what would change
+    #[arg(long)]
+    dry_run: bool,
+    #[command(subcommand)]
+    verb: Option<verbs::Verb>,
+}
+
+impl Args {
+    fn has_options(&self) -> bool {
+        let names_classes = !(self.actor.is_empty() && self.access.is_empty() && self.config.is_empty());
+        let has_terms = self.bucket.is_some() || self.expect_sequence.is_some() || self.dry_run;
+        names_classes || has_terms || self.rollback || self.allow_reopen
+    }
+}
+
+pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
+    let name = match (args.app.take(), args.verb.take()) {
+        (Some(name), None) => name,
+        (None, Some(verb)) if !args.has_options() => return verbs::run(app, verb).await,
+        _ => return Err(Failure::usage("`ls`, `show`, `diff` and `collect` come before their options")),
+    };
+    let (dry_run, expected_sequence) = (args.dry_run || app.is_preview(), args.expect_sequence);
+    let (client, bucket) = (app.client()?, args.bucket.as_deref().map(input::bucket_address));
+    let response = if args.rollback {
+        let body = RollbackRequest { allow_reopen: args.allow_reopen, bucket, expected_sequence, dry_run };
+        let body = serde_json::to_vec(&body).context("write JSON")?;
+        client.upload(&format!("/apps/{name}/rollback"), body).await?
+    } else {
+        let files = input::read(&args.actor, &args.access, &args.config)?;
+        deploy(&client, &name, DeployRequest { bucket, expected_sequence, dry_run, ..files }).await?
+    };
+    report(app, &response, args.rollback)?;
+    Ok(Exit::Done)
+}
+
+async fn deploy(client: &Client, name: &AppName, request: DeployRequest) -> Outcome<ApiResponse> {
+    let path = format!("/apps/{name}/deploy");
+    if !request.actors.is_empty() {
+        // The server refuses a caller before it reads their upload, and a client that is still sending may miss why.
+        let empty =
+            DeployRequest { bucket: request.bucket.clone(), dry_run: true, ..DeployRequest::default() };
+        match client.post_query(&path, &[], &empty).await {
+            // A new app needs a class, which only the deploy itself has.
+            Err(failure) if failure.code.as_deref() != Some("invalid_deploy") => return Err(failure),
+            Ok(_) | Err(_) => {}
+        }
+    }
+    let body = serde_json::to_vec(&request).context("write JSON")?;
+    drop(request);
+    client.upload(&path, body).await
+}
+
+fn report(app: &App, response: &ApiResponse, is_rollback: bool) -> Outcome<()> {
+    let result: DeployResult = response.parse()?;
+    for warning in &result.warnings {
+        app.out.warn(&format!("warning: {}", printable(&warning.text)));
+    }
+    let DeployResult { app: name, version, sequence, .. } = &result;
+    let outcome = match (result.changed, result.dry_run, is_rollback) {
+        (false, ..) => format!("Nothing changed: {name} is at"),
+        (_, false, false) => format!("Deployed {name} as"),
+        (_, false, true) => format!("Rolled {name} back to"),
+        (_, true, false) => format!("Would deploy {name} as"),
+        (_, true, true) => format!("Would roll {name} back to"),
+    };
+    let last_line = printable(&format!("{outcome} version {version} (sequence {sequence})."));
+    app.out.value(&response.body, || lines(&result.differences) + &last_line)
+}
