@@ -55,3 +55,9 @@ for guest in "${guests[@]}"; do
     exit 1
   fi
 done
+
+# shellcheck disable=SC2016 # the backticks are Markdown's
+if ! sed -n '/^```rust$/,/^```$/{//!p}' docs/writing-actors.md | diff - crates/actors/examples/counter/src/lib.rs; then
+  echo "docs/writing-actors.md prints another counter than the example" >&2
+  exit 1
+fi
