@@ -12,6 +12,9 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["only a token can renew itself, and a page has a session", /^POST \/api\/v1\/user\/me\/tokens\/renew/],
   ["screens revoke by `grants/batch`, whose inverse is an owner's undo", /^DELETE \/api\/v1\/grants\//],
   ["the screen offers it for a stopped projection, and no request can make an event that stops one", /\/skip$/],
+  ["components are built and deployed by jobs, with the command line", /^POST \/api\/v1\/apps\/.*\/deploy$/],
+  ["the servers collect old versions by themselves", /^POST \/api\/v1\/apps\/.*\/collect$/],
+  ["it changes nothing, and only nodes ask it", /^POST \/api\/v1\/apps\/check$/],
   ["no screen edits the settings or files of a game", /^(PUT|PATCH) \/api\/v1\/modules\/\{name\}\/api/],
 ];
 

@@ -1,6 +1,7 @@
 // The one way in which a dialog changes something: fields, who gains and loses, a reason, and then a notice with undo.
 
 import { type ReactNode, useEffect, useRef, useState } from "react";
+import { problemOf } from "../api/client";
 import { cache, refresh } from "../api/queries";
 import type { ApiRequest } from "../api/requests";
 import type { CharterObject } from "../api/types";
@@ -22,8 +23,10 @@ export interface ChangeProps<Response, Required extends string> {
   required?: Required[];
   initial?: Values;
   fields?: ReactNode | ((values: Values) => ReactNode);
-  /** It may throw if the values can't be read. */
-  request: (values: Values<Required>) => ApiRequest<Response>;
+  /** It may throw if the values can't be read. While it returns nothing, the dialog can't be saved. */
+  request: (values: Values<Required>) => ApiRequest<Response> | undefined;
+  /** Messages that replace the server's, by the code of the refusal. */
+  refusals?: Partial<Record<string, string>>;
   /** `none` is for what is no command or holds a password, `on-submit` for a preview that starts a program. */
   preview?: "live" | "on-submit" | "none";
   /** Whether the log's reason is left out, because there is no event or a field has the reason. */
@@ -86,7 +89,9 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
   const start = props.fields && !confirmName ? "input, select, textarea" : "[data-cancel]";
   useEffect(() => element.current?.querySelector<HTMLElement>(start)?.focus(), [start]);
 
-  const error = unreadable ?? errorOf(save, request) ?? (save.isPending ? undefined : previewed.error);
+  const failure = unreadable ?? errorOf(save, request) ?? (save.isPending ? undefined : previewed.error);
+  const message = props.refusals?.[problemOf(failure)?.code ?? ""];
+  const error = message ? new Error(message) : failure;
   return (
     <Dialog title={title} isAlert={confirmName !== undefined} isLocked={secret !== undefined || save.isPending}>
       {secret ? (

@@ -4,8 +4,8 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { useRead } from "../api/queries";
 import { type ApiRequest, get, post } from "../api/requests";
-import type { AuditEntry } from "../api/types";
-import { Command } from "../components/auditEntries";
+import type { AuditEntry, Schema } from "../api/types";
+import { Command, isAboutApp } from "../components/auditEntries";
 import { Icon } from "../components/Icon";
 import { asSentence } from "../components/states";
 import { t } from "../i18n/texts";
@@ -16,8 +16,8 @@ import { type Notice, notice, useNotice } from "./feedback";
 
 export const undoRequest = (offset: number) => post("/history/undo", { body: { offset } });
 
-/** A module has data of its own behind its changes, which an undo in the log would leave behind. */
-export const isUndoneHere = (entry: AuditEntry) => entry.via !== "module";
+/** An undo in the log would leave a module's own data behind, and an app's bucket. */
+export const isUndoneHere = (entry: AuditEntry) => entry.via !== "module" && !isAboutApp(entry);
 
 export function Undo({ request, about, of }: { request: ApiRequest; about: ReactNode; of?: string }) {
   return (
@@ -33,8 +33,11 @@ export function Undo({ request, about, of }: { request: ApiRequest; about: React
 }
 
 function warningsOf(response: unknown): string[] {
-  const { warnings = [], issued = [] } = (response ?? {}) as { warnings?: string[]; issued?: unknown[] };
-  return [...warnings, ...issued.flatMap(warningsOf)];
+  const { warnings = [], issued = [] } = (response ?? {}) as {
+    warnings?: (string | Schema<"DeployWarning">)[];
+    issued?: unknown[];
+  };
+  return [...warnings.map((it) => (typeof it === "string" ? it : it.text)), ...issued.flatMap(warningsOf)];
 }
 
 function LastChange({ message, receipt, inverse }: Notice) {

@@ -14,6 +14,9 @@ import { Link } from "../shell/address";
 
 /** Events without a sentence here have a summary of the server's, or are shown by their type. */
 const SENTENCES: Partial<Record<string, Text>> = {
+  "app.deploy_started": "{actor} began to switch {app} to another version",
+  "app.deployed": "{actor} deployed {app}",
+  "app.rolled_back": "{actor} rolled {app} back",
   "catalog.object_types_registered": "{actor} registered object types",
   "catalog.object_types_removed": "{actor} removed object types",
   "catalog.permissions_deprecated": "{actor} deprecated permissions",
@@ -85,6 +88,17 @@ function named(
   );
 }
 
+export const isAboutApp = (entry: AuditEntry) => entry.type.startsWith("app.");
+
+function sentenceOf(entry: AuditEntry, hasActor: boolean): Text | undefined {
+  const after: Members = entry.new ?? {};
+  if (isAboutApp(entry) && !hasActor) return "{actor} found another version of {app} in the bucket";
+  if (entry.type !== "grant.issued" || entry.role) return SENTENCES[entry.type];
+  return after.effect === "deny"
+    ? "{actor} denied {subject} {content} on {scope}"
+    : "{actor} allowed {subject} {content} on {scope}";
+}
+
 export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (key: string) => string }) {
   const after: Members = entry.new ?? {};
   const user = entry.user && <UserLink user={entry.user} />;
@@ -93,17 +107,10 @@ export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (ke
   const object = named(entry.object, ({ id, name, reference }) => (
     <Link to={objectPage({ ...parseReference(reference), id })}>{name}</Link>
   ));
-  const actor = entry.actor.user ? (
-    <UserLink user={entry.actor.user} />
-  ) : (
-    <span className="name">{entry.actor.module ?? "Charter"}</span>
-  );
-  const sentence =
-    entry.type !== "grant.issued" || role
-      ? SENTENCES[entry.type]
-      : after.effect === "deny"
-        ? "{actor} denied {subject} {content} on {scope}"
-        : "{actor} allowed {subject} {content} on {scope}";
+  // The server records a switch itself if the user who began it can't any more.
+  const author = entry.actor.user ?? (isAboutApp(entry) ? (after.asked_by as UserRef | undefined) : undefined);
+  const actor = author ? <UserLink user={author} /> : <span className="name">{entry.actor.module ?? "Charter"}</span>;
+  const sentence = sentenceOf(entry, !!author);
   if (sentence) {
     const { permissions }: Members = { ...entry.old, ...after };
     const keys = Array.isArray(permissions) ? permissions.map((key) => `“${describe(String(key))}”`).join(", ") : "";
@@ -114,6 +121,7 @@ export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (ke
       role,
       subject: user ?? group,
       content: role ?? keys,
+      app: <span className="name">{valueText(after.app)}</span>,
       scope: object ?? t("the platform"),
     });
   }
@@ -147,10 +155,11 @@ const UNSHOWN = ["parent", "escalation", "eligibility", "agent", "job", "token",
 
 export function Values({ entry }: { entry: AuditEntry }) {
   const [before, after]: [Members, Members] = [entry.old ?? {}, entry.new ?? {}];
-  const isInSentence = (name: string) =>
-    name === "summary"
-      ? !SENTENCES[entry.type]
-      : entry.type === "grant.issued" && (name === "effect" || name === "permissions");
+  const isInSentence = (name: string) => {
+    if (isAboutApp(entry)) return name === "summary" || name === "app";
+    if (name === "summary") return !SENTENCES[entry.type];
+    return entry.type === "grant.issued" && (name === "effect" || name === "permissions");
+  };
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
     (name) => !UNSHOWN.includes(name) && !isInSentence(name),
   );

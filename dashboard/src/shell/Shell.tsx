@@ -8,6 +8,7 @@ import { Brand, Icon } from "../components/Icon";
 import { userName } from "../components/names";
 import { Note } from "../components/states";
 import { t } from "../i18n/texts";
+import { useMayReadApps } from "../screens/apps/app";
 import { useWaiting } from "../screens/today/waiting";
 import { Link, useAddress, useGoTo, useMoment, usePath } from "./address";
 import { useCaller } from "./caller";
@@ -47,6 +48,7 @@ const NAVIGATION: Item[][] = [
       screens: { "/modules": "core.module.read", "/catalog": "core.permission.read" },
     },
     { name: t("Agents"), screens: { "/agents": "core.agent.read" }, presentOnly: true },
+    { name: t("Apps"), screens: { "/apps": undefined }, presentOnly: true },
     { name: t("System"), screens: { "/system": "core.projection.read" }, presentOnly: true },
     { name: t("Settings"), screens: { "/account": undefined, "/settings": undefined }, presentOnly: true },
   ],
@@ -54,10 +56,13 @@ const NAVIGATION: Item[][] = [
 
 function Navigation() {
   const [caller, isPast, waiting] = [useCaller(), useMoment() !== undefined, useWaiting().items.length];
+  const mayReadApps = useMayReadApps();
   const section = `/${usePath().split("/")[1] ?? ""}`;
   const link = ({ name, screens, presentOnly }: Item) => {
     const isOpen = ([path, permission]: [string, string | undefined]) =>
-      (!permission || caller.canRead(permission)) && !(isPast && path === "/modules");
+      (!permission || caller.canRead(permission)) &&
+      !(isPast && path === "/modules") &&
+      (path !== "/apps" || mayReadApps);
     const to = Object.entries(screens).find(isOpen)?.[0];
     if (!to || (isPast && presentOnly)) return [];
     return (

@@ -5,6 +5,9 @@ import { Heading } from "../components/layout";
 import { Failure, NoPermission, Note } from "../components/states";
 import { t } from "../i18n/texts";
 import { Account, Appearance } from "../screens/Account";
+import { AppPage } from "../screens/apps/AppPage";
+import { Apps } from "../screens/apps/Apps";
+import { Differences } from "../screens/apps/Differences";
 import { Find } from "../screens/Find";
 import { Audit } from "../screens/history/Audit";
 import { Compare } from "../screens/history/Compare";
@@ -109,6 +112,9 @@ const SCREENS = [
   screen("/modules/:name", <ModulePage />, present("core.module.read")),
   screen("/catalog", <Catalog />, { permission: "core.permission.read" }),
   screen("/agents", <Agents />, present("core.agent.read")),
+  screen("/apps", <Apps />, present()),
+  screen("/apps/:tenant/:app", <AppPage />, present()),
+  screen("/apps/:tenant/:app/:from/:to", <Differences />, present()),
   screen("/system", <System />, present("core.projection.read")),
   screen("/account", <Account />, present()),
   screen("/settings", <Appearance />),

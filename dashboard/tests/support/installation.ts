@@ -65,8 +65,9 @@ export class Installation {
     this.setupCode = /setup code: +(\S+)/.exec(this.log)?.[1] ?? "";
   }
 
-  async startServer() {
-    this.server = new Process(this.command, this.env);
+  /** The server keeps further options for later starts. */
+  async startServer(options: Record<string, string> = {}) {
+    this.server = new Process(this.command, Object.assign(this.env, options));
     await this.server.printed("listening on");
   }
 

@@ -30,6 +30,7 @@ const AREAS = {
   catalog: t("Catalog"),
   module: t("Modules"),
   agent: t("Agents"),
+  app: t("Apps"),
   operations: t("System"),
 };
 

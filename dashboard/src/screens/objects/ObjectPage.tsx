@@ -8,6 +8,7 @@ import { current, Failure, Loading, NoPermission } from "../../components/states
 import { t } from "../../i18n/texts";
 import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { APP_TYPE, appPage } from "../apps/app";
 import { AuditList } from "../history/Audit";
 import { Game, GAME_SERVER } from "../operations/Minetest";
 import { NewObject } from "./Browser";
@@ -73,6 +74,11 @@ export function ObjectPage() {
     <>
       <Heading title={object.name} beside={<Folders path={path} top={path.at(-1) ?? object} />}>
         {object.type === "folder" && !tab && <NewObject folder={object} />}
+        {object.type === APP_TYPE && !isPast && object.external_id.includes("/") && (
+          <Link className="btn" to={appPage(object.external_id)}>
+            {t("Versions and nodes")}
+          </Link>
+        )}
         <Link className="btn" to={address("/why", { object: objectReference(object) })}>
           {t("Ask why")}
         </Link>
