@@ -142,12 +142,12 @@ impl Client {
     pub(crate) async fn upload(&self, path: &str, json: Vec<u8>) -> Outcome<ApiResponse> {
         let request = self.request(Method::POST, path).header(header::CONTENT_TYPE, "application/json");
         match self.execute_within(request.body(json), UPLOAD_SECONDS_MAX).await {
-            // The cause is left out: the program takes a broken pipe for a reader that has left, and exits with 0.
-            Err(failure) if failure.status.is_none() => Err(Failure::error(format!(
-                "{} gave no response, and the change may or may not have been made",
-                self.server
-            ))
-            .hint("check that before you repeat it")),
+            Err(failure) if failure.status.is_none() => {
+                // The program takes a broken pipe for a reader of its output that has left, and exits with 0.
+                let message = failure.message.replace("Broken pipe", "the connection was closed");
+                Err(Failure::error(message)
+                    .hint("the change may or may not have been made: check before you repeat it"))
+            }
             response => response,
         }
     }

@@ -92,9 +92,14 @@ const CONTENT_TYPES: [&str; 4] = [
 #[tokio::test]
 async fn write_from_page_of_another_site_is_refused_on_every_route() {
     let mut fixture = RouteFixture::new().await;
+    let mut session = fixture.new_session("boss").await.0;
     for row in ACCESS_TABLE.iter().filter(|row| row.gate != Gate::Public && row.method != "GET") {
         let prepared = fixture.prepare(row, ADMIN).await;
-        let cookie = format!("charter={}", fixture.new_session("boss").await.0);
+        // Some routes end the session. A sign-in for every route would exceed the limit of attempts.
+        if fixture.api.call("GET", "/user/me").by(&session).send().await.status != 200 {
+            session = fixture.new_session("boss").await.0;
+        }
+        let cookie = format!("charter={session}");
         let head = fixture.api.head();
         let body = prepared.body().map(ToString::to_string).unwrap_or_default();
         let call = |method: &str| {

@@ -1,0 +1,58 @@
+//! `charter deploy` against real servers, on a folder and on S3. No node runs here.
+
+mod clauses;
+mod faults;
+mod permissions;
+pub(crate) mod proxy;
+pub(crate) mod site;
+mod versions;
+
+use charter_services::S3;
+use site::Site;
+
+/// Makes each case a test on a folder, and all of them one test on S3, which takes seconds to start.
+macro_rules! on_both_buckets {
+    ($($file:ident::$case:ident),+ $(,)?) => {
+        $(#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        async fn $case() {
+            $file::$case(&Site::on_folder().await).await;
+        })+
+
+        async fn run_every_case(site: &mut Site) {
+            $(
+                site.app = format!("acme/{}", stringify!($case));
+                Box::pin($file::$case(site)).await;
+            )+
+        }
+    };
+}
+
+on_both_buckets!(
+    clauses::rule_or_config_for_unknown_class_is_refused,
+    clauses::deploy_without_access_keeps_the_rules,
+    clauses::configuration_only_deploy_copies_the_components,
+    clauses::rollback_that_reopens_needs_the_flag,
+    clauses::concurrent_deploys_end_with_one_conflict,
+    clauses::secret_is_warned_about_and_never_shown,
+    clauses::same_classes_again_get_a_new_directory,
+    permissions::service_deploys_one_app_and_no_other,
+    permissions::revocation_during_the_upload_stops_the_deploy,
+    permissions::revocation_during_the_switch_is_recorded_by_the_system,
+    permissions::app_of_another_tool_is_not_taken_over_by_creating_it,
+    faults::version_with_damaged_values_is_shown_and_rolled_back,
+    faults::deploy_ends_although_its_client_is_gone,
+    faults::switch_of_another_tool_is_recorded_by_the_system,
+    faults::restored_bucket_continues_after_the_last_sequence,
+    versions::flags_are_checked_and_renames_are_warned_about,
+    versions::versions_are_listed_compared_and_collected,
+    versions::component_may_be_larger_than_other_bodies,
+);
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_case_holds_on_s3_with_two_servers() {
+    let s3 = S3::start().unwrap();
+    let mut site = Site::on_s3(&s3).await;
+    run_every_case(&mut site).await;
+    site.app = "acme/crashes".to_owned();
+    faults::crash_after_the_switch_is_recorded_once(&mut site).await;
+}

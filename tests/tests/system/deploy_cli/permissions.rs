@@ -1,0 +1,108 @@
+//! Who may deploy, and what happens when they lose that right during a deploy.
+
+use super::site::{Ran, Site};
+use charter_deploys::Deploy;
+use charter_events::Actor;
+use charter_tests::Caller;
+use serde_json::json;
+use tokio::{
+    io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader},
+    net::TcpStream,
+};
+
+pub(super) async fn service_deploys_one_app_and_no_other(site: &Site) {
+    site.deploy("--actor room=x.wasm").await.done();
+    site.run("deploy --app APP-2 --actor room=x.wasm").await.done();
+    let (service, id, _) = site.deployer().await;
+    site.run_as(&service, "deploy --app APP --actor room=y.wasm").await.done();
+    assert_eq!(site.recorded().await[1].actor, Actor::Service(id.parse().unwrap()));
+    for line in ["deploy --app APP --rollback", "deploy collect --app APP", "deploy show --app APP"] {
+        site.run_as(&service, line).await.done();
+    }
+    assert_eq!(site.run_as(&service, "deploy ls -o name").await.done().stdout, format!("{}\n", site.app));
+
+    let head = site.events().await.len();
+    for other in ["APP-2", "APP-new"] {
+        for flags in ["--actor room=y.wasm", "--access room=internal", "--rollback", "--dry-run"] {
+            site.run_as(&service, &format!("deploy --app {other} {flags}")).await.fails(3, "core.app.deploy");
+        }
+        for verb in ["show", "ls", "collect"] {
+            site.run_as(&service, &format!("deploy {verb} --app {other}")).await.fails(1, "no app");
+        }
+    }
+    assert_eq!(site.events().await.len(), head);
+}
+
+/// The server asks for the body only after it has checked the permission, and not at all without it.
+pub(super) async fn revocation_during_the_upload_stops_the_deploy(site: &Site) {
+    const BODY: &str = r#"{"access": {"room": "open"}}"#;
+    site.deploy("--actor room=x.wasm --access room=internal").await.done();
+    let (service, _, grant) = site.deployer().await;
+    let send_head = async || {
+        let address = service.url().trim_start_matches("http://");
+        let head = format!(
+            "POST /api/v1/apps/{}/deploy HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {}\r\n\
+             content-type: application/json\r\ncontent-length: {}\r\nexpect: 100-continue\r\nconnection: close\r\n\r\n",
+            site.app,
+            service.secret().unwrap(),
+            BODY.len()
+        );
+        let (mut stream, mut status) =
+            (BufReader::new(TcpStream::connect(address).await.unwrap()), String::new());
+        stream.write_all(head.as_bytes()).await.unwrap();
+        stream.read_line(&mut status).await.unwrap();
+        (stream, status)
+    };
+    let (mut stream, mut response) = send_head().await;
+    assert_eq!(response, "HTTP/1.1 100 Continue\r\n");
+    site.admin().delete(&format!("/api/v1/grants/{grant}")).await.unwrap().expect(204).unwrap();
+    stream.write_all(BODY.as_bytes()).await.unwrap();
+    stream.read_to_string(&mut response).await.unwrap();
+
+    assert!(response.contains("HTTP/1.1 403"), "{response}");
+    assert_eq!((site.current().await.sequence, site.stored().stored_versions().await.unwrap().len()), (1, 1));
+    assert_eq!(send_head().await.1, "HTTP/1.1 403 Forbidden\r\n");
+}
+
+pub(super) async fn revocation_during_the_switch_is_recorded_by_the_system(site: &Site) {
+    site.deploy("--actor room=x.wasm").await.done();
+    let (service, id, grant) = site.deployer().await;
+    let hold = site.hold_switches();
+    let deploying = site.spawn(&service, "deploy --app APP --access room=existing --reason harden");
+    site.wait_for_started(2, 1).await;
+    site.admin().delete(&format!("/api/v1/grants/{grant}")).await.unwrap().expect(204).unwrap();
+    drop(hold);
+
+    Ran::of(deploying).await.done();
+    let last = site.recorded_up_to(2).await.pop().unwrap();
+    assert_eq!((last.actor, last.switch.requested_by), (Actor::System, id.parse().ok()));
+    assert_eq!(last.reason.as_deref(), Some("harden"));
+}
+
+pub(super) async fn app_of_another_tool_is_not_taken_over_by_creating_it(site: &Site) {
+    site.run("deploy --app APP-2 --actor room=x.wasm").await.done();
+    let components = [("room".parse().unwrap(), std::fs::read(site.path("x.wasm")).unwrap().into())].into();
+    let plan = site.stored().plan_deploy(Deploy { components, ..Deploy::default() }).await.unwrap();
+    site.stored().upload(&plan).await.unwrap();
+    site.stored().switch(&plan).await.unwrap();
+    let (admin, name) = (site.admin(), "creator");
+    admin
+        .post("/api/v1/users", &json!({"username": name, "kind": "service"}))
+        .await
+        .unwrap()
+        .expect(201)
+        .unwrap();
+    site.run(&format!("role create {name} --scope global -p core.app.create")).await.done();
+    site.run(&format!("grant allow {name} --role {name}")).await.done();
+    let token = admin.post(&format!("/api/v1/users/{name}/tokens"), &json!({"name": "ci"})).await.unwrap();
+    let creator = Caller::new(admin.url(), Some(token.text("secret").unwrap().to_owned()));
+
+    for line in
+        ["object create core-app:APP", "deploy --app APP --dry-run", "deploy --app APP --actor room=y.wasm"]
+    {
+        site.run_as(&creator, line).await.fails(3, "`core.app.deploy` platform-wide");
+    }
+
+    assert_eq!(site.current().await, plan.target);
+    site.run_as(&creator, "deploy --app APP-3 --actor room=y.wasm").await.done();
+}
