@@ -93,7 +93,7 @@ kubernetes: need-cargo need-cc ## build the connector and `kubectl escalate`, be
 	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-kubernetes
 
 actors: need-cargo need-cc ## build the node that runs actors, beside the program of `make run`
-	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-actors
+	$(CARGO) build $(FLAGS) --profile quick --package charter-actors
 
 guests: need-cc guest-tools need-room ## build the example actors and the probe again; those in Rust are committed
 	$(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) $(TOOLS)/guests.sh write $(GUEST_TOOLCHAIN)
@@ -187,8 +187,7 @@ $(DASHBOARD_TOOLS): dashboard/package.json dashboard/package-lock.json
 
 package: need-cargo need-cc $(CARGO_DEB) ## build Debian packages and archives, in target/packages
 	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest --package charter-agent \
-	  --package charter-kubernetes \
-	  --package charter-acl-agent
+	  --package charter-kubernetes --package charter-acl-agent --package charter-actors
 	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
 	crates/agent/deploy/package.sh $(BUILT)/dist/charter target/packages
 	crates/kubernetes/deploy/package.sh $(BUILT)/dist/charter target/packages
@@ -294,6 +293,7 @@ need-s3:
 	@[ -n "$${CHARTER_SEAWEEDFS:-}" ] || $(MAKE) --no-print-directory $(SEAWEEDFS)
 
 need-checks:
+	@hash curl 2>/dev/null || $(call debian,curl)
 	@[ -n "$${CHARTER_TEST_PYTHON:-}" ] || $(MAKE) --no-print-directory $(CHECKS)
 	@hash promtool 2>/dev/null || $(call debian,prometheus)
 

@@ -122,7 +122,8 @@ impl Follower {
                 return Ok(());
             }
             (Some(wanted), Some(own)) if wanted.sequence <= own.sequence => bail!(
-                "`current` has sequence {}, and this node has applied {} already: if the bucket was restored, deploy again",
+                "`current` has sequence {}, and this node has applied {} already: \
+                 if the bucket was restored, deploy again",
                 wanted.sequence,
                 own.sequence
             ),

@@ -65,7 +65,8 @@ pub struct Options {
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = duration)]
     pub(crate) event_timeout: Duration,
     /// How many actors stay in memory. Beyond that, the one that has been idle longest sleeps
-    #[arg(long, value_name = "NUMBER", default_value_t = 1_000, value_parser = clap::value_parser!(u16).range(1..=4_000))]
+    #[arg(long, value_name = "NUMBER", default_value_t = 1_000)]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..=4_000))]
     pub(crate) resident_actors: u16,
 }
 

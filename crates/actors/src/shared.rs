@@ -19,8 +19,8 @@ use serde::de::DeserializeOwned;
 use std::{collections::HashMap, time::Duration};
 use tokio::sync::Semaphore;
 
-/// How many actors run at once, at each depth of calls. Each takes one of tokio's 512 blocking threads. If depths shared
-/// a limit, callers could take all of it and wait for ever.
+/// How many actors run at once, at each depth of calls. Each takes one of tokio's 512 blocking threads. If depths
+/// shared a limit, callers could take all of it and wait for ever.
 pub(crate) const RUNS_MAX: [usize; CALL_DEPTH_MAX + 1] = [160, 96, 48, 32, 24, 24, 24, 24, 24];
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -58,7 +58,7 @@ impl Apps {
         own.0 == other.0 && (other.1.is_none() || own.1 == other.1)
     }
 
-    /// Takes a place for a deploy or a rollback, unless the server is busy. Each byte of its body takes one more permit.
+    /// Takes a place for a deploy or a rollback, unless the server is busy. Each byte of its body takes a permit too.
     pub fn admit(&self, client: ClientKey) -> Option<Permits> {
         self.memory.try_acquire(client, DEPLOY_BYTES)
     }
@@ -71,6 +71,15 @@ impl Apps {
         let command = StartDeploy { app: logged_name(name)?, switch: None };
         self.control.dry_run(&Request::new(caller.clone(), command.into(), RequestMeta::new(Via::Api)))?;
         Ok(())
+    }
+
+    /// Refuses a caller who may not deploy an app at the head of the log.
+    ///
+    /// # Errors
+    /// As [`Apps::require_may_deploy`], or the log can't be reached.
+    pub async fn require_may_collect(&self, caller: &Caller, name: &AppName) -> Result<()> {
+        self.sync().await?;
+        self.require_may_deploy(caller, name)
     }
 
     /// Returns the lock of an app on this server. Deploys share it, because the bucket decides between them. A

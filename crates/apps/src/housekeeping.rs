@@ -47,7 +47,8 @@ impl Apps {
         let (app, _no_deploy) = (self.app(name), self.lock_of(name).write_owned().await);
         let now = DateTime::from_timestamp_micros(self.control.now().as_micros()).unwrap_or_default();
         let written_before = now - TimeDelta::seconds(age_seconds.into());
-        let retention = Retention { previous_versions, written_before };
+        // A rollback on another server may be about to switch to the version before the current one.
+        let retention = Retention { previous_versions: previous_versions.max(1), written_before };
         if dry_run {
             return Ok(Collection { deleted: app.collectable(retention).await?, was_interrupted: false });
         }

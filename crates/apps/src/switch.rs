@@ -119,6 +119,11 @@ impl Apps {
     async fn plan(&self, request: &SwitchRequest, app: &App, change: Change) -> Result<Plan> {
         // Read before `current`: a switch between the two reads must not look like a restored bucket.
         let reached = self.recorded_sequence(&request.name);
+        if self.control.policy().app_object(request.name.as_str()).is_none() {
+            // If another tool wrote the app, even its differences are only for those who may take it over.
+            self.record_current(app).await?;
+            self.require_may_deploy(&request.caller, &request.name)?;
+        }
         let mut plan = match change {
             Change::Deploy(deploy) => {
                 self.require_known_permissions(&deploy)?;
@@ -128,6 +133,14 @@ impl Apps {
         };
         if request.expected_sequence.is_some_and(|expected| expected != base_sequence(&plan)) {
             return Err(Error::Conflict.into());
+        }
+        let stored = base_sequence(&plan);
+        if reached > stored && request.expected_sequence.is_none() {
+            // The plan can't see which rules the nodes would lose.
+            return Err(Error::Invalid(format!(
+"the bucket is at sequence {stored} and the log at {reached}, so the rules that were deployed in between \
+                 would be lost: compare them, give them again, and add --expect-sequence {stored}"
+)).into());
         }
         plan.follow_sequence(reached)?;
         Ok(plan)

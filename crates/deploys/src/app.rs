@@ -109,7 +109,8 @@ impl App {
     pub async fn manifest(&self, id: &VersionId) -> Result<Manifest> {
         let key = self.manifest_key(id);
         let object = self.bucket.get(&key, MANIFEST_BYTES_MAX).await?;
-        let manifest: Manifest = parse(&key, &object.ok_or_else(|| Error::NoSuchVersion(id.clone()))?.bytes)?;
+        let manifest: Manifest =
+            parse(&key, &object.ok_or_else(|| Error::NoSuchVersion(id.to_string()))?.bytes)?;
         if !manifest.has_id(id) {
             return Err(Error::damaged(&key, "its content does not match the id of its version"));
         }

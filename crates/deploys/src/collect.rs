@@ -42,8 +42,8 @@ impl App {
                 collection.was_interrupted = true;
                 break;
             }
-            // The manifest goes first, so that no node loads a directory that is half deleted. One that was not listed is
-            // being deployed right now.
+            // The manifest goes first, so that no node loads a directory that is half deleted. One that was not listed
+            // is being deployed right now.
             entries.sort_by_key(|entry| entry.name != "manifest");
             for entry in entries {
                 self.bucket().delete(&self.key(format!("{id}/{}", entry.name))).await?;

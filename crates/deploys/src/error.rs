@@ -1,7 +1,5 @@
 //! Why a deploy or a read fails. No message contains a configuration value.
 
-use crate::{difference::Difference, format::names::VersionId};
-
 /// The result of this crate's functions.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -21,23 +19,19 @@ pub enum Error {
     },
     /// The bucket has no manifest of this version.
     #[error("version {0} is not in the bucket: it was collected, or never existed")]
-    NoSuchVersion(VersionId),
+    NoSuchVersion(String),
     /// There is no earlier version.
     #[error("there is no earlier version to roll back to")]
     NoPreviousVersion,
     /// A rollback would make these rules more open.
-    #[error("the rollback would make access more open ({}): add --allow-reopen if that is intended", list(.0))]
-    Reopens(Vec<Difference>),
+    #[error("the rollback would make access more open ({}): add --allow-reopen if that is intended", .0.join("; "))]
+    Reopens(Vec<String>),
     /// Another deploy switched the version first.
     #[error("conflict: another deploy changed the app meanwhile, and this one changed nothing; run it again")]
     Conflict,
     /// The bucket did not answer. A write may have happened, or may still happen.
     #[error("the bucket is unavailable: {0}")]
     Unavailable(String),
-}
-
-fn list(differences: &[Difference]) -> String {
-    differences.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
 }
 
 pub(crate) fn invalid<T>(message: impl Into<String>) -> Result<T> {

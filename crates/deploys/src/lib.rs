@@ -25,7 +25,7 @@ pub use format::{
     current::Current,
     manifest::{CLASSES_MAX, Class, Manifest},
     names::{ActorName, AppName, ClassName, Digest, NodeId, VersionId},
-    values::{VALUES_BYTES_MAX, Values},
+    values::{VALUES_BYTES_MAX, VALUES_MAX, Values},
 };
 pub use heartbeat::{Heartbeat, Peer};
 pub use plan::Plan;

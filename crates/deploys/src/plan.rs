@@ -96,7 +96,8 @@ impl App {
         }
         let values = self.values(&id, &manifest).await?;
         let plan = self.plan(base, id, manifest, &values).await?;
-        let reopened: Vec<_> = plan.differences.iter().filter(|change| change.reopens()).cloned().collect();
+        let reopened: Vec<_> =
+            plan.differences.iter().filter(|change| change.reopens()).map(ToString::to_string).collect();
         if reopened.is_empty() || allow_reopen { Ok(plan) } else { Err(Error::Reopens(reopened)) }
     }
 

@@ -39,7 +39,6 @@ const CRATES: &[CrateRule] = &[
     impure("acl-windows", "3 (adapter)", &["acl", "security-descriptor"]),
     impure("acl-agent", "aside", &["acl", "acl-windows", "module-sdk"]),
     impure("deploys", "2", &[]),
-    impure("actors", "aside", &["deploys", "http-server", "module-sdk"]),
     impure("store-sqlite", "3 (adapter)", &["events", "store", "tables"]),
     impure("store-postgres", "3 (adapter)", &["events", "store", "tables"]),
     impure("bus-nats", "3 (adapter)", &["events", "store"]),
@@ -71,6 +70,7 @@ const CRATES: &[CrateRule] = &[
     impure("api-types", "2", &["events"]),
     impure("contexts", "2", &["api-types"]),
     impure("http-server", "2", &[]),
+    impure("actors", "aside", &["deploys", "http-server", "module-sdk"]),
     impure(
         "http-core",
         "4",

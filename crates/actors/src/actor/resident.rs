@@ -194,7 +194,7 @@ impl Resident {
         })
     }
 
-    /// Writes the record if anything has changed. Otherwise only the lease shows that what was read is the newest state.
+    /// Writes the record if anything has changed. Otherwise only the lease shows that the state was the newest.
     async fn store(
         &mut self,
         event: &Admitted<'_>,

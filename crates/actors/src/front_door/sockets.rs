@@ -69,7 +69,7 @@ impl Connection {
     async fn serve(mut self, mut socket: WebSocket) {
         let Err(frame) = self.relay(&mut socket).await;
         let close = async {
-            // If this fails, the client is gone or has closed first. Reading to the end completes the closing handshake.
+            // If this fails, the client is gone or has closed first. Reading to the end completes the handshake.
             drop(socket.send(Frame::Close(frame)).await);
             socket.count().await
         };
@@ -99,7 +99,8 @@ impl Connection {
                     Kind::SocketCheck(id.clone())
                 }
                 output = self.registration.outputs.recv() => {
-                    let (output, _space) = output.ok_or_else(|| closed(close_code::AGAIN, "messages could not be delivered"))?;
+                    let lost = || closed(close_code::AGAIN, "messages could not be delivered");
+                    let (output, _space) = output.ok_or_else(lost)?;
                     send(socket, output).await?;
                     continue;
                 }

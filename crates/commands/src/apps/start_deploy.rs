@@ -5,7 +5,7 @@
 //! `token_too_narrow`; `not_held` or `outlives_holder` as for any object with an external id; `already_registered`;
 //! `conflict` if the sequence was reached already.
 
-use super::DEPLOY;
+use super::{DEPLOY, require_may_claim};
 use crate::{
     Code, CommandEvents, Context, CreateObject, Refusal,
     authorize::{core_key, require_permission, require_token_permission},
@@ -103,7 +103,10 @@ impl StartDeploy {
             name: self.app.as_str().parse().or_else(|_| short.parse()).map_err(invalid_state)?,
             parent: None,
         };
-        let mut decided = create.decide(&staged, ctx)?;
+        let mut decided = create.decide_unclaimed(&staged, ctx)?;
+        if policy.app(self.app.as_str()).is_some() {
+            require_may_claim(&staged, ctx, &create.object_type, Some(&self.app))?;
+        }
         decided.events.splice(..0, registration);
         let object = decided.created.ok_or_else(|| invalid_state("it got no id"))?;
         Ok((ObjectId::new(object), decided))

@@ -8,6 +8,7 @@
 use super::{owner_grant, require_depth, require_external_id, require_may_create_in};
 use crate::{
     CommandEvents, Context,
+    apps::require_may_claim,
     command::Decide,
     delegation::require_held,
     refusal::{Code, Refusal},
@@ -32,6 +33,19 @@ pub struct CreateObject {
 
 impl Decide for CreateObject {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let decided = self.decide_unclaimed(policy, ctx)?;
+        require_may_claim(policy, ctx, &self.object_type, self.external_id.as_ref())?;
+        Ok(decided)
+    }
+}
+
+impl CreateObject {
+    /// Decides everything but whether the caller may take over an app of this name.
+    pub(crate) fn decide_unclaimed(
+        &self,
+        policy: &Policy,
+        ctx: &mut Context<'_>,
+    ) -> Result<CommandEvents, Refusal> {
         let known = policy.object_type(self.object_type.as_str()).ok_or_else(|| {
             let detail = format!("the catalog has no object type `{}`", self.object_type);
             Refusal::for_field(Code::UnknownObjectType, "object_type", detail)
@@ -59,9 +73,6 @@ impl Decide for CreateObject {
         }
         Ok(CommandEvents::created(object.as_uuid(), events))
     }
-}
-
-impl CreateObject {
     /// The creator owns the object for good, so an escalation is not enough.
     fn require_no_escalation_needed(
         &self,

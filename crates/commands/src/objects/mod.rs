@@ -19,7 +19,6 @@ pub use transfer::TransferObject;
 
 use crate::{
     Context, Guard,
-    apps::require_may_claim,
     authorize::{require_on_object, require_permission},
     delegation::require_held,
     refusal::{Code, Refusal},
@@ -102,8 +101,7 @@ fn require_external_id(
             return Err(Refusal::for_field(Code::NameTaken, "external_id", detail));
         }
         Ok(())
-    })?;
-    ctx.guard(Guard::ExternalIdNeedsCreate, || require_may_claim(policy, ctx, known, external_id))
+    })
 }
 
 /// Returns the grant of an object's owner.

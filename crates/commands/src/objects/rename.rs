@@ -6,6 +6,7 @@
 use super::require_external_id;
 use crate::{
     CommandEvents, Context,
+    apps::require_may_claim,
     authorize::{object_to_manage, require_unchanged},
     command::Decide,
     refusal::Refusal,
@@ -39,6 +40,7 @@ impl Decide for RenameObject {
                 .object_type(object.object_type.as_str())
                 .ok_or_else(|| Refusal::not_found("object"))?;
             require_external_id(policy, ctx, &known, external_id.as_ref())?;
+            require_may_claim(policy, ctx, object.object_type, external_id.as_ref())?;
         }
         let name = self.name.clone().unwrap_or_else(|| object.name.clone());
         if name == *object.name && external_id.as_ref() == object.external_id {

@@ -57,6 +57,9 @@ cases! {
         let [object, other] = [CHAT, "acme/other"].map(|name| w.policy.app_object(name).unwrap());
         let repoint = RenameObject { object: other, name: None, external_id: Some(Some(parsed(CHAT))) };
         w.refused("root", repoint.clone(), Code::NameTaken);
+        let unknown = Some(parsed("acme/written-by-another-tool"));
+        w.refused("b", CreateObject { external_id: unknown.clone(), ..claim() }, Code::NotHeld);
+        w.refused("b", RenameObject { external_id: Some(unknown), ..repoint.clone() }, Code::NotHeld);
         w.ok("a", DeleteObject { object });
         w.refused("b", start(CHAT, 1), Code::NotHeld);
         w.refused("b", claim(), Code::NotHeld);

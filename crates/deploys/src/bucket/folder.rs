@@ -13,7 +13,7 @@ use std::{
 /// A process that is paused while it holds the lock must not block the others for ever.
 const LOCK_WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// Replaces a file if it holds `expected`. It all happens in one task, so a caller that gives up leaves nothing half done.
+/// Replaces a file if it holds `expected`. It is one task, so a caller that gives up leaves nothing half done.
 pub(super) async fn replace(path: PathBuf, expected: Option<Bytes>, bytes: Bytes) -> Result<()> {
     let replaced = tokio::task::spawn_blocking(move || compare_and_write(&path, expected.as_deref(), &bytes));
     if replaced.await.map_err(unavailable)?.map_err(unavailable)? { Ok(()) } else { Err(Error::Conflict) }

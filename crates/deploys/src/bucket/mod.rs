@@ -263,5 +263,20 @@ fn parse_key(key: &str) -> Result<Key> {
 }
 
 fn unavailable(error: impl fmt::Display) -> Error {
-    Error::Unavailable(error.to_string())
+    // The body of an S3 error can repeat the request with its token, so only its code is kept.
+    let text = error.to_string();
+    let (before_body, body) = text.split_once('<').unwrap_or((&text, ""));
+    let code =
+        body.split_once("<Code>").and_then(|(_, rest)| rest.split_once('<')).map_or("", |(code, _)| code);
+    Error::Unavailable(format!("{before_body}{code}"))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn error_keeps_only_the_code_of_a_body() {
+        let body = "<?xml?><Error><Code>ExpiredToken</Code><Token-0>secret</Token-0></Error>";
+        let error = super::unavailable(format!("400 Bad Request: {body}"));
+        assert_eq!(error.to_string(), "the bucket is unavailable: 400 Bad Request: ExpiredToken");
+    }
 }

@@ -6,6 +6,8 @@ use std::{collections::BTreeMap, fmt, io::Read, path::Path};
 
 /// The most bytes of the values of a class, in canonical form.
 pub const VALUES_BYTES_MAX: usize = 64 * 1024;
+/// The most values of a class.
+pub const VALUES_MAX: usize = 500;
 /// A file may also have comments, and may be UTF-16.
 const FILE_BYTES_MAX: usize = 16 * VALUES_BYTES_MAX;
 
@@ -99,6 +101,9 @@ impl Values {
     }
 
     fn within_limit(self) -> Result<Self> {
+        if self.0.len() > VALUES_MAX {
+            return invalid(format!("a class has at most {VALUES_MAX} values"));
+        }
         if self.to_canonical().len() > VALUES_BYTES_MAX {
             return invalid("the values of a class have at most 64 KiB");
         }

@@ -46,7 +46,7 @@ async fn retention_keeps_as_many_rollbacks_as_it_says(app: App) {
     for version in [&versions[3], &versions[2]] {
         assert_eq!(&roll_back(&app, false).await.unwrap().target.version, version);
     }
-    assert_eq!(roll_back(&app, false).await.err(), Some(Error::NoSuchVersion(id(Y))));
+    assert_eq!(roll_back(&app, false).await.err(), Some(Error::NoSuchVersion(Y.into())));
 }
 
 async fn recent_directories_stay(app: App) {
@@ -114,7 +114,7 @@ async fn half_deleted_directory_is_deployed_again_whole(app: App) {
     for file in ["manifest", "clock.config", "clock.wasm", "room.config"] {
         app.bucket().delete(&key(&format!("{version}/{file}"))).await.unwrap();
     }
-    assert_eq!(app.load(&version).await.unwrap_err(), Error::NoSuchVersion(version.clone()));
+    assert_eq!(app.load(&version).await.unwrap_err(), Error::NoSuchVersion(version.to_string()));
     let directories = app.stored_versions().await.unwrap();
     assert!(
         directories.len() == 2 && directories.iter().all(|found| found.has_manifest == (found.id != version))

@@ -162,3 +162,10 @@ async fn debug_and_plans_show_names_and_no_values() {
     }
     assert!(!plan.manifest.to_string().contains("hunter"));
 }
+
+#[test]
+fn class_has_at_most_500_values() {
+    let file = |count: usize| (0..count).map(|number| format!("N{number}=\n")).collect::<String>();
+    assert_eq!(Values::from_file(file(500).as_bytes()).unwrap().names().count(), 500);
+    assert_eq!(refusal(Values::from_file(file(501).as_bytes())), "a class has at most 500 values");
+}

@@ -76,7 +76,7 @@ async fn damaged_current_is_not_taken_for_a_first_deploy(app: App) {
         assert!(message.starts_with("`apps/acme/chat/current` can't be used"), "{message}");
     }
     app.bucket().put(&key("current"), format!("{X} 1 2").into()).await.unwrap();
-    assert_eq!(app.plan_deploy(flags(&["actor room=B"])).await.err(), Some(Error::NoSuchVersion(id(X))));
+    assert_eq!(app.plan_deploy(flags(&["actor room=B"])).await.err(), Some(Error::NoSuchVersion(X.into())));
 }
 
 async fn rollback_to_a_damaged_version_is_refused(app: App) {
@@ -88,7 +88,7 @@ async fn rollback_to_a_damaged_version_is_refused(app: App) {
     assert_eq!(roll_back(&app, true).await.err(), Some(Error::damaged(&code, DIGEST)));
 
     app.bucket().delete(&key(&format!("{X}/manifest"))).await.unwrap();
-    assert_eq!(roll_back(&app, true).await.err(), Some(Error::NoSuchVersion(id(X))));
+    assert_eq!(roll_back(&app, true).await.err(), Some(Error::NoSuchVersion(X.into())));
 }
 
 async fn damaged_version_can_be_replaced(app: App) {

@@ -7,7 +7,12 @@ use serde::{
     de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor},
 };
 use serde_json::{Number, Value};
-use std::{borrow::Cow, cell::RefCell, collections::BTreeSet, fmt};
+use std::{
+    borrow::Cow,
+    cell::{Cell, RefCell},
+    collections::BTreeSet,
+    fmt,
+};
 
 /// How deep a body may nest, in levels.
 pub(super) const DEPTH_LEVELS_MAX: usize = 32;
@@ -52,14 +57,22 @@ pub(super) fn escaped(text: &str) -> String {
 
 /// Parses a body and refuses an object that has a key twice.
 pub(super) fn parse_unique(bytes: &[u8]) -> Result<Json<'_>, Problem> {
-    let syntax_error = RefCell::new(None);
+    parse_limited(bytes, usize::MAX)
+}
+
+/// Also limits the number of values, each of which takes far more memory than text.
+pub(super) fn parse_limited(bytes: &[u8], values_max: usize) -> Result<Json<'_>, Problem> {
+    let (syntax_error, values_left) = (RefCell::new(None), Cell::new(values_max));
     let mut reader = serde_json::Deserializer::from_slice(bytes);
-    let unique = UniqueKeys { syntax_error: &syntax_error, depth: 0 };
+    let unique = UniqueKeys { syntax_error: &syntax_error, values_left: &values_left, depth: 0 };
     let value = unique.deserialize(&mut reader).and_then(|value| reader.end().map(|()| value));
     value.map_err(|error| match syntax_error.into_inner() {
         Some(SyntaxError::DuplicateKey(key)) => Problem::duplicate_member(&escaped(&key)),
         Some(SyntaxError::TooDeep) => {
             Problem::malformed(format!("the body is nested deeper than {DEPTH_LEVELS_MAX} levels"))
+        }
+        Some(SyntaxError::TooManyValues) => {
+            Problem::malformed(format!("the body has more than {values_max} values"))
         }
         None => Problem::malformed(format!(
             "the body is not valid JSON: see line {}, column {}",
@@ -72,11 +85,13 @@ pub(super) fn parse_unique(bytes: &[u8]) -> Result<Json<'_>, Problem> {
 enum SyntaxError {
     DuplicateKey(String),
     TooDeep,
+    TooManyValues,
 }
 
 #[derive(Clone, Copy)]
 struct UniqueKeys<'a> {
     syntax_error: &'a RefCell<Option<SyntaxError>>,
+    values_left: &'a Cell<usize>,
     depth: usize,
 }
 
@@ -96,6 +111,11 @@ impl<'de> DeserializeSeed<'de> for UniqueKeys<'_> {
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Json<'de>, D::Error> {
         #[cfg(test)]
         count_visit();
+        let Some(left) = self.values_left.get().checked_sub(1) else {
+            *self.syntax_error.borrow_mut() = Some(SyntaxError::TooManyValues);
+            return Err(de::Error::custom("too many values"));
+        };
+        self.values_left.set(left);
         deserializer.deserialize_any(self)
     }
 }

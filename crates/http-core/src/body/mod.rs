@@ -25,7 +25,7 @@ use std::{
     time::Duration,
 };
 
-pub use strict::{from_json_value, parse};
+pub use strict::{from_json_value, parse, parse_large};
 
 /// The largest body, in bytes.
 pub const BODY_BYTES_MAX: usize = 1024 * 1024;

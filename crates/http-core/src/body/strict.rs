@@ -1,7 +1,7 @@
 //! Strict JSON: a duplicate key at any level, an array in place of an object, and a number that would lose a digit are
 //! refused. Every error has the path of its member.
 
-use super::json::{Json, Members, escaped, parse_unique};
+use super::json::{Json, Members, escaped, parse_limited, parse_unique};
 use crate::{
     problem::Problem,
     renamed::{RenamedMember, merge_old_names},
@@ -20,6 +20,14 @@ use std::{borrow::Cow, fmt, iter::Enumerate, vec};
 /// 400, if it is no JSON, nests too deep or has a duplicate key; 422 with the field, if it does not fit `T`.
 pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
     T::deserialize(parse_unique(bytes)?).map_err(MemberError::into_problem)
+}
+
+/// Parses a body beyond the usual size, with at most this many JSON values.
+///
+/// # Errors
+/// As [`parse`], and 400 for more values.
+pub fn parse_large<T: DeserializeOwned>(bytes: &[u8], values_max: usize) -> Result<T, Problem> {
+    T::deserialize(parse_limited(bytes, values_max)?).map_err(MemberError::into_problem)
 }
 
 /// Converts a part of a body that was already parsed as JSON.
@@ -391,6 +399,14 @@ mod tests {
             assert!(parse::<Value>(body.as_bytes()).is_err());
             assert!(VISITS.get() <= body.len(), "a refused body is not visited again");
         }
+    }
+
+    #[test]
+    fn large_body_is_refused_at_its_first_value_too_many() {
+        assert!(parse_large::<Value>(b"[[0],{\"a\":0}]", 5).is_ok());
+        VISITS.set(0);
+        assert!(parse_large::<Value>(format!("[{}0]", "0,".repeat(1_000)).as_bytes(), 5).is_err());
+        assert_eq!(VISITS.get(), 6);
     }
 
     #[test]

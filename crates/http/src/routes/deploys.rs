@@ -6,7 +6,7 @@ use base64::{Engine, prelude::BASE64_STANDARD};
 use charter_api_types::{self as dto, DEPLOY_COMPONENTS_BYTES_MAX};
 use charter_apps::{Apps, Change, SwitchRequest};
 use charter_control::Permits;
-use charter_deploys::{AppName, ClassName, Deploy, Error, Values};
+use charter_deploys::{AppName, CLASSES_MAX, ClassName, Deploy, Error, VALUES_MAX, Values};
 use charter_events::Hash;
 use charter_http_core::{
     body::{self, Body},
@@ -16,11 +16,14 @@ use charter_http_core::{
 };
 use std::{collections::BTreeMap, mem::take};
 
+/// A component, a rule and the most values for each class, and the other members.
+const BODY_VALUES_MAX: usize = CLASSES_MAX * (VALUES_MAX + 4);
+
 /// Deploys a version of an app. What the request does not name is kept.
 ///
 /// It needs `core.app.deploy` on the app. The first deploy needs `core.app.create` instead, and creates the app's
-/// object, which the caller owns. A component has at most 64 MiB, all together 128 MiB, and the body 192 MiB. If another
-/// deploy comes first, the response is 409 `conflict`. A deploy runs to its end even if the client disconnects.
+/// object, which the caller owns. A component has at most 64 MiB, all together 128 MiB, and the body 192 MiB. If
+/// another deploy comes first, the response is 409 `conflict`. A deploy runs to its end even if the client disconnects.
 #[utoipa::path(post, path = "/api/v1/apps/{tenant}/{app}/deploy", operation_id = "deploy_app", tag = "apps",
     params(("tenant" = String, Path, description = "The first part of the app's name"),
            ("app" = String, Path, description = "The second part of the app's name")),
@@ -31,7 +34,7 @@ pub(crate) async fn deploy(request: AuthenticatedRequest, unread: Request) -> Ap
     let (bytes, hash) = body::read_upload(unread, |bytes| place.try_acquire_more(bytes)).await?;
     // The place goes with the memory, also if the client disconnects meanwhile.
     let decoding = tokio::task::spawn_blocking(move || {
-        let mut body: dto::DeployRequest = body::parse(&bytes)?;
+        let mut body: dto::DeployRequest = body::parse_large(&bytes, BODY_VALUES_MAX)?;
         drop(bytes);
         Ok::<_, Problem>((decode(&mut body)?, body, place))
     });
@@ -74,6 +77,8 @@ pub(crate) async fn collect(
     body: Body<dto::CollectRequest>,
 ) -> ApiResult<dto::CollectResult> {
     let (apps, app) = (request.app.require_apps()?, path_app(&request, DEPLOY)?);
+    // No command decides this, so a revocation on another server has to be read first.
+    apps.require_may_collect(&request.caller, app.name()).await?;
     let keep = body.value.keep.map_or(apps.previous_versions(), usize::from);
     let age_seconds = body.value.older_than_seconds.unwrap_or(Apps::AGE_SECONDS_MIN);
     let collection = apps.collect(app.name(), (keep, age_seconds), body.value.dry_run).await?;

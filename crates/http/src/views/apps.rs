@@ -49,7 +49,14 @@ pub(crate) fn summary(request: &AuthenticatedRequest, name: &str) -> dto::AppSum
 
 pub(crate) async fn version(app: &App, id: &VersionId) -> Result<dto::AppVersion, Problem> {
     let manifest = app.manifest(id).await?;
-    let values = app.values(id, &manifest).await?;
+    let values = match app.values(id, &manifest).await {
+        // The rules and the nodes' problems are needed most when a version is damaged.
+        Err(error @ charter_deploys::Error::Damaged { .. }) => {
+            tracing::warn!(%error, "a version is shown without the names of its values");
+            Default::default()
+        }
+        values => values?,
+    };
     let classes = manifest.classes.iter().map(|(name, class)| dto::AppClass {
         name: name.to_string(),
         component: class.component.to_string(),
