@@ -37,6 +37,8 @@ fn with_single_spaces(line: &str) -> String {
 pub(crate) struct Terminal {
     server: Server,
     home: Home,
+    /// What stands for the default address of a node of actors.
+    node_address: String,
     /// Where programs are found, after those of this build.
     pub(crate) path: std::ffi::OsString,
     pub(crate) variables: Vec<(&'static str, std::path::PathBuf)>,
@@ -44,10 +46,15 @@ pub(crate) struct Terminal {
 
 impl Terminal {
     pub(crate) fn new() -> Self {
-        let mut home = Home::new();
-        let server = Server::start_with(&home.path("data"), &[("CHARTER_AGENT_LISTEN", "127.0.0.1:0")]);
+        Self::in_home(Home::new(), &[])
+    }
+
+    fn in_home(mut home: Home, settings: &[(&str, &str)]) -> Self {
+        let settings = [settings, &[("CHARTER_AGENT_LISTEN", "127.0.0.1:0")]].concat();
+        let server = Server::start_with(&home.path("data"), &settings);
         home.server = Some(server.url.clone());
-        Self { server, home, path: std::env::var_os("PATH").unwrap(), variables: Vec::new() }
+        let node_address = format!("127.0.0.1:{}", charter_services::free_port().unwrap());
+        Self { server, home, node_address, path: std::env::var_os("PATH").unwrap(), variables: Vec::new() }
     }
 
     /// Runs one line, and returns both outputs together as a terminal shows them, then the exit code unless it is 0.
@@ -56,6 +63,7 @@ impl Terminal {
         let path = format!("{}:{}", program.parent().unwrap().display(), self.path.display());
         let agents = self.server.banner.lines().find_map(|line| line.trim().strip_prefix("agents:")).unwrap();
         let line = line.replace("127.0.0.1:7402", agents.trim()).replace("127.0.0.1:8080", "127.0.0.1:0");
+        let line = line.replace("127.0.0.1:7500", &self.node_address);
         let mut shell = Command::new("bash");
         for (name, value) in self.home.command().get_envs() {
             match value {
@@ -162,9 +170,16 @@ fn nodes_apply_files_of_access() {
 #[test]
 fn walkthroughs_work_as_printed() {
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
+    // Only the runtimes that `make minetest` builds.
+    let runtimes = tempfile::tempdir().unwrap();
+    for name in ["charter-runtime-acl", "charter-runtime-minetest"] {
+        let built = Path::new(env!("CARGO_BIN_EXE_charter")).with_file_name(name);
+        std::os::unix::fs::symlink(built, runtimes.path().join(name)).unwrap();
+    }
     let printed = ["docs/minetest.md", "docs/agents.md", "docs/escalation.md", "docs/writing-modules.md"]
         .map(|page| {
-            let terminal = Terminal::new();
+            let mut terminal = Terminal::new();
+            terminal.variables.push(("CHARTER_AGENT_RUNTIMES", runtimes.path().to_owned()));
             let folder = terminal.home.folder.path();
             terminal.run(
                 "echo 'correct horse battery staple' | charter setup --username ada --password-stdin",
@@ -175,4 +190,17 @@ fn walkthroughs_work_as_printed() {
         .concat();
     assert!(!printed.contains("[exit "), "{printed}");
     assert!(printed.contains(include_str!("../../../module-sdk/example/notes.rs")));
+}
+
+#[test]
+fn actor_is_deployed_hardened_and_rolled_back_as_printed() {
+    let (root, home) = (Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")), Home::new());
+    std::os::unix::fs::symlink(root.join("crates"), home.path("crates")).unwrap();
+    let bucket = home.path("target/bucket").display().to_string();
+    let terminal = Terminal::in_home(home, &[("CHARTER_BUCKET", &bucket)]);
+    let folder = terminal.home.folder.path();
+    terminal
+        .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
+    let printed = terminal.check(&root.join("docs/deploys.md"), folder);
+    assert!(printed.contains("the count is 2") && !printed.contains("[exit "), "{printed}");
 }

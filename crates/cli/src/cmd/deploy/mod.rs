@@ -2,6 +2,7 @@
 
 mod input;
 mod verbs;
+mod wait;
 
 use crate::{
     app::{App, path_or_empty},
@@ -49,6 +50,10 @@ pub(crate) struct Args {
     /// Only say what would change
     #[arg(long)]
     dry_run: bool,
+    /// Wait until every live node has applied the version, and fail if one refuses it; by default for at most 2m
+    #[arg(long, value_name = "DURATION", value_parser = wait::parse_time, conflicts_with = "dry_run")]
+    #[arg(num_args = 0..=1, default_missing_value = "2m")]
+    wait: Option<u32>,
     #[command(subcommand)]
     verb: Option<verbs::Verb>,
 }
@@ -57,7 +62,7 @@ impl Args {
     fn has_options(&self) -> bool {
         let names_classes = !(self.actor.is_empty() && self.access.is_empty() && self.config.is_empty());
         let has_terms = self.bucket.is_some() || self.expect_sequence.is_some() || self.dry_run;
-        names_classes || has_terms || self.rollback || self.allow_reopen
+        names_classes || has_terms || self.rollback || self.allow_reopen || self.wait.is_some()
     }
 }
 
@@ -78,6 +83,9 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
         deploy(&client, &name, DeployRequest { bucket, expected_sequence, dry_run, ..files }).await?
     };
     report(app, &response, args.rollback)?;
+    if let Some(seconds) = args.wait.filter(|_| !dry_run) {
+        wait::until_applied(app, &client, &response.parse()?, seconds).await?;
+    }
     Ok(Exit::Done)
 }
 
