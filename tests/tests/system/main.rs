@@ -1,8 +1,12 @@
 //! End-to-end tests with real server processes, databases and sockets.
 
 mod account_security;
+#[cfg(test)]
+mod actors;
 mod authzen;
 mod configuration;
+#[cfg(test)]
+mod deploy_cli;
 mod durability;
 mod erasure;
 mod escalation;

@@ -1,0 +1,108 @@
+//! The node as a runtime of a real agent, with the `apps.toml` of the manual.
+
+use super::node::{Client, PATIENCE_SECONDS, program};
+use crate::deploy_cli::site::Site;
+use charter_deploys::{Bucket, NodeId, Values};
+use charter_services::{S3, free_port, signal};
+use charter_tests::{Background, DatabaseKind, Installation, eventually};
+use std::{fs, process::Command};
+
+const MANUAL: &str = include_str!("../../../../docs/actor-nodes.md");
+const APPS: &str = "agent/runtimes/actors/apps.toml";
+
+/// Returns the manual's file with addresses of this test. A key that is not known here could name another machine.
+fn documented_apps(site: &Site, port: u16) -> String {
+    let block = MANUAL.split_once("```toml\n").unwrap().1.split_once("```").unwrap().0;
+    let line = |line: &str| match line.split_once(" = ").map(|(key, _)| key) {
+        Some("bucket") => format!("bucket = \"{}\"\n", site.address),
+        Some("listen") => format!("listen = \"127.0.0.1:{port}\"\n"),
+        Some("peer_listen") => "peer_listen = \"127.0.0.1:0\"\n".to_owned(),
+        Some("server") => format!("server = \"{}\"\n", site.admin().url()),
+        Some("bucket_credentials" | "env") | None => format!("{line}\n"),
+        Some(key) => panic!("the manual has the new key `{key}`"),
+    };
+    block.lines().map(line).collect()
+}
+
+/// Replaces the file in one step, as an editor does: an empty file means that no node is wanted.
+fn save_apps(site: &Site, text: &str) {
+    site.write("apps.new", text);
+    fs::rename(site.path("apps.new"), site.path(APPS)).unwrap();
+}
+
+async fn start_site(s3: &S3) -> Site {
+    let (address, credentials) = (s3.address("agent"), Values::from_pairs(s3.credentials()).unwrap());
+    let bucket = Bucket::open(&address, Some(&credentials)).unwrap();
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_agents(1).unwrap();
+    let installation = credentials.iter().fold(installation, |it, (name, value)| it.with_env(name, value));
+    let site = Site::start(installation, (address, bucket, None), tempfile::tempdir().unwrap()).await;
+    fs::create_dir_all(site.path("agent/runtimes/actors")).unwrap();
+    site.write("agent/runtimes/actors/aws.env", credentials.to_canonical());
+    site.write("agent/runtimes/actors/room.env", "GREETING=Moin\n");
+    site
+}
+
+async fn start_agent(site: &Site) -> Background {
+    site.write("token", site.run("agent enroll eu-1 -q").await.done().stdout);
+    fs::create_dir(site.path("programs")).unwrap();
+    std::os::unix::fs::symlink(program("runtime-actors"), site.path("programs/charter-runtime-actors"))
+        .unwrap();
+    let agent = |verb: &str| {
+        let mut command = Command::new(program("agent"));
+        command.env_clear().args([verb, "--state", "agent"]).current_dir(site.path("."));
+        command
+    };
+    let (server, token) =
+        (&site.fleet.installation().agent_addresses()[0], fs::File::open(site.path("token")));
+    assert!(agent("enroll").args(["--server", server]).stdin(token.unwrap()).status().unwrap().success());
+    let log = fs::File::create(site.path("agent.log")).unwrap();
+    Background(agent("run").args(["--runtimes", "programs"]).stderr(log).spawn().unwrap())
+}
+
+async fn until_logged(site: &Site, level: &str, text: &str) {
+    let log = || fs::read_to_string(site.path("agent.log")).unwrap();
+    let has_it = async || log().lines().any(|line| line.contains(level) && line.contains(text));
+    assert!(eventually(text, PATIENCE_SECONDS, has_it).await.is_ok(), "`{text}` is not in: {}", log());
+}
+
+async fn leases(site: &Site) -> Vec<NodeId> {
+    site.stored().heartbeats().await.unwrap().into_iter().map(|(id, ..)| id).collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn agent_runs_the_nodes_of_its_file() {
+    let s3 = S3::start().unwrap();
+    let site = start_site(&s3).await;
+    site.deploy("--actor room=x.wasm --access room=permission:core.user.read").await.done();
+    let ports = [free_port().unwrap(), free_port().unwrap()];
+    let [first, second] = ports.map(|port| Client::new(port).with_credential(site.admin().secret().unwrap()));
+    save_apps(&site, &documented_apps(&site, ports[0]));
+
+    let mut agent = start_agent(&site).await;
+    until_logged(&site, "INFO", "acme/chat is listening on").await;
+    first.until_ready_at(1).await;
+    let state = first.get("room/a/add").await.done();
+    assert!(state["count"] == 1 && state["greeting"] == "Moin" && state["caller"] == "user:ada", "{state}");
+    let is_listed = async || site.run("agent ls").await.done().stdout.contains("actors");
+    eventually("the agent reports its runtime", PATIENCE_SECONDS, is_listed).await.unwrap();
+
+    // A broken file leaves the node alone.
+    let before = leases(&site).await;
+    save_apps(&site, "[\"acme/chat\"\n");
+    until_logged(&site, "ERROR", "apps.toml: line 1").await;
+    save_apps(&site, &(documented_apps(&site, ports[1]) + "lisen = \"127.0.0.1:0\"\n"));
+    until_logged(&site, "ERROR", "--lisen").await;
+    assert_eq!(first.get("room/a/add").await.done()["events"], 2);
+    assert_eq!((before.len(), &leases(&site).await), (1, &before));
+
+    // A changed table restarts it.
+    save_apps(&site, &documented_apps(&site, ports[1]));
+    second.until_ready_at(1).await;
+    assert!(!first.is_listening().await && !leases(&site).await.contains(&before[0]));
+    let state = second.get("room/a/add").await.done();
+    assert!(state["count"] == 3 && state["events"] == 1, "{state}");
+
+    signal(agent.0.id(), "TERM").unwrap();
+    assert!(agent.0.wait().unwrap().success());
+    assert!(!second.is_listening().await && leases(&site).await.is_empty());
+}
