@@ -1,6 +1,6 @@
 //! Objects that are not what they have to be.
 
-use crate::{A, HELLO, X, component, deploy, flags, id, key, lines, refusal, roll_back, stored};
+use crate::{A, HELLO, X, component, deploy, flags, key, lines, refusal, roll_back, stored};
 use charter_deploys::{App, COMPONENT_BYTES_MAX, Digest, Error, Manifest};
 
 on_every_bucket!(
