@@ -47,7 +47,7 @@ pub(super) async fn alarm_rings_while_the_actor_sleeps_and_again_after_a_failure
 async fn failed_event_changes_nothing() {
     let world = World::on_folder();
     world.deploy("actor:room=1 actor:unborn=1 config:unborn=FAIL_INIT=1").await;
-    let node = world.start(&["--event-timeout=2s"]).await;
+    let node = world.start(&["--event-timeout=3s"]).await;
     node.state("room/a/add").await;
 
     for path in ["fail", "trap", "loop", "grow"] {

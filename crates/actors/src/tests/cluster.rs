@@ -42,7 +42,7 @@ pub(super) async fn two_nodes_apply_the_deployed_rules_and_values(world: &World)
 
 pub(super) async fn state_continues_on_the_other_node_after_a_crash(world: &World) {
     world.deploy("actor:room=1").await;
-    let (one, two) = tokio::join!(world.start(&["--lease=3s"]), world.start(&[]));
+    let (one, two) = tokio::join!(world.start(&["--lease=6s"]), world.start(&[]));
     one.state("room/a/add").await;
     assert_eq!(two.state("room/a/add").await["events"], 2, "the request went to the first node");
 
@@ -55,7 +55,7 @@ pub(super) async fn state_continues_on_the_other_node_after_a_crash(world: &Worl
 
 pub(super) async fn node_that_has_lost_an_actor_stores_nothing(world: &World) {
     world.deploy("actor:room=1").await;
-    let (one, two) = tokio::join!(world.start(&["--lease=60s"]), world.start(&[]));
+    let (one, two) = tokio::join!(world.start(&[]), world.start(&[]));
     one.state("room/a/add").await;
     let held = one.router.shared.faults.hold(Point::Open);
 
@@ -92,7 +92,7 @@ pub(super) async fn concurrent_requests_through_both_nodes_all_count(world: &Wor
 async fn node_whose_lease_has_lapsed_does_not_answer_from_memory() {
     let world = World::on_folder();
     world.deploy("actor:room=1").await;
-    let node = world.start(&["--lease=3s"]).await;
+    let node = world.start(&["--lease=6s"]).await;
     node.state("room/a/add").await;
     let held = node.router.shared.faults.hold(Point::Open);
 

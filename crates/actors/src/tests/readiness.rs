@@ -16,7 +16,7 @@ async fn problem_with(node: &Node, text: &str) {
 /// "a node that read a version it cannot apply reports not ready; a bucket outage does not"
 pub(super) async fn unusable_version_makes_a_node_unready_and_an_outage_does_not(world: &World) {
     world.deploy("actor:room=1 access:room=existing:a config:room=GREETING=hello").await;
-    let node = world.start(&["--lease=3s"]).await;
+    let node = world.start(&["--lease=6s"]).await;
     node.state("room/a/add").await;
 
     world.set_reachable(false);

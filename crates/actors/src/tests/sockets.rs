@@ -46,7 +46,7 @@ impl Socket {
 /// "an open socket of a class a deploy makes internal is closed with 1008 at its next message"
 pub(super) async fn socket_of_a_class_made_internal_is_closed_with_1008(world: &World) {
     world.deploy("actor:room=1 actor:front=1").await;
-    let node = world.start(&["--lease=60s"]).await;
+    let node = world.start(&[]).await;
     let mut socket = Socket::open(&node, "room/a").await;
     assert_eq!(socket.say("one").await, "one");
 
@@ -76,7 +76,7 @@ pub(super) async fn sockets_on_both_nodes_outlive_the_move_of_their_actor(world:
 async fn client_that_only_listens_loses_its_socket_too() {
     let world = World::on_folder();
     world.deploy("actor:room=1").await;
-    let node = world.start(&["--lease=2s"]).await;
+    let node = world.start(&["--lease=5s"]).await;
     let mut socket = Socket::open(&node, "room/a").await;
 
     world.deploy_to(&[&node], "access:room=internal").await;

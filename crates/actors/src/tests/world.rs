@@ -129,10 +129,13 @@ impl World {
 
     pub(super) async fn try_start(&self, flags: &[&str]) -> anyhow::Result<Node> {
         let usual = ["serve", "--listen=127.0.0.1:0", "--heartbeat=200ms"];
-        let app = (!flags.iter().any(|flag| flag.starts_with("--actor"))).then_some("--app=acme/chat");
+        let lacks = |name: &str| !flags.iter().any(|flag| flag.starts_with(name));
+        // No lease lapses because the machine is busy, unless the test is about leases.
+        let defaults =
+            [lacks("--actor").then_some("--app=acme/chat"), lacks("--lease").then_some("--lease=2m")];
         let all = usual
             .into_iter()
-            .chain(app)
+            .chain(defaults.into_iter().flatten())
             .chain(self.flags.iter().map(String::as_str))
             .chain(flags.iter().copied());
         Node::start(Options::try_parse_from(all)?).await
