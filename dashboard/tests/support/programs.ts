@@ -31,10 +31,10 @@ let triedPorts = Math.floor(Math.random() * PORTS_OF_WORKER);
 
 /**
  * Returns a port that stays free until its server starts. Each worker has a range of its own, below those in which
- * `charter-services` and the system choose, and takes its ports in turn.
+ * `charter-services` and the system choose, and takes its ports in turn. Browsers refuse some ports up to 10080.
  */
 export async function freePort(): Promise<number> {
-  const first = 10_000 + Number(process.env.TEST_PARALLEL_INDEX ?? 0) * PORTS_OF_WORKER;
+  const first = 11_000 + Number(process.env.TEST_PARALLEL_INDEX ?? 0) * PORTS_OF_WORKER;
   for (;;) {
     const [port, server] = [first + (triedPorts++ % PORTS_OF_WORKER), createServer()];
     const isFree = await new Promise((resolve) =>
