@@ -322,11 +322,11 @@ fn audit_in_words(row: &Value) -> Cow<'_, Value> {
     ];
     let on: Vec<String> = about.into_iter().flatten().collect();
     let side = |at: &str| row.get(at).and_then(Value::as_object).map(members_in_words);
-    let change = match (side("old"), side("new")) {
+    let change = text("/new/summary").or_else(|| match (side("old"), side("new")) {
         (Some(old), Some(new)) => Some(format!("{old} -> {new}")),
         (Some(old), None) => Some(format!("was {old}")),
-        (None, new) => text("/new/summary").or(new),
-    };
+        (None, new) => new,
+    });
     let mut row = row.clone();
     set(&mut row, "who", who.into());
     set(&mut row, "on", (!on.is_empty()).then(|| on.join(", ")).into());

@@ -146,4 +146,11 @@ pub(super) async fn same_classes_again_get_a_new_directory(site: &Site) {
     assert_eq!(site.manifest().await.previous.as_ref(), Some(&versions[1]));
     site.deploy("--rollback").await.done();
     assert_eq!(site.current().await.to_string(), format!("{} 4", versions[1]));
+    let audit = async || site.run("audit --type app.rolled_back --limit 1").await.done().stdout;
+    let sentence = format!("  rolled {} back to version {}  ", site.app, versions[1]);
+    charter_tests::eventually("the audit says it in a sentence", 60, async || {
+        audit().await.contains(&sentence)
+    })
+    .await
+    .unwrap();
 }
