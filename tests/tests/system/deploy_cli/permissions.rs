@@ -3,8 +3,6 @@
 use super::site::{Ran, Site};
 use charter_deploys::Deploy;
 use charter_events::Actor;
-use charter_tests::Caller;
-use serde_json::json;
 use tokio::{
     io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader},
     net::TcpStream,
@@ -85,17 +83,9 @@ pub(super) async fn app_of_another_tool_is_not_taken_over_by_creating_it(site: &
     let plan = site.stored().plan_deploy(Deploy { components, ..Deploy::default() }).await.unwrap();
     site.stored().upload(&plan).await.unwrap();
     site.stored().switch(&plan).await.unwrap();
-    let (admin, name) = (site.admin(), "creator");
-    admin
-        .post("/api/v1/users", &json!({"username": name, "kind": "service"}))
-        .await
-        .unwrap()
-        .expect(201)
-        .unwrap();
-    site.run(&format!("role create {name} --scope global -p core.app.create")).await.done();
-    site.run(&format!("grant allow {name} --role {name}")).await.done();
-    let token = admin.post(&format!("/api/v1/users/{name}/tokens"), &json!({"name": "ci"})).await.unwrap();
-    let creator = Caller::new(admin.url(), Some(token.text("secret").unwrap().to_owned()));
+    let (creator, _) = site.service("creator").await;
+    site.run("role create creator --scope global -p core.app.create").await.done();
+    site.run("grant allow creator --role creator").await.done();
 
     for line in
         ["object create core-app:APP", "deploy --app APP --dry-run", "deploy --app APP --actor room=y.wasm"]

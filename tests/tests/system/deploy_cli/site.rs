@@ -161,18 +161,24 @@ impl Site {
         self.run(&format!("deploy --app APP {flags}")).await
     }
 
-    /// Creates a service that may deploy the app. Returns it with its id, and the id of its grant.
-    pub(crate) async fn deployer(&self) -> (Caller, String, String) {
-        let (admin, name) = (self.admin(), self.app.replace('/', "-"));
+    /// Creates a service without permissions. Returns it with its id.
+    pub(crate) async fn service(&self, name: &str) -> (Caller, String) {
+        let admin = self.admin();
         let user = admin.post("/api/v1/users", &json!({"username": name, "kind": "service"})).await.unwrap();
-        let grant = json!({"subject": format!("user:{name}"), "scope": format!("core-app:{}", self.app),
-                           "permissions": ["core.app.deploy", "core.app.read"]});
-        let grant = admin.post("/api/v1/grants", &grant).await.unwrap().expect(201).unwrap();
         let token =
             admin.post(&format!("/api/v1/users/{name}/tokens"), &json!({"name": "ci"})).await.unwrap();
-        let caller =
-            Caller::new(admin.url(), Some(token.expect(201).unwrap().text("secret").unwrap().to_owned()));
-        (caller, user.text("id").unwrap().to_owned(), grant.text("id").unwrap().to_owned())
+        let secret = token.expect(201).unwrap().text("secret").unwrap().to_owned();
+        (Caller::new(admin.url(), Some(secret)), user.text("id").unwrap().to_owned())
+    }
+
+    /// Creates a service that may deploy the app. Returns it with its id, and the id of its grant.
+    pub(crate) async fn deployer(&self) -> (Caller, String, String) {
+        let name = self.app.replace('/', "-");
+        let (caller, id) = self.service(&name).await;
+        let grant = json!({"subject": format!("user:{name}"), "scope": format!("core-app:{}", self.app),
+                           "permissions": ["core.app.deploy", "core.app.read"]});
+        let grant = self.admin().post("/api/v1/grants", &grant).await.unwrap().expect(201).unwrap();
+        (caller, id, grant.text("id").unwrap().to_owned())
     }
 
     pub(crate) fn stored(&self) -> App {

@@ -1,12 +1,11 @@
 //! Reads what the flags of a deploy name. Files of values are parsed here, so their comments never leave this machine.
 
-use crate::exit::{Failure, Outcome, ResultExt};
+use crate::exit::{Failure, Outcome};
 use base64::{Engine, prelude::BASE64_STANDARD};
 use charter_api_types::{DEPLOY_COMPONENTS_BYTES_MAX, DeployRequest, Secret};
-use charter_deploys::{AccessRule, COMPONENT_BYTES_MAX, ClassName, Values, check_component};
+use charter_deploys::{AccessRule, ClassName, Values, read_component};
 use std::{
     collections::BTreeMap,
-    io::Read,
     path::{Path, PathBuf},
 };
 
@@ -30,7 +29,8 @@ pub(super) fn read(actors: &[String], access: &[String], config: &[PathBuf]) -> 
         request.config.insert(class.to_string(), values.collect());
     }
     for (class, path) in actors {
-        let component = component(path)?;
+        let component = read_component(Path::new(path))
+            .map_err(|error| Failure::error(format!("--actor {class}: {error}")))?;
         bytes += component.len();
         if bytes > DEPLOY_COMPONENTS_BYTES_MAX {
             return Err(Failure::error("the actors of a deploy have at most 128 MiB together"));
@@ -58,12 +58,4 @@ fn by_class<'a>(flag: &str, what: &str, pairs: &'a [String]) -> Outcome<BTreeMap
         }
     }
     Ok(all)
-}
-
-fn component(path: &str) -> Outcome<Vec<u8>> {
-    let (what, mut bytes) = (format!("read `{path}`"), Vec::new());
-    let file = std::fs::File::open(path).context(&what)?;
-    file.take(COMPONENT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes).context(&what)?;
-    check_component(&bytes).map_err(|error| Failure::error(format!("`{path}`: {error}")))?;
-    Ok(bytes)
 }

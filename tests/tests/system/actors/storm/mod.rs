@@ -108,7 +108,8 @@ async fn start(site: Site, buckets: [String; 2], proxies: Vec<Proxy>, seed: u64)
         site.write(&format!("{build}.wasm"), &probe);
     }
     site.write(&format!("{BROKEN_BUILD}.wasm"), EMPTY_COMPONENT);
-    let tokens = [service_token(&site, "permitted").await, service_token(&site, "other").await];
+    let services = [site.service("permitted").await, site.service("other").await];
+    let tokens = services.map(|(service, _)| service.secret().unwrap().to_owned());
     let grant = json!({"subject": "user:permitted", "scope": "global", "permissions": ["core.user.read"]});
     site.admin().post("/api/v1/grants", &grant).await.unwrap().expect(201).unwrap();
     let flags = |node| format!("--name {node} --lease 3s --server {}", site.admin().url());
@@ -120,18 +121,6 @@ async fn start(site: Site, buckets: [String; 2], proxies: Vec<Proxy>, seed: u64)
     // This creates the counters, on the node that is the first victim.
     storm.clients.read_all().await;
     storm
-}
-
-async fn service_token(site: &Site, name: &str) -> String {
-    let admin = site.admin();
-    admin
-        .post("/api/v1/users", &json!({"username": name, "kind": "service"}))
-        .await
-        .unwrap()
-        .expect(201)
-        .unwrap();
-    let token = admin.post(&format!("/api/v1/users/{name}/tokens"), &json!({"name": "storm"})).await.unwrap();
-    token.expect(201).unwrap().text("secret").unwrap().to_owned()
 }
 
 /// Returns how often each kind of outcome occurred.
