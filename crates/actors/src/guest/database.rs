@@ -48,7 +48,7 @@ impl Database {
         Ok(Self { connection, may_have_changed: false })
     }
 
-    pub(super) fn set_deadline(&self, deadline: Instant) -> Result<()> {
+    pub(super) fn set_deadline(&mut self, deadline: Instant) -> Result<()> {
         let is_late = move || Instant::now() > deadline;
         Ok(self.connection.progress_handler(STEPS_BETWEEN_DEADLINE_CHECKS, Some(is_late))?)
     }

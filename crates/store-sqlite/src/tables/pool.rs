@@ -110,11 +110,15 @@ impl Pool {
     ) -> Result<T, Failure> {
         let behavior =
             if self.writes { TransactionBehavior::Immediate } else { TransactionBehavior::Deferred };
+        // Only the work is interrupted, and never the end of a transaction, so that its outcome is known.
+        let is_working = Arc::new(AtomicBool::new(false));
+        let may_interrupt = Arc::clone(&is_working);
+        let interrupts = move || may_interrupt.load(Ordering::Relaxed) && must_end();
+        connection.progress_handler(STEPS_BETWEEN_CHECKS, Some(interrupts))?;
         let transaction = connection.transaction_with_behavior(behavior)?;
-        transaction.progress_handler(STEPS_BETWEEN_CHECKS, Some(must_end))?;
+        is_working.store(true, Ordering::Relaxed);
         let done = work(&transaction);
-        // The end of a transaction is never interrupted, so that its outcome is known.
-        transaction.progress_handler(0, None::<fn() -> bool>)?;
+        is_working.store(false, Ordering::Relaxed);
         match done {
             Ok(result) => Ok(transaction.commit().map(|()| result)?),
             Err(Failure::Sqlite(error)) if is_interrupted(&error) => Err(Failure::GivenUp),
