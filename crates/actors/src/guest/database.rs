@@ -22,6 +22,11 @@ const PATTERN_BYTES_MAX: i32 = 500;
 const RESULT_BYTES_MAX: usize = 32 << 20;
 const STEPS_BETWEEN_DEADLINE_CHECKS: i32 = 1_000;
 const ALLOWED_PRAGMAS: [&str; 3] = ["user_version", "table_info", "foreign_keys"];
+/// SQLite is C code outside the sandbox, so an actor reaches no more of its extensions than the manual promises.
+const ALLOWED_MODULES: [&str; 2] = ["fts5", "fts5vocab"];
+/// The tables of the other extensions that exist without `CREATE VIRTUAL TABLE`, and their functions.
+const REFUSED_TABLES: [&str; 3] = ["dbstat", "fts3tokenize", "fts4aux"];
+const REFUSED_FUNCTIONS: [&str; 4] = ["fts3_tokenizer", "rtreecheck", "rtreedepth", "rtreenode"];
 
 pub(super) struct Database {
     connection: Connection,
@@ -93,13 +98,20 @@ fn authorize(context: AuthContext<'_>) -> Authorization {
     let is_allowed = match context.action {
         AuthAction::Pragma { pragma_name, .. } => {
             // Full-text search reads `data_version` by itself.
-            ALLOWED_PRAGMAS.iter().chain(&["data_version"]).any(|name| name.eq_ignore_ascii_case(pragma_name))
+            is_among(pragma_name, &ALLOWED_PRAGMAS) || is_among(pragma_name, &["data_version"])
         }
+        AuthAction::CreateVtable { module_name, .. } => is_among(module_name, &ALLOWED_MODULES),
+        AuthAction::Read { table_name, .. } => !is_among(table_name, &REFUSED_TABLES),
+        AuthAction::Function { function_name } => !is_among(function_name, &REFUSED_FUNCTIONS),
         AuthAction::Attach { .. } | AuthAction::Transaction { .. } | AuthAction::Unknown { .. } => false,
         AuthAction::Insert { .. } => context.database_name != Some("temp"),
         _ => true,
     };
     if is_allowed { Authorization::Allow } else { Authorization::Deny }
+}
+
+fn is_among(name: &str, names: &[&str]) -> bool {
+    names.iter().any(|other| other.eq_ignore_ascii_case(name))
 }
 
 fn to_sql(value: Value) -> SqlValue {

@@ -16,6 +16,8 @@ use axum::http::{HeaderName, HeaderValue};
 use std::{collections::BTreeSet, time::Instant};
 use wasmtime::{Store, Trap};
 
+/// Handles are kept in the node's memory, outside the actor's limit.
+const HANDLES_MAX: usize = 100_000;
 const HEADERS_MAX: usize = 100;
 const HEADER_BYTES_MAX: usize = 32 * 1024;
 
@@ -84,6 +86,7 @@ impl Instance {
         let context = Context { address, database, limits, turn, output_bytes: 0, log_lines: 0 };
         let mut store = Store::new(code.engine(), context);
         store.limiter(|context| &mut context.limits);
+        store.set_max_component_handles(HANDLES_MAX);
         begin_turn(&mut store)?;
         Ok(Self { actor: code.instantiate(&mut store).map_err(explained)?, store })
     }

@@ -107,6 +107,62 @@ async fn sql_stays_inside_its_database_and_its_limits() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn sql_reaches_only_the_promised_extensions_of_a_mended_sqlite() {
+    let world = World::on_folder();
+    world.deploy("actor:room=1").await;
+    let node = world.start(&[]).await;
+
+    let version = node.send("room/a/sql", "SELECT sqlite_version()").await.text;
+    let numbers: Vec<u32> = version.trim().split('.').map(|number| number.parse().unwrap()).collect();
+    assert!(numbers >= vec![3, 53, 2], "CVE-2026-11822 and CVE-2026-11824 are in FTS5 of {version}");
+    for sql in [
+        "CREATE VIRTUAL TABLE words USING FTS5(text)",
+        "CREATE VIRTUAL TABLE terms USING fts5vocab(words, row)",
+        "SELECT value FROM json_each('[1]')",
+        "SELECT value FROM json_tree('[1]')",
+    ] {
+        let answer = node.send("room/a/sql", sql).await;
+        assert_eq!(answer.status, 200, "{sql}: {answer:?}");
+    }
+    for sql in [
+        "CREATE VIRTUAL TABLE other USING fts3(text)",
+        "CREATE VIRTUAL TABLE other USING FTS4(text)",
+        "CREATE VIRTUAL TABLE other USING rtree(id, low, high)",
+        "CREATE VIRTUAL TABLE other USING dbstat",
+        "SELECT count(*) FROM DBSTAT",
+        "SELECT token FROM fts3tokenize WHERE input = 'a b'",
+        "SELECT rtreenode(1, x'00000000')",
+        "SELECT fts3_tokenizer('simple')",
+    ] {
+        let answer = node.send("room/a/sql", sql).await;
+        let is_refused = answer.text.contains("not authorized") || answer.text.contains("prohibited");
+        assert!(answer.status == 400 && is_refused, "{sql}: {answer:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn handles_meet_a_limit() {
+    let world = World::on_folder();
+    world.deploy("actor:room=1").await;
+    let node = world.start(&["--event-timeout=50s"]).await;
+
+    assert_eq!(node.ask("room/a/handles/100000").await.status, 200);
+    assert_eq!(node.ask("room/a/handles/1").await.problem(), "500 actor_failed");
+    assert_eq!(node.ask("room/a/handles/1").await.status, 200, "the next instance has none");
+}
+
+/// Every twelfth release gets fixes for two years, and the others for two months.
+#[test]
+fn wasmtime_is_a_long_term_release() {
+    let lock: toml::Table = toml::from_str(include_str!("../../../../Cargo.lock")).unwrap();
+    let packages = lock["package"].as_array().unwrap();
+    let wasmtime = packages.iter().find(|package| package["name"].as_str() == Some("wasmtime")).unwrap();
+    let (major, _) = wasmtime["version"].as_str().unwrap().split_once('.').unwrap();
+    let major: u32 = major.parse().unwrap();
+    assert!(major >= 48 && major.is_multiple_of(12), "{major}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn calls_that_could_never_end_are_refused() {
     let world = World::on_folder();
     world.deploy("actor:room=1").await;

@@ -7,12 +7,23 @@ use charter::actor::{
     storage::{self, Value},
     types::Address,
 };
+use exports::charter::probe::things;
 use std::{
     hint::black_box,
     sync::atomic::{AtomicU64, Ordering},
 };
 
-wit_bindgen::generate!({ world: "actor", path: "../../wit" });
+// A component that defines a resource can make handles without asking the node.
+wit_bindgen::generate!({
+    path: "../../wit",
+    inline: "
+        package charter:probe;
+        interface things { resource thing; }
+        world probe { include charter:actor/actor@0.1.0; export things; }
+    ",
+    world: "charter:probe/probe",
+    generate_all,
+});
 export!(Probe);
 
 /// A test makes other code by replacing these bytes, so they are in the file once, and are read at run time.
@@ -21,6 +32,12 @@ static BUILD: [u8; 10] = *b"BUILD-0000";
 static EVENTS: AtomicU64 = AtomicU64::new(0);
 
 struct Probe;
+
+impl things::Guest for Probe {
+    type Thing = Self;
+}
+
+impl things::GuestThing for Probe {}
 
 impl Guest for Probe {
     fn on_init() -> Result<(), String> {
@@ -52,6 +69,11 @@ impl Guest for Probe {
                 let delay: u64 = rest.parse().map_err(|_| "the delay is not a number")?;
                 alarm::set(Some(host::now().saturating_add(delay)));
                 state(&caller)
+            }
+            "handles" => {
+                let count: u32 = rest.parse().map_err(|_| "the count is not a number")?;
+                (0..count).for_each(|_| std::mem::forget(things::Thing::new(Self)));
+                Ok(text(200, "kept"))
             }
             "broadcast" => {
                 let (all, message) = (sockets::all(), Message::Text(body()));
