@@ -14,8 +14,10 @@ use charter_http_core::rule::{
 use charter_scim::{
     discovery as scim_discovery, groups as scim_groups, list as scim_list, users as scim_users,
 };
-use utoipa::openapi::OpenApi;
-use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
+use utoipa::{
+    __dev::{SchemaReferences, Tags},
+    openapi::{OpenApi, Paths, RefOr, Schema},
+};
 
 const READS: Gate = Gate::TypeKey(TypeKey::Read);
 const MANAGES: Gate = Gate::TypeKey(TypeKey::Manage);
@@ -35,8 +37,8 @@ macro_rules! access_table {
         }),+];
 
         /// Returns the route of each rule, and what their handlers declare for the API document.
-        fn declared_routes() -> (Vec<Route>, OpenApiRouter) {
-            let mut declared = (Vec::new(), OpenApiRouter::with_openapi(openapi::base_document()));
+        fn declared_routes() -> DeclaredRoutes {
+            let mut declared = DeclaredRoutes { routes: Vec::new(), document: openapi::base_document() };
             let mut rules = ACCESS_TABLE.iter();
             $(
                 if let Some(rule) = rules.next() {
@@ -45,7 +47,8 @@ macro_rules! access_table {
                         method: MethodFilter::$method,
                         handler: |request| Handler::call($area::$handler, request, ()),
                     };
-                    declared = add_route(declared, route, utoipa_axum::routes!($area::$handler));
+                    // `utoipa::path` puts the declaration of a handler into a type of this name.
+                    pastey::paste! { declared.add::<$area::[<__path_ $handler>]>(route) };
                 }
             )+
             declared
@@ -57,38 +60,50 @@ macro_rules! access_table {
     (@writes $other:ident) => { true };
 }
 
-/// Adds one route. A route that does not match its rule is left out, and the tests find it.
-fn add_route(
-    (mut routes, document): (Vec<Route>, OpenApiRouter),
-    route: Route,
-    declaration: UtoipaMethodRouter,
-) -> (Vec<Route>, OpenApiRouter) {
-    let rule = route.rule;
-    let declared = declaration
-        .1
-        .paths
-        .iter()
-        .all(|(path, item)| path == rule.path && openapi::has_only_method(item, rule.method));
-    if !declared || declaration.1.paths.len() != 1 {
-        tracing::error!(
-            method = rule.method,
-            path = rule.path,
-            "a route does not match its rule in the access table"
-        );
-        return (routes, document);
+struct DeclaredRoutes {
+    routes: Vec<Route>,
+    document: OpenApi,
+}
+
+impl DeclaredRoutes {
+    /// Adds one route. A route that does not match its rule is left out, and the tests find it.
+    fn add<'a, Declaration: utoipa::Path + Tags<'a> + SchemaReferences>(&mut self, route: Route) {
+        let mut operation = Declaration::operation();
+        for tag in Declaration::tags() {
+            operation.tags.get_or_insert_default().push(tag.to_owned());
+        }
+        let mut paths = Paths::new();
+        paths.add_path_operation(Declaration::path(), Declaration::methods(), operation);
+        let mut schemas = Vec::new();
+        Declaration::schemas(&mut schemas);
+        self.add_declared(route, paths, schemas);
     }
-    routes.push(route);
-    (routes, document.routes(declaration))
+
+    /// This is not generic, so it is compiled once and not for each route.
+    fn add_declared(&mut self, route: Route, paths: Paths, schemas: Vec<(String, RefOr<Schema>)>) {
+        let rule = route.rule;
+        if !paths.paths.get(rule.path).is_some_and(|item| openapi::has_only_method(item, rule.method)) {
+            tracing::error!(
+                method = rule.method,
+                path = rule.path,
+                "a route does not match its rule in the access table"
+            );
+            return;
+        }
+        self.routes.push(route);
+        self.document.paths.merge(paths);
+        self.document.components.get_or_insert_default().schemas.extend(schemas);
+    }
 }
 
 /// Returns the table's routes.
 pub(crate) fn routes() -> Vec<Route> {
-    declared_routes().0
+    declared_routes().routes
 }
 
 /// Returns the OpenAPI document of the table's routes.
 pub(crate) fn document() -> OpenApi {
-    openapi::complete_document(declared_routes().1.into_openapi(), ACCESS_TABLE)
+    openapi::complete_document(declared_routes().document, ACCESS_TABLE)
 }
 
 // kind: `read` changes nothing; `write` is a command; `change` is a command that needs `If-Match`.
