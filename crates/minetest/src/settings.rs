@@ -11,6 +11,8 @@ use std::{
 
 /// The host of the module.
 pub(crate) const LOCAL_NODE: &str = "local";
+/// Where Debian has the game. That folder is not on the path of a service.
+const DEBIAN_PROGRAM: &str = "/usr/games/minetestserver";
 const MOTD_CHARS_MAX: usize = 500;
 
 /// `host.toml` in the data folder of the module or the runtime.
@@ -35,7 +37,7 @@ pub(crate) struct HostSettings {
 impl Default for HostSettings {
     fn default() -> Self {
         Self {
-            program: "/usr/games/minetestserver".into(),
+            program: default_program(),
             game: "minetest".into(),
             address: Ipv4Addr::LOCALHOST.into(),
             first_port: 30_000,
@@ -46,6 +48,15 @@ impl Default for HostSettings {
             default_node: LOCAL_NODE.into(),
         }
     }
+}
+
+/// Returns Debian's game if it is installed, or else one on the path.
+fn default_program() -> PathBuf {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let folders = std::env::split_paths(&path).filter(|folder| folder.is_absolute());
+    let on_path = folders.map(|folder| folder.join("minetestserver"));
+    let mut candidates = std::iter::once(PathBuf::from(DEBIAN_PROGRAM)).chain(on_path);
+    candidates.find(|program| program.is_file()).unwrap_or_else(|| DEBIAN_PROGRAM.into())
 }
 
 impl HostSettings {
