@@ -37,7 +37,7 @@ stop() { kill "$server"; wait "$server"; server=; }
 
 echo "the package and the archive hold the program, its unit, completions, manual and licence"
 for revision in 1 2; do
-  crates/cli/deploy/package.sh "$1" "$work" --fast --compress-type gz --deb-revision $revision >/dev/null
+  DEB_REVISION=$revision crates/cli/deploy/package.sh "$1" "$work" -Znone >/dev/null
 done
 chmod 755 "$work"
 mkdir -p "$root/var/lib/dpkg" "$root/etc" "$work/archive"
@@ -55,6 +55,8 @@ for file in share/man/man1/charter-grant-allow.1.gz share/doc/charter/LICENSE; d
   grep -q "usr/$file" "$work/contents"
   test -s "$work/archive/$file"
 done
+
+[[ $(dpkg-deb --field "$work"/charter_*-1_*.deb Depends) == *'libc6 (>= '*systemd-sysusers* ]]
 
 echo "systemd accepts the unit, which is confined and filters no callers"
 install -D /bin/true "$root/bin/kill"
@@ -90,7 +92,7 @@ echo "the Minetest module of the package starts"
 charter module install "$root/usr/libexec/charter/charter-module-minetest"
 
 echo "the agent of its package enrolls, and reports its runtime"
-crates/agent/deploy/package.sh "$1" "$work" --fast --compress-type gz >/dev/null
+crates/agent/deploy/package.sh "$1" "$work" -Znone >/dev/null
 package --install "$work"/charter-agent_*.deb
 agent_unit=${unit%.service}-agent.service as_agent=(env)
 [ -z "$(systemd-analyze verify --root="$root" --man=no charter-agent.service 2>&1 || echo failed)" ]
@@ -114,7 +116,7 @@ package --purge charter-agent
 stop
 
 echo "the package for Kubernetes has the connector and the plug-in"
-crates/kubernetes/deploy/package.sh "$1" "$work" --fast --compress-type gz >/dev/null
+crates/kubernetes/deploy/package.sh "$1" "$work" -Znone >/dev/null
 package --install "$work"/charter-kubernetes_*.deb
 [[ $("$root/usr/bin/charter-kubernetes" manifests <(echo '{cluster: a, cluster_roles: [view]}')) == *RoleBinding* ]]
 [[ $("$root/usr/bin/kubectl-escalate" --version) == kubectl-escalate* ]]

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
 # Packs the agent beside a built `charter` as an archive and a Debian package. Run it from the root of the checkout.
-# Usage: package.sh BINARY FOLDER [options of cargo-deb]
+# Usage: package.sh BINARY FOLDER [options of dpkg-deb]
 set -euo pipefail
 umask 022
 binary=$1 out=$2
 shift 2
 deploy=crates/agent/deploy
-# crates/agent/Cargo.toml takes the package's files from here
 tree=target/agent-package-tree
 
 rm -rf "$tree"
@@ -23,6 +22,5 @@ install -Dm644 -t "$tree/share/doc/charter-agent" LICENSE docs/agents.md docs/ac
 
 name=$("$binary-agent" --version | tr ' ' -)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" bin lib libexec share
-target/tools/bin/cargo-deb --quiet --package charter-agent --locked --no-build --no-strip --compress-system \
-  --output "$out/" "$@" >/dev/null
+crates/cli/deploy/build-deb.sh "$tree" crates/agent/deploy "$("$binary" --version | cut -d' ' -f2)" "$out" "$@"
 ls "$out"/charter-agent[-_]*

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
 # Packs a built `charter` as an archive and a Debian package. Run it from the root of the checkout.
-# Usage: package.sh BINARY FOLDER [options of cargo-deb]
+# Usage: package.sh BINARY FOLDER [options of dpkg-deb]
 set -euo pipefail
 umask 022
 binary=$1 out=$2
 shift 2
 deploy=crates/cli/deploy
-# crates/cli/Cargo.toml takes the package's files from here
 tree=target/package-tree
 
 rm -rf "$tree"
@@ -29,6 +28,6 @@ gzip -9n "$tree"/share/man/man1/*
 name=charter-$("$binary" --version | cut -d' ' -f2)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" \
   bin lib libexec share
-target/tools/bin/cargo-deb --quiet --package charter-cli --locked --no-build --no-strip --compress-system \
-  --output "$out/" "$@" >/dev/null
+install -Dm640 "$deploy/charter.toml" "$tree/etc/charter/charter.toml"
+crates/cli/deploy/build-deb.sh "$tree" crates/cli/deploy "$("$binary" --version | cut -d' ' -f2)" "$out" "$@"
 ls "$out"/charter[-_][0-9]*

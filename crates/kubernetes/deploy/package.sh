@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
 # Packs the connector and the plug-in beside a built `charter` as an archive and a Debian package. Run it from the root
-# of the checkout. Usage: package.sh BINARY FOLDER [options of cargo-deb]
+# of the checkout. Usage: package.sh BINARY FOLDER [options of dpkg-deb]
 set -euo pipefail
 umask 022
 binary=$1 out=$2
 shift 2
-# crates/kubernetes/Cargo.toml takes the package's files from here
 tree=target/kubernetes-package-tree
 
 rm -rf "$tree"
@@ -15,6 +14,5 @@ install -Dm644 -t "$tree/share/doc/charter-kubernetes" LICENSE docs/kubernetes.m
 
 name=$("$binary-kubernetes" --version | tr ' ' -)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" bin share
-target/tools/bin/cargo-deb --quiet --package charter-kubernetes --locked --no-build --no-strip --compress-system \
-  --output "$out/" "$@" >/dev/null
+crates/cli/deploy/build-deb.sh "$tree" crates/kubernetes/deploy "$("$binary" --version | cut -d' ' -f2)" "$out" "$@"
 ls "$out"/charter-kubernetes[-_]*
