@@ -14,6 +14,7 @@ mod metadata;
 mod module_cycles;
 mod openapi;
 mod schemas;
+mod targets;
 mod tidy;
 mod tree;
 
@@ -88,7 +89,7 @@ fn run(task: Task) -> anyhow::Result<ExitCode> {
             for file in tidy::long_files(&tree) {
                 println!("tidy: growing long: {file}");
             }
-            report("tidy", &tidy::check(&tree))
+            report("tidy", &[tidy::check(&tree), targets::check(&tree)?].concat())
         }
         Task::Schemas { check: true, .. } => report("schemas", &schemas::check()?),
         Task::Schemas { freeze, .. } => {

@@ -64,7 +64,8 @@ pub(crate) fn read() -> anyhow::Result<Workspace> {
     Ok(Workspace { crates: crates.collect(), built_from: names.map(str::to_owned).collect() })
 }
 
-fn cargo(args: &[&str]) -> anyhow::Result<Vec<u8>> {
+/// Returns what cargo prints.
+pub(crate) fn cargo(args: &[&str]) -> anyhow::Result<Vec<u8>> {
     let program = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(program);
     command.args(args).args(["--locked", "--offline"]).current_dir(crate::tree::root());
