@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a Kubernetes control plane without nodes on loopback, until stdin ends. etcd, kube-apiserver,
-# kube-controller-manager and kubectl have to be in PATH; install-kubernetes.sh fetches them.
+# kube-controller-manager and kubectl have to be in PATH; `make setup` fetches them.
 # Usage: kube-up.sh EMPTY_FOLDER PORT
 #
 # The folder gets admin.kubeconfig, and those of the ordinary users alice and bob. It prints `ready` after the start,
