@@ -42,9 +42,10 @@ impl Provider {
     /// # Errors
     /// Fails if Node.js or the package is missing.
     pub async fn restart(&mut self) -> anyhow::Result<()> {
+        charter_services::Tool::NODE_TOOLS.require()?;
         let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("tools");
         let is_installed = tools.join("node_modules/oidc-provider/package.json").is_file();
-        ensure!(is_installed, "npm's `oidc-provider` is missing: install it with `make need-provider`");
+        ensure!(is_installed, "npm's `oidc-provider` is missing: run `make setup`");
         let child = Command::new("node")
             .arg(tools.join("oidc_provider.mjs"))
             .args([&self.port.to_string(), &self.redirect])

@@ -1,35 +1,30 @@
 //! Third-party programs that the tests run.
 
-use anyhow::{Context, ensure};
+use anyhow::Context;
+use charter_services::{Tool, installed};
 use std::{
     path::{Path, PathBuf},
     process::Command,
 };
 
-/// The Python interpreter that has them installed: `CHARTER_TEST_PYTHON`, or the one that `make` installs in this
-/// checkout.
-pub fn python() -> PathBuf {
-    let default_path = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../.venv/bin/python3");
-    std::env::var_os("CHARTER_TEST_PYTHON").map_or_else(default_path, PathBuf::from)
+/// The Python interpreter that has the clients of the API: `CHARTER_TEST_PYTHON`, or the one of `make setup`.
+///
+/// # Errors
+/// Fails if it is not installed.
+pub fn python() -> anyhow::Result<PathBuf> {
+    Tool::API_CLIENTS.require()?;
+    let named = std::env::var_os("CHARTER_TEST_PYTHON").map(PathBuf::from);
+    named.map_or_else(|| installed("python-with-clients"), Ok)
 }
 
-fn require_file(program: PathBuf) -> anyhow::Result<PathBuf> {
-    ensure!(
-        program.is_file(),
-        "`{}` is missing: install it with `make need-checks`, or name a Python that has it in CHARTER_TEST_PYTHON",
-        program.display()
-    );
-    Ok(program)
-}
-
-/// Prepares `schemathesis`, which generates requests from an OpenAPI document. It is installed beside the Python
-/// interpreter.
+/// Prepares `schemathesis`, which generates requests from an OpenAPI document.
 ///
 /// # Errors
 /// Fails if it is not installed. The error says how to install it.
 pub fn schemathesis() -> anyhow::Result<Command> {
     let settings = Path::new(env!("CARGO_MANIFEST_DIR")).join("tools/schemathesis.toml");
-    let mut command = Command::new(require_file(python().with_file_name("schemathesis"))?);
+    let mut command = Command::new(python()?);
+    command.args(["-c", "from schemathesis.cli import schemathesis; schemathesis()"]);
     command.arg("--config-file").arg(settings);
     Ok(command)
 }
@@ -39,16 +34,23 @@ pub fn schemathesis() -> anyhow::Result<Command> {
 /// # Errors
 /// Fails if Python is not installed. The error says how to install it.
 pub fn scim_check() -> anyhow::Result<Command> {
-    let mut command = Command::new(require_file(python())?);
+    let mut command = Command::new(python()?);
     command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tools/scim_check.py"));
     Ok(command)
 }
 
 /// Returns the variables with which libfaketime shifts the clock of a program.
 pub fn wrong_clock(offset: &str) -> anyhow::Result<[(&'static str, String); 3]> {
-    let library = Command::new("faketime").args(["-m", "now", "printenv", "LD_PRELOAD"]).output()?.stdout;
+    Tool::FAKETIME.require()?;
+    let unpacked = Tool::FAKETIME.folder().join("libfaketimeMT.so.1");
+    let library = if unpacked.exists() {
+        unpacked.display().to_string()
+    } else {
+        let printed = Command::new("faketime").args(["-m", "now", "printenv", "LD_PRELOAD"]).output()?.stdout;
+        str::from_utf8(&printed)?.trim().to_owned()
+    };
     Ok([
-        ("LD_PRELOAD", str::from_utf8(&library)?.trim().to_owned()),
+        ("LD_PRELOAD", library),
         ("FAKETIME", offset.to_owned()),
         ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
     ])

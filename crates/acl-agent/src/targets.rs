@@ -149,9 +149,6 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn share_is_planned_applied_and_undone_with_the_password_of_the_node() {
-        if !Samba::is_installed().unwrap() {
-            return;
-        }
         let (samba, folder) = (Samba::start().unwrap(), tempfile::tempdir().unwrap());
         fs::create_dir(samba.shared_folder().join("lab")).unwrap();
         let settings =

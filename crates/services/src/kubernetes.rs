@@ -1,9 +1,12 @@
 //! A Kubernetes control plane without nodes: etcd, the API server and the controller manager.
 
-use crate::{find::checkout, process::free_port};
+use crate::{
+    find::checkout,
+    process::free_port,
+    tool::{Tool, path_with_tools},
+};
 use anyhow::{Context, ensure};
 use std::{
-    ffi::OsString,
     io::{BufRead, BufReader, Write},
     path::{Path, PathBuf},
     process::{Child, ChildStdout, Command, Stdio},
@@ -16,39 +19,13 @@ pub struct Kubernetes {
     folder: tempfile::TempDir,
 }
 
-/// Returns a `PATH` that also has what `make kubernetes-tools` installs, and the programs of administrators.
-pub fn path_with_tools() -> OsString {
-    let mut path = checkout().join("target/tools/kubernetes/bin:").into_os_string();
-    path.push(std::env::var_os("PATH").unwrap_or_default());
-    path.push(":/usr/sbin");
-    path
-}
-
-/// Returns whether programs are installed. If one is not, it says that the test is skipped.
-///
-/// # Errors
-/// Fails instead in CI, where nothing may be skipped.
-#[expect(clippy::print_stderr, reason = "a skipped test has to say so")]
-pub fn are_installed(programs: &[&str], how_to_install: &str) -> anyhow::Result<bool> {
-    let exists =
-        |name: &&str| std::env::split_paths(&path_with_tools()).any(|folder| folder.join(name).is_file());
-    let Some(missing) = programs.iter().find(|name| !exists(name)) else { return Ok(true) };
-    let message = format!("`{missing}` is missing: install it with `{how_to_install}`");
-    ensure!(std::env::var("CI").as_deref() != Ok("true"), message);
-    eprintln!("NOT TESTED: {message}");
-    Ok(false)
-}
-
 impl Kubernetes {
-    /// Starts a cluster and waits until it is ready. Returns `None` if the programs are not installed.
+    /// Starts a cluster and waits until it is ready.
     ///
     /// # Errors
     /// Fails if it does not start.
-    pub fn start() -> anyhow::Result<Option<Self>> {
-        let programs = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"];
-        if !are_installed(&programs, "make kubernetes-tools")? {
-            return Ok(None);
-        }
+    pub fn start() -> anyhow::Result<Self> {
+        Tool::KUBERNETES.require()?;
         let folder = tempfile::Builder::new().prefix("charter-kubernetes-").tempdir()?;
         let mut script = Command::new(checkout().join("tests/tools/kube-up.sh"))
             .arg(folder.path())
@@ -60,7 +37,7 @@ impl Kubernetes {
         let answers = BufReader::new(script.stdout.take().context("the script has no stdout")?);
         let mut cluster = Self { script, answers, folder };
         cluster.wait_until_ready()?;
-        Ok(Some(cluster))
+        Ok(cluster)
     }
 
     /// The folder with its certificates. The API server uses an `authorization.yaml` there from its next start.

@@ -14,13 +14,15 @@ mod process;
 mod s3;
 mod samba;
 mod shared;
+mod tool;
 
 pub use command::{Arguments, run};
 pub use database::Database;
-pub use kubernetes::{Kubernetes, are_installed, path_with_tools};
+pub use kubernetes::Kubernetes;
 pub use nats::{Nats, NatsSettings};
 pub use postgres::{Postgres, PostgresSettings, StopMode};
 pub use process::{free_port, signal};
 pub use s3::S3;
 pub use samba::Samba;
 pub use shared::{shared_nats, shared_postgres};
+pub use tool::{Tool, installed, path_with_tools};

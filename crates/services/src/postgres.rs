@@ -8,7 +8,10 @@ use crate::{
 };
 use anyhow::{Context, bail, ensure};
 use std::{
-    os::unix::{fs::PermissionsExt, process::CommandExt},
+    os::unix::{
+        fs::{MetadataExt, PermissionsExt},
+        process::CommandExt,
+    },
     path::{Path, PathBuf},
     process::{Child, Command},
     sync::{Mutex, MutexGuard, PoisonError},
@@ -18,8 +21,9 @@ use std::{
 const ADMIN: &str = "admin";
 /// More connections than any test opens.
 const CONNECTIONS_MAX: usize = 200;
-/// The system user for PostgreSQL if this process is root, because PostgreSQL refuses to run as root.
-const SYSTEM_USER: &str = "postgres";
+/// The user and the group of PostgreSQL if this process is root, because PostgreSQL refuses to run as root. Every system
+/// has this id.
+const UNPRIVILEGED_ID: u32 = 65_534;
 
 /// How a server is stopped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -79,7 +83,7 @@ impl Postgres {
     pub fn start_with(settings: &PostgresSettings) -> anyhow::Result<Self> {
         let bin = find::postgres_bin()?;
         let folder = Folder::open(settings.folder.as_deref(), "charter-postgres-")?;
-        let owner = owner()?;
+        let owner = owner(folder.path())?;
         set_owner(folder.path(), owner, 0o700)?;
         let watchdog = Watchdog::start("QUIT", folder.to_remove())?;
         let mut server = Self {
@@ -98,6 +102,11 @@ impl Postgres {
         Ok(server)
     }
 
+    /// Returns the path of one of PostgreSQL's programs.
+    pub fn program_path(&self, name: &str) -> PathBuf {
+        self.bin.join(name)
+    }
+
     fn data(&self) -> PathBuf {
         self.folder.path().join("data")
     }
@@ -112,7 +121,7 @@ impl Postgres {
 
     /// Returns a command for a PostgreSQL program, with the user it has to run as.
     fn program(&self, name: &str) -> Command {
-        let mut command = Command::new(self.bin.join(name));
+        let mut command = Command::new(self.program_path(name));
         command.current_dir(self.folder.path()).env("LC_ALL", "C");
         if let Some((user, group)) = self.owner {
             command.uid(user).gid(group);
@@ -139,7 +148,7 @@ impl Postgres {
         let output = command.output().context("initdb could not be started")?;
         let (folder, stderr) = (self.folder.path().display(), String::from_utf8_lossy(&output.stderr));
         let hint = if stderr.contains("ermission denied") && self.owner.is_some() {
-            " (the user `postgres`, as whom it runs, has to reach that folder: choose another one, or set TMPDIR)"
+            " (it runs as the user 65534, who has to reach that folder: choose another one, or set TMPDIR)"
         } else {
             ""
         };
@@ -286,13 +295,17 @@ impl Drop for Postgres {
 }
 
 /// Returns the user and group that PostgreSQL has to run as; `None` if this process is not root.
-fn owner() -> anyhow::Result<Option<(u32, u32)>> {
+fn owner(folder: &Path) -> anyhow::Result<Option<(u32, u32)>> {
     if id(&["-u"])? != 0 {
         return Ok(None);
     }
-    let missing = "PostgreSQL refuses to run as root, and there is no user `postgres` to run it as: \
-                   install it with `make need-postgres` or `apt-get install postgresql`, or be another user";
-    Ok(Some((id(&["-u", SYSTEM_USER]).context(missing)?, id(&["-g", SYSTEM_USER]).context(missing)?)))
+    // A cluster keeps the owner that it has.
+    let metadata = std::fs::metadata(folder)?;
+    if metadata.uid() == 0 {
+        Ok(Some((UNPRIVILEGED_ID, UNPRIVILEGED_ID)))
+    } else {
+        Ok(Some((metadata.uid(), metadata.gid())))
+    }
 }
 
 fn id(arguments: &[&str]) -> anyhow::Result<u32> {

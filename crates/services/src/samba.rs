@@ -2,7 +2,10 @@
 //!
 //! `nss_wrapper` and `uid_wrapper` let it switch between accounts that this machine does not have.
 
-use crate::process::{self, PORT_TRIES_MAX, Watchdog};
+use crate::{
+    process::{self, PORT_TRIES_MAX, Watchdog},
+    tool::{Tool, installed, path_with_tools},
+};
 use anyhow::{Context, bail, ensure};
 use std::{
     fs,
@@ -13,15 +16,12 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// Earlier versions have known faults in SDDL and in inheritance.
-const VERSION_MIN: (u32, u32) = (4, 21);
 const DOMAIN_SID: &str = "S-1-5-21-1-2-3";
 /// Their relative ids begin at 1000. `admin` is in the built-in administrators.
 const USERS: [&str; 4] = ["admin", "tim", "bob", "зоя"];
 /// The members of the global group `staff` (2000). The local group `開発` (2001) holds `зоя` and `bob`.
 const STAFF: &str = "tim,bob";
-const STORES_DESCRIPTORS: &str = "vfs objects = acl_xattr
-acl_xattr:ignore system acls = yes
+const DESCRIPTOR_SETTINGS: &str = "acl_xattr:ignore system acls = yes
 acl_xattr:default acl style = windows
 acl_xattr:security_acl_name = user.NTACL";
 
@@ -43,30 +43,11 @@ pub struct Samba {
 }
 
 impl Samba {
-    /// Returns whether a recent Samba can run. If not, it prints that the test is skipped; in CI it fails.
-    #[expect(clippy::print_stderr, reason = "a skipped test says so")]
-    pub fn is_installed() -> anyhow::Result<bool> {
-        let output =
-            Command::new("/usr/sbin/smbd").arg("--version").env("LD_PRELOAD", WRAPPERS).output().ok();
-        let version = output.filter(|output| output.stderr.is_empty()).and_then(|output| {
-            let text = String::from_utf8(output.stdout).ok()?;
-            let mut numbers = text.strip_prefix("Version ")?.split('.').map(|number| number.parse().ok());
-            numbers.next()?.zip(numbers.next()?)
-        });
-        let missing = if version.is_none_or(|version| version < VERSION_MIN) {
-            "Samba 4.21 or newer is missing: install it with 'sudo tests/tools/install-samba.sh'"
-        } else if Command::new("id").arg("-u").output()?.stdout != b"0\n" {
-            "smbd changes the owners of files, so its tests need root"
-        } else {
-            return Ok(true);
-        };
-        ensure!(std::env::var_os("CI").is_none_or(|value| value != "true"), missing);
-        eprintln!("NOT TESTED: {missing}");
-        Ok(false)
-    }
-
     /// Starts a server with an empty folder.
     pub fn start() -> anyhow::Result<Self> {
+        Tool::SAMBA.require()?;
+        // smbd changes the owners of files.
+        Tool::ROOT.require()?;
         // Paths of sockets are short, so the folder is not in the checkout.
         let folder = tempfile::Builder::new().prefix("charter-samba-").tempdir()?;
         let (base, password) = (folder.path(), process::password()?);
@@ -80,7 +61,7 @@ impl Samba {
         for _ in 0..PORT_TRIES_MAX {
             let port = process::free_port()?;
             configure(base, port)?;
-            let mut server = process::spawn(daemon(base, "/usr/sbin/smbd").arg("--no-process-group"), &log)?;
+            let mut server = process::spawn(daemon(base, "smbd").arg("--no-process-group"), &log)?;
             watchdogs[0].watch(&server);
             if process::wait_ready(&mut server, || TcpStream::connect(("127.0.0.1", port)).is_ok())? {
                 let mut samba = Self { port, password, server, helper: None, watchdogs, folder };
@@ -94,8 +75,8 @@ impl Samba {
     /// Starts the program that answers lookups of accounts. Started by smbd, it would outlive the test.
     fn start_helper(&mut self) -> anyhow::Result<()> {
         let (base, log) = (self.folder.path(), self.folder.path().join("output"));
-        let mut command = daemon(base, "/usr/libexec/samba/samba-dcerpcd");
-        command.args(["--no-process-group", "/usr/libexec/samba/rpcd_lsad"]);
+        let mut command = daemon(base, "samba-dcerpcd");
+        command.arg("--no-process-group").arg(installed("rpcd_lsad")?);
         let helper = self.helper.insert(process::spawn(&mut command, &log)?);
         self.watchdogs[1].watch(helper);
         let is_ready = process::wait_ready(helper, || base.join("rpc/np/samr").exists())?;
@@ -142,17 +123,11 @@ impl Drop for Samba {
     }
 }
 
-const WRAPPERS: &str = "libuid_wrapper.so libnss_wrapper.so";
-
 fn tool(base: &Path, program: &str) -> Command {
     let mut command = Command::new(program);
+    command.env("PATH", path_with_tools());
     command.arg("--configfile").arg(base.join("smb.conf"));
-    command.envs([
-        ("LD_PRELOAD", WRAPPERS),
-        ("UID_WRAPPER", "1"),
-        ("UID_WRAPPER_ROOT", "1"),
-        ("LC_ALL", "C.UTF-8"),
-    ]);
+    command.envs([("UID_WRAPPER", "1"), ("UID_WRAPPER_ROOT", "1"), ("LC_ALL", "C.UTF-8")]);
     command.env("NSS_WRAPPER_PASSWD", base.join("passwd")).env("NSS_WRAPPER_GROUP", base.join("group"));
     command
 }
@@ -173,6 +148,9 @@ fn run(command: &mut Command, input: &str) -> anyhow::Result<()> {
 
 fn configure(base: &Path, port: u16) -> std::io::Result<()> {
     let at = base.display();
+    // smbd would look for its module in the folders of the system.
+    let module = Tool::SAMBA.folder().join("vfs/acl_xattr.so");
+    let stores_descriptors = format!("vfs objects = \"{}\"\n{DESCRIPTOR_SETTINGS}", module.display());
     let settings = format!(
         "[global]
 server role = standalone server
@@ -198,14 +176,14 @@ log file = {at}/log
 path = {at}/share
 read only = no
 [files]
-{STORES_DESCRIPTORS}
+{stores_descriptors}
 [c$]
-{STORES_DESCRIPTORS}
+{stores_descriptors}
 follow symlinks = no
 msdfs root = yes
 server smb encrypt = required
 [setup]
-{STORES_DESCRIPTORS}
+{stores_descriptors}
 admin users = admin
 [posix]
 admin users = admin

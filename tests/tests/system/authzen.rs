@@ -1,5 +1,5 @@
 //! Runs the interop suites of the AuthZEN working group against a real server, and compares every response with the
-//! expected one. `CHARTER_VECTORS` names the folder that holds the suites. Without it, these tests do nothing.
+//! expected one. `CHARTER_VECTORS` names the folder that holds the suites.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
 use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, PASSWORD, Server, on_both_databases};
@@ -13,18 +13,19 @@ use uuid::Uuid;
 /// The subject type that the suites use for users, besides `user`.
 const SUBJECT_TYPE: &str = "identity";
 
-fn vectors_folder() -> Option<PathBuf> {
-    std::env::var_os("CHARTER_VECTORS").map(PathBuf::from)
+fn vectors_folder() -> PathBuf {
+    charter_services::Tool::VECTORS.require().unwrap();
+    std::env::var_os("CHARTER_VECTORS").unwrap().into()
 }
 
 fn read(file: &str) -> Value {
-    let path = vectors_folder().unwrap().join("authzen-http").join(file);
+    let path = vectors_folder().join("authzen-http").join(file);
     serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap()
 }
 
 /// The scenario of a suite: its users, objects, roles and grants.
 fn scenario(name: &str) -> Value {
-    let text = std::fs::read_to_string(vectors_folder().unwrap().join("authzen.jsonl")).unwrap();
+    let text = std::fs::read_to_string(vectors_folder().join("authzen.jsonl")).unwrap();
     let mut scenarios = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
     scenarios.find(|scenario| scenario["name"] == name).unwrap()
 }
@@ -277,9 +278,6 @@ fn sorted(results: &Value) -> Vec<String> {
 }
 
 async fn search_suite_gets_expected_results(installation: Installation) {
-    if vectors_folder().is_none() {
-        return;
-    }
     for scenario_name in [None, Some("authzen search, flat")] {
         let suite_server =
             SuiteServer::start(Installation::new(installation.kind()).unwrap(), "search", scenario_name)
@@ -291,25 +289,16 @@ async fn search_suite_gets_expected_results(installation: Installation) {
 }
 
 async fn identity_provider_suite_gets_expected_results(installation: Installation) {
-    if vectors_folder().is_none() {
-        return;
-    }
     let suite_server = SuiteServer::start(installation, "idp", None).await;
     assert_eq!(suite_server.check_searches("search/resource", "idp-results.json").await, 6);
 }
 
 async fn gateway_suite_gets_expected_decisions(installation: Installation) {
-    if vectors_folder().is_none() {
-        return;
-    }
     let suite_server = SuiteServer::start(installation, "gateway", None).await;
     assert_eq!(suite_server.check_evaluations("gateway-decisions.json").await, 25);
 }
 
 async fn todo_suite_gets_expected_decisions(installation: Installation) {
-    if vectors_folder().is_none() {
-        return;
-    }
     let suite_server = SuiteServer::start(installation, "todo", None).await;
     assert_eq!(suite_server.check_evaluations("todo-decisions.json").await, 43);
 }

@@ -228,8 +228,10 @@ async fn alarm_reaches_people_and_a_webhook_that_was_down_while_the_server_died(
     requests.dedup_by_key(|(_, headers, _)| headers["webhook-id"].clone());
     let verify = "import json, sys, standardwebhooks\nfor _, headers, body in json.loads(sys.argv[2]):\n \
         print(standardwebhooks.Webhook(sys.argv[1]).verify(body, headers)['type'].split('.')[1], end=' ')";
-    let output =
-        Command::new(python()).args(["-c", verify, SECRET, &json!(requests).to_string()]).output().unwrap();
+    let output = Command::new(python().unwrap())
+        .args(["-c", verify, SECRET, &json!(requests).to_string()])
+        .output()
+        .unwrap();
     assert_eq!(
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
         "eligibility_given eligibility_given requested denied requested activated alarm_raised "
@@ -276,6 +278,7 @@ fn assert_alerts_fire_and_panels_have_data(scraped: &[String]) {
     });
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, suite.to_string()).unwrap();
+    charter_services::Tool::PROMTOOL.require().unwrap();
     assert!(Command::new("promtool").args(["test", "rules"]).arg(file.path()).status().unwrap().success());
 }
 

@@ -18,7 +18,7 @@ const FOLDER: &str = "/temp/items_dir";
 
 #[tokio::test]
 async fn a_plan_names_people_and_touches_only_what_is_declared() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     lab.setup.set("/temp", sddl("O:bobD:AI(A;;FR;;;SY)(D;;SD;;;BG)(A;OICIID;FA;;;BA)")).await;
     lab.setup.set(FOLDER, sddl("D:P(A;;FA;;;BA)")).await;
     let before = lab.descriptors(&TREE).await;
@@ -50,7 +50,7 @@ async fn a_plan_names_people_and_touches_only_what_is_declared() {
 
 #[tokio::test]
 async fn an_explicit_allow_wins_over_an_inherited_deny() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let declared = set([acl(FILE, [allow("tim", &[Read, Execute])]), acl("/temp", [deny("tim", &[Modify])])]);
     apply(&mut lab.target().await, &declared).await;
     let tim = lab.client("tim").await;
@@ -59,7 +59,7 @@ async fn an_explicit_allow_wins_over_an_inherited_deny() {
 
 #[tokio::test]
 async fn absent_and_purge_leave_inherited_entries() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let (mut target, parent) = (lab.target().await, acl("/temp", [allow("tim", &[Modify])]));
     let inherited = "(A;OICIID;0x1301bf;;;tim)(A;OICIID;FA;;;BA)";
     lab.setup.set(FOLDER, sddl("D:AI(D;;FW;;;tim)(A;;FR;;;tim)(A;;FR;;;bob)(A;OICIID;FA;;;BA)")).await;
@@ -86,7 +86,7 @@ async fn absent_and_purge_leave_inherited_entries() {
 
 #[tokio::test]
 async fn dialects_differ_in_write_deny_order_and_protection() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let (mut target, tim) = (lab.target().await, lab.client("tim").await);
     let declared = |dialect| {
         let permissions = [allow("admin", &[Full]), deny("tim", &[Read]), allow("staff", &[Write])];
@@ -108,7 +108,7 @@ async fn dialects_differ_in_write_deny_order_and_protection() {
 
 #[tokio::test]
 async fn list_does_not_allow_reading_files() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     apply(&mut lab.target().await, &set([acl("/temp", [allow("tim", &[List])])])).await;
     let tim = lab.client("tim").await;
     assert!(tim.may(FOLDER, READ_DATA).await && !tim.may(FILE, READ_DATA).await);
@@ -116,7 +116,7 @@ async fn list_does_not_allow_reading_files() {
 
 #[tokio::test]
 async fn names_in_other_scripts_and_long_paths_work() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let mut paths = vec!["/temp/Отчёты 📁".to_owned()];
     for _ in 0..12 {
         paths.push(format!("{}/{}", paths.last().unwrap(), "long".repeat(50)));
@@ -138,7 +138,7 @@ async fn names_in_other_scripts_and_long_paths_work() {
 
 #[tokio::test]
 async fn a_file_of_accounts_adds_the_members_of_a_domain() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     lab.samba.net(&["groupmap", "addmem", "S-1-5-21-1-2-3-2001", "S-1-5-21-9-9-9-700"]).unwrap();
     let declared = set([acl(FILE, [allow("開発", &[Modify])])]);
     let users = async |target: &mut WindowsTarget| -> Vec<String> {
@@ -158,7 +158,7 @@ async fn a_file_of_accounts_adds_the_members_of_a_domain() {
 
 #[tokio::test]
 async fn what_is_pulled_only_needs_adopting() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let entries = "D:PAI(D;OI;SD;;;bob)(A;OICI;FA;;;BA)(A;CINPIO;0x1200a9;;;staff)(A;OICIIO;FA;;;CO)";
     lab.create(&["/pulled"]).await;
     lab.setup.set("/pulled", sddl(entries)).await;

@@ -22,7 +22,7 @@ use std::{
 
 #[tokio::test]
 async fn wrong_declarations_are_refused_with_their_place() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let (mut target, tim) = (lab.target().await, || [allow("tim", &[Read])]);
     let for_children = Permission { affects: Affects::ChildrenOnly, ..allow("tim", &[Read]) };
     for (declaration, message) in [
@@ -62,7 +62,7 @@ async fn wrong_addresses_and_passwords_are_explained() {
         assert!(!text.parse::<ShareAddress>().unwrap_err().contains("secret"));
     }
     assert_eq!("smb://CORP;a%20b@[::1]/s".parse::<ShareAddress>().unwrap().account(), r"CORP\a b");
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let connect = async |share, password| {
         let address = lab.samba.address("admin", share).parse().unwrap();
         WindowsTarget::connect(address, password, &lab.settings()).await.map(drop)
@@ -73,7 +73,7 @@ async fn wrong_addresses_and_passwords_are_explained() {
 
 #[tokio::test]
 async fn links_are_neither_changed_nor_followed() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     lab.create(&["/secret", "/secret/key.txt"]).await;
     let folder = lab.samba.shared_folder();
     symlink("../secret", folder.join("temp/link")).unwrap();
@@ -101,7 +101,7 @@ async fn links_are_neither_changed_nor_followed() {
 
 #[tokio::test]
 async fn a_file_with_two_names_is_changed_once() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let (folder, tim) = (lab.samba.shared_folder(), || [allow("tim", &[Read])]);
     std::fs::hard_link(folder.join("temp/tempfile.txt"), folder.join("temp/twin.txt")).unwrap();
     let mut target = lab.target().await;
@@ -112,7 +112,7 @@ async fn a_file_with_two_names_is_changed_once() {
 
 #[tokio::test]
 async fn a_plan_is_refused_when_the_state_has_moved() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let (mut target, declared) = (lab.target().await, set([acl("/temp", [allow("開発", &[Read])])]));
     let plan = target.plan(&declared).await.unwrap();
     lab.setup.set(TREE[4], sddl("D:AI(A;;FR;;;bob)(A;ID;FA;;;BA)")).await;
@@ -137,7 +137,7 @@ async fn a_plan_is_refused_when_the_state_has_moved() {
 
 #[tokio::test]
 async fn a_lockout_is_predicted_and_refused() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let mut target = lab.target().await;
     let permissions = [allow("tim", &[Full]), deny("Administrators", &[Full])];
     let locked = set([Declaration { owner: Some("tim".into()), ..acl(TREE[4], permissions) }]);
@@ -153,7 +153,7 @@ async fn a_lockout_is_predicted_and_refused() {
 
 #[tokio::test]
 async fn a_user_who_may_change_only_a_part_changes_nothing() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let for_folders =
         Permission { child_types: charter_acl::ChildTypes::Containers, ..allow("tim", &[Full]) };
     apply(&mut lab.target().await, &set([acl("/temp", [for_folders, allow("tim", &[Read])])])).await;
@@ -172,7 +172,7 @@ async fn a_user_who_may_change_only_a_part_changes_nothing() {
 
 #[tokio::test]
 async fn a_server_that_stores_something_else_is_noticed() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let mut target = lab.target_at(&lab.samba.address("admin", "posix")).await;
     let plan = target.plan(&set([acl(TREE[4], [deny("tim", &[Right::Mask(0x10)])])])).await.unwrap();
     assert_fails(
@@ -212,7 +212,7 @@ fn proxy(server: u16, writes_left: Arc<AtomicI32>) -> u16 {
 
 #[tokio::test]
 async fn after_a_lost_connection_the_plan_resumes_or_is_undone_or_replaced() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let writes_left = Arc::new(AtomicI32::new(0));
     let address = format!("smb://admin@127.0.0.1:{}/files", proxy(lab.samba.port, writes_left.clone()));
     let (declared, before) = (set([acl("/temp", [allow("tim", &[Read])])]), lab.descriptors(&TREE).await);

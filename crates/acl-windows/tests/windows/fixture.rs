@@ -30,14 +30,13 @@ pub(crate) fn kind_of(path: &str) -> ObjectKind {
 }
 
 impl Lab {
-    /// Returns `None` if Samba is not installed.
-    pub(crate) async fn start() -> Option<Self> {
-        let samba = Samba::is_installed().unwrap().then(|| Samba::start().unwrap())?;
+    pub(crate) async fn start() -> Self {
+        let samba = Samba::start().unwrap();
         let setup = Client::connect(&samba, "admin", "setup").await;
         setup.set("/", sddl("O:BAD:PAI(A;OICI;FA;;;BA)(A;;0x1200a9;;;WD)")).await;
         let lab = Self { setup, samba, state: tempfile::tempdir().unwrap() };
         lab.create(&TREE).await;
-        Some(lab)
+        lab
     }
 
     pub(crate) async fn create(&self, paths: &[&str]) {

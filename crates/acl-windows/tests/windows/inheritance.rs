@@ -29,7 +29,7 @@ const FLAG_TABLE: [(Affects, ChildTypes, [&str; 5]); 13] = [
 /// These rows include the eight examples of inheritance in ARM-16.
 #[tokio::test]
 async fn every_strategy_reaches_existing_and_new_objects_alike() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let (mut target, tim) = (lab.target().await, lab.client("tim").await);
     for (row, (affects, child_types, expected)) in FLAG_TABLE.into_iter().enumerate() {
         // The first tree gets its entries from the target. In the second one, only the top does.
@@ -60,7 +60,7 @@ async fn every_strategy_reaches_existing_and_new_objects_alike() {
 
 #[tokio::test]
 async fn no_propagate_alone_is_the_same_as_self_only() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     lab.setup.set("/temp", sddl("D:AI(A;NP;FR;;;tim)(A;OICIID;FA;;;BA)")).await;
     lab.create(&["/temp/new", "/temp/new.txt"]).await;
     lab.assert_entries("/temp/new", "(A;OICIID;FA;;;BA)").await;
@@ -72,7 +72,7 @@ async fn no_propagate_alone_is_the_same_as_self_only() {
 
 #[tokio::test]
 async fn random_trees_inherit_and_grant_as_computed() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let mut clients = Vec::new();
     for (name, token) in users() {
         clients.push((lab.client(name).await, token));

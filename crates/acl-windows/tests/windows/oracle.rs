@@ -5,7 +5,7 @@ use crate::{
     server::users,
 };
 use charter_security_descriptor::{AceFlags, Acl, Descriptor, Error, Sid};
-use charter_services::Samba;
+use charter_services::{Tool, installed};
 use std::{
     collections::BTreeMap,
     io::{Seek, Write},
@@ -15,9 +15,7 @@ use std::{
 
 #[test]
 fn access_and_both_forms_agree_with_samba() {
-    if !Samba::is_installed().unwrap() {
-        return;
-    }
+    Tool::SAMBA.require().unwrap();
     let (mut input, mut cases, users) = (tempfile::tempfile().unwrap(), Vec::new(), users());
     for seed in 0..count("descriptors", 10_000, 100_000) {
         let mut random = Random(seed);
@@ -38,7 +36,8 @@ fn access_and_both_forms_agree_with_samba() {
     }
     input.rewind().unwrap();
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/windows/samba_access.py");
-    let output = Command::new("/usr/bin/python3").arg(script).stdin(input).output().unwrap();
+    let output =
+        Command::new(installed("python-with-samba").unwrap()).arg(script).stdin(input).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let answers = String::from_utf8(output.stdout).unwrap();
     assert_eq!(answers.lines().count(), cases.len());
@@ -49,14 +48,10 @@ fn access_and_both_forms_agree_with_samba() {
     }
 }
 
-/// Returns a file that `make need-samba` has fetched, or `None` outside CI if it has not.
-fn vectors(name: &str) -> Option<String> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/samba-vectors");
-    if !folder.exists() && std::env::var_os("CI").is_none_or(|value| value != "true") {
-        eprintln!("NOT TESTED: Samba's SDDL vectors are missing: fetch them with 'make need-samba'");
-        return None;
-    }
-    Some(std::fs::read_to_string(folder.join(name)).unwrap())
+/// Returns a file that `make setup` has fetched.
+fn vectors(name: &str) -> String {
+    Tool::SDDL_VECTORS.require().unwrap();
+    std::fs::read_to_string(Tool::SDDL_VECTORS.folder().join(name)).unwrap()
 }
 
 /// The domain of the machine on which they were recorded.
@@ -68,7 +63,7 @@ fn domain() -> Sid {
 fn sddl_gives_the_bytes_that_windows_gives() {
     let (mut total, mut padded, domain) = (0, 0, domain());
     for name in ["short-ordinary-acls", "short-ordinary-acls-v2", "registry-object-rights", "oversize-acls"] {
-        let Some(json) = vectors(&format!("{name}.json")) else { return };
+        let json = vectors(&format!("{name}.json"));
         for (text, bytes) in serde_json::from_str::<BTreeMap<String, Vec<u8>>>(&json).unwrap() {
             let read = Descriptor::from_sddl(&text, Some(&domain)).unwrap();
             assert_eq!(Descriptor::from_bytes(&bytes).unwrap(), read, "{text}");
@@ -88,7 +83,7 @@ fn sddl_gives_the_bytes_that_windows_gives() {
 fn sddl_is_accepted_and_printed_as_by_windows() {
     let print = |text: &str| Descriptor::from_sddl(text, Some(&domain()))?.to_sddl(Some(&domain()));
     for name in ["canonical", "non_canonical", "windows_is_less_fussy", "should_fail", "windows_is_weird"] {
-        let Some(lines) = vectors(&format!("{name}.txt")) else { return };
+        let lines = vectors(&format!("{name}.txt"));
         assert!(lines.lines().count() >= 10);
         for (text, printed) in lines.lines().map(|line| line.split_once(" -> ").unwrap()) {
             // The weird ones have numbers that Windows silently changes.
@@ -100,7 +95,7 @@ fn sddl_is_accepted_and_printed_as_by_windows() {
 
 #[test]
 fn conditions_survive_in_the_binary_form() {
-    let Some(json) = vectors("short-conditional-and-resource-aces-successes.json") else { return };
+    let json = vectors("short-conditional-and-resource-aces-successes.json");
     let cases: BTreeMap<String, Vec<u8>> = serde_json::from_str(&json).unwrap();
     assert!(cases.len() > 300);
     for (text, bytes) in cases {

@@ -65,7 +65,7 @@ fn predicted(plan: &Plan, user: &str, path: &str) -> [u32; 2] {
 /// Each tree gets two plans of one set, so the second one also removes what the first one managed. Both are undone.
 #[tokio::test]
 async fn plans_predict_what_the_server_grants() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     // On this share no random deny can lock the administrator out.
     let mut target = lab.target_at(&lab.samba.address("admin", "setup")).await;
     let (mut clients, mut differences) = (Vec::new(), 0);

@@ -8,7 +8,7 @@ use charter_acl::{Declaration, Right, Target};
 
 #[tokio::test]
 async fn undo_also_reaches_what_was_created_since() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let (mut target, before) = (lab.target().await, lab.descriptors(&TREE).await);
     let declared =
         Declaration { owner: Some("bob".into()), ..acl("/temp", [allow("tim", &[Right::Modify])]) };
@@ -35,7 +35,7 @@ async fn undo_also_reaches_what_was_created_since() {
 
 #[tokio::test]
 async fn a_direct_change_is_drift_and_no_undo_overrides_it() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let (mut target, declared) = (lab.target().await, set([acl("/temp", [allow("tim", &[Right::Read])])]));
     let (_, applied) = apply(&mut target, &declared).await;
     lab.setup.set(TREE[4], sddl("D:AI(A;ID;FA;;;WD)")).await;
@@ -53,7 +53,7 @@ async fn a_direct_change_is_drift_and_no_undo_overrides_it() {
 
 #[tokio::test]
 async fn a_deleted_path_is_forgotten() {
-    let Some(lab) = Lab::start().await else { return };
+    let lab = Lab::start().await;
     let mut target = lab.target().await;
     apply(&mut target, &set([acl(TREE[4], [allow("tim", &[Right::Read])])])).await;
     std::fs::remove_file(lab.samba.shared_folder().join("temp/tempfile.txt")).unwrap();

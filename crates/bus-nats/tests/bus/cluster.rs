@@ -99,8 +99,8 @@ async fn publishing_survives_changes_of_leader_on_the_newest_version() {
 
 #[tokio::test]
 async fn publishing_survives_changes_of_leader_on_the_oldest_version() {
-    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.venv/oldest-nats/bin/nats-server");
-    assert!(program.exists(), "`make need-oldest-nats` installs it");
+    charter_services::Tool::OLDEST_NATS.require().unwrap();
+    let program = charter_services::installed("oldest-nats-server").unwrap();
     publishing_survives_changes_of_leader(Some(&program)).await;
 }
 

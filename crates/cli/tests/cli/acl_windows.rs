@@ -16,9 +16,6 @@ fn walkthrough() -> Vec<(&'static str, &'static str)> {
 
 #[test]
 fn walkthrough_of_the_manual_works_on_a_share() {
-    if !Samba::is_installed().unwrap() {
-        return;
-    }
     let (samba, home) = (Samba::start().unwrap(), Home::new());
     let (share, password) = (samba.address("admin", "files"), [("CHARTER_SMB_PASSWORD", &*samba.password)]);
     let smbclient =

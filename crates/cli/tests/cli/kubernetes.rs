@@ -18,7 +18,7 @@ impl Drop for Connector<'_> {
 
 #[test]
 fn installation_works_as_printed() {
-    let Some(cluster) = Kubernetes::start().unwrap() else { return };
+    let cluster = Kubernetes::start().unwrap();
     let (page, folder) =
         (Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kubernetes.md")), cluster.folder());
     let text = fs::read_to_string(page).unwrap();

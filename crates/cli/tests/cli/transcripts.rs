@@ -169,6 +169,7 @@ fn nodes_apply_files_of_access() {
 
 #[test]
 fn walkthroughs_work_as_printed() {
+    charter_services::Tool::MINETEST.require().unwrap();
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
     // Only the runtimes that `make minetest` builds.
     let runtimes = tempfile::tempdir().unwrap();
@@ -194,6 +195,7 @@ fn walkthroughs_work_as_printed() {
 
 #[test]
 fn actor_is_deployed_hardened_and_rolled_back_as_printed() {
+    charter_services::Tool::UTILITIES.require().unwrap();
     let (root, home) = (Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")), Home::new());
     std::os::unix::fs::symlink(root.join("crates"), home.path("crates")).unwrap();
     let bucket = home.path("target/bucket").display().to_string();

@@ -1,5 +1,5 @@
 //! Reference scenarios from outside the repository. The naive model and the policy must both give every expected
-//! answer. `CHARTER_VECTORS` is the directory of the `.jsonl` files; without it the tests compare nothing.
+//! answer. `CHARTER_VECTORS` is the directory of the `.jsonl` files.
 #![expect(
     clippy::unwrap_used,
     clippy::panic,
@@ -15,7 +15,8 @@ use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};
 
 fn files() -> Vec<PathBuf> {
-    let Some(directory) = std::env::var_os("CHARTER_VECTORS") else { return Vec::new() };
+    charter_services::Tool::VECTORS.require().unwrap();
+    let directory = std::env::var_os("CHARTER_VECTORS").unwrap();
     let entries = std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
     let files: Vec<_> =
         entries.filter(|path| path.extension().is_some_and(|ending| ending == "jsonl")).collect();

@@ -17,7 +17,7 @@ fn standby_of(primary: &Postgres, folder: &Path) -> Postgres {
         (server.split('/').next().unwrap().to_owned(), user.rsplit_once(':').unwrap().1.to_owned())
     };
     let (host, port) = server.split_once(':').unwrap();
-    let made = Command::new(pg_basebackup())
+    let made = Command::new(primary.program_path("pg_basebackup"))
         .args(["--pgdata", &folder.join("data").display().to_string()])
         .args(["--write-recovery-conf", "--checkpoint=fast", "--no-sync", "--username=admin"])
         .args(["--host", host, "--port", port])
@@ -29,20 +29,12 @@ fn standby_of(primary: &Postgres, folder: &Path) -> Postgres {
     // The server may run as another system user than this test.
     let owner = fs::metadata(folder).map(|folder| std::os::unix::fs::MetadataExt::uid(&folder)).unwrap();
     if owner == 0 {
-        let owned = Command::new("chown").args(["-R", "postgres:postgres"]).arg(folder).status().unwrap();
+        let owned = Command::new("chown").args(["-R", "65534:65534"]).arg(folder).status().unwrap();
         assert!(owned.success());
     }
     let settings =
         PostgresSettings { folder: Some(folder.to_owned()), durable: false, ..PostgresSettings::default() };
     Postgres::start_with(&settings).unwrap()
-}
-
-/// Finds the newest `pg_basebackup`.
-fn pg_basebackup() -> std::path::PathBuf {
-    let installed = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
-    let newest =
-        installed.map(|version| version.path().join("bin/pg_basebackup")).filter(|p| p.exists()).max();
-    newest.unwrap_or_else(|| "pg_basebackup".into())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

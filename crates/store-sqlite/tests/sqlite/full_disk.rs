@@ -7,29 +7,15 @@ use charter_store::{
 };
 use std::{fs, path::Path, process::Command};
 
-/// Set this variable where root may not mount, as in some containers, to skip the test. Otherwise it fails for root.
-const WITHOUT_MOUNT: &str = "CHARTER_TEST_WITHOUT_MOUNT";
-
 /// A file system of 4 MiB in memory, which is unmounted when it is dropped.
 struct SmallFileSystem<'a>(&'a Path);
 
 impl<'a> SmallFileSystem<'a> {
-    /// Returns `None` and prints a notice if this user may not mount.
-    #[expect(clippy::print_stderr, reason = "what is not tested is said")]
-    fn mount(dir: &'a Path) -> Option<Self> {
+    fn mount(dir: &'a Path) -> Self {
+        charter_services::Tool::MOUNT.require().unwrap();
         let done = Command::new("mount").args(["-t", "tmpfs", "-o", "size=4m", "tmpfs"]).arg(dir).output();
-        if done.as_ref().is_ok_and(|output| output.status.success()) {
-            return Some(Self(dir));
-        }
-        let root = Command::new("id").arg("-u").output().is_ok_and(|output| output.stdout == b"0\n");
-        assert!(
-            !root || std::env::var_os(WITHOUT_MOUNT).is_some(),
-            "root may not mount a small file system here ({done:?}): set {WITHOUT_MOUNT}=1 to go without this test"
-        );
-        eprintln!(
-            "NOT TESTED: a full disk. This user may not mount a small file system; run the tests as root."
-        );
-        None
+        assert!(done.as_ref().unwrap().status.success(), "{done:?}");
+        Self(dir)
     }
 }
 
@@ -52,7 +38,7 @@ async fn append(store: &dyn LogStore) -> Result<u64, StoreError> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn full_disk_loses_nothing_acknowledged_and_recovers() {
     let dir = tempfile::tempdir().unwrap();
-    let Some(file_system) = SmallFileSystem::mount(dir.path()) else { return };
+    let file_system = SmallFileSystem::mount(dir.path());
     let ballast = dir.path().join("ballast");
     fs::write(&ballast, vec![0; 1_500_000]).unwrap();
     let store = server(&dir.path().join("store")).await;

@@ -25,9 +25,9 @@ impl FsyncShim {
         let mut cc = Command::new("cc");
         cc.args(["-shared", "-fPIC", "-O2", "-Wall", "-Wextra", "-Werror", "-o"]);
         cc.arg(folder.path().join("fsync.so")).args([SOURCE, "-ldl"]);
-        let output = cc.output().unwrap_or_else(|error| {
-            panic!("`cc` can't be started ({error}): install a C compiler, as `make need-cc` says")
-        });
+        let output = cc
+            .output()
+            .unwrap_or_else(|error| panic!("`cc` can't be started ({error}): install a C compiler"));
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         Self { folder }
     }

@@ -11,8 +11,6 @@ use std::{
     process::Command,
 };
 
-/// Set this variable to skip the test where root may not mount, as in some containers. Otherwise it fails for root.
-const WITHOUT_MOUNT: &str = "CHARTER_TEST_WITHOUT_MOUNT";
 const COMMANDS_THAT_FIT_MAX: usize = 1_000;
 const LOAD_SECONDS_MAX: u64 = 60;
 
@@ -20,25 +18,14 @@ const LOAD_SECONDS_MAX: u64 = 60;
 struct SmallDisk(tempfile::TempDir);
 
 impl SmallDisk {
-    /// Returns `None`, and reports it, if this user may not mount a file system.
-    #[expect(clippy::print_stderr, reason = "a skipped test is reported")]
-    fn mount(mebibytes: usize) -> Option<Self> {
+    fn mount(mebibytes: usize) -> Self {
+        charter_services::Tool::MOUNT.require().unwrap();
         let folder = tempfile::Builder::new().prefix("charter-small-").tempdir().unwrap();
         let mut mount = Command::new("mount");
         mount.args(["-t", "tmpfs", "-o", &format!("size={mebibytes}m,mode=0755"), "tmpfs"]);
-        let output = mount.arg(folder.path()).output();
-        if output.as_ref().is_ok_and(|output| output.status.success()) {
-            return Some(Self(folder));
-        }
-        let root = Command::new("id").arg("-u").output().is_ok_and(|output| output.stdout == b"0\n");
-        assert!(
-            !root || std::env::var_os(WITHOUT_MOUNT).is_some(),
-            "root may not mount a small file system here ({output:?}): set {WITHOUT_MOUNT}=1 to skip this test"
-        );
-        eprintln!(
-            "NOT TESTED: a full disk. This user may not mount a small file system; run the tests as root."
-        );
-        None
+        let output = mount.arg(folder.path()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        Self(folder)
     }
 
     fn path(&self) -> &Path {
@@ -76,7 +63,7 @@ async fn refused_within(admin: &Caller, commands: usize) -> bool {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn full_postgres_disk_loses_nothing_and_server_recovers() {
-    let Some(disk) = SmallDisk::mount(160) else { return };
+    let disk = SmallDisk::mount(160);
     fs::set_permissions(disk.path(), fs::Permissions::from_mode(0o755)).unwrap();
     let settings = PostgresSettings {
         folder: Some(disk.path().join("postgres")),

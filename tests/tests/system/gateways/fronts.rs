@@ -1,7 +1,7 @@
 //! The gateways, each with the configuration of the manual, in front of an application that returns its headers.
 
 use axum::{Json, Router, http::HeaderMap};
-use charter_services::{are_installed, free_port, path_with_tools};
+use charter_services::{Tool, free_port, path_with_tools};
 use charter_tests::{Background, documented_file, eventually, python};
 use serde_json::{Value, json};
 use std::{
@@ -46,14 +46,13 @@ async fn application() -> String {
 }
 
 impl Front {
-    /// Returns `None` if the program is not installed.
-    pub(super) async fn proxy(program: &str, charter: &str) -> Option<Self> {
-        let how = if program == "traefik" {
-            "make kubernetes-tools"
-        } else {
-            "sudo apt-get install nginx-light caddy"
+    pub(super) async fn proxy(program: &str, charter: &str) -> Self {
+        let tool = match program {
+            "nginx" => Tool::NGINX,
+            "caddy" => Tool::CADDY,
+            _ => Tool::TRAEFIK,
         };
-        are_installed(&[program], how).unwrap().then_some(())?;
+        tool.require().unwrap();
         let (folder, port, application) =
             (tempfile::tempdir().unwrap(), free_port().unwrap(), application().await);
         let documented = |name| {
@@ -90,11 +89,11 @@ impl Front {
         eventually("it has routes", 60, async || front.send("GET /static/a", &[]).await.0 != 404)
             .await
             .unwrap();
-        Some(front)
+        front
     }
 
     pub(super) fn envoy(charter: &str) -> Self {
-        let mut command = Command::new(python());
+        let mut command = Command::new(python().unwrap());
         command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tools/ext_authz_client.py")).arg(charter);
         command.arg(documented_file("gateways.md", "envoy.yaml").unwrap());
         let mut client = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();

@@ -61,9 +61,8 @@ async fn gateway_enforces(program: &str) {
     let (installation, address) = with_routes(Installation::new(DatabaseKind::Sqlite).unwrap(), "");
     let server = Server::start(&installation).await.unwrap();
     let (admin, alice) = populate(&installation, &server).await;
-    let front =
-        if program == "envoy" { Some(Front::envoy(&address)) } else { Front::proxy(program, &address).await };
-    let Some(mut front) = front else { return };
+    let mut front =
+        if program == "envoy" { Front::envoy(&address) } else { Front::proxy(program, &address).await };
     let token = bearer_token(&alice, json!(["minecraft.*"])).await;
     let narrow = bearer_token(&alice, json!(["minecraft.console.*"])).await;
     let session = format!("charter={}", alice.secret().unwrap());

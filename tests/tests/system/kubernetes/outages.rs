@@ -19,7 +19,7 @@ async fn extend(site: &Site, ids: &[String], seconds: u64) -> Vec<String> {
 
 #[tokio::test]
 async fn extension_leaves_no_gap() {
-    let Some(site) = Site::start().await else { return };
+    let site = Site::start().await;
     let (ids, end) = site.escalate(12).await;
     extend(&site, &ids, 8).await;
     site.stays([true; 2], (end + Duration::from_secs(3)).duration_since(Instant::now())).await;
@@ -31,7 +31,7 @@ async fn extension_leaves_no_gap() {
 
 #[tokio::test]
 async fn without_the_connector_access_ends_and_the_record_stays() {
-    let Some(mut site) = Site::start().await else { return };
+    let mut site = Site::start().await;
     let (ids, _) = site.escalate(600).await;
     site.connector = None;
     let ids = extend(&site, &ids, 60).await;
@@ -54,7 +54,7 @@ async fn without_the_connector_access_ends_and_the_record_stays() {
 
 #[tokio::test]
 async fn without_charter_access_ends_with_its_lease_and_comes_back() {
-    let Some(mut site) = Site::start().await else { return };
+    let mut site = Site::start().await;
     site.escalate(600).await;
     site.server = None;
     site.wait_for_end("the lease of 10 s, with Charter killed", Instant::now()).await;
@@ -68,7 +68,7 @@ async fn without_charter_access_ends_with_its_lease_and_comes_back() {
 
 #[tokio::test]
 async fn what_happened_while_the_api_server_was_away_counts_when_it_is_back() {
-    let Some(mut site) = Site::start().await else { return };
+    let mut site = Site::start().await;
     let (ids, _) = site.escalate(600).await;
     site.cluster.control("stop api").unwrap();
     site.revoke(&extend(&site, &ids, 60).await).await;
@@ -90,7 +90,7 @@ async fn what_happened_while_the_api_server_was_away_counts_when_it_is_back() {
 
 #[tokio::test]
 async fn without_the_controllers_nothing_begins_and_the_connector_ends_access() {
-    let Some(mut site) = Site::start().await else { return };
+    let mut site = Site::start().await;
     let (_, end) = site.escalate(10).await;
     site.cluster.control("stop controllers").unwrap();
     site.wait_for_end("expiry, with the controllers killed", end).await;
@@ -105,7 +105,7 @@ async fn without_the_controllers_nothing_begins_and_the_connector_ends_access() 
 
 #[tokio::test]
 async fn refused_job_is_a_refused_escalation() {
-    let Some(mut site) = Site::start().await else { return };
+    let mut site = Site::start().await;
     site.connector = None;
     site.ok(
         "admin",
@@ -136,7 +136,7 @@ async fn refused_job_is_a_refused_escalation() {
 /// Programs in Go ignore libfaketime, so the others get the opposite error: only differences can matter.
 async fn with_wrong_clocks(charter: &str, connector: &str) {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_clock_offsets(&[charter]);
-    let Some(mut site) = Site::install(SETTINGS, installation).await else { return };
+    let mut site = Site::install(SETTINGS, installation).await;
     site.start_connector(&wrong_clock(connector).unwrap());
     let (ids, _) = site.escalate(600).await;
     site.wait_for_end("revocation, with wrong clocks", site.revoke(&ids).await).await;

@@ -15,7 +15,7 @@ fn escalate(flags: &str) -> String {
 /// "Requester read from SelfSubjectReview — populated by the API server, never from CLI arguments"
 #[tokio::test]
 async fn tamper_proof_identity() {
-    let Some(site) = Site::start().await else { return };
+    let site = Site::start().await;
     for flags in FLAGS {
         site.refused(
             "alice",
@@ -50,7 +50,7 @@ async fn tamper_proof_identity() {
 /// "Reconciler requeues at the exact effective-expiry instant; no polling gap"
 #[tokio::test]
 async fn automatic_expiry() {
-    let Some(site) = Site::start().await else { return };
+    let site = Site::start().await;
     let (_, end) = site.escalate(18).await;
     site.stays([true; 2], (end - Duration::from_secs(4)).duration_since(Instant::now())).await;
     site.wait_for_end("expiry", end).await;
@@ -71,7 +71,7 @@ fn binding(namespace: &str, role: &str, metadata: Value) -> String {
 /// "the operator can never create a binding". Ours creates them, so it is held to the offered roles and to Jobs.
 #[tokio::test]
 async fn least_privilege_operator() {
-    let Some(site) = Site::start().await else { return };
+    let site = Site::start().await;
     site.escalate(600).await;
     let labels = json!({"kube-escalate/managed": "true"});
     let owners = json!([{"apiVersion": "batch/v1", "kind": "Job", "name": "x", "uid": "x"}]);
@@ -121,9 +121,7 @@ async fn least_privilege_operator() {
 #[tokio::test]
 async fn ttl_ceiling() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
-    let Some(mut site) = Site::install(&format!("{SETTINGS}max_duration: 12s"), installation).await else {
-        return;
-    };
+    let mut site = Site::install(&format!("{SETTINGS}max_duration: 12s"), installation).await;
     site.start_connector(&[]);
     let mut end = Instant::now();
     for flags in FLAGS {
@@ -141,7 +139,7 @@ async fn ttl_ceiling() {
 /// "The TTL/deletion guarantee has no availability dependency on an admission component"
 #[tokio::test]
 async fn no_admission_webhook() {
-    let Some(mut site) = Site::start().await else { return };
+    let mut site = Site::start().await;
     site.ok("admin", "kubectl delete validatingadmissionpolicies,validatingadmissionpolicybindings --all");
     assert_eq!(
         site.ok("admin", "kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations -o name"),
@@ -156,7 +154,7 @@ async fn no_admission_webhook() {
 /// "Uses standard rbac.authorization.k8s.io/v1"
 #[tokio::test]
 async fn no_crd() {
-    let Some(site) = Site::start().await else { return };
+    let site = Site::start().await;
     site.escalate(600).await;
     assert_eq!(site.ok("admin", "kubectl get customresourcedefinitions,pods -A -o name"), "");
     let bindings = site.managed("rolebindings,clusterrolebindings");
@@ -179,7 +177,7 @@ async fn no_crd() {
 /// "All state lives in Kubernetes etcd"
 #[tokio::test]
 async fn no_database() {
-    let Some(mut site) = Site::start().await else { return };
+    let mut site = Site::start().await;
     site.escalate(600).await;
     let uids =
         |site: &Site| site.managed("rolebindings").iter().map(|it| it["metadata"]["uid"].clone()).collect();
@@ -193,7 +191,7 @@ async fn no_database() {
 /// "Every expiry, revocation, and clamp emits a Kubernetes Event; requester and reason are stored as annotations"
 #[tokio::test]
 async fn audit_trail() {
-    let Some(site) = Site::start().await else { return };
+    let site = Site::start().await;
     site.ok("admin", "charter group create on-call; charter group add on-call alice");
     let (ids, _) = site.escalate(600).await;
     for object in site.managed("jobs,rolebindings") {
@@ -231,7 +229,7 @@ async fn audit_trail() {
 /// "kube-escalate enforces no allow-list of who may escalate to what". Here Charter does, within what RBAC allows.
 #[tokio::test]
 async fn rbac_boundary() {
-    let Some(site) = Site::start().await else { return };
+    let site = Site::start().await;
     assert_eq!(site.ok("bob", "kubectl escalate targets"), "You may not escalate to any role.\n");
     for flags in FLAGS {
         site.refused("bob", &escalate(flags), "you may not escalate");
@@ -257,7 +255,7 @@ async fn rbac_boundary() {
 
 #[tokio::test]
 async fn escalated_user_cannot_prolong_their_access() {
-    let Some(mut site) = Site::start().await else { return };
+    let mut site = Site::start().await;
     site.ok(
         "admin",
         "charter eligibility give user:alice --role kubernetes-admin --on namespace:prod/payments",

@@ -34,15 +34,15 @@ pub(super) struct Site {
 }
 
 impl Site {
-    /// Returns `None` if Kubernetes is not installed.
-    pub(super) async fn start() -> Option<Self> {
-        let mut site = Self::install(SETTINGS, Installation::new(DatabaseKind::Sqlite).unwrap()).await?;
+    pub(super) async fn start() -> Self {
+        let mut site = Self::install(SETTINGS, Installation::new(DatabaseKind::Sqlite).unwrap()).await;
         site.start_connector(&[]);
-        Some(site)
+        site
     }
 
-    pub(super) async fn install(settings: &str, installation: Installation) -> Option<Self> {
-        let (cluster, port) = (Kubernetes::start().unwrap()?, free_port().unwrap());
+    pub(super) async fn install(settings: &str, installation: Installation) -> Self {
+        let cluster = Kubernetes::start().unwrap();
+        let port = free_port().unwrap();
         let server = Server::start_nth(&installation, 0, port).await.unwrap();
         let admin = server.set_up().await.unwrap();
         let user = async |name: &str| {
@@ -85,7 +85,7 @@ impl Site {
                 &format!("charter eligibility give user:alice --role {role} --on {scope} --extensions 3"),
             );
         }
-        Some(site)
+        site
     }
 
     pub(super) fn write(&self, name: &str, text: &str) {

@@ -37,9 +37,7 @@ async fn wait_for_names(site: &Site, expected: &[&str]) {
 #[tokio::test]
 async fn existing_bindings_are_taken_over() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
-    let Some(mut site) = Site::install(&format!("{SETTINGS}max_duration: 30s"), installation).await else {
-        return;
-    };
+    let mut site = Site::install(&format!("{SETTINGS}max_duration: 30s"), installation).await;
     create(&site, "endless", Some("payments"), None);
     create(&site, "short", None, Some(8));
     create(&site, "elsewhere", Some("default"), Some(8));

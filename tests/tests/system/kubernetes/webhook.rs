@@ -32,9 +32,9 @@ rules:
   - {nonResourceURLs: ['/logs/*'], verbs: [get]}
 ";
 
-async fn start() -> Option<(Site, Background)> {
+async fn start() -> (Site, Background) {
     let settings = SETTINGS.replace("[cluster-admin]", "[cluster-admin, narrow]");
-    let mut site = Site::install(&settings, Installation::new(DatabaseKind::Sqlite).unwrap()).await?;
+    let mut site = Site::install(&settings, Installation::new(DatabaseKind::Sqlite).unwrap()).await;
     site.ok("admin", &format!("kubectl create -f - <<<\"{NARROW}\""));
     let address = format!("127.0.0.1:{}", free_port().unwrap());
     for name in ["authorization.yaml", "webhook.yaml"] {
@@ -48,12 +48,12 @@ async fn start() -> Option<(Site, Background)> {
     );
     let webhook =
         Background(site.shell("connector", &command).env_remove("CHARTER_TOKEN_FILE").spawn().unwrap());
-    Some((site, webhook))
+    (site, webhook)
 }
 
 #[tokio::test]
 async fn api_server_asks_the_evaluator() {
-    let Some((mut site, _webhook)) = start().await else { return };
+    let (mut site, _webhook) = start().await;
     let becomes = async |site: &Site, path: &str, expected: bool| {
         eventually(path, PATIENCE, async || site.may_get(path, None).await == expected).await.unwrap();
     };

@@ -29,6 +29,9 @@ struct Site {
 impl Site {
     /// Starts one server on SQLite, or several on PostgreSQL with one module folder.
     async fn new(module: &'static str, servers: usize) -> Self {
+        let tool =
+            if module == "echo" { charter_services::Tool::GO } else { charter_services::Tool::MINETEST };
+        tool.require().unwrap();
         let kind = if servers == 1 { DatabaseKind::Sqlite } else { DatabaseKind::Postgres };
         let folder = tempfile::tempdir().unwrap();
         let installation = Installation::new(kind)

@@ -11,7 +11,7 @@ const NODE_USER: u32 = 65_534;
 const GAME: &str = r#"#!/bin/sh
 echo >> starts
 while [ -e hold ]; do sleep 0.05; done
-exec /usr/games/minetestserver "$@"
+exec minetestserver "$@"
 "#;
 
 struct Story {
@@ -30,7 +30,9 @@ impl Story {
         );
         let mut node =
             Node::new(&site, &launcher, &format!("address = '{NODE_ADDRESS}'\nprogram = './game'"));
-        fs::write(node.data().join("game"), GAME).unwrap();
+        let program = charter_services::installed("minetestserver").unwrap();
+        let script = GAME.replace("minetestserver", &format!("'{}'", program.display()));
+        fs::write(node.data().join("game"), script).unwrap();
         for path in [&node.data().join("game"), site.folder.path()] {
             fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
         }
@@ -91,10 +93,7 @@ impl Story {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
-    if !rustix::process::geteuid().is_root() {
-        assert!(std::env::var_os("CI").is_none(), "network namespaces need root");
-        return eprintln!("NOT TESTED: network namespaces need root");
-    }
+    charter_services::Tool::NETWORK_NAMESPACES.require().unwrap();
     let mut story = Story::begin().await;
     story.site.call(&story.olga, "POST servers/survival/start", json!({}), 200).await;
     story.site.call(&story.olga, "POST servers/survival/restart", json!({}), 200).await;
