@@ -19,12 +19,15 @@ pub struct Arguments {
     /// Keep the data in this folder and find it there again; without it everything is thrown away at the end
     #[arg(long, value_name = "FOLDER")]
     folder: Option<PathBuf>,
-    /// Start NATS only
-    #[arg(long, conflicts_with = "without_nats")]
+    /// Start no PostgreSQL
+    #[arg(long)]
     without_postgres: bool,
-    /// Start PostgreSQL only
+    /// Start no NATS
     #[arg(long)]
     without_nats: bool,
+    /// Start no PostgreSQL, and use this database of the server that CHARTER_TEST_POSTGRES_URL names
+    #[arg(long, value_name = "NAME", requires = "folder", conflicts_with = "without_postgres")]
+    shared_database: Option<String>,
     #[command(subcommand)]
     command: Option<ServicesCommand>,
 }
@@ -55,7 +58,8 @@ impl Services {
         let durable = arguments.folder.is_some() || arguments.command.is_none();
         let settings =
             PostgresSettings { folder: within("postgres"), durable, ..PostgresSettings::default() };
-        let postgres = (!arguments.without_postgres).then(|| Postgres::start_with(&settings)).transpose()?;
+        let has_own_postgres = !arguments.without_postgres && arguments.shared_database.is_none();
+        let postgres = has_own_postgres.then(|| Postgres::start_with(&settings)).transpose()?;
         let nats = (!arguments.without_nats)
             .then(|| Nats::start_with(NatsSettings { folder: within("nats"), ..NatsSettings::default() }))
             .transpose()?;
@@ -68,10 +72,16 @@ impl Services {
         postgres.chain(nats).collect()
     }
 
-    fn for_charter(&self) -> anyhow::Result<Vec<(&'static str, String)>> {
+    fn for_charter(&self, arguments: &Arguments) -> anyhow::Result<Vec<(&'static str, String)>> {
         let mut variables = Vec::new();
-        if let Some(postgres) = &self.postgres {
-            let Database { owner_url, server_url, .. } = postgres.database(DATABASE)?;
+        let database = match &arguments.shared_database {
+            Some(name) => {
+                let url = std::env::var(POSTGRES_VARIABLE).context(POSTGRES_VARIABLE)?;
+                Some(Database::make(&url, name)?)
+            }
+            None => self.postgres.as_ref().map(|postgres| postgres.database(DATABASE)).transpose()?,
+        };
+        if let Some(Database { owner_url, server_url, .. }) = database {
             variables.push(("CHARTER_DATABASE_URL", server_url));
             variables.push(("CHARTER_MIGRATION_URL", owner_url));
         }
@@ -89,14 +99,14 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     match &arguments.command {
         None => {
-            show(arguments, &services.for_charter()?);
+            show(arguments, &services.for_charter(arguments)?);
             runtime.block_on(wait_for_signal())?;
             Ok(ExitCode::SUCCESS)
         }
         Some(ServicesCommand::Run { command }) => {
             let mut variables = services.for_tests();
             if arguments.folder.is_some() {
-                variables.extend(services.for_charter()?);
+                variables.extend(services.for_charter(arguments)?);
             }
             runtime.block_on(run_inside(command, variables))
         }

@@ -1,6 +1,7 @@
 // A real server for one test, with what it is connected to: a database, NATS, a proxy, a provider and a mail server.
 
-import { chmod, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { randomBytes } from "node:crypto";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer as createHttpServer, request } from "node:http";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -41,8 +42,6 @@ export class Installation {
   async start({ store, prefix, withProvider, withMail }: Settings) {
     this.folder = await mkdtemp(join(tmpdir(), "charter-dashboard-"));
     this.cleanups.push(() => rm(this.folder, { recursive: true }));
-    // PostgreSQL runs as another user if the tests run as root.
-    await chmod(this.folder, 0o755);
     this.port = await freePort();
     this.url = `http://127.0.0.1:${prefix ? await this.startProxy(prefix) : this.port}${prefix}/`;
     this.agentAddress = `127.0.0.1:${await freePort()}`;
@@ -55,7 +54,9 @@ export class Installation {
     });
     if (withProvider) await this.startProvider();
     if (withMail) await this.startMailServer();
-    const services = [built("charter-services"), "--folder", join(this.folder, "services"), "run", "--"];
+    // PostgreSQL is that of the whole run. Each test has a NATS, because the stream's name is always the same.
+    const database = ["--shared-database", `dashboard_${randomBytes(8).toString("hex")}`];
+    const services = [built("charter-services"), "--folder", join(this.folder, "services"), ...database, "run", "--"];
     this.command =
       store === "sqlite"
         ? [built("charter"), "serve"]
