@@ -1,25 +1,12 @@
 #!/usr/bin/env bash
 # Builds the actors in Rust whose components are committed. The same sources give the same bytes on every machine.
-# Usage: guests.sh install TOOLCHAIN   puts the compiler into the folder TOOLCHAIN. It needs micromamba
-#        guests.sh write TOOLCHAIN     formats the sources, and writes the committed files again
+# Usage: guests.sh write TOOLCHAIN     formats the sources, and writes the committed files again
 #        guests.sh check TOOLCHAIN     fails on the format, a lint, or a committed file that the sources don't give
 set -euo pipefail
-verb=${1:?install, write or check}
+verb=${1:?write or check}
 toolchain=$(realpath --canonicalize-missing "${2:?the folder of the toolchain}")
 cd "$(dirname "$0")/../.."
 guests=(crates/actors/tests/probe crates/actors/examples/counter)
-# Another compiler gives other bytes. conda-forge has this one with the standard library for WebAssembly.
-version=1.94.0
-
-install_toolchain() {
-  command -v micromamba >/dev/null || { echo "micromamba is missing: its manual says how to install it" >&2; exit 1; }
-  work=$(mktemp -d)
-  trap 'rm -rf "$work"' EXIT
-  # Without dependencies, conda's C compiler is left out: the system's links the macros.
-  micromamba create --yes --quiet --no-deps --root-prefix "$work" --prefix "$toolchain" --override-channels \
-    --channel conda-forge "rust=$version" "rust-std-$(uname -m)-unknown-linux-gnu=$version" \
-    "rust-std-wasm32-unknown-unknown=$version"
-}
 
 # Runs in the folder of a guest, and leaves its component in the shared target folder.
 build() {
@@ -39,9 +26,8 @@ build() {
 }
 
 case $verb in
-  install) install_toolchain; exit ;;
   write | check) ;;
-  *) echo "guests.sh: '$verb' is not install, write or check" >&2; exit 2 ;;
+  *) echo "guests.sh: '$verb' is not write or check" >&2; exit 2 ;;
 esac
 
 export PATH=$toolchain/bin:$PATH CARGO_TARGET_DIR=$PWD/target/guests CARGO_INCREMENTAL=0
