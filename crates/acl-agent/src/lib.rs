@@ -5,6 +5,8 @@
 
 mod module;
 mod runtime;
+#[cfg(test)]
+mod sdk_compat;
 mod targets;
 
 pub use module::AclModule;

@@ -8,6 +8,7 @@ use crate::{
 };
 use charter_testkit::Surface;
 use clap::{Arg, ArgAction, Command, CommandFactory};
+use std::{fs, path::Path};
 
 /// Describes every verb below the program's name.
 fn command_line(program: &Command) -> Surface {
@@ -102,31 +103,40 @@ fn settings() -> Surface {
         ("denied", Exit::Denied),
         ("not signed in", Exit::NotAuthenticated),
         ("conflict", Exit::Conflict),
+        ("changes", Exit::Changes),
     ] {
         surface.offer_with(&format!("exit code for {name}"), &(code as u8).to_string());
     }
     surface
 }
 
-/// Compares this build with earlier ones. If `COMPAT_WRITE` names a folder, writes the description there instead.
-pub(crate) fn assert_compatible(file: &str, earlier: &str, now: &Surface, why: &str) {
+/// Compares this build with the list of each earlier one. If `COMPAT_WRITE` names a folder, writes the description
+/// there instead.
+pub(crate) fn assert_compatible(file: &str, now: &Surface, why: &str) {
     if let Some(folder) = std::env::var_os("COMPAT_WRITE") {
-        return std::fs::write(std::path::Path::new(&folder).join(file), now.to_string()).unwrap();
+        return fs::write(Path::new(&folder).join(file), now.to_string()).unwrap();
     }
-    let breaks = Surface::parse(earlier).broken_by(now, why);
+    let builds = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/compat")).unwrap();
+    let builds: Vec<_> =
+        builds.map(Result::unwrap).filter(|build| build.path().join(file).exists()).collect();
+    assert!(!builds.is_empty(), "no folder of `tests/compat` has `{file}`");
+    let mut breaks = Vec::new();
+    for build in builds {
+        let earlier = Surface::parse(&fs::read_to_string(build.path().join(file)).unwrap());
+        let why = format!("{why} (tests/compat/{}/{file})", build.file_name().display());
+        breaks.extend(earlier.broken_by(now, &why));
+    }
     assert!(breaks.is_empty(), "{}", breaks.join("\n"));
 }
 
 #[test]
 fn verbs_and_flags_of_earlier_builds_exist() {
-    let earlier = include_str!("../../../tests/compat/command-line.txt");
-    assert_compatible("command-line.txt", earlier, &command_line(&Cli::command()), "scripts call it");
+    assert_compatible("command-line.txt", &command_line(&Cli::command()), "scripts call it");
 }
 
 #[test]
 fn settings_of_earlier_builds_exist() {
-    let earlier = include_str!("../../../tests/compat/settings.txt");
-    assert_compatible("settings.txt", earlier, &settings(), "installations are set up with it");
+    assert_compatible("settings.txt", &settings(), "installations are set up with it");
 }
 
 #[test]

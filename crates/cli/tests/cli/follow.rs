@@ -1,6 +1,6 @@
 //! `charter follow`: what it prints, that it continues from its snapshot, and how it ends.
 
-use crate::support::{Home, Server, finish};
+use crate::support::{Home, Server, earlier_build, finish};
 use serde_json::Value;
 use std::{
     io::{BufRead, BufReader, Lines, Read},
@@ -114,11 +114,11 @@ fn follower_decides_until_an_unreadable_event() {
     let mut renewing = home.command_of_this_build();
     finish(renewing.env("CHARTER_TOKEN", token.trim()).args(["token", "renew"]), "").done();
 
-    // A program of this build can read every event, and continues.
+    // Only 90bed61 does not know the event of a renewal. Later programs continue.
     home.run("user suspend bob").done();
     let decision = follow.next("decision");
     let why = decision["because"].as_str().unwrap();
-    if std::env::var_os("CHARTER_EARLIER").is_none() {
+    if earlier_build().as_deref() != Some("90bed61") {
         assert_eq!((&decision["allowed"], why), (&Value::Bool(false), "inactive_subject"));
     } else {
         assert!(decision["allowed"].is_null(), "{decision}");
@@ -157,8 +157,8 @@ fn follow_is_interruptible_before_first_response() {
 
 #[test]
 fn follow_error_is_one_line() {
-    // An earlier build has other texts. Its exit codes are compared with the tests named `compat`.
-    if std::env::var_os("CHARTER_EARLIER").is_some() {
+    // 90bed61 has other texts. Its exit codes are compared with the tests named `compat`.
+    if earlier_build().as_deref() == Some("90bed61") {
         return;
     }
     let data = Home::new();

@@ -93,6 +93,20 @@ fn time_at(text: &str) -> Option<usize> {
     candidate.char_indices().all(fits).then(|| text.find('Z').map_or(20, |at| at + 1))
 }
 
+/// Returns the commit whose programs `make compat` runs. Their folder is named after it.
+pub(crate) fn earlier_build() -> Option<String> {
+    let folder = PathBuf::from(std::env::var_os("CHARTER_EARLIER")?);
+    Some(folder.file_name().unwrap().to_str().unwrap().to_owned())
+}
+
+/// Returns the path of a program of this build, or under `make compat` of the earlier one.
+pub(crate) fn program(name: &str) -> PathBuf {
+    match std::env::var_os("CHARTER_EARLIER") {
+        Some(folder) => Path::new(&folder).join(name),
+        None => Path::new(env!("CARGO_BIN_EXE_charter")).with_file_name(name),
+    }
+}
+
 /// The home of one test: a context file and a data folder in a temporary folder.
 pub(crate) struct Home {
     pub(crate) folder: TempDir,
@@ -119,13 +133,10 @@ impl Home {
         self.path(name).display().to_string()
     }
 
-    /// The program with this home, and without any other configuration of this machine. `make compat` names the program
+    /// The program with this home, and without any other configuration of this machine. Under `make compat` it is that
     /// of an earlier build.
     pub(crate) fn command(&self) -> Command {
-        match std::env::var_os("CHARTER_EARLIER") {
-            Some(earlier) => self.command_of(Path::new(&earlier)),
-            None => self.command_of_this_build(),
-        }
+        self.command_of(&program("charter"))
     }
 
     /// The program of this build in any case. Used for servers, and for commands on their data.
@@ -133,7 +144,7 @@ impl Home {
         self.command_of(Path::new(env!("CARGO_BIN_EXE_charter")))
     }
 
-    fn command_of(&self, program: &Path) -> Command {
+    pub(crate) fn command_of(&self, program: &Path) -> Command {
         let mut command = Command::new(program);
         for (name, _) in std::env::vars_os() {
             if name.to_string_lossy().starts_with("CHARTER_") || name.to_string_lossy().starts_with("XDG_") {

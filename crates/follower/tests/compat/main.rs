@@ -16,6 +16,7 @@ mod answers;
 mod bus;
 mod follower;
 mod questions;
+mod since_7371cec;
 
 fn is_value<T: Clone + std::fmt::Debug + Send + Sync + 'static>() {}
 

@@ -19,6 +19,17 @@ const FOLDERS: &[&str] = &[
     "crates/oidc/src/",
     "crates/store/src/",
     "projections/policy/src/",
+    "crates/acl-agent/src/",
+    "crates/actors/src/",
+    "crates/agent/src/",
+    "crates/bus-nats/src/",
+    "crates/deploys/src/",
+    "crates/follower/src/",
+    "crates/gateway/src/",
+    "crates/minetest/src/",
+    "crates/module-sdk/src/",
+    "crates/modules/src/",
+    "crates/nodes/src/",
 ];
 
 /// Returns all error codes.
@@ -33,19 +44,21 @@ pub(super) fn surface(tree: &Tree) -> Surface {
 /// Returns every string in the source that could be a code.
 fn codes_in_source(tree: &Tree) -> Surface {
     let mut surface = Surface::default();
-    for file in tree.files.iter().filter(|file| is_of_the_product(&file.path)) {
-        // Tests may also name codes that no longer exist.
-        let product = file.text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-        for code in product.split('"').filter(|text| is_code(text)) {
-            surface.offer(code);
-        }
-    }
+    literals(tree, FOLDERS).for_each(|code| surface.offer(code));
     surface
 }
 
-fn is_of_the_product(path: &str) -> bool {
+/// Returns the strings of lower-case letters and `_` in the source of some folders.
+pub(super) fn literals<'a>(tree: &'a Tree, folders: &'a [&'a str]) -> impl Iterator<Item = &'a str> {
+    let files = tree.files.iter().filter(move |file| is_of_the_product(&file.path, folders));
+    // Tests may also name what no longer exists.
+    let sources = files.filter_map(|file| file.text.split("#[cfg(test)]\nmod tests {").next());
+    sources.flat_map(|source| source.split('"')).filter(|text| is_code(text))
+}
+
+fn is_of_the_product(path: &str, folders: &[&str]) -> bool {
     let is_test = path.contains("/tests/") || path.ends_with("/tests.rs");
-    path.ends_with(".rs") && !is_test && FOLDERS.iter().any(|folder| path.starts_with(folder))
+    path.ends_with(".rs") && !is_test && folders.iter().any(|folder| path.starts_with(folder))
 }
 
 fn is_code(text: &str) -> bool {

@@ -1,25 +1,26 @@
 //! `cargo xtask compat`: checks that this build is compatible with earlier ones. Their interfaces are listed in
-//! `tests/compat`.
+//! `tests/compat`, in a folder for each build.
 //!
 //! The interfaces of the libraries are compared here. Only the program knows its command line, so its own tests compare
 //! that, and this command runs them.
 
 mod api;
 mod codes;
+mod metrics;
+mod proto;
 pub(crate) mod schema;
+mod settings_files;
 mod tables;
+mod tokens;
+mod wit;
 
 use crate::tree::{Tree, root};
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use charter_testkit::Surface;
-use std::process::Command;
+use std::{fs, process::Command};
 
 /// The tests that compare interfaces which only other crates can check.
-const OTHER_TESTS: &[&[&str]] = &[
-    &["--package", "charter-cli", "--bin", "charter", "compat"],
-    &["--package", "charter-cli", "--test", "cli", "compat"],
-    &["--package", "charter-follower", "--test", "compat"],
-];
+const OTHER_TESTS: &str = "test(/compat/) & !package(charter-xtask)";
 
 /// The file of the earlier interface, this build's interface, and the reason why it must remain compatible.
 struct Interface {
@@ -28,47 +29,78 @@ struct Interface {
     why: &'static str,
 }
 
-fn interfaces() -> anyhow::Result<[Interface; 3]> {
+fn interfaces() -> anyhow::Result<Vec<Interface>> {
     let document = serde_json::to_value(charter_http::openapi()).context("write the API's document")?;
-    Ok([
+    let tree = Tree::read()?;
+    Ok(vec![
         Interface { file: "api.txt", now: api::surface(&document), why: "clients of the API rely on it" },
         Interface {
             file: "codes.txt",
-            now: codes::surface(&Tree::read()?),
+            now: codes::surface(&tree),
             why: "programs decide by this code of a problem what to do",
         },
         Interface { file: "tables.txt", now: tables::surface(), why: "people's SQL queries read it" },
+        Interface {
+            file: "proto.txt",
+            now: proto::surface(&tree)?,
+            why: "modules, agents and servers speak it",
+        },
+        Interface {
+            file: "wit.txt",
+            now: wit::surface(&tree)?,
+            why: "deployed actors were built against it",
+        },
+        Interface {
+            file: "settings-files.txt",
+            now: settings_files::surface(&tree)?,
+            why: "people's files of settings have it",
+        },
+        Interface {
+            file: "other-metrics.txt",
+            now: metrics::surface(&tree),
+            why: "dashboards and alarms read it",
+        },
     ])
 }
 
 /// Returns a fault for each incompatible change of the libraries' interfaces.
 pub(crate) fn check() -> anyhow::Result<Vec<String>> {
-    let folder = root().join("tests/compat");
     let mut faults = Vec::new();
     for Interface { file, now, why } in interfaces()? {
-        let text = std::fs::read_to_string(folder.join(file))
-            .with_context(|| format!("read `tests/compat/{file}`"))?;
-        faults.extend(Surface::parse(&text).broken_by(&now, why));
+        let lists = lists_named(file)?;
+        ensure!(!lists.is_empty(), "no folder of `tests/compat` has `{file}`");
+        for list in lists {
+            let text = fs::read_to_string(root().join(&list)).with_context(|| format!("read `{list}`"))?;
+            faults.extend(Surface::parse(&text).broken_by(&now, &format!("{why} ({list})")));
+        }
     }
     Ok(faults)
 }
 
+/// Returns the path of a list for each earlier build that has it.
+fn lists_named(file: &str) -> anyhow::Result<Vec<String>> {
+    let mut lists = Vec::new();
+    for build in fs::read_dir(root().join("tests/compat")).context("read `tests/compat`")? {
+        let build = build?;
+        if build.path().join(file).exists() {
+            lists.push(format!("tests/compat/{}/{file}", build.file_name().display()));
+        }
+    }
+    lists.sort();
+    Ok(lists)
+}
+
 /// Runs the tests that compare the other interfaces, and returns whether they pass. They print their faults.
 pub(crate) fn run_other_tests() -> anyhow::Result<bool> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let mut passed = true;
-    for test in OTHER_TESTS {
-        let mut command = Command::new(&cargo);
-        command.current_dir(root()).args(["test", "--quiet", "--locked"]).args(*test);
-        passed &= command.status().context("start cargo")?.success();
-    }
-    Ok(passed)
+    let mut make = Command::new("make");
+    make.current_dir(root()).args(["--silent", "tests", &format!("FILTER={OTHER_TESTS}")]);
+    Ok(make.status().context("start make")?.success())
 }
 
 /// Writes this build's interfaces to a folder, in the format of `tests/compat`.
 pub(crate) fn write(folder: &std::path::Path) -> anyhow::Result<Vec<String>> {
     for Interface { file, now, .. } in interfaces()? {
-        std::fs::write(folder.join(file), now.to_string()).with_context(|| format!("write `{file}`"))?;
+        fs::write(folder.join(file), now.to_string()).with_context(|| format!("write `{file}`"))?;
     }
     Ok(Vec::new())
 }

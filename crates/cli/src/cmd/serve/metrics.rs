@@ -179,7 +179,6 @@ mod tests {
     fn metrics_of_earlier_builds_exist_for_compat() {
         let mut surface = Surface::default();
         described().for_each(|(name, kind)| surface.offer_with(name, kind));
-        let earlier = include_str!("../../../../../tests/compat/metrics.txt");
-        assert_compatible("metrics.txt", earlier, &surface, "dashboards and alarms read it");
+        assert_compatible("metrics.txt", &surface, "dashboards and alarms read it");
     }
 }

@@ -2,10 +2,11 @@
 //! builds: the members of JSON, the columns of CSV, and the labels of metrics. `tests/compat` describes the earlier
 //! ones.
 
+use super::assert_compatible;
 use crate::support::{Home, Server, finish};
 use charter_testkit::Surface;
 use serde_json::Value;
-use std::{io::Write, path::Path};
+use std::path::Path;
 
 /// The commands that are run against a server, in order. The part before `|` names the output; the rest is this test's
 /// own. `<…>` is replaced by the last name that the command in it lists. A `*` in front means that the output is a
@@ -129,7 +130,7 @@ fn describe_columns(surface: &mut Surface, name: &str, csv: &str) {
 }
 
 /// Describes each metric with the labels of its lines.
-fn describe_labels(surface: &mut Surface, metrics: &str) {
+pub(super) fn describe_labels(surface: &mut Surface, metrics: &str) {
     for line in metrics.lines().filter(|line| !line.starts_with('#')) {
         let Some((name, rest)) = line.split_once('{') else { continue };
         for label in
@@ -154,7 +155,12 @@ fn run(home: &Home, variables: &[(&str, &str)], line: &str, format: &str) -> Str
     finish(program.envs(variables.iter().copied()).args(arguments.split_whitespace()), "").done().stdout
 }
 
-fn describe_outputs(surface: &mut Surface, home: &Home, variables: &[(&str, &str)], steps: &[&str]) {
+pub(super) fn describe_outputs(
+    surface: &mut Surface,
+    home: &Home,
+    variables: &[(&str, &str)],
+    steps: &[&str],
+) {
     for step in steps {
         let (is_list, step) = step.strip_prefix('*').map_or((false, *step), |step| (true, step));
         let (name, arguments) = step.split_once('|').unwrap();
@@ -174,7 +180,8 @@ fn describe_outputs(surface: &mut Surface, home: &Home, variables: &[(&str, &str
     }
 }
 
-async fn metrics_of(home: &Home) -> String {
+pub(super) async fn metrics_of(home: &Home) -> String {
+    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
     let contexts = std::fs::read_to_string(home.path(".config/charter/contexts.toml")).unwrap();
     let secret = contexts.lines().find_map(|line| line.strip_prefix("secret = ")).unwrap().trim_matches('"');
     let url = format!("{}/metrics", home.server.as_deref().unwrap());
@@ -184,7 +191,6 @@ async fn metrics_of(home: &Home) -> String {
 
 #[tokio::test]
 async fn output_of_earlier_builds_exists_for_compat() {
-    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(data.path());
     let home = server.set_up();
@@ -198,13 +204,7 @@ async fn output_of_earlier_builds_exists_for_compat() {
     assert_eq!(server.stop("-TERM"), 0);
     describe_outputs(&mut surface, &home, &[("CHARTER_DATA", data.path().to_str().unwrap())], HOST_COMMANDS);
 
-    if let Some(folder) = std::env::var_os("COMPAT_WRITE") {
-        let mut file = std::fs::File::create(Path::new(&folder).join("output.txt")).unwrap();
-        return file.write_all(surface.to_string().as_bytes()).unwrap();
-    }
-    let earlier = Surface::parse(include_str!("../../../../tests/compat/output.txt"));
-    let breaks = earlier.broken_by(&surface, "programs read it");
-    assert!(breaks.is_empty(), "{}", breaks.join("\n"));
+    assert_compatible("output.txt", &surface, "programs read it");
 }
 
 #[test]
