@@ -217,6 +217,20 @@ impl Installation {
     }
 }
 
+/// The path of a program that works with a server, such as `charter-agent`. It is that of this build, unless
+/// `make compat` names the folder of an earlier one in `CHARTER_EARLIER`.
+///
+/// # Errors
+/// Fails if it is not there.
+pub fn companion(name: &str) -> anyhow::Result<PathBuf> {
+    let path = match std::env::var_os("CHARTER_EARLIER") {
+        Some(folder) => Path::new(&folder).join(name),
+        None => binary()?.with_file_name(name),
+    };
+    ensure!(path.exists(), "`{}` is not built", path.display());
+    Ok(path)
+}
+
 /// The path of the `charter` binary of this build.
 ///
 /// # Errors

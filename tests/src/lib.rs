@@ -17,7 +17,7 @@ mod tools;
 
 pub use caller::{Caller, Response};
 pub use fleet::Fleet;
-pub use installation::{DatabaseKind, Installation, binary};
+pub use installation::{DatabaseKind, Installation, binary, companion};
 pub use load::{Load, LoadTasks, Urls};
 pub use log::{Log, server_state_digest};
 pub use metrics::Metrics;

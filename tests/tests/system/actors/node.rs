@@ -2,7 +2,7 @@
 
 use crate::deploy_cli::site::Site;
 use charter_services::{free_port, signal};
-use charter_tests::{Background, Caller, binary, eventually};
+use charter_tests::{Background, Caller, companion, eventually};
 use reqwest::{Method, RequestBuilder};
 use serde_json::Value;
 use std::{fs, path::PathBuf, process::Command};
@@ -79,9 +79,9 @@ impl Drop for Node {
     }
 }
 
-/// Returns the path of `charter-NAME` of this build.
+/// Returns the path of `charter-NAME`.
 pub(super) fn program(name: &str) -> PathBuf {
-    binary().unwrap().with_file_name(format!("charter-{name}"))
+    companion(&format!("charter-{name}")).unwrap()
 }
 
 /// Returns the variables with which the site's servers reach the bucket.

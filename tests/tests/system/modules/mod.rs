@@ -6,7 +6,7 @@ mod both;
 mod lifecycle;
 mod minetest;
 
-use charter_tests::{Caller, DatabaseKind, Fleet, Installation, PASSWORD, Response, binary, eventually};
+use charter_tests::{Caller, DatabaseKind, Fleet, Installation, PASSWORD, Response, companion, eventually};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -18,6 +18,17 @@ use std::{
 
 /// What a Minetest client sends first: the protocol's id, no peer id, channel 0, an empty packet.
 const HELLO: &[u8] = b"\x4f\x45\x74\x03\x00\x00\x00\x01\x00\x00";
+
+/// Returns the lines of a `host.toml` whose games take the ports from this one on.
+fn host_settings_from(port: u16) -> String {
+    let ports = format!("first_port = {port}\nlast_port = {}\n", port + 9);
+    if std::env::var_os("CHARTER_EARLIER").is_none() {
+        return ports;
+    }
+    // An earlier build only looks for the game where Debian has it.
+    let game = charter_services::installed("minetestserver").unwrap();
+    format!("{ports}program = '{}'\n", game.display())
+}
 
 struct Site {
     fleet: Fleet,
@@ -48,8 +59,7 @@ impl Site {
         let site = Self::new(module, servers).await;
         site.cli(&format!("module install {}", site.program()));
         let port = charter_services::free_port().unwrap();
-        fs::write(site.data().join("host.toml"), format!("first_port = {port}\nlast_port = {}", port + 9))
-            .unwrap();
+        fs::write(site.data().join("host.toml"), host_settings_from(port)).unwrap();
         let olga = site.user("olga").await;
         site.cli("grant allow olga -p NAME.server.create --on global");
         site.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
@@ -57,7 +67,7 @@ impl Site {
     }
 
     fn program(&self) -> String {
-        format!("{}-module-{}", binary().unwrap().display(), self.module)
+        companion(&format!("charter-module-{}", self.module)).unwrap().display().to_string()
     }
 
     /// Writes a program that runs a line of shell, and returns its path.

@@ -26,19 +26,11 @@ impl Node {
             Self { folder: site.folder.path().join("node"), launcher: launcher.to_owned(), process: None };
         fs::create_dir_all(node.data()).unwrap();
         // Another user may not be able to read the checkout.
-        for program in ["agent", "runtime-minetest"] {
-            fs::copy(
-                format!("{}-{program}", binary().unwrap().display()),
-                node.folder.join(format!("charter-{program}")),
-            )
-            .unwrap();
+        for program in ["charter-agent", "charter-runtime-minetest"] {
+            fs::copy(companion(program).unwrap(), node.folder.join(program)).unwrap();
         }
         let port = charter_services::free_port().unwrap();
-        fs::write(
-            node.data().join("host.toml"),
-            format!("first_port = {port}\nlast_port = {}\n{host_settings}", port + 9),
-        )
-        .unwrap();
+        fs::write(node.data().join("host.toml"), host_settings_from(port) + host_settings).unwrap();
         node
     }
 

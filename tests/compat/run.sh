@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# Runs the programs of earlier builds against the server of this one. `make compat` calls it.
+#
+#   tests/compat/run.sh [COMMIT...]
+#
+# Programs that are not in target/earlier/COMMIT are built from the history of the clone.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+
+# Sets `programs` to those of a commit that have to run, and `tests` to the tests that run them.
+choose() {
+  case $1 in
+    90bed61)
+      programs=(charter)
+      tests='binary_id(charter-cli::cli) & test(/^(compat::output|follow)::/)'
+      ;;
+    7371cec)
+      programs=(charter charter-{agent,actors} charter-module-{acl,minetest} charter-runtime-{acl,actors,minetest})
+      tests='binary_id(charter-cli::cli) & test(/^(compat::output|compat::features|follow)::/)'
+      tests+=' | binary_id(charter-tests::system) & test(/^(modules::minetest|actors::agent)::/)'
+      tests+=' | test(/^modules::agents::runtime::(every_route|game_runs|node_keeps)/)'
+      tests+=' | test(=actors::every_case_holds_on_a_folder)'
+      ;;
+    *)
+      echo "no compatibility is promised with '$1'" >&2
+      exit 2
+      ;;
+  esac
+}
+
+build_if_missing() {
+  local commit=$1 folder=$2 program missing=()
+  for program in "${programs[@]}"; do
+    [ -x "$folder/$program" ] || missing+=("$program")
+  done
+  [ ${#missing[@]} -gt 0 ] || return 0
+  git cat-file -e "$commit^{commit}" || {
+    echo "$folder lacks ${missing[*]}, and this clone lacks $commit: run 'git fetch --unshallow'" >&2
+    exit 1
+  }
+  mkdir -p "$folder/source"
+  git archive "$commit" | tar -x -C "$folder/source"
+  (cd "$folder/source" && CARGO_TARGET_DIR=$folder/target cargo build --locked "${missing[@]/#/--bin=}")
+  for program in "${missing[@]}"; do mv "$folder/target/debug/$program" "$folder"; done
+  rm -r "$folder/target" "$folder/source"
+}
+
+# The tests get each program behind a script that leaves a mark. So a test that takes this build's program in its place
+# can't pass unnoticed.
+run_tests() {
+  local commit=$1 folder=$2 program scripts=$scratch/$1
+  mkdir "$scripts"
+  for program in "${programs[@]}"; do
+    printf '#!/bin/bash\n: >%q\nexec %q "$@"\n' "$scripts/ran-$program" "$folder/$program" >"$scripts/$program"
+    chmod 755 "$scripts/$program"
+  done
+  CHARTER_EARLIER=$scripts make --no-print-directory --silent tests FILTER="$tests"
+  for program in "${programs[@]}"; do
+    [ -e "$scripts/ran-$program" ] || { echo "no test ran $program of $commit" >&2; exit 1; }
+  done
+  echo "$commit works with this server: ${programs[*]}"
+}
+
+[ $# -gt 0 ] || set -- 90bed61 7371cec
+for commit in "$@"; do
+  choose "$commit"
+  build_if_missing "$commit" "$PWD/target/earlier/$commit"
+  run_tests "$commit" "$PWD/target/earlier/$commit"
+done
