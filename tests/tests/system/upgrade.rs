@@ -2,6 +2,10 @@
 //! `tests/fixtures/README.md` describes the fixtures.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
+mod answers;
+mod features;
+mod site;
+
 use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, PASSWORD, Server};
 use serde_json::{Value, json};
 use std::{fs, path::PathBuf};
@@ -63,6 +67,22 @@ const POSTGRES_3: Fixture = Fixture {
     state_digest: "cf86939bdb9b5dfd9d26648eff1af7706b59b01fd6edddf22cf73c8a68e3a651",
 };
 
+/// Written by 7371cec, with every feature in use. Every later build supports its clients and its data.
+const SQLITE_4: Fixture = Fixture {
+    folder: "sqlite-4",
+    head: 231,
+    head_hash: "c79a58af0bcff9af1b1b273dea7db93673b55924cfbc452749b29e072690cb7f",
+    state_digest: "e680548e6264a7fd373b17d7a932bd55c34f9a70935905b372cef8037feecadc",
+};
+
+/// Written by the same build as `SQLITE_4`, on PostgreSQL.
+const POSTGRES_4: Fixture = Fixture {
+    folder: "postgres-4",
+    head: 231,
+    head_hash: "86896ba246c5c4ac0ea9e26920916052eae57ab3bca3ee2b875a1991844daec0",
+    state_digest: "71ca00b7720deba4f142eae935cbf3ed4c50233b5e60811b57a1040d969840b7",
+};
+
 impl Fixture {
     fn path(&self, file: &str) -> PathBuf {
         PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(self.folder).join(file)
@@ -90,6 +110,13 @@ fn restore_dump(fixture: &Fixture) -> Installation {
     let database = charter_services::Database::fresh("upgrade").unwrap();
     let dump = fs::read_to_string(fixture.path("dump.psql")).unwrap();
     database.sql(&format!("SET ROLE {}_owner;\n{dump}", database.name)).unwrap();
+    // The server had created the tables of the projections, so they were its own.
+    let hand_over = format!(
+        "SELECT format('ALTER TABLE %s OWNER TO {};', oid::regclass) FROM pg_class
+         WHERE relnamespace = 'tables'::regnamespace AND relkind IN ('r', 'v')",
+        database.server_role
+    );
+    database.sql(&database.sql(&hand_over).unwrap()).unwrap();
     Installation::unmigrated(Some(database)).unwrap()
 }
 
@@ -104,7 +131,8 @@ fn check_log_and_state(installation: &Installation, fixture: &Fixture) {
     let expected = (json!(fixture.head), json!(fixture.head_hash), json!(fixture.state_digest));
     assert_eq!(found, (&expected.0, &expected.1, &expected.2));
     let doctor = installation.run_ok(&["doctor"]).unwrap();
-    assert!(doctor.contains("without a snapshot"), "{doctor}");
+    // The snapshot of 7371cec is used for as long as the code that folds events stays the same.
+    assert!(fixture.folder == SQLITE_4.folder || doctor.contains("without a snapshot"), "{doctor}");
     assert!(doctor.contains(fixture.state_digest) && !doctor.contains("WRONG"), "{doctor}");
 }
 
@@ -117,8 +145,8 @@ fn check_idempotency_record(installation: &Installation) {
     let (log, secrets) = (log.to_str().unwrap(), secrets.to_str().unwrap());
     installation.run_ok(&["replay", "export", "--out", log, "--secrets", secrets]).unwrap();
     let rows = fs::read_to_string(secrets).unwrap();
-    let record = rows.lines().find(|line| line.contains("\"answer\"")).unwrap();
-    assert!(record.contains("\"upgrade-1\""), "{record}");
+    let records: Vec<_> = rows.lines().filter(|line| line.contains("\"answer\"")).collect();
+    assert!(records.iter().any(|record| record.contains("\"upgrade-1\"")), "{records:?}");
 }
 
 async fn check_server(installation: &Installation, fixture: &Fixture) {
@@ -142,7 +170,7 @@ async fn check_server(installation: &Installation, fixture: &Fixture) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn data_folder_of_each_earlier_schema_can_be_used() {
-    for fixture in [&SQLITE_1, &SQLITE_2, &SQLITE_3] {
+    for fixture in [&SQLITE_1, &SQLITE_2, &SQLITE_3, &SQLITE_4] {
         let installation = copy_data_folder(fixture);
 
         check_log_and_state(&installation, fixture);
@@ -156,7 +184,7 @@ async fn data_folder_of_each_earlier_schema_can_be_used() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn database_of_each_earlier_schema_can_be_used() {
-    for fixture in [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3] {
+    for fixture in [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3, &POSTGRES_4] {
         let installation = restore_dump(fixture);
 
         // The roles are those of this PostgreSQL cluster, so `migrate` has to grant the server its privileges.
