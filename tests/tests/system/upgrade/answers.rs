@@ -66,7 +66,7 @@ async fn backup_is_restored_with_its_content() {
 
     let site = Site::start(installation, files).await;
     check_answers(&site).await;
-    assert_eq!(site.json("agent show eu-1")["status"], "suspended");
+    assert_eq!(site.json("audit --type operations.backup_restored").as_array().unwrap().len(), 1);
 }
 
 #[test]

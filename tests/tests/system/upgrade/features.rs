@@ -180,6 +180,8 @@ async fn node_runs_the_app_of_the_bucket_with_its_state() {
     assert_eq!(client.get_text("/actors/counter/visits").await.unwrap(), "Moin, the count is 3\n");
     assert_eq!(client.get("/actors/counter/other").await.unwrap().code(), "no_such_actor");
 
-    site.run("deploy --app acme/site --access counter=open --wait");
+    site.run("deploy --app acme/site --access counter=open");
+    let has_followed = async || client.get("/readyz").await.unwrap().body["sequence"] == 4;
+    eventually("the node applies the deploy", PATIENCE_SECONDS, has_followed).await.unwrap();
     assert_eq!(client.get_text("/actors/counter/other").await.unwrap(), "Moin, the count is 0\n");
 }
