@@ -194,11 +194,15 @@ install_samba() {
   with_backports_on bookworm
   from_debian samba samba-common-bin samba-libs python3-samba smbclient libnss-wrapper libuid-wrapper
   dpkg --compare-versions "$(debian_version samba)" ge 2:4.21
-  ln -s usr/lib/*/samba/vfs vfs
+  # The folder of its modules is compiled in, and no setting changes it.
+  cc -shared -fPIC -o libmodules.so -x c - -x none usr/lib/*/libsamba-util.so.0 <<END
+const char *set_dyn_MODULESDIR(const char *folder);
+__attribute__((constructor)) static void use_modules(void) { set_dyn_MODULESDIR("$(echo "$folder"/usr/lib/*/samba)"); }
+END
   variables=("PYTHONPATH=$folder/usr/lib/python3/dist-packages")
   expose_as python-with-samba usr/bin/python3
-  # With these, it switches between accounts that the machine does not have.
-  variables=('LD_PRELOAD=libuid_wrapper.so:libnss_wrapper.so')
+  # With the wrappers, it switches between accounts that the machine does not have.
+  variables=("LD_PRELOAD=libuid_wrapper.so:libnss_wrapper.so:$folder/libmodules.so")
   expose usr/sbin/smbd usr/bin/{net,pdbedit,smbclient} usr/libexec/samba/{samba-dcerpcd,rpcd_lsad}
 }
 

@@ -21,7 +21,8 @@ const DOMAIN_SID: &str = "S-1-5-21-1-2-3";
 const USERS: [&str; 4] = ["admin", "tim", "bob", "зоя"];
 /// The members of the global group `staff` (2000). The local group `開発` (2001) holds `зоя` and `bob`.
 const STAFF: &str = "tim,bob";
-const DESCRIPTOR_SETTINGS: &str = "acl_xattr:ignore system acls = yes
+const STORES_DESCRIPTORS: &str = "vfs objects = acl_xattr
+acl_xattr:ignore system acls = yes
 acl_xattr:default acl style = windows
 acl_xattr:security_acl_name = user.NTACL";
 
@@ -148,9 +149,6 @@ fn run(command: &mut Command, input: &str) -> anyhow::Result<()> {
 
 fn configure(base: &Path, port: u16) -> std::io::Result<()> {
     let at = base.display();
-    // smbd would look for its module in the folders of the system.
-    let module = Tool::SAMBA.folder().join("vfs/acl_xattr.so");
-    let stores_descriptors = format!("vfs objects = \"{}\"\n{DESCRIPTOR_SETTINGS}", module.display());
     let settings = format!(
         "[global]
 server role = standalone server
@@ -176,14 +174,14 @@ log file = {at}/log
 path = {at}/share
 read only = no
 [files]
-{stores_descriptors}
+{STORES_DESCRIPTORS}
 [c$]
-{stores_descriptors}
+{STORES_DESCRIPTORS}
 follow symlinks = no
 msdfs root = yes
 server smb encrypt = required
 [setup]
-{stores_descriptors}
+{STORES_DESCRIPTORS}
 admin users = admin
 [posix]
 admin users = admin
