@@ -20,6 +20,21 @@ package() {
 charter() { CHARTER_CONFIG=$work/contexts.toml SSL_CERT_FILE=$work/certificate.pem "$root/usr/bin/charter" "$@"; }
 setting() { sed -n "s/^$1=//p" "$unit"; }
 
+# Fails if systemd has a complaint about a unit, or finds it exposed.
+check_unit() {
+  local complaints manager=(--system) verified=(--root="$root" "${1##*/}")
+  # Without that folder only root can check a unit as the system's manager would. A user's manager takes no --root.
+  if [ ! -d /run/systemd ] && [ "$(id -u)" != 0 ]; then
+    printf '[Unit]\n' >"$work/basic.target"
+    manager=(--user) verified=("$work/${1##*/}")
+    sed -E "s,^ExecStart=,&$root/usr/bin/,; s,^ExecReload=/,&$root/," "$1" >"$work/${1##*/}"
+  fi
+  local -x XDG_RUNTIME_DIR=$work
+  complaints=$(systemd-analyze "${manager[@]}" verify --man=no "${verified[@]}" 2>&1 || echo failed)
+  [ -z "$complaints" ] || { echo "$complaints"; return 1; }
+  systemd-analyze "${manager[@]}" security --offline=yes --threshold=20 "$1" | tail -n 1
+}
+
 start() {
   mapfile -t variables < <(setting Environment | sed "s,%S,/var/lib,; s,=/,=$root/,")
   read -ra command < <(setting ExecStart)
@@ -61,9 +76,7 @@ done
 echo "systemd accepts the unit, which is confined and filters no callers"
 install -D /bin/true "$root/bin/kill"
 printf '[Unit]\n' >"$root/usr/lib/systemd/system/sysinit.target"
-complaints=$(systemd-analyze verify --root="$root" --man=no charter.service 2>&1 || echo failed)
-[ -z "$complaints" ] || { echo "$complaints"; exit 1; }
-systemd-analyze security --offline=yes --threshold=20 "$unit" | tail -n 1
+check_unit "$unit"
 [ -z "$(setting IPAddressDeny)" ]
 
 echo "the server reads its configuration and its key, and listens where they say"
@@ -95,8 +108,7 @@ echo "the agent of its package enrolls, and reports its runtime"
 crates/agent/deploy/package.sh "$1" "$work" -Znone >/dev/null
 package --install "$work"/charter-agent_*.deb
 agent_unit=${unit%.service}-agent.service as_agent=(env)
-[ -z "$(systemd-analyze verify --root="$root" --man=no charter-agent.service 2>&1 || echo failed)" ]
-systemd-analyze security --offline=yes --threshold=20 "$agent_unit" | tail -n 1
+check_unit "$agent_unit"
 if [ "$(id -u)" = 0 ]; then
   IFS=: read -r _ _ user group _ < <(grep "^$(unit=$agent_unit setting User):" "$root/etc/passwd")
   as_agent=(setpriv --reuid "$user" --regid "$group" --clear-groups)

@@ -299,6 +299,8 @@ mod tests {
             std::fs::write(&path, text).unwrap();
             std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)).unwrap();
             let read = SettingsFile::read(&path);
+            // Only root could write to a file that is read-only.
+            std::fs::remove_file(&path).unwrap();
             assert_eq!(read.is_ok(), taken, "{text} {mode:o}");
             if let Err(failure) = read {
                 assert!(failure.message.contains("others may") && !failure.message.contains("a:b"));
