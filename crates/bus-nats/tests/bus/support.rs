@@ -141,7 +141,20 @@ async fn try_admin(url: &str) -> Option<jetstream::Context> {
 }
 
 pub(crate) async fn stream(url: &str) -> Stream {
-    admin(url).await.get_stream(stream_name(LOG)).await.unwrap()
+    let admin = admin(url).await;
+    answered(|| admin.get_stream(stream_name(LOG))).await
+}
+
+/// Repeats a request for a while, because a cluster refuses all while it elects a leader.
+async fn answered<T, E: std::fmt::Debug, F: Future<Output = Result<T, E>>>(request: impl Fn() -> F) -> T {
+    let deadline = std::time::Instant::now() + Duration::from_secs(30);
+    loop {
+        match request().await {
+            Ok(answer) => return answer,
+            Err(error) => assert!(std::time::Instant::now() < deadline, "{error:?}"),
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
 }
 
 /// The stream's last sequence; 0 when there is none.
@@ -160,7 +173,7 @@ pub(crate) async fn messages(url: &str) -> Vec<StreamMessage> {
     let state = &stream.cached_info().state;
     let mut found = Vec::new();
     for sequence in state.first_sequence..=state.last_sequence {
-        found.push(stream.get_raw_message(sequence).await.unwrap());
+        found.push(answered(|| stream.get_raw_message(sequence)).await);
     }
     found
 }
