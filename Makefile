@@ -128,7 +128,7 @@ build:
 
 test-programs: build
 	$(CARGO) metadata --locked --format-version 1 --filter-platform host-tuple >$(TEST_METADATA)
-	cargo-nextest nextest list --locked $(TESTED) --bins --tests --list-type binaries-only --message-format json \
+	cargo-nextest nextest list --locked $(TESTED) --tests --list-type binaries-only --message-format json \
 	  >$(TEST_PROGRAMS)
 
 # Some tests open two thousand connections.
@@ -140,7 +140,7 @@ tests: export FILTER := $(FILTER)
 tests: TEST_SLOTS = $$((6 * $(or $(JOBS),$$(getconf _NPROCESSORS_ONLN))))
 
 doc-tests:
-	$(CARGO) test $(FLAGS) $(TESTED) --doc --quiet
+	$(CARGO) test $(FLAGS) $(TESTED) --doc --quiet | sed -E '/^$$|^running 0 tests| 0 passed; 0 failed/d'
 
 browser: ## drive the built programs in Chromium; TESTS="sharing --project mouse" selects some tests
 	$(SHARED_SERVICES) $(DASHBOARD) test -- $(TESTS)
