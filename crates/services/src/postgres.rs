@@ -21,8 +21,8 @@ use std::{
 const ADMIN: &str = "admin";
 /// More connections than any test opens.
 const CONNECTIONS_MAX: usize = 200;
-/// The user and the group of PostgreSQL if this process is root, because PostgreSQL refuses to run as root. Every system
-/// has this id.
+/// The user and the group of PostgreSQL if this process is root, because PostgreSQL refuses to run as root. Every
+/// system has this id.
 const UNPRIVILEGED_ID: u32 = 65_534;
 
 /// How a server is stopped.

@@ -76,7 +76,7 @@ impl Database {
             rows.push(values);
         }
         drop(found);
-        let columns = statement.column_names().into_iter().map(str::to_owned).collect();
+        let columns = statement.column_names().map(str::to_owned).collect();
         // `changes` keeps the count of an earlier statement if this one is no INSERT, UPDATE or DELETE.
         let changes =
             if self.connection.total_changes() == changes_before { 0 } else { self.connection.changes() };
