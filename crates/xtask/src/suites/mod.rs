@@ -23,7 +23,7 @@ const GREEN_FOLDER: &str = "target/green-suites";
 
 #[derive(Subcommand)]
 pub(crate) enum Task {
-    /// Write nextest's `filter` into the folder, and into `short` a file for each suite that runs short.
+    /// Write into the folder nextest's `filter`, the `screens` of whole suites, and a file for each `short` suite.
     Plan {
         /// The folder of the run
         folder: PathBuf,
@@ -53,6 +53,7 @@ fn read_table() -> anyhow::Result<Table> {
 
 fn plan(table: &Table, folder: &Path, skip_unchanged: bool) -> anyhow::Result<()> {
     let mut short_suites = Vec::new();
+    let mut screens = Vec::new();
     // A plain run needs no git.
     if skip_unchanged {
         let files = hash_files()?;
@@ -63,9 +64,12 @@ fn plan(table: &Table, folder: &Path, skip_unchanged: bool) -> anyhow::Result<()
             write_into(&folder.join(if is_unchanged { "short" } else { "whole" }), &suite.name, &key)?;
             if is_unchanged {
                 short_suites.push(suite);
+            } else {
+                screens.extend(suite.screens.iter().map(String::as_str));
             }
         }
     }
+    write_into(folder, "screens", &screens.join(" "))?;
     write_into(folder, "filter", &table::filter(&short_suites))
 }
 
@@ -148,6 +152,9 @@ mod tests {
         let covered = table.suites.iter().flat_map(|suite| &suite.covers);
         for beginning in covered.chain(&table.covered_by_no_suite) {
             assert!(paths.iter().any(|path| path.starts_with(beginning)), "{beginning}");
+        }
+        for screen in table.suites.iter().flat_map(|suite| &suite.screens) {
+            assert!(paths.contains(&format!("dashboard/tests/screens/{screen}.ts")), "{screen}");
         }
     }
 

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const SLOWEST_TESTS: usize = 20;
 /// The step that runs nextest. It also fails for a test that was killed before it had a record.
 const TESTS_STEP: &str = "tests";
+const BROWSER_STEP: &str = "browser";
 
 /// A run that has ended.
 pub(super) struct Run<'a> {
@@ -29,9 +30,11 @@ impl Run<'_> {
     /// Returns whether all tests of a suite ran and passed.
     pub(super) fn is_whole_and_green(&self, suite: &Suite) -> bool {
         let has_passed = |record: &Record| record.outcome == Outcome::Passed;
-        let tests_step = self.records.iter().find(|record| record.step() == Some(TESTS_STEP));
+        let step_has_passed =
+            |name| self.records.iter().any(|record| record.step() == Some(name) && has_passed(record));
         !self.short_suites.contains(&suite.name)
-            && tests_step.is_some_and(has_passed)
+            && step_has_passed(TESTS_STEP)
+            && (suite.screens.is_empty() || step_has_passed(BROWSER_STEP))
             && self.unknown_names(suite).is_empty()
             && self.records_of(Some(suite)).all(has_passed)
     }
@@ -187,6 +190,16 @@ mod tests {
             let run = run(&table, &GREEN.replace(&format!("passed\t{failed}"), &format!("failed\t{failed}")));
             assert!(!run.has_passed());
             assert_eq!(green_suites(&run), green);
+        }
+    }
+
+    #[test]
+    fn suite_with_screens_needs_the_browser() {
+        let mut table = table();
+        table.suites[0].screens.push("a.spec".into());
+        for (outcome, is_green) in [("passed", true), ("failed", false)] {
+            let run = run(&table, &format!("{GREEN}\n{outcome}\t1.0\t1.0\t\tstep browser"));
+            assert_eq!(run.is_whole_and_green(&table.suites[0]), is_green);
         }
     }
 

@@ -20,6 +20,8 @@ pub(super) struct Suite {
     pub(super) name: String,
     pub(super) tests: Vec<String>,
     pub(super) short: Vec<String>,
+    #[serde(default)]
+    pub(super) screens: Vec<String>,
     pub(super) covers: Vec<String>,
 }
 
