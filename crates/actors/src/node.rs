@@ -74,7 +74,7 @@ impl Node {
     /// Starts a node. It listens at once, and is ready when it has applied a version.
     ///
     /// # Errors
-    /// Fails if the options are wrong, or if the bucket can't be read and written.
+    /// Fails if the options are wrong, or if the bucket can't be read and written or ignores conditions.
     pub async fn start(options: Options) -> Result<Self> {
         options.check()?;
         raise_open_files_limit(OPEN_FILES);
@@ -128,6 +128,8 @@ async fn bind(address: SocketAddr) -> Result<TcpListener> {
 
 async fn share(options: Options, clients: SocketAddr, peers: SocketAddr) -> Result<Shared> {
     let app = options.open_app()?;
+    // Among the heartbeats, a node may write and delete in any case.
+    app.bucket().probe_conditional_writes(&format!("nodes/{}", app.name())).await?;
     let identity = Identity::new(options.peer_address.clone().unwrap_or_else(|| peers.to_string()))?;
     let name = options.name.clone().unwrap_or_else(|| {
         let host =

@@ -1,21 +1,24 @@
 //! [`Apps`]: the bucket of an installation, and what its use cases share.
 
 use crate::error::{Result, unavailable};
-use charter_commands::StartDeploy;
+use charter_commands::{Code, Refusal, StartDeploy};
 use charter_control::{ClientKey, ControlPlane, PermitPool, Permits, Request, RequestMeta};
-use charter_deploys::{App, AppName, Bucket, Error};
+use charter_deploys::{App, AppName, Bucket, Error, Plan};
 use charter_events::{ExternalId, Via};
 use charter_policy::{AppDeploys, Caller};
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, PoisonError, Weak},
 };
-use tokio::sync::RwLock;
+use tokio::sync::{OnceCell, RwLock};
 
 /// How many bytes all running deploys may count for. One user gets half of it.
 const MEMORY_BYTES_MAX: usize = 512 << 20;
 /// What a deploy counts for besides its body. So at most 16 run at once.
 const DEPLOY_BYTES: usize = 32 << 20;
+
+/// Deploys that share the lock of an app take turns to upload, so that each counts the bytes of the one before.
+type UploadTurn = tokio::sync::Mutex<()>;
 
 /// The apps of an installation. Clones share the same state.
 #[derive(Clone)]
@@ -23,15 +26,57 @@ pub struct Apps {
     pub(crate) control: ControlPlane,
     pub(crate) bucket: Bucket,
     previous_versions: usize,
+    app_mebibytes_max: u32,
     memory: PermitPool,
-    locks: Arc<Mutex<BTreeMap<AppName, Weak<RwLock<()>>>>>,
+    locks: Arc<Mutex<BTreeMap<AppName, Weak<RwLock<UploadTurn>>>>>,
+    /// It is set once the bucket has passed the probe.
+    probed: Arc<OnceCell<()>>,
 }
 
 impl Apps {
+    /// The default limit of an app's versions together. The eleven that are kept by default fit at their largest.
+    pub const APP_MEBIBYTES_MAX: u32 = 2_048;
+
     /// Uses a bucket, in which `previous_versions` stay beside the current one of each app. It sends no request.
     pub fn new(control: ControlPlane, bucket: Bucket, previous_versions: usize) -> Self {
-        let memory = PermitPool::new(MEMORY_BYTES_MAX);
-        Self { control, bucket, previous_versions, memory, locks: Arc::default() }
+        Self {
+            control,
+            bucket,
+            previous_versions,
+            app_mebibytes_max: Self::APP_MEBIBYTES_MAX,
+            memory: PermitPool::new(MEMORY_BYTES_MAX),
+            locks: Arc::default(),
+            probed: Arc::default(),
+        }
+    }
+
+    /// Sets the limit of an app's versions together.
+    #[must_use]
+    pub fn with_app_mebibytes_max(self, app_mebibytes_max: u32) -> Self {
+        Self { app_mebibytes_max, ..self }
+    }
+
+    /// Probes the bucket's conditional writes, unless it has passed already. No switch happens before it has.
+    ///
+    /// # Errors
+    /// [`Error::IgnoresConditions`], or an outage.
+    pub async fn require_conditional_writes(&self) -> charter_deploys::Result<()> {
+        self.probed.get_or_try_init(|| self.bucket.probe_conditional_writes("apps")).await.copied()
+    }
+
+    /// Refuses a deploy after which the app would have more than its share of the bucket.
+    pub(crate) async fn require_space(&self, app: &App, plan: &Plan) -> Result<()> {
+        let mebibytes = app.bytes_after_upload(plan).await?.unwrap_or(0).div_ceil(1 << 20);
+        if mebibytes <= u64::from(self.app_mebibytes_max) {
+            return Ok(());
+        }
+        let detail = format!(
+            "the versions of the app would have {mebibytes} MiB, and may have {} MiB: delete old ones with \
+             `charter deploy collect --app {} --keep 1 --older-than 0`, or raise the server's --app-mebibytes-max",
+            self.app_mebibytes_max,
+            app.name()
+        );
+        Err(Refusal::new(Code::LimitExceeded, detail).into())
     }
 
     /// Refers to an app in the bucket. It checks no permission.
@@ -84,7 +129,7 @@ impl Apps {
 
     /// Returns the lock of an app on this server. Deploys share it, because the bucket decides between them. A
     /// collection takes it alone, or it could delete a directory that is being written.
-    pub(crate) fn lock_of(&self, name: &AppName) -> Arc<RwLock<()>> {
+    pub(crate) fn lock_of(&self, name: &AppName) -> Arc<RwLock<UploadTurn>> {
         let mut locks = self.locks.lock().unwrap_or_else(PoisonError::into_inner);
         locks.retain(|_, lock| lock.strong_count() > 0);
         let lock = locks.get(name).and_then(Weak::upgrade).unwrap_or_default();

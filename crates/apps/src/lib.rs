@@ -5,6 +5,8 @@
 //! Must not know routes, or how a component runs.
 
 mod apps;
+mod closed_classes;
+mod components;
 mod error;
 mod history;
 mod housekeeping;

@@ -2,6 +2,7 @@
 
 use crate::{
     apps::{Apps, logged_name},
+    components::require_runnable_components,
     error::{AppError, Result, unavailable},
     record::known_differences,
     summary::summary,
@@ -50,6 +51,8 @@ pub struct Switched {
     pub base_sequence: u64,
     /// Whether `current` changes.
     pub changed: bool,
+    /// Whether it is a rollback.
+    pub rollback: bool,
     /// What changes.
     pub differences: Vec<Difference>,
     /// What the user should know.
@@ -81,7 +84,7 @@ impl Apps {
 
     async fn run(&self, request: &SwitchRequest, change: Change) -> Result<Switched> {
         let (app, rollback) = (self.app(&request.name), matches!(change, Change::Rollback { .. }));
-        let _no_collection = self.lock_of(&request.name).read_owned().await;
+        let upload_turns = self.lock_of(&request.name).read_owned().await;
         self.sync().await?;
         self.require_may_deploy(&request.caller, &request.name)?;
         if !request.dry_run
@@ -90,20 +93,28 @@ impl Apps {
             return Ok(earlier);
         }
         let plan = self.plan(request, &app, change).await?;
-        if request.dry_run {
-            return Ok(result_of(plan, false));
-        }
         // A preview ends with its command.
-        if request.meta.preview.is_none() {
+        if request.dry_run || request.meta.preview.is_some() {
+            self.require_space(&app, &plan).await?;
+        } else {
             if let Some(base) = &plan.base {
                 // Once it is replaced, nothing shows this switch any more.
                 self.record_found(&app, base).await?;
             }
-            let uploaded = self.control.stop_signal().run_until_cancelled(app.upload(&plan)).await;
+            let upload = async {
+                self.require_conditional_writes().await?;
+                let _turn = upload_turns.lock().await;
+                self.require_space(&app, &plan).await?;
+                app.upload(&plan).await.map_err(AppError::from)
+            };
+            let uploaded = self.control.stop_signal().run_until_cancelled(upload).await;
             uploaded.ok_or(unavailable("the server is shutting down"))??;
         }
+        if request.dry_run {
+            return Ok(result_of(plan, rollback));
+        }
         let Some(started) = self.begin(request, &plan, rollback).await? else {
-            return Ok(result_of(plan, false));
+            return Ok(result_of(plan, rollback));
         };
         match app.switch(&plan).await {
             Err(Error::Unavailable(cause)) => return Err(AppError::OutcomeUnknown(cause)),
@@ -113,7 +124,7 @@ impl Apps {
         if let Err(error) = &recorded {
             tracing::warn!(app = %request.name, %error, "a deploy has happened, and is recorded later");
         }
-        Ok(result_of(plan, recorded.is_err()))
+        Ok(Switched { is_event_due: recorded.is_err(), ..result_of(plan, rollback) })
     }
 
     async fn plan(&self, request: &SwitchRequest, app: &App, change: Change) -> Result<Plan> {
@@ -124,12 +135,13 @@ impl Apps {
             self.record_current(app).await?;
             self.require_may_deploy(&request.caller, &request.name)?;
         }
-        let mut plan = match change {
+        let (mut plan, classes_with_given_rule) = match change {
             Change::Deploy(deploy) => {
                 self.require_known_permissions(&deploy)?;
-                app.plan_deploy(deploy).await?
+                let classes = deploy.access.keys().cloned().collect();
+                (app.plan_deploy(deploy).await?, Some(classes))
             }
-            Change::Rollback { allow_reopen } => app.plan_rollback(allow_reopen).await?,
+            Change::Rollback { allow_reopen } => (app.plan_rollback(allow_reopen).await?, None),
         };
         if request.expected_sequence.is_some_and(|expected| expected != base_sequence(&plan)) {
             return Err(Error::Conflict.into());
@@ -143,6 +155,10 @@ impl Apps {
 )).into());
         }
         plan.follow_sequence(reached)?;
+        if let Some(named) = &classes_with_given_rule {
+            self.require_rules_of_returning_classes(&request.name, &plan, named).await?;
+        }
+        require_runnable_components(app, &plan).await?;
         Ok(plan)
     }
 
@@ -218,6 +234,7 @@ impl Apps {
             previous: None,
             base_sequence: current.sequence,
             changed: false,
+            rollback: false,
             differences: Vec::new(),
             warnings: Vec::new(),
             is_event_due: false,
@@ -234,6 +251,7 @@ impl Apps {
             previous,
             base_sequence,
             changed: true,
+            rollback: recorded.rollback,
             differences,
             ..unchanged
         }))
@@ -248,7 +266,7 @@ fn previous_of(plan: &Plan) -> Option<String> {
     plan.base.as_ref().filter(|_| !plan.changes_nothing()).map(|base| base.version.to_string())
 }
 
-fn result_of(plan: Plan, is_event_due: bool) -> Switched {
+fn result_of(plan: Plan, rollback: bool) -> Switched {
     Switched {
         previous: previous_of(&plan),
         base_sequence: base_sequence(&plan),
@@ -257,6 +275,7 @@ fn result_of(plan: Plan, is_event_due: bool) -> Switched {
         sequence: plan.target.sequence,
         differences: plan.differences,
         warnings: plan.warnings,
-        is_event_due,
+        rollback,
+        is_event_due: false,
     }
 }

@@ -27,7 +27,7 @@ pub struct Deploy {
     pub config: BTreeMap<ClassName, Values>,
 }
 
-/// Checks the size and the header of a component. Only a node can tell whether it is an actor.
+/// Checks the size and the header of a component. [`crate::check_actor`] tells whether it is an actor.
 ///
 /// # Errors
 /// Says what the bytes are instead.

@@ -43,6 +43,12 @@ impl Difference {
         matches!(self, Self::AccessChanged(_, before, after) if after.is_more_open_than(before))
     }
 
+    /// Returns whether a rollback with this difference admits a request that was refused before. A class that it brings
+    /// back counts too, because no flag names it or its rule.
+    pub fn reopens_in_rollback(&self) -> bool {
+        self.reopens() || matches!(self, Self::ClassAdded(_, rule) if *rule != AccessRule::Internal)
+    }
+
     pub(crate) fn between(before: Side<'_>, after: Side<'_>) -> Vec<Self> {
         let names: BTreeSet<_> =
             before.manifest.classes.keys().chain(after.manifest.classes.keys()).collect();

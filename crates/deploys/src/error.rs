@@ -29,6 +29,9 @@ pub enum Error {
     /// Another deploy switched the version first.
     #[error("conflict: another deploy changed the app meanwhile, and this one changed nothing; run it again")]
     Conflict,
+    /// The bucket does not do conditional writes as S3 does.
+    #[error("the bucket can't be used, because it does not obey conditional writes: {0}")]
+    IgnoresConditions(&'static str),
     /// The bucket did not answer. A write may have happened, or may still happen.
     #[error("the bucket is unavailable: {0}")]
     Unavailable(String),

@@ -49,6 +49,11 @@ impl Plan {
         self.base.as_ref() == Some(&self.target)
     }
 
+    /// Returns the component that a deploy was given for a class. Any other one is in the bucket already.
+    pub fn given_component(&self, class: &ClassName) -> Option<Bytes> {
+        self.deploy.as_ref()?.components.get(class).cloned()
+    }
+
     /// Lets the switch follow a sequence that was reached before the bucket was restored to an earlier state. Nodes and
     /// actors that have seen it refuse lower ones. Even a deploy of the current version then switches.
     ///
@@ -85,7 +90,7 @@ impl App {
     }
 
     /// Plans the return to the version that the current one replaced. Fails with [`Error::Reopens`] if a class would
-    /// become more open without `allow_reopen`.
+    /// become more open, or come back reachable, without `allow_reopen`.
     pub async fn plan_rollback(&self, allow_reopen: bool) -> Result<Plan> {
         let base = self.base().await?;
         let id = base.manifest.previous.clone().ok_or(Error::NoPreviousVersion)?;
@@ -96,8 +101,8 @@ impl App {
         }
         let values = self.values(&id, &manifest).await?;
         let plan = self.plan(base, id, manifest, &values).await?;
-        let reopened: Vec<_> =
-            plan.differences.iter().filter(|change| change.reopens()).map(ToString::to_string).collect();
+        let reopening = plan.differences.iter().filter(|change| change.reopens_in_rollback());
+        let reopened: Vec<_> = reopening.map(ToString::to_string).collect();
         if reopened.is_empty() || allow_reopen { Ok(plan) } else { Err(Error::Reopens(reopened)) }
     }
 
@@ -161,6 +166,31 @@ impl App {
             }
         }
         Ok(all)
+    }
+
+    /// Returns how many bytes the app's versions would have after [`App::upload`], unless there is nothing to upload.
+    pub async fn bytes_after_upload(&self, plan: &Plan) -> Result<Option<u64>> {
+        let Some(deploy) = plan.deploy.as_ref().filter(|_| !plan.changes_nothing()) else { return Ok(None) };
+        let entries = self.bucket().list(&self.key("")).await?;
+        let mut sizes: BTreeMap<String, u64> =
+            entries.into_iter().map(|entry| (self.key(entry.name), entry.bytes)).collect();
+        let id = &plan.target.version;
+        let source = plan.base.as_ref().map_or(id, |base| &base.version);
+        let mut add = |given: Option<usize>, source: String, key: String| {
+            let bytes = given.map(|bytes| bytes as u64).or_else(|| sizes.get(&source).copied());
+            sizes.insert(key, bytes.unwrap_or(0));
+        };
+        for (name, class) in &plan.manifest.classes {
+            let given = deploy.components.get(name).map(Bytes::len);
+            add(given, self.component_key(source, name), self.component_key(id, name));
+            if class.config.is_some() {
+                let given = deploy.config.get(name).map(|values| values.to_canonical().len());
+                add(given, self.config_key(source, name), self.config_key(id, name));
+            }
+        }
+        sizes.insert(self.manifest_key(id), plan.manifest.to_string().len() as u64);
+        sizes.remove(&self.key("current"));
+        Ok(Some(sizes.values().sum()))
     }
 
     /// Writes what is missing in the directory of a planned version, the manifest last, and reads the manifest back.

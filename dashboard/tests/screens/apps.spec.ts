@@ -1,11 +1,27 @@
 // Apps: their versions, their differences, nodes that are behind, and rollbacks.
 
-import { readFile, writeFile } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { cp, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { built, ROOT } from "../support/programs";
 import { expect, test } from "../support/test";
 
 const PROBE = join(ROOT, "crates/actors/tests/probe.wasm");
+
+const sha256 = (content: string | Buffer) => createHash("sha256").update(content).digest("hex");
+
+/** Switches the class `room` to a component that a server would refuse, as another tool can. */
+async function switchInBucket(app: string, component: Buffer) {
+  const [previous = "", sequence] = (await readFile(join(app, "current"), "utf8")).split(" ");
+  const manifest = await readFile(join(app, previous, "manifest"), "utf8");
+  const identity = `class room ${sha256(component)}\n${manifest.slice(manifest.indexOf("access room"))}`;
+  const version = sha256(`${identity}previous ${previous}\n`).slice(0, 16);
+  await cp(join(app, previous), join(app, version), { recursive: true });
+  await writeFile(join(app, version, "room.wasm"), component);
+  await writeFile(join(app, version, "manifest"), `wasmkeep-manifest 2\nprevious ${previous}\n${identity}`);
+  await writeFile(join(app, "next"), `${version} ${Number(sequence) + 1} 2`);
+  await rename(join(app, "next"), join(app, "current"));
+}
 
 test("a node falls behind, and an app is rolled back only as it was previewed", async ({ site, browse }) => {
   await site.setUp();
@@ -21,9 +37,8 @@ test("a node falls behind, and an app is rolled back only as it was previewed", 
   await ada.inspect("apps-empty");
 
   const deploy = (...flags: string[]) => site.commandLine(["deploy", "--app", "acme/chat", ...flags], "");
-  const [values, truncated] = [join(site.folder, "room.env"), join(site.folder, "truncated.wasm")];
+  const values = join(site.folder, "room.env");
   await writeFile(values, "GREETING=not-for-the-screen\n");
-  await writeFile(truncated, (await readFile(PROBE)).subarray(0, 1_000));
   await deploy("--actor", `room=${PROBE}`, "--reason", "The first release");
   await deploy("--access", "room=existing", "--config", `room=${values}`, "--reason", "No more new rooms");
   await ada.follow("acme/chat");
@@ -32,7 +47,7 @@ test("a node falls behind, and an app is rolled back only as it was previewed", 
   await site.run([built("charter-actors"), "serve", "--listen", "127.0.0.1:0", ...flags]).printed("listening on");
   await expect(ada.row(/^eu-1/)).toContainText("Up to date");
 
-  await deploy("--actor", `room=${truncated}`);
+  await switchInBucket(join(bucket, "apps/acme/chat"), (await readFile(PROBE)).subarray(0, 1_000));
   await expect(ada.row(/^eu-1/)).toContainText(/Behind.*is refused/);
   await expect(ada.row(/^room/)).toContainText(/existing.*GREETING/);
   await expect(ada.row(/No more new rooms/)).toContainText(/In the bucket.*open -> existing.*Ada/);

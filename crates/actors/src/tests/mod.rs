@@ -2,6 +2,7 @@
 
 mod actors;
 mod cluster;
+mod components;
 mod events;
 mod readiness;
 mod sockets;

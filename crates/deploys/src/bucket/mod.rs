@@ -1,6 +1,7 @@
 //! A bucket with conditional writes: a folder, or S3 and compatible servers.
 
 mod folder;
+mod probe;
 mod s3;
 
 use crate::{
@@ -52,6 +53,8 @@ pub struct Entry {
     pub name: String,
     /// When it was written, by the bucket's clock.
     pub written_at: DateTime<Utc>,
+    /// Its size.
+    pub bytes: u64,
 }
 
 impl fmt::Display for Bucket {
@@ -244,6 +247,7 @@ impl Bucket {
         let entry = move |object: object_store::ObjectMeta| Entry {
             name: object.location.parts().skip(depth).collect::<Key>().into(),
             written_at: object.last_modified,
+            bytes: object.size,
         };
         self.store.list(Some(prefix)).map_ok(entry).map_err(unavailable).boxed()
     }

@@ -116,9 +116,10 @@ impl Model {
             }
             Step::Rollback { allow_reopen } => {
                 let [.., earlier, _] = &self.history[..] else { return Outcome::NoPrevious };
-                let reopens =
-                    |class| earlier.get(class).is_some_and(|then| admits_more(then.1, now[class].1));
-                if !allow_reopen && now.keys().any(reopens) {
+                // A class that is missing admits nothing.
+                let rule_now = |class| now.get(class).map_or("internal", |(_, rule, _)| *rule);
+                let reopens = earlier.iter().any(|(class, (_, rule, _))| admits_more(rule, rule_now(class)));
+                if !allow_reopen && reopens {
                     return Outcome::Reopens;
                 }
                 self.history.pop();

@@ -2,7 +2,7 @@
 
 use crate::{B, X, app_in_folder, component, deploy, flags, lines, objects, refusal, roll_back, stored};
 use charter_deploys::{
-    AccessRule, ActorName, App, AppName, CLASSES_MAX, COMPONENT_BYTES_MAX, ClassName, Deploy,
+    AccessRule, ActorName, App, AppName, CLASSES_MAX, COMPONENT_BYTES_MAX, ClassName, Deploy, Error,
     LISTED_NAMES_MAX, Warning, check_component,
 };
 
@@ -100,6 +100,38 @@ async fn rollback_that_reopens_needs_permission() {
         );
         roll_back(&app, true).await.unwrap();
         assert_eq!(stored(&app, "current").await, format!("{} 3 2", first.target.version));
+    }
+}
+
+#[tokio::test]
+async fn rollback_brings_back_only_an_internal_class_without_permission() {
+    for rule in ["open", "existing", "permission:chat.room.join", "internal"] {
+        let (_folder, app) = app_in_folder();
+        deploy(&app, &["actor room=A", "actor debug=A", &format!("access debug={rule}")]).await;
+        deploy(&app, &["actor room=A"]).await;
+
+        let reopens =
+            (rule != "internal").then(|| Error::Reopens(vec![format!("class debug: added, {rule}")]));
+        assert_eq!(app.plan_rollback(false).await.err(), reopens);
+        roll_back(&app, true).await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn size_of_an_app_is_known_before_the_upload() {
+    let (_folder, app) = app_in_folder();
+    for given in [&["actor room=A", "config room=A=1"][..], &["access room=internal"], &["config room=B=22"]]
+    {
+        let plan = app.plan_deploy(flags(given)).await.unwrap();
+        let expected = app.bytes_after_upload(&plan).await.unwrap();
+        deploy(&app, given).await;
+
+        let entries = app.bucket().list("apps").await.unwrap();
+        let versions = entries.iter().filter(|entry| !entry.name.ends_with("/current"));
+        assert_eq!(expected, Some(versions.map(|entry| entry.bytes).sum()));
+    }
+    for plan in [app.plan_deploy(Deploy::default()).await, app.plan_rollback(true).await] {
+        assert_eq!(app.bytes_after_upload(&plan.unwrap()).await, Ok(None));
     }
 }
 

@@ -27,6 +27,7 @@ impl From<Error> for Problem {
             Error::NoPreviousVersion => (StatusCode::CONFLICT, "no_previous_version"),
             Error::Reopens(_) => (StatusCode::CONFLICT, "reopens"),
             Error::Conflict => (StatusCode::CONFLICT, "conflict"),
+            Error::IgnoresConditions(_) => (StatusCode::CONFLICT, "bucket_ignores_conditions"),
             // The cause names the bucket's address, which is for operators.
             Error::Unavailable(_) => {
                 tracing::error!(%error, "the bucket can't be reached");

@@ -118,6 +118,10 @@ pub(crate) fn result(name: &AppName, switched: Switched, dry_run: bool) -> dto::
         let text = "the version is current, but the log can't be written now: its event follows later";
         warnings.push(warning("not_recorded_yet", text.to_owned()));
     }
+    let differences = switched.differences.iter().map(|it| {
+        let reopens = if switched.rollback { it.reopens_in_rollback() } else { it.reopens() };
+        dto::AppDifference { reopens, ..difference(it) }
+    });
     dto::DeployResult {
         app: name.to_string(),
         version: switched.version.to_string(),
@@ -126,7 +130,7 @@ pub(crate) fn result(name: &AppName, switched: Switched, dry_run: bool) -> dto::
         base_sequence: switched.base_sequence,
         changed: switched.changed,
         dry_run,
-        differences: switched.differences.iter().map(difference).collect(),
+        differences: differences.collect(),
         warnings,
     }
 }

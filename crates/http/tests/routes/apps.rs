@@ -1,25 +1,29 @@
 //! The routes of apps, on a folder. The end-to-end tests have crashes, concurrent deploys and S3.
 
 use crate::support::{Api, Reply};
+use base64::{Engine, prelude::BASE64_STANDARD};
 use charter_http::{HttpConfig, router};
 use serde_json::{Value, json};
 
-/// The smallest component, in Base64.
-const COMPONENT: &str = "AGFzbQ0AAQA=";
 const CHAT: &str = "/apps/acme/chat";
+
+/// Returns the example actor, in Base64.
+fn component() -> String {
+    BASE64_STANDARD.encode(include_bytes!("../../../actors/examples/counter.wasm"))
+}
 
 /// Returns a body that a route accepts.
 pub(crate) fn body(path: &str) -> Value {
     match path.rsplit('/').next().unwrap() {
         "check" => json!({"permission": "minecraft.server.read", "class": "server", "actor": "s1"}),
-        "deploy" => json!({"actors": {"room": COMPONENT}, "config": {"room": {"GREETING": "hi"}}}),
+        "deploy" => json!({"actors": {"room": component()}, "config": {"room": {"GREETING": "hi"}}}),
         "rollback" => json!({"allow_reopen": true}),
         _ => json!({"keep": 0}),
     }
 }
 
 fn first_deploy() -> Value {
-    json!({"actors": {"room": COMPONENT}, "access": {"room": "existing"}})
+    json!({"actors": {"room": component()}, "access": {"room": "existing"}})
 }
 
 /// Deploys an app twice, so that it can be rolled back, and returns its version.
@@ -71,7 +75,8 @@ async fn preview_and_dry_run_write_nothing() {
         events,
         ["catalog.object_types_registered", "object.created", "grant.issued", "app.deploy_started"]
     );
-    let planned = post(&api, "deploy", json!({"actors": {"room": COMPONENT}, "dry_run": true})).await.ok(200);
+    let planned =
+        post(&api, "deploy", json!({"actors": {"room": component()}, "dry_run": true})).await.ok(200);
     assert_eq!(planned.texts("differences", "text"), ["class room: added, open"]);
     assert_eq!(std::fs::read_dir(api.bucket.path()).unwrap().count(), 0);
     api.unchanged_since(head);
@@ -116,7 +121,7 @@ async fn refused_deploy_changes_nothing() {
     for (action, body, status, code) in [
         ("deploy", json!({"access": {"room": "permission:chat.room.join"}}), 422, "unknown_permission"),
         ("deploy", json!({"access": {"room": "closed"}}), 422, "invalid_value"),
-        ("deploy", json!({"actors": {"../room": COMPONENT}}), 422, "invalid_value"),
+        ("deploy", json!({"actors": {"../room": component()}}), 422, "invalid_value"),
         ("deploy", json!({"actors": {"room": "?"}}), 422, "invalid_value"),
         ("deploy", json!({"actors": {"room": "AAAA"}}), 422, "invalid_deploy"),
         ("deploy", greeting("canary\n"), 422, "invalid_value"),

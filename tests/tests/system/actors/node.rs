@@ -191,6 +191,3 @@ impl Client {
         self.0.get("/healthz").await.is_ok()
     }
 }
-
-/// A component without exports: a server accepts it, and a node refuses it.
-pub(super) const EMPTY_COMPONENT: &[u8] = b"\0asm\x0d\0\x01\0";

@@ -1,7 +1,7 @@
 //! `charter deploy --wait`.
 
-use super::node::{EMPTY_COMPONENT, Node, PATIENCE_SECONDS};
-use crate::deploy_cli::site::Site;
+use super::node::{Node, PATIENCE_SECONDS};
+use crate::deploy_cli::{closed::EMPTY_COMPONENT, site::Site};
 use charter_tests::{Caller, eventually};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -20,7 +20,8 @@ async fn deploy_waits_for_the_nodes_and_names_one_that_refuses() {
     }
 
     site.write("empty.wasm", EMPTY_COMPONENT);
-    let refused = site.deploy("--actor room=empty.wasm --wait").await;
+    site.deploy_as_another_tool(site.components(&[("room", "empty.wasm")])).await;
+    let refused = site.deploy("--wait").await;
     refused.fails(1, "does not fit the world");
     refused.fails(1, "nothing was rolled back");
     assert!(["node one: ", "node two: "].iter().any(|name| refused.stderr.contains(name)), "{refused:?}");

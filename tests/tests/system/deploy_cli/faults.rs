@@ -24,9 +24,7 @@ pub(super) async fn deploy_ends_although_its_client_is_gone(site: &Site) {
 pub(super) async fn switch_of_another_tool_is_recorded_by_the_system(site: &Site) {
     site.deploy("--actor room=x.wasm").await.done();
     let access = [("room".parse().unwrap(), "internal".parse().unwrap())].into();
-    let plan = site.stored().plan_deploy(Deploy { access, ..Deploy::default() }).await.unwrap();
-    site.stored().upload(&plan).await.unwrap();
-    site.stored().switch(&plan).await.unwrap();
+    site.deploy_as_another_tool(Deploy { access, ..Deploy::default() }).await;
 
     site.deploy("--actor room=y.wasm").await.done();
 

@@ -1,6 +1,8 @@
 //! `charter deploy` against real servers, on a folder and on S3. No node runs here.
 
 mod clauses;
+pub(crate) mod closed;
+mod conditions;
 mod faults;
 mod permissions;
 pub(crate) mod proxy;
@@ -35,6 +37,8 @@ on_both_buckets!(
     clauses::concurrent_deploys_end_with_one_conflict,
     clauses::secret_is_warned_about_and_never_shown,
     clauses::same_classes_again_get_a_new_directory,
+    closed::class_that_had_a_rule_returns_only_with_an_explicit_one,
+    closed::component_that_nodes_can_not_run_is_refused_before_the_switch,
     permissions::service_deploys_one_app_and_no_other,
     permissions::revocation_during_the_upload_stops_the_deploy,
     permissions::revocation_during_the_switch_is_recorded_by_the_system,

@@ -41,7 +41,7 @@ pub(crate) struct Args {
     /// Go back to the version before, with its rules and its configuration
     #[arg(long, conflicts_with_all = ["actor", "access", "config"])]
     rollback: bool,
-    /// Roll back even if a class becomes more open
+    /// Roll back even if a class becomes more open, or comes back
     #[arg(long, requires = "rollback")]
     allow_reopen: bool,
     /// Refuse unless the app has this sequence; 0 before its first deploy

@@ -1,9 +1,13 @@
-//! The options for apps: their bucket, and how many versions stay in it.
+//! The options for apps: their bucket, and how much of each app stays in it.
 
 use crate::exit::{Failure, Outcome};
 use charter_apps::Apps;
 use charter_control::ControlPlane;
-use charter_deploys::Bucket;
+use charter_deploys::{Bucket, Error};
+use std::time::Duration;
+
+/// How long the start waits for the probe of the bucket.
+const PROBE_TIME_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct AppArgs {
@@ -14,6 +18,10 @@ pub(super) struct AppArgs {
     /// How many versions of an app stay in the bucket before the current one, for rollbacks
     #[arg(long, env = "CHARTER_KEEP_VERSIONS", value_name = "COUNT", default_value_t = 10)]
     keep_versions: u16,
+    /// How many MiB the versions of one app may have in the bucket together
+    #[arg(long, env = "CHARTER_APP_MEBIBYTES_MAX", value_name = "MIB", default_value_t = Apps::APP_MEBIBYTES_MAX)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
+    app_mebibytes_max: u32,
 }
 
 impl AppArgs {
@@ -25,11 +33,25 @@ impl AppArgs {
         }
     }
 
-    /// Opens the bucket, and begins the housekeeping of its apps.
-    pub(super) fn start(&self, control: &ControlPlane) -> Outcome<Option<Apps>> {
-        let apps = self.open()?.map(|bucket| Apps::new(control.clone(), bucket, self.keep_versions.into()));
-        apps.iter().for_each(Apps::start_housekeeping);
-        Ok(apps)
+    /// Opens and probes the bucket, and begins the housekeeping of its apps.
+    pub(super) async fn start(&self, control: &ControlPlane) -> Outcome<Option<Apps>> {
+        let Some(bucket) = self.open()? else { return Ok(None) };
+        let apps = Apps::new(control.clone(), bucket, self.keep_versions.into())
+            .with_app_mebibytes_max(self.app_mebibytes_max);
+        let probed = tokio::time::timeout(PROBE_TIME_MAX, apps.require_conditional_writes()).await;
+        match probed.unwrap_or_else(|_| Err(Error::Unavailable("it did not answer in time".to_owned()))) {
+            Ok(()) => {}
+            // Access checks must not depend on the bucket.
+            Err(error @ Error::Unavailable(_)) => {
+                tracing::warn!(%error, "the bucket was not probed, and is probed before the first deploy");
+            }
+            Err(error) => {
+                return Err(Failure::error(error.to_string())
+                    .hint("use a service that obeys `If-None-Match` and `If-Match` in writes, or a folder"));
+            }
+        }
+        apps.start_housekeeping();
+        Ok(Some(apps))
     }
 
     fn open(&self) -> Outcome<Option<Bucket>> {

@@ -209,7 +209,7 @@ async fn serve(
             let delivering = charter_webhook::deliver(control.clone(), endpoint);
             control.spawn(control.stop_signal().clone().run_until_cancelled_owned(delivering));
         }
-        Ok((publishing, args.apps.start(&control)?, args.modules.start(&control, location).await?))
+        Ok((publishing, args.apps.start(&control).await?, args.modules.start(&control, location).await?))
     };
     let (publishing, apps, modules) = match parts.await {
         Ok(parts) => parts,

@@ -10,7 +10,7 @@ use std::{collections::BTreeMap, fs, time::Instant};
 
 pub(super) const CLASSES: [&str; 2] = ["hall", "room"];
 pub(super) const PERMISSION_RULE: &str = "permission:core.user.read";
-/// The builds below this number are probes. This one is no actor.
+/// The builds below this number are probes. This one is no actor, so only another tool deploys it.
 pub(super) const BROKEN_BUILD: usize = 3;
 
 #[derive(Debug, Clone)]
@@ -157,7 +157,15 @@ async fn stored(site: &Site, name: &str) -> Vec<u8> {
 pub(super) async fn replay(site: &Site, attempts: &[Attempt]) -> Vec<Switch> {
     let (mut lineage, mut switches) = (Vec::<Version>::new(), Vec::<Switch>::new());
     for (sequence, event) in (1..).zip(site.recorded().await) {
-        let attempt = (0..attempts.len()).find(|number| Some(label(*number)) == event.reason).unwrap();
+        let reported = Report::Switched { version: event.switch.version.clone(), sequence };
+        let is_its_attempt = |number: &usize| match &event.reason {
+            Some(reason) => *reason == label(*number),
+            None => {
+                let Attempt { change, report, .. } = &attempts[*number];
+                matches!(change, Change::Deploy { build: Some(BROKEN_BUILD), .. }) && *report == reported
+            }
+        };
+        let attempt = (0..attempts.len()).find(is_its_attempt).unwrap();
         let Attempt { change, began, .. } = &attempts[attempt];
         assert!(switches.iter().all(|earlier| earlier.attempt != attempt), "recorded twice: {event:?}");
         match change.clone() {

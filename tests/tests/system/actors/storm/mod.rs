@@ -9,8 +9,8 @@ mod history;
 mod judge;
 mod steps;
 
-use super::node::{EMPTY_COMPONENT, Node, PATIENCE_SECONDS};
-use crate::deploy_cli::{proxy::Proxy, site::Site};
+use super::node::{Node, PATIENCE_SECONDS};
+use crate::deploy_cli::{closed::EMPTY_COMPONENT, proxy::Proxy, site::Site};
 use charter_events::Actor;
 use charter_services::S3;
 use charter_testkit::Rng;
@@ -152,7 +152,11 @@ async fn judge(storm: &Storm) -> BTreeMap<String, usize> {
         *counts.entry(format!("{verb}: {outcome}")).or_default() += 1;
     }
     for event in site.recorded().await {
-        let who = if event.actor == Actor::System { "completed by the system" } else { "of the user" };
+        let who = match (event.actor, event.switch.requested_by) {
+            (_, None) => "of another tool",
+            (Actor::System, _) => "completed by the system",
+            _ => "of the user",
+        };
         *counts.entry(format!("event: {who}")).or_default() += 1;
     }
     counts

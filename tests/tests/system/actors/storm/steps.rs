@@ -2,7 +2,7 @@
 
 use super::{
     clients::{COUNTERS, Clients, Exchange},
-    history::{Attempt, BROKEN_BUILD, Change, PERMISSION_RULE, Report, label},
+    history::{Attempt, BROKEN_BUILD, CLASSES, Change, PERMISSION_RULE, Report, label},
 };
 use crate::{
     actors::node::{Node, PATIENCE_SECONDS},
@@ -11,6 +11,7 @@ use crate::{
         site::Site,
     },
 };
+use charter_deploys::{Error, Values};
 use charter_services::signal;
 use charter_testkit::Rng;
 use charter_tests::eventually;
@@ -220,13 +221,36 @@ impl Storm {
 
     /// Its rule must never apply, because its code can't run.
     async fn broken_build(&self) {
-        let rule = Some(("room", "internal".to_owned()));
-        self.insist(Change::Deploy { build: Some(BROKEN_BUILD), rule }).await;
+        // The write of a server that was killed may still arrive, and come first.
+        if self.deploy_broken_build_as_another_tool().await == Err(Error::Conflict) {
+            self.deploy_broken_build_as_another_tool().await.unwrap();
+        }
         for node in &self.nodes {
             node.client.until_it_has_a_problem().await;
         }
         self.clients.until_more(30).await;
         self.insist(Change::Rollback { allow_reopen: true }).await;
+    }
+
+    async fn deploy_broken_build_as_another_tool(&self) -> Result<(), Error> {
+        let file = format!("{BROKEN_BUILD}.wasm");
+        let greeting = format!("GREETING={}", label(self.attempts.borrow().len()));
+        let values = Values::from_file(greeting.as_bytes()).unwrap();
+        let mut deploy = self.site.components(&CLASSES.map(|class| (class, file.as_str())));
+        deploy.config = CLASSES.map(|class| (class.parse().unwrap(), values.clone())).into();
+        deploy.access.insert("room".parse().unwrap(), "internal".parse().unwrap());
+        let (app, began) = (self.site.stored(), Instant::now());
+        let plan = app.plan_deploy(deploy).await.unwrap();
+        // Once it is replaced, no server could record the base.
+        self.site.recorded_up_to(plan.base.as_ref().unwrap().sequence).await;
+        app.upload(&plan).await.unwrap();
+        app.switch(&plan).await?;
+        let change =
+            Change::Deploy { build: Some(BROKEN_BUILD), rule: Some(("room", "internal".to_owned())) };
+        let report =
+            Report::Switched { version: plan.target.version.to_string(), sequence: plan.target.sequence };
+        self.attempts.borrow_mut().push(Attempt { change, began, report });
+        Ok(())
     }
 
     /// Hits the victim at some point of a switch, and makes another switch that the victim misses.
