@@ -1,85 +1,71 @@
-//! Sends each event at least once and in order. The log is the queue and records the position, so one server at a time
-//! sends, and any other one can go on.
+//! Sends each event at least once. The log is the queue and records the position, so one server at a time sends, and
+//! any other one can go on. The recorded position is that of the lane that is further behind.
 
-use crate::endpoint::{Endpoint, Failure};
+use crate::{
+    endpoint::Endpoint,
+    lane::{Kind, Lane, POLL_EVERY, Progress, count},
+};
 use charter_commands::RecordNotified;
 use charter_control::{ControlPlane, Request};
-use charter_events::{Area, EscalationEvent, Offset, StoredEvent};
-use charter_store::{Backoff, Task};
-use serde_json::{Value, json};
-use std::{convert::Infallible, time::Duration};
+use charter_store::{Leadership, Task, causes};
+use std::{
+    convert::Infallible,
+    time::{Duration, Instant},
+};
+use tokio::sync::watch;
 
-const POLL_EVERY: Duration = Duration::from_millis(500);
-const LONGEST_PAUSE: Duration = Duration::from_secs(60);
-/// Older events are skipped, so that one which is always refused does not block the others for ever.
-const AGE_SECONDS_MAX: u32 = 86_400;
-const PAGE_EVENTS: usize = 1_000;
+/// How often the position is recorded while events wait. Each record is an event.
+const RECORD_EVERY: Duration = Duration::from_secs(10);
 
 /// Runs until it is dropped.
 pub async fn deliver(control: ControlPlane, endpoint: Endpoint) -> Infallible {
-    let (mut lead, mut position, mut backoff) = (None, Offset::ZERO, Backoff::new(POLL_EVERY, LONGEST_PAUSE));
+    for outcome in ["sent", "set_aside", "dropped"] {
+        count(outcome, 0);
+    }
+    let mut lead = None;
     loop {
-        let mut result = Ok(());
-        if let Some((after, last)) = control.policy().unnotified_escalation_events()
+        report_failing(false);
+        if let Some((position, _)) = control.policy().unnotified_escalation_events()
             && control.ensure_leadership(Task::Webhook, &mut lead).await
         {
-            position = position.max(after);
-            result = catch_up(&control, &endpoint, &mut position, last).await;
-        }
-        metrics::gauge!("charter_webhook_failing").set(u8::from(result.is_err()));
-        match result {
-            Ok(()) => backoff.reset(),
-            Err(error) => {
-                tracing::warn!(error = %charter_store::causes(&*error), "an event did not reach the webhook")
+            let alarms = Lane::new(&control, &endpoint, Kind::Alarms, position);
+            let others = Lane::new(&control, &endpoint, Kind::OtherEvents, position);
+            let progress = [alarms.progress(), others.progress()];
+            tokio::select! {
+                never = alarms.run() => match never {},
+                never = others.run() => match never {},
+                () = record_progress(&control, &mut lead, progress) => {}
             }
         }
-        tokio::time::sleep(backoff.next_pause()).await;
+        tokio::time::sleep(POLL_EVERY).await;
     }
 }
 
-async fn catch_up(
+/// Ends when the webhook has got everything, or this server has lost the leadership.
+async fn record_progress(
     control: &ControlPlane,
-    endpoint: &Endpoint,
-    position: &mut Offset,
-    last: Offset,
-) -> Result<(), Failure> {
-    while *position < last {
-        for stored in control.events(*position, PAGE_EVENTS).await? {
-            if let Area::Escalation(event) = stored.decode()?.area()
-                && !matches!(event, EscalationEvent::Notified(_))
-            {
-                if control.now() < stored.recorded_at.plus_seconds(AGE_SECONDS_MAX) {
-                    let body = body(control, &stored, event).await?.to_string();
-                    endpoint
-                        .send(&stored.event_id.to_string(), control.now().as_micros() / 1_000_000, body)
-                        .await?;
-                } else {
-                    tracing::warn!(offset = %stored.offset, "an event is too old for the webhook");
-                }
+    lead: &mut Option<Box<dyn Leadership>>,
+    lanes: [watch::Receiver<Progress>; 2],
+) {
+    let mut recorded_at = Instant::now();
+    loop {
+        tokio::time::sleep(POLL_EVERY).await;
+        if !control.ensure_leadership(Task::Webhook, lead).await {
+            return;
+        }
+        let Some((recorded, last)) = control.policy().unnotified_escalation_events() else { return };
+        let [alarms, others] = lanes.each_ref().map(|lane| *lane.borrow());
+        report_failing(alarms.is_failing || others.is_failing);
+        let through = alarms.position.min(others.position);
+        if through > recorded && (through >= last || recorded_at.elapsed() >= RECORD_EVERY) {
+            recorded_at = Instant::now();
+            if let Err(error) = control.submit(Request::by_system(RecordNotified { through })).await {
+                tracing::warn!(error = %causes(&error), "the position of the webhook was not recorded");
             }
-            *position = stored.offset;
         }
     }
-    control.submit(Request::by_system(RecordNotified { through: *position })).await?;
-    Ok(())
 }
 
-async fn body(
-    control: &ControlPlane,
-    stored: &StoredEvent,
-    event: EscalationEvent<'_>,
-) -> Result<Value, Failure> {
-    let (policy, mut escalation) = (control.policy(), Value::Null);
-    if let Some(it) = event.escalation().and_then(|id| policy.escalation(id)) {
-        let username = control.accounts().profile(it.request.user).await.map(|names| names.username);
-        escalation = json!({
-            "id": it.id, "user": it.request.user, "username": username, "role": it.role_name, "scope": it.scope_name,
-            "seconds": it.request.seconds, "reason": it.request.reason, "ticket": it.request.ticket,
-            "break_glass": it.request.rules.break_glass,
-        });
-    }
-    let payload: Value = serde_json::from_slice(&stored.payload)?;
-    let (offset, actor) = (stored.offset, &stored.command.actor);
-    let data = json!({"offset": offset, "actor": actor, "payload": payload, "escalation": escalation});
-    Ok(json!({"type": stored.type_name, "timestamp": stored.recorded_at, "data": data}))
+fn report_failing(is_failing: bool) {
+    metrics::gauge!("charter_webhook_failing").set(u8::from(is_failing));
 }

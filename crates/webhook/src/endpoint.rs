@@ -1,27 +1,39 @@
-//! The URL and secret of a webhook, and one signed request to it.
+//! The URL and the secrets of a webhook, and one signed request to it.
 
-use crate::addresses::{PublicResolver, require_public};
+use crate::{
+    addresses::{PublicResolver, require_public},
+    failure::{Cause, Failure},
+};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use hmac::{Hmac, KeyInit, Mac};
-use reqwest::{Client, Url, header::CONTENT_TYPE, redirect};
+use reqwest::{
+    Client, Url,
+    header::{CONTENT_TYPE, RETRY_AFTER},
+    redirect,
+};
 use sha2::Sha256;
-use std::{error::Error, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 const TIMEOUT: Duration = Duration::from_secs(15);
-
-pub(crate) type Failure = Box<dyn Error + Send + Sync>;
 
 /// Where events are sent.
 pub struct Endpoint {
     url: Url,
-    key: Hmac<Sha256>,
+    /// Each one signs every request, so that a receiver can change from one to another.
+    keys: Vec<Hmac<Sha256>>,
     client: Client,
 }
 
 impl Endpoint {
     /// Checks the settings. No error repeats them, because a URL can be a secret too.
-    pub fn new(url: &str, secret: &str, allow_private: bool) -> Result<Self, Failure> {
-        let (url, key) = (parse_url(url, allow_private)?, parse_secret(secret)?);
+    pub fn new(
+        url: &str,
+        secret: &str,
+        second_secret: Option<&str>,
+        allow_private: bool,
+    ) -> Result<Self, Cause> {
+        let url = parse_url(url, allow_private)?;
+        let keys = [secret].into_iter().chain(second_secret).map(parse_secret).collect::<Result<_, _>>()?;
         let client = Client::builder()
             .user_agent(concat!("charter/", env!("CARGO_PKG_VERSION")))
             .timeout(TIMEOUT)
@@ -29,24 +41,31 @@ impl Endpoint {
             .no_proxy();
         Ok(Self {
             url,
-            key,
+            keys,
             client: if allow_private { client } else { client.dns_resolver(Arc::new(PublicResolver)) }
                 .build()?,
         })
     }
 
     pub(crate) async fn send(&self, id: &str, unix_seconds: i64, body: String) -> Result<(), Failure> {
-        let signature =
-            self.key.clone().chain_update(format!("{id}.{unix_seconds}.{body}")).finalize().into_bytes();
+        let signed = format!("{id}.{unix_seconds}.{body}");
+        let signatures =
+            self.keys.iter().map(|key| key.clone().chain_update(&signed).finalize().into_bytes());
+        let signatures: Vec<_> = signatures.map(|bytes| format!("v1,{}", STANDARD.encode(bytes))).collect();
         let request = self
             .client
             .post(self.url.clone())
             .header(CONTENT_TYPE, "application/json")
             .header("webhook-id", id)
             .header("webhook-timestamp", unix_seconds)
-            .header("webhook-signature", format!("v1,{}", STANDARD.encode(signature)));
-        let status = request.body(body).send().await.map_err(reqwest::Error::without_url)?.status();
-        if status.is_success() { Ok(()) } else { Err(format!("it answered {status}").into()) }
+            .header("webhook-signature", signatures.join(" "));
+        let response = request.body(body).send().await;
+        let response = response.map_err(|error| Failure::without_response(error.without_url()))?;
+        if response.status().is_success() {
+            return Ok(());
+        }
+        let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
+        Err(Failure::of_response(response.status(), retry_after, unix_seconds))
     }
 }
 

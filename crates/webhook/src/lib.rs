@@ -1,8 +1,12 @@
 //! Sends the events of escalations to a webhook, signed as Standard Webhooks prescribes. Must not know routes.
 
 mod addresses;
+mod body;
 mod delivery;
 mod endpoint;
+mod failure;
+mod lane;
+mod queue;
 
 pub use delivery::deliver;
 pub use endpoint::Endpoint;

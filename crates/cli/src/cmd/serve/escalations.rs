@@ -18,6 +18,9 @@ pub(super) struct EscalationArgs {
     /// Key that signs the requests to the webhook: 24 to 64 bytes in Base64
     #[arg(long, env = "CHARTER_WEBHOOK_SECRET", hide_env_values = true, value_name = "SECRET")]
     webhook_secret: Option<SecretArg>,
+    /// Second key that signs the requests too, while the receiver changes from one key to another
+    #[arg(long, env = "CHARTER_WEBHOOK_SECOND_SECRET", hide_env_values = true, value_name = "SECRET")]
+    webhook_second_secret: Option<SecretArg>,
     /// Let the webhook have a private address, and use HTTP
     #[arg(long, env = "CHARTER_WEBHOOK_ALLOW_PRIVATE")]
     webhook_allow_private: bool,
@@ -25,10 +28,13 @@ pub(super) struct EscalationArgs {
 
 impl EscalationArgs {
     pub(super) fn webhook(&self) -> Outcome<Option<Endpoint>> {
-        let [url, secret] =
-            [&self.webhook_url, &self.webhook_secret].map(|arg| arg.as_ref().and_then(SecretArg::given));
-        url.map(|url| Endpoint::new(url, secret.unwrap_or_default(), self.webhook_allow_private))
-            .transpose()
-            .map_err(|error| Failure::usage(error.to_string()))
+        let [url, secret, second_secret] =
+            [&self.webhook_url, &self.webhook_secret, &self.webhook_second_secret]
+                .map(|arg| arg.as_ref().and_then(SecretArg::given));
+        url.map(|url| {
+            Endpoint::new(url, secret.unwrap_or_default(), second_secret, self.webhook_allow_private)
+        })
+        .transpose()
+        .map_err(|error| Failure::usage(error.to_string()))
     }
 }

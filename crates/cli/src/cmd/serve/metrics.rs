@@ -91,7 +91,12 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_trace_spans_total", Counter, "Spans of traces by outcome: sent, failed or dropped"),
     ("charter_writer_batch_commands", Commands, "Commands in one transaction"),
     ("charter_writer_queue_depth", Gauge, "Commands that are waiting"),
-    ("charter_webhook_failing", Gauge, "1 if the last request to the webhook failed"),
+    (
+        "charter_webhook_events_total",
+        Counter,
+        "Events for the webhook by outcome: sent, set_aside or dropped",
+    ),
+    ("charter_webhook_failing", Gauge, "1 while an event waits whose last request to the webhook failed"),
 ];
 
 /// Installs the recorder, and regularly merges old measurements to bound its memory.
