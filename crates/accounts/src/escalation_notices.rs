@@ -86,7 +86,9 @@ impl Accounts {
                 };
                 // A requester who has used up their share of the queue must not silence the alarm.
                 let slot = match event {
-                    EscalationEvent::AlarmRaised(_) => self.mail.reserve(ClientKey::User(user)),
+                    EscalationEvent::AlarmRaised(_) => {
+                        self.mail.reserve_for_alarm(ClientKey::User(request.user))
+                    }
                     _ => self.mail.reserve_for_notice(ClientKey::User(request.user)),
                 };
                 match slot {

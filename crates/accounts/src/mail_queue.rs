@@ -26,6 +26,10 @@ const QUEUED_EMAILS_MAX: usize = 1_000;
 const QUEUED_NOTICES_MAX: usize = 250;
 /// How many e-mails are sent to the mail server at the same time.
 const SENDING_AT_ONCE_MAX: usize = 4;
+/// How many alarms the queue holds besides. One user gets half: enough for 100 alarms to 100 recipients each.
+const QUEUED_ALARMS_MAX: usize = 20_000;
+/// How many alarms are sent at the same time, besides the other e-mails.
+const SENDING_ALARMS_AT_ONCE_MAX: usize = 2;
 /// How often an e-mail is attempted.
 const ATTEMPTS_MAX: u32 = 6;
 /// The pause before each further attempt grows by this factor.
@@ -34,8 +38,11 @@ const PAUSE_FACTOR: u32 = 4;
 const ATTEMPT_SECONDS_MAX: u64 = 30;
 
 /// A reserved slot of the queue, for one e-mail.
-#[expect(dead_code, reason = "it is held, not read")]
-pub(crate) struct QueueSlot(Permits, Option<Permits>);
+pub(crate) struct QueueSlot {
+    _permits: Vec<Permits>,
+    /// The connections that the e-mail waits for.
+    connections: Arc<Semaphore>,
+}
 
 /// The queue holds as many e-mails as it may.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,7 +54,9 @@ pub(crate) struct MailQueue {
     config: AccountsConfig,
     slots: PermitPool,
     notices: PermitPool,
+    alarms: PermitPool,
     connections: Arc<Semaphore>,
+    alarm_connections: Arc<Semaphore>,
     /// The ids of the one-time links in them.
     in_flight_links: Mutex<HashSet<Uuid>>,
 }
@@ -73,7 +82,9 @@ impl MailQueue {
             config,
             slots: PermitPool::new(QUEUED_EMAILS_MAX),
             notices: PermitPool::new(QUEUED_NOTICES_MAX),
+            alarms: PermitPool::new(QUEUED_ALARMS_MAX),
             connections: Arc::new(Semaphore::new(SENDING_AT_ONCE_MAX)),
+            alarm_connections: Arc::new(Semaphore::new(SENDING_ALARMS_AT_ONCE_MAX)),
             in_flight_links: Mutex::default(),
         }
     }
@@ -90,13 +101,22 @@ impl MailQueue {
     /// Reserves a slot for an e-mail before the command that causes it, so that the command fails if the e-mail could
     /// not be sent. A client that causes many e-mails leaves slots for others.
     pub(crate) fn reserve(&self, client: ClientKey) -> Result<QueueSlot, MailQueueFull> {
-        self.slots.try_acquire(client, 1).map(|slot| QueueSlot(slot, None)).ok_or(MailQueueFull)
+        let slot = self.slots.try_acquire(client, 1).ok_or(MailQueueFull)?;
+        Ok(QueueSlot { _permits: vec![slot], connections: Arc::clone(&self.connections) })
     }
 
     /// Reserves a slot for a notice, after the change it reports. Notices don't use up the slots of e-mails with links.
     pub(crate) fn reserve_for_notice(&self, client: ClientKey) -> Result<QueueSlot, MailQueueFull> {
         let notice = self.notices.try_acquire(client, 1).ok_or(MailQueueFull)?;
-        self.reserve(client).map(|QueueSlot(slot, _)| QueueSlot(slot, Some(notice)))
+        let slot = self.slots.try_acquire(client, 1).ok_or(MailQueueFull)?;
+        Ok(QueueSlot { _permits: vec![slot, notice], connections: Arc::clone(&self.connections) })
+    }
+
+    /// Reserves a slot for an alarm. Alarms share neither slots nor connections with other e-mails, which any user can
+    /// cause.
+    pub(crate) fn reserve_for_alarm(&self, client: ClientKey) -> Result<QueueSlot, MailQueueFull> {
+        let slot = self.alarms.try_acquire(client, 1).ok_or(MailQueueFull)?;
+        Ok(QueueSlot { _permits: vec![slot], connections: Arc::clone(&self.alarm_connections) })
     }
 }
 
@@ -157,9 +177,9 @@ impl MailQueue {
         let sending = Arc::clone(self);
         self.engine.spawn(async move {
             // Held until the e-mail is sent or given up.
-            let (_slot, _in_flight) = (slot, in_flight);
+            let (slot, _in_flight) = (slot, in_flight);
             let outcome = tokio::select! {
-                outcome = sending.send_with_retries(mailer.as_ref(), &email) => outcome,
+                outcome = sending.send_with_retries(&slot, mailer.as_ref(), &email) => outcome,
                 () = sending.shutdown_deadline() => Err(MailError::Failed(None)),
             };
             match outcome {
@@ -176,11 +196,16 @@ impl MailQueue {
     }
 
     /// Attempts an e-mail a few times; after the shutdown has begun, once more at most.
-    async fn send_with_retries(&self, mailer: &dyn Mailer, email: &Email) -> Result<(), MailError> {
+    async fn send_with_retries(
+        &self,
+        slot: &QueueSlot,
+        mailer: &dyn Mailer,
+        email: &Email,
+    ) -> Result<(), MailError> {
         let mut pause = self.config.mail_retry_pause;
         for attempt in 1.. {
             let is_last = attempt >= ATTEMPTS_MAX || self.engine.stop_signal().is_cancelled();
-            match self.send_once(mailer, email).await {
+            match Self::send_once(slot, mailer, email).await {
                 Err(MailError::Failed(_)) if !is_last => count_outcome("tried"),
                 outcome => return outcome,
             }
@@ -210,8 +235,8 @@ impl MailQueue {
         }
     }
 
-    async fn send_once(&self, mailer: &dyn Mailer, email: &Email) -> Result<(), MailError> {
-        let _connection = self.connections.acquire().await.map_err(|_| MailError::Failed(None))?;
+    async fn send_once(slot: &QueueSlot, mailer: &dyn Mailer, email: &Email) -> Result<(), MailError> {
+        let _connection = slot.connections.acquire().await.map_err(|_| MailError::Failed(None))?;
         match tokio::time::timeout(Duration::from_secs(ATTEMPT_SECONDS_MAX), mailer.send(email)).await {
             Ok(sent) => sent,
             Err(_) => Err(MailError::Failed(None)),
