@@ -2,14 +2,24 @@
 groups:
   - name: charter-escalations
     rules:
+      # A break-glass can end between two scrapes. So this also fires for 15 minutes when the number of unreviewed ones
+      # has risen, or was not known before.
       - alert: CharterBreakGlass
         expr: >-
           max by (user, role, namespace) (charter_escalations_unreviewed) > 0
-          and max by (user, role, namespace) (charter_escalations_active) > 0
+          and (
+            max by (user, role, namespace) (charter_escalations_active) > 0
+            or max by (user, role, namespace) (charter_escalations_unreviewed)
+              > min by (user, role, namespace) (min_over_time(charter_escalations_unreviewed[15m]))
+            or (
+              max by (user, role, namespace) (charter_escalations_unreviewed)
+              unless max by (user, role, namespace) (charter_escalations_unreviewed offset 15m)
+            )
+          )
         for: 0m
         labels: {severity: critical}
         annotations:
-          summary: "Break-glass is in use: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
+          summary: "Break-glass was used: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
       - alert: CharterReviewOverdue
         expr: max by (user, role, namespace) (charter_escalations_unreviewed) > 0
         for: 24h
@@ -34,3 +44,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Events of escalations do not reach the webhook"
+      - alert: CharterWebhookDropped
+        expr: sum(increase(charter_webhook_events_total{outcome="dropped"}[2h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Events of escalations were given up, and the webhook will not get them"

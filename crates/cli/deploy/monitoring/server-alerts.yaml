@@ -1,0 +1,86 @@
+# Prometheus rules for servers and followers. They work with any name of the scrape job.
+groups:
+  - name: charter-servers
+    rules:
+      - alert: CharterServerDown
+        expr: up == 0 and on (job, instance) last_over_time(charter_policy_version[1d])
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} can't be scraped"
+      - alert: CharterNotScraped
+        expr: absent(charter_policy_version)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No server is scraped, so no other alert of Charter can fire"
+      - alert: CharterStoreUnavailable
+        expr: charter_store_unavailable_seconds > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} can't reach the database"
+      - alert: CharterErasuresOverdue
+        expr: max(charter_erasures_overdue) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Accounts are due for erasure, and can't be erased"
+      - alert: CharterProjectionStopped
+        expr: max by (projection) (charter_projection_stopped) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The projection {{ $labels.projection }} can't apply an event"
+      # The series begins with the first difference, which `increase` does not see.
+      - alert: CharterProjectionDiffers
+        expr: >-
+          increase(charter_projection_differences_total[1h]) > 0
+          or (charter_projection_differences_total > 0 unless charter_projection_differences_total offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: "A rebuild of {{ $labels.projection }} made other rows than those in use"
+      - alert: CharterPublishingLags
+        expr: max(charter_publish_lag_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Events do not reach the stream"
+      - alert: CharterStreamForked
+        expr: max(charter_stream_forked) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The stream has another history than the log"
+      - alert: CharterFollowerStale
+        expr: charter_follower_stale_seconds > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The follower {{ $labels.instance }} has an old state"
+      - alert: CharterFollowerStopped
+        expr: charter_follower_stopped > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The follower {{ $labels.instance }} has stopped, and needs a restart"
+      # A server forgets its last backup when it restarts.
+      - alert: CharterBackupOld
+        expr: time() - max(max_over_time(charter_last_backup_timestamp_seconds[14d])) > 2 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "No server has taken a backup for two days"
+      - alert: CharterModuleRestarts
+        expr: increase(charter_module_starts_total[15m]) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "The module {{ $labels.module }} keeps starting on {{ $labels.instance }}"
+      - alert: CharterAgentDisconnected
+        expr: max(charter_agents_connected) < max(charter_agents_enrolled)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Fewer agents are connected than enrolled"
+      - alert: CharterAgentAlarm
+        expr: max(charter_agents_alarmed) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The replaced certificate of an agent was used"
