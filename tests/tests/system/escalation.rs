@@ -1,18 +1,22 @@
 //! Escalations with real servers: their end under wrong clocks, their notifications, and their metrics.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
-use axum::http::{HeaderMap, StatusCode};
+mod alarms;
+mod alert_rules;
+mod receiver;
+
+use alert_rules::{alert_names, assert_rules_pass};
+use axum::http::StatusCode;
 use charter_control::{Clock, SystemClock};
 use charter_events::Timestamp;
-use charter_tests::{Caller, DatabaseKind, Fleet, Installation, Metrics, PASSWORD, eventually, python};
-use serde_json::{Value, json};
-use std::{
-    process::Command,
-    sync::{Arc, Mutex},
-    time::Duration,
+use charter_tests::{
+    Caller, DatabaseKind, Fleet, Installation, Metrics, PASSWORD, Server, eventually, python,
 };
+use receiver::{SECRET, with_webhook};
+use serde_json::{Value, json};
+use std::{process::Command, time::Duration};
 
-const SECRET: &str = "whsec_YSBrZXkgdGhhdCBvbmx5IHRoaXMgdGVzdCB1c2Vz";
+const SECOND_SECRET: &str = "whsec_YW5vdGhlciBrZXkgdGhhdCBvbmx5IHRoaXMgdGVzdCB1c2Vz";
 const MONITORING: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/cli/deploy/monitoring");
 
 async fn post(caller: &Caller, path: &str, body: Value) -> Value {
@@ -23,18 +27,21 @@ async fn post(caller: &Caller, path: &str, body: Value) -> Value {
 
 /// Returns nina, who is eligible for `viewer` also by break-glass, and the approver lea.
 async fn team(fleet: &Fleet) -> (Caller, Caller) {
-    let admin = fleet.admin(0).unwrap();
+    team_on(fleet.server(0).unwrap(), &fleet.admin(0).unwrap()).await
+}
+
+async fn team_on(server: &Server, admin: &Caller) -> (Caller, Caller) {
     let user = async |name: &str| {
         post(
-            &admin,
+            admin,
             "users",
             json!({"username": name, "password": PASSWORD, "email": format!("{name}@example.org")}),
         )
         .await;
-        fleet.server(0).unwrap().sign_in(name, PASSWORD).await.unwrap()
+        server.sign_in(name, PASSWORD).await.unwrap()
     };
     let team = (user("nina").await, user("lea").await);
-    post(&admin, "groups", json!({"slug": "leads"})).await;
+    post(admin, "groups", json!({"slug": "leads"})).await;
     admin
         .send(admin.request(reqwest::Method::PUT, "/api/v1/groups/leads/members/lea"))
         .await
@@ -44,7 +51,7 @@ async fn team(fleet: &Fleet) -> (Caller, Caller) {
     for break_glass in [false, true] {
         let rules = json!({"approvers": "leads", "break_glass": break_glass});
         post(
-            &admin,
+            admin,
             "eligibilities",
             json!({"subject": "user:nina", "role": "viewer", "scope": "global", "rules": rules}),
         )
@@ -160,46 +167,13 @@ async fn open_stream_on_another_server_gets_nothing_after_the_end() {
     }
 }
 
-/// Records every request, and redirects all of them until it is up.
-#[derive(Default)]
-struct Receiver {
-    is_up: bool,
-    requests: Vec<(String, Value, String)>,
-}
-
-async fn with_webhook(kind: DatabaseKind, scheme: &str) -> (Installation, Arc<Mutex<Receiver>>) {
-    let (listener, receiver) =
-        (tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::<Mutex<Receiver>>::default());
-    let (url, shared) = (
-        format!("{scheme}://localhost:{}/hook", listener.local_addr().unwrap().port()),
-        Arc::clone(&receiver),
-    );
-    let router =
-        axum::Router::new().fallback(async move |uri: axum::http::Uri, headers: HeaderMap, body: String| {
-            let mut receiver = shared.lock().unwrap();
-            receiver.requests.push((
-                uri.to_string(),
-                headers.iter().map(|(name, value)| (name.as_str(), value.to_str().unwrap())).collect(),
-                body,
-            ));
-            (if receiver.is_up { StatusCode::OK } else { StatusCode::FOUND }, [("location", "/elsewhere")])
-        });
-    tokio::spawn(axum::serve(listener, router).into_future());
-    (
-        Installation::new(kind)
-            .unwrap()
-            .with_env("CHARTER_WEBHOOK_URL", url)
-            .with_env("CHARTER_WEBHOOK_SECRET", SECRET),
-        receiver,
-    )
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn alarm_reaches_people_and_a_webhook_that_was_down_while_the_server_died() {
     let (mail, (installation, receiver)) =
         (crate::secret_leaks::MailServer::start().await, with_webhook(DatabaseKind::Postgres, "http").await);
     let installation = installation
         .with_env("CHARTER_WEBHOOK_ALLOW_PRIVATE", "true")
+        .with_env("CHARTER_WEBHOOK_SECOND_SECRET", SECOND_SECRET)
         .with_env("CHARTER_SMTP_URL", format!("smtp://127.0.0.1:{}", mail.port))
         .with_env("CHARTER_MAIL_FROM", "charter@example.org")
         .with_env("CHARTER_PUBLIC_URL", "https://charter.example.org");
@@ -211,11 +185,9 @@ async fn alarm_reaches_people_and_a_webhook_that_was_down_while_the_server_died(
         let head = format!("To: {to}@example.org\nSubject: {subject}: nina as viewer");
         eventually(&head, 60, async || mail.messages.lock().unwrap().contains(&head)).await.unwrap();
     }
-    eventually("a request is repeated", 60, async || receiver.lock().unwrap().requests.len() > 1)
-        .await
-        .unwrap();
+    eventually("a request is repeated", 60, async || receiver.requests().len() > 2).await.unwrap();
     fleet.kill(0).unwrap();
-    receiver.lock().unwrap().is_up = true;
+    receiver.answer_with(|_| StatusCode::OK);
     fleet.restart(0).await.unwrap();
     eventually("the position is recorded", 60, async || {
         nina.get_text("/api/v1/events").await.unwrap().contains("escalation.notified")
@@ -223,20 +195,24 @@ async fn alarm_reaches_people_and_a_webhook_that_was_down_while_the_server_died(
     .await
     .unwrap();
 
-    let mut requests = std::mem::take(&mut receiver.lock().unwrap().requests);
-    assert!(requests.iter().all(|(path, ..)| path == "/hook"));
-    requests.dedup_by_key(|(_, headers, _)| headers["webhook-id"].clone());
-    let verify = "import json, sys, standardwebhooks\nfor _, headers, body in json.loads(sys.argv[2]):\n \
+    let mut requests = receiver.requests();
+    assert!(requests.iter().all(|request| request.path == "/hook"));
+    requests.retain(|request| request.is_accepted);
+    // The alarm has no place in the order of the others.
+    requests.sort_by_key(|request| request.body.contains("escalation.alarm_raised"));
+    requests.dedup_by_key(|request| request.headers["webhook-id"].clone());
+    let signed: Value = requests.iter().map(|request| json!([request.headers, request.body])).collect();
+    let verify = "import json, sys, standardwebhooks\nfor headers, body in json.loads(sys.argv[2]):\n \
         print(standardwebhooks.Webhook(sys.argv[1]).verify(body, headers)['type'].split('.')[1], end=' ')";
-    let output = Command::new(python().unwrap())
-        .args(["-c", verify, SECRET, &json!(requests).to_string()])
-        .output()
-        .unwrap();
-    assert_eq!(
-        String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
-        "eligibility_given eligibility_given requested denied requested activated alarm_raised "
-    );
-    assert!(requests.last().unwrap().2.contains(r#""username":"nina""#));
+    for secret in [SECRET, SECOND_SECRET] {
+        let arguments = ["-c", verify, secret, &signed.to_string()];
+        let output = Command::new(python().unwrap()).args(arguments).output().unwrap();
+        assert_eq!(
+            String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
+            "eligibility_given eligibility_given requested denied requested activated alarm_raised "
+        );
+    }
+    assert!(requests.last().unwrap().body.contains(r#""username":"nina""#));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -258,28 +234,22 @@ fn assert_alerts_fire_and_panels_have_data(scraped: &[String]) {
         .filter_map(|line| line.rsplit_once(' '))
         .map(|(series, value)| json!({"series": series, "values": format!("0 {value}x60")}))
         .collect();
-    let (dashboard, rules): (Value, _) =
-        (serde_json::from_str(&read("escalations-dashboard.json")).unwrap(), read("escalations-alerts.yaml"));
+    let dashboard: Value = serde_json::from_str(&read("escalations-dashboard.json")).unwrap();
     let panels = dashboard["panels"]
         .as_array()
         .unwrap()
         .iter()
         .map(|panel| panel["targets"][0]["expr"].as_str().unwrap().replace("$__range", "3d"));
-    let alerts = rules
-        .lines()
-        .filter_map(|line| line.trim().strip_prefix("- alert: "))
+    // No event is a day old here.
+    let alerts = alert_names("escalations-alerts.yaml")
+        .into_iter()
+        .filter(|name| name != "CharterWebhookDropped")
         .map(|name| format!("max_over_time(ALERTS{{alertname='{name}', alertstate='firing'}}[3d])"));
     let samples = json!([{"labels": "{}", "value": 1}]);
     let tests: Vec<_> = panels.chain(alerts).map(|query| json!({"expr": format!("group(({query}) > 0)"), "eval_time": "30h", "exp_samples": samples})).collect();
     assert!(tests.len() > 10);
-    let suite = json!({
-        "rule_files": [format!("{MONITORING}/escalations-alerts.yaml")], "evaluation_interval": "1h",
-        "tests": [{"interval": "1h", "input_series": series, "promql_expr_test": tests}],
-    });
-    let file = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&file, suite.to_string()).unwrap();
-    charter_services::Tool::PROMTOOL.require().unwrap();
-    assert!(Command::new("promtool").args(["test", "rules"]).arg(file.path()).status().unwrap().success());
+    let group = json!({"interval": "1h", "input_series": series, "promql_expr_test": tests});
+    assert_rules_pass("escalations-alerts.yaml", "1h", &[group]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

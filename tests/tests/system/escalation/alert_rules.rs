@@ -1,0 +1,102 @@
+//! The shipped alert rules, as Prometheus evaluates them on series with a sample each minute.
+
+use super::MONITORING;
+use serde_json::{Value, json};
+use std::{collections::BTreeSet, process::Command};
+
+const UNREVIEWED: &str = r#"charter_escalations_unreviewed{user="nina",role="viewer",namespace="global"}"#;
+const ACTIVE: &str = r#"charter_escalations_active{user="nina",role="viewer",namespace="global"}"#;
+const VERSION: &str = r#"charter_policy_version{job="any",instance="a"}"#;
+const UP: &str = r#"up{job="any",instance="a"}"#;
+
+/// Runs promtool on groups of tests for one file of rules.
+pub(super) fn assert_rules_pass(rules: &str, evaluation_interval: &str, groups: &[Value]) {
+    let rule_files = [format!("{MONITORING}/{rules}")];
+    let suite =
+        json!({"rule_files": rule_files, "evaluation_interval": evaluation_interval, "tests": groups});
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, suite.to_string()).unwrap();
+    charter_services::Tool::PROMTOOL.require().unwrap();
+    assert!(Command::new("promtool").args(["test", "rules"]).arg(file.path()).status().unwrap().success());
+}
+
+pub(super) fn alert_names(rules: &str) -> BTreeSet<String> {
+    let text = std::fs::read_to_string(format!("{MONITORING}/{rules}")).unwrap();
+    text.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).map(str::to_owned).collect()
+}
+
+/// Returns a group of tests in which exactly these alerts fire in a minute.
+fn firing(series: &[(&str, &str)], minute: u32, alerts: &[&str]) -> Value {
+    let series: Vec<_> =
+        series.iter().map(|(series, values)| json!({"series": series, "values": values})).collect();
+    let samples: Vec<_> = alerts
+        .iter()
+        .map(|name| json!({"labels": format!(r#"{{alertname="{name}"}}"#), "value": 1}))
+        .collect();
+    let query = "group by (alertname) (ALERTS{alertstate='firing'})";
+    let test = json!({"expr": query, "eval_time": format!("{minute}m"), "exp_samples": samples});
+    json!({"interval": "1m", "input_series": series, "promql_expr_test": [test]})
+}
+
+#[test]
+fn break_glass_between_two_scrapes_fires_the_critical_alert() {
+    let mut groups = Vec::new();
+    // Each has its break-glass before the sample of minute 31.
+    for unreviewed in ["_x31 1x30", "0x30 1x30", "1x30 2x30", "1x28 0 0 1x30", "1x9 _x21 2x30"] {
+        let series = [(UNREVIEWED, unreviewed), (ACTIVE, "0x60")];
+        groups.push(firing(&series, 32, &["CharterBreakGlass"]));
+        groups.push(firing(&series, 50, &[]));
+    }
+    groups.push(firing(&[(UNREVIEWED, "1x60"), (ACTIVE, "1x60")], 50, &["CharterBreakGlass"]));
+    groups.push(firing(&[(UNREVIEWED, "2x30 1x30"), (ACTIVE, "0x60")], 32, &[]));
+    groups.push(firing(&[(UNREVIEWED, "_x31 0x30"), (ACTIVE, "_x31 1x30")], 32, &[]));
+    let dropped = r#"charter_webhook_events_total{outcome="dropped"}"#;
+    groups.push(firing(&[(dropped, "0x30 1x30")], 32, &["CharterWebhookDropped"]));
+    assert_rules_pass("escalations-alerts.yaml", "1m", &groups);
+}
+
+#[test]
+fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
+    // The alert, its series, and the values of a healthy and of a faulty server.
+    let cases = [
+        ("CharterServerDown", UP, "1x70", "1x9 0x60"),
+        ("CharterStoreUnavailable", "charter_store_unavailable_seconds", "0x70", "0+60x70"),
+        ("CharterErasuresOverdue", "charter_erasures_overdue", "0x60 1x10", "1x70"),
+        ("CharterProjectionStopped", "charter_projection_stopped", "0x70", "1x70"),
+        ("CharterProjectionDiffers", "charter_projection_differences_total", "1x70", "_x60 1x10"),
+        ("CharterPublishingLags", "charter_publish_lag_seconds", "1x70", "0+60x70"),
+        ("CharterStreamForked", "charter_stream_forked", "0x70", "1x70"),
+        ("CharterFollowerStale", "charter_follower_stale_seconds", "1x70", "0+60x70"),
+        ("CharterFollowerStopped", "charter_follower_stopped", "0x70", "1x70"),
+        ("CharterBackupOld", "charter_last_backup_timestamp_seconds", "0x70", "-200000+0x9"),
+        ("CharterModuleRestarts", "charter_module_starts_total", "1x65 2x5", "0+1x70"),
+        ("CharterAgentDisconnected", "charter_agents_connected", "2x70", "1x70"),
+        ("CharterAgentAlarm", "charter_agents_alarmed", "0x70", "1x70"),
+    ];
+    let always = [(VERSION, "1x70"), ("charter_agents_enrolled", "2x70"), (r#"up{job="other"}"#, "0x70")];
+    let mut healthy = always.to_vec();
+    let mut groups = vec![firing(&[(UP, "1x70")], 70, &["CharterNotScraped"])];
+    let mut tested = BTreeSet::from(["CharterNotScraped".to_owned()]);
+    for (alert, series, good, bad) in cases {
+        healthy.push((series, good));
+        groups.push(firing(&[&always[..], &[(series, bad)]].concat(), 70, &[alert]));
+        tested.insert(alert.to_owned());
+    }
+    groups.push(firing(&healthy, 70, &[]));
+
+    assert_eq!(tested, alert_names("server-alerts.yaml"));
+    assert_rules_pass("server-alerts.yaml", "1m", &groups);
+}
+
+#[test]
+fn every_metric_that_the_manual_says_to_alert_on_has_a_rule() {
+    let manual = include_str!("../../../../docs/monitoring.md");
+    let table = manual.split_once("**Alert on these").unwrap().1.split("\n\n").nth(1).unwrap();
+    let rules = std::fs::read_to_string(format!("{MONITORING}/server-alerts.yaml")).unwrap();
+    let rows: Vec<_> = table.lines().skip(2).collect();
+    assert!(rows.len() > 5, "{table}");
+    for row in rows {
+        let mut metrics = row.split(['`', '{']).filter(|word| word.starts_with("charter_"));
+        assert!(metrics.any(|metric| rules.contains(metric)), "{row}");
+    }
+}
