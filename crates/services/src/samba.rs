@@ -30,6 +30,8 @@ acl_xattr:security_acl_name = user.NTACL";
 ///
 /// - `files` enforces its descriptors.
 /// - `c$` does too. It is a DFS root, requires encryption, and follows no link.
+/// - `hiding` does too, and leaves out of its lists what the user can't read.
+/// - `unmangled` is like `setup`, and lists the names that Windows forbids as they are.
 /// - `setup` lets `admin` do everything.
 /// - `posix` lets `admin` do everything, and maps descriptors to file modes.
 pub struct Samba {
@@ -180,6 +182,13 @@ read only = no
 follow symlinks = no
 msdfs root = yes
 server smb encrypt = required
+[hiding]
+{STORES_DESCRIPTORS}
+hide unreadable = yes
+[unmangled]
+{STORES_DESCRIPTORS}
+admin users = admin
+mangled names = no
 [setup]
 {STORES_DESCRIPTORS}
 admin users = admin
