@@ -20,6 +20,11 @@ pub(crate) const NAME_CHARS_MAX: usize = 256;
 const IMPLICIT_GROUPS: [Sid; 3] = [Sid::EVERYONE, Sid::AUTHENTICATED_USERS, Sid::NETWORK];
 const PLACEHOLDERS: [Sid; 3] = [Sid::CREATOR_OWNER, Sid::CREATOR_GROUP, Sid::OWNER_RIGHTS];
 
+const COLUMNS: [&str; 4] = ["name", "sid", "type", "member_of"];
+const COLUMNS_HINT: &str = "the columns are name, sid, type and member_of";
+/// The relative ids of Domain Users, Domain Guests, Domain Computers and Domain Controllers.
+const PRIMARY_GROUPS: [u32; 4] = [513, 514, 515, 516];
+
 /// These names work on every server, whatever its language.
 const WELL_KNOWN: &[(&str, &str, Kind)] = &[
     ("Everyone", "S-1-1-0", Kind::Group),
@@ -87,6 +92,22 @@ struct Row {
     member_of: String,
 }
 
+/// Returns the column of each heading, whatever its case and its separators. An unknown one might hold memberships.
+fn columns_of(headings: &csv::StringRecord) -> Result<csv::StringRecord, String> {
+    let letters = |text: &str| text.to_lowercase().replace([' ', '_', '-'], "");
+    let column = |heading: &str| {
+        let known = COLUMNS.into_iter().find(|column| letters(column) == letters(heading));
+        known.ok_or_else(|| format!("unknown column `{}` ({COLUMNS_HINT})", heading.escape_debug()))
+    };
+    headings.iter().map(column).collect()
+}
+
+/// Active Directory leaves an account's primary group out of `memberOf`, so an export lacks most of its members.
+fn is_primary_group(sid: &Sid) -> bool {
+    let text = sid.to_string();
+    text.starts_with("S-1-5-21-") && PRIMARY_GROUPS.iter().any(|rid| text.ends_with(&format!("-{rid}")))
+}
+
 impl Accounts {
     /// Returns the well-known accounts, and those of a CSV file.
     pub(crate) fn load(file: Option<&Path>) -> Result<Self, Error> {
@@ -106,9 +127,10 @@ impl Accounts {
         let text = Encoding::decode(bytes)?.1;
         let text = text.trim_start_matches('\u{feff}').as_bytes();
         let mut reader = csv::ReaderBuilder::new().comment(Some(b'#')).trim(csv::Trim::All).from_reader(text);
+        let columns = columns_of(reader.headers().map_err(|error| error.to_string())?)?;
+        reader.set_headers(columns);
         let rows: Result<Vec<Row>, _> = reader.deserialize().take(ACCOUNTS_MAX + 1).collect();
-        let rows =
-            rows.map_err(|error| format!("{error} (the columns are name, sid, type and member_of)"))?;
+        let rows = rows.map_err(|error| format!("{error} ({COLUMNS_HINT})"))?;
         if rows.len() > ACCOUNTS_MAX {
             return Err(format!("the file has more than {ACCOUNTS_MAX} accounts"));
         }
@@ -116,15 +138,21 @@ impl Accounts {
         for row in &rows {
             let sid = row.sid.parse().map_err(|error| format!("{}: {error}", row.name))?;
             self.add(Account { sid, name: row.name.clone(), kind: row.r#type });
-            if row.r#type == Kind::User { &mut self.users } else { &mut self.listed_groups }.insert(sid);
+            self.users.extend((row.r#type == Kind::User).then_some(sid));
             sids.push(sid);
         }
-        for (row, sid) in rows.iter().zip(sids) {
+        let mut with_members = BTreeSet::new();
+        for (row, sid) in rows.iter().zip(&sids) {
             for group in row.member_of.split(';').map(str::trim).filter(|group| !group.is_empty()) {
                 let unknown = || format!("{} is a member of `{group}`, which has no row", row.name);
-                self.add_member(self.find(group)?.ok_or_else(unknown)?, sid);
+                let group = self.find(group)?.ok_or_else(unknown)?;
+                self.add_member(group, *sid);
+                with_members.insert(group);
             }
         }
+        // A row without members may only be there to give a group its name.
+        let groups = rows.iter().zip(sids).filter(|(row, _)| row.r#type == Kind::Group).map(|(_, sid)| sid);
+        self.listed_groups.extend(groups.filter(|sid| with_members.contains(sid) && !is_primary_group(sid)));
         Ok(())
     }
 
