@@ -2,9 +2,10 @@
 
 use charter_acl::remote::{self, OBJECT_TYPE};
 use charter_module_sdk::{
-    Description, Error, Host, Module, ObjectType, Permission, Request, Response, Result, Task,
+    Description, Error, Host, Module, Node, Object, ObjectType, Permission, Request, Response, Result, Task,
 };
 use std::path::PathBuf;
+use uuid::Uuid;
 
 const PLAN: &str = "acl.target.plan";
 const APPLY: &str = "acl.target.apply";
@@ -44,9 +45,7 @@ impl Module for AclModule {
         let Some((node, target)) = object.external_id.rsplit_once('.') else {
             return Err(Error::invalid("the id of a target is `NODE.NAME`, such as `eu-1.files`"));
         };
-        let Some(node) = host.nodes().await?.into_iter().find(|known| known.name == node) else {
-            return Err(Error::refused(404, "not_found", format!("no node `{node}` has the runtime `acl`")));
-        };
+        let node = node_of(&object, node, host.nodes().await?)?;
         let action = match &wanted {
             remote::Request::Apply { .. } => Some("began to apply a plan to"),
             remote::Request::Undo { .. } => Some("began to undo an apply on"),
@@ -64,4 +63,27 @@ impl Module for AclModule {
         let task = Task { arguments: vec![target.to_owned()], input, ..Task::new("request", &object.id) };
         Ok(Response::ok("application/json", host.call_node(&node.id, task).await?))
     }
+}
+
+/// Returns the node that the first part of a target's id stands for: the one with this id, or the one that had this
+/// name when the target was created. A later node of the same name is another machine, on which the target's grants
+/// must give nothing.
+fn node_of(target: &Object, written: &str, nodes: Vec<Node>) -> Result<Node> {
+    let Some(node) = nodes.into_iter().find(|known| known.id == written || known.name == written) else {
+        return Err(Error::refused(404, "not_found", format!("no node `{written}` has the runtime `acl`")));
+    };
+    // A node keeps its name, and Charter's ids begin with the time of their creation. So this needs no stored data.
+    let is_older = match (node.id.parse::<Uuid>(), target.id.parse::<Uuid>()) {
+        (Ok(node), Ok(target)) => node < target,
+        _ => false,
+    };
+    if node.id == written || is_older {
+        return Ok(node);
+    }
+    let detail = format!(
+        "this target is older than the node `{written}`, so it is not one of that node: create it again, or \
+         write {} in place of `{written}` in its id",
+        node.id
+    );
+    Err(Error::refused(409, "invalid_state", detail))
 }
