@@ -1,7 +1,7 @@
 //! The targets of this node, as its `targets.toml` lists them, and the plans that were made for them.
 
 use charter_acl::{
-    Error, Notation, Plan, Set, Target,
+    Error, Plan, Set, Target,
     remote::{self, Request},
 };
 use charter_acl_windows::{Settings, WindowsTarget};
@@ -58,8 +58,11 @@ impl Targets {
                 let digest = keep(&plans, &plan).map_err(|error| failed("can't keep the plan", error))?;
                 to_json(&Plan { steps: digest.into(), ..plan })
             }
-            Request::Apply { plan, allow_lockout, reason } => {
+            Request::Apply { plan, shown, allow_lockout, reason } => {
                 let plan = kept(&plans, &plan)?;
+                if shown.is_some() && shown != Some(remote::digest_of_shown(&plan)?) {
+                    return Err(Error::not_as_shown("the node keeps another plan under these steps"));
+                }
                 match charter_acl::apply(&mut target, &plan, reason.as_deref(), allow_lockout)? {
                     Some(applying) => to_json(&applying.await?),
                     None => Err(Error::Failed("the plan has no changes".to_owned())),
@@ -70,9 +73,7 @@ impl Targets {
                 to_json(&target.history(&Set::parse_name(&set).map_err(Error::Failed)?).await?)
             }
             Request::Causes { plan } => to_json(&target.causes(&kept(&plans, &plan)?).await?),
-            Request::Pull { path } => {
-                Ok(charter_acl::write(Notation::Yaml, &target.pull(&path).await?).into())
-            }
+            Request::Pull { path } => Ok(remote::write_pulled(&target.pull(&path).await?).into()),
             Request::Wait { .. } => Err(Error::Failed("waiting is not an operation".to_owned())),
         }
     }
@@ -171,8 +172,9 @@ mod tests {
             first.access.iter().any(|row| row.user.ends_with("tim") && !row.gains.is_empty()),
             "{first:?}"
         );
-        let request =
-            Request::Apply { plan: first.steps.as_str().unwrap().into(), allow_lockout: false, reason: None };
+        let plan_id = first.steps.as_str().unwrap().into();
+        let shown = Some(remote::digest_of_shown(&first).unwrap());
+        let request = Request::Apply { plan: plan_id, shown, allow_lockout: false, reason: None };
         let Applied { id, .. } =
             serde_json::from_value(targets.perform("lab", request).await.unwrap()).unwrap();
         assert_eq!(plan().await.unwrap().changes, []);

@@ -4,7 +4,7 @@ use crate::{
     accounts::Accounts,
     journal::{Journal, Run},
     path::ObjectPath,
-    plan::access,
+    plan::{access, shown},
     steps::{Step, Steps},
     tree::{REQUESTS_MAX, Scanner, Tree},
     volume::{Found, Interruption, Volume},
@@ -41,7 +41,7 @@ impl Writer<'_> {
         }
         let mut tree = Scanner::new(self.volume).scan(&steps.roots).await?;
         let written = overlay(&mut tree, &steps, resumed.is_some())?;
-        self.volume.add_accounts(&mut accounts, &tree.sids()).await?;
+        self.volume.add_accounts(&mut accounts, &shown::sids_of(&tree, &steps)?).await?;
         let mut expected = Plan::default();
         access::compare(&tree, &accounts, &mut expected);
         if (&expected.access, expected.access_omitted, &expected.lockouts)
@@ -51,6 +51,7 @@ impl Writer<'_> {
                 "who gains and loses access is no longer what the plan says, or `--accounts` differs from the plan's".to_owned(),
             ));
         }
+        shown::require_shown(plan, &steps, &tree, &accounts)?;
         self.run = match resumed {
             Some(run) => run,
             None => Run { id: self.journal.next_id()?, ..self.run },

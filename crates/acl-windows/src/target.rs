@@ -11,7 +11,9 @@ use crate::{
     tree::{Resolved, Scanner},
     volume::{DescriptorFile, Share, ShareAddress, Volume},
 };
-use charter_acl::{Applied, Cause, Declaration, Error, Location, Plan, Record, Set, Target};
+use charter_acl::{
+    Applied, Cause, Declaration, Error, Location, Plan, Pulled, Record, Set, Target, Warning, WarningKind,
+};
 use charter_security_descriptor::Sid;
 use std::{
     collections::BTreeMap,
@@ -172,6 +174,11 @@ impl Target for WindowsTarget {
         sids.extend(identities.values());
         self.volume.add_accounts(&mut accounts, &sids).await?;
         let mut plan = Plan { target: self.address(), set: set.name.clone(), ..Plan::default() };
+        plan.warnings.extend(self.volume.blind_spot().map(|message| Warning {
+            kind: WarningKind::Incomplete,
+            path: String::new(),
+            message: message.to_owned(),
+        }));
         let planner = Planner {
             declarations: &declarations,
             identities: &identities,
@@ -211,7 +218,7 @@ impl Target for WindowsTarget {
         causes(&self.journal, &plan.set, &steps_of(plan)?)
     }
 
-    async fn pull(&mut self, path: &str) -> Result<Vec<Declaration>, Error> {
+    async fn pull(&mut self, path: &str) -> Result<Pulled, Error> {
         self.volume.refresh()?;
         let mut scanner = Scanner::new(&self.volume);
         scanner.enters_protected = true;
@@ -219,6 +226,9 @@ impl Target for WindowsTarget {
         let (tree, mut accounts) = (scanner.scan([&root]).await?, self.accounts.clone());
         self.volume.add_accounts(&mut accounts, &tree.sids()).await?;
         let inside = tree.nodes.iter().filter(|(_, node)| !node.is_outside);
-        Ok(inside.filter_map(|(path, node)| declaration_of(path, node, &accounts)).collect())
+        Ok(Pulled {
+            declarations: inside.filter_map(|(path, node)| declaration_of(path, node, &accounts)).collect(),
+            warnings: self.volume.blind_spot().into_iter().map(str::to_owned).collect(),
+        })
     }
 }

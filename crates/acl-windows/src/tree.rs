@@ -166,7 +166,7 @@ impl<'a> Scanner<'a> {
     async fn add(&mut self, children: Vec<(ObjectPath, Child)>) -> Result<Vec<ObjectPath>, Error> {
         let volume = self.volume;
         let read = async |(path, child): (ObjectPath, Child)| {
-            let found = if child.kind.is_some() { volume.read(&path).await? } else { Found::Link };
+            let found = if child.kind.is_some() { volume.read_listed(&path).await? } else { Found::Link };
             Ok::<_, Error>((path, child, found))
         };
         let mut reads = std::pin::pin!(stream::iter(children).map(read).buffered(REQUESTS_MAX));

@@ -16,4 +16,4 @@ pub use model::{
 };
 pub use plan::{ACCESS_ROWS_MAX, AccessChange, Action, Change, Lockout, Plan, Warning, WarningKind};
 pub use reconcile::{Entry, Reconciled, Rule, reconcile};
-pub use target::{Applied, Cause, Error, Record, Target, apply};
+pub use target::{Applied, Cause, Error, Pulled, Record, Target, apply};

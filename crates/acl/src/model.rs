@@ -200,6 +200,8 @@ pub struct Declaration {
     pub inherit_parent_permissions: Option<bool>,
     /// The dialect of its file.
     pub dialect: Dialect,
+    /// Whether its file names the dialect. Otherwise its author may have meant the other one.
+    pub is_dialect_stated: bool,
     /// Where it begins in its file.
     pub location: Location,
 }

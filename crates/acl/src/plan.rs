@@ -13,6 +13,10 @@ pub struct Plan {
     pub target: String,
     /// The name of the set.
     pub set: String,
+    /// The id of the set's newest apply or undo when the plan was made, or 0 if it had none. Only Charter's own
+    /// objects need it here: the steps of other targets say what the set managed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_apply: Option<u64>,
     /// The changes, parents first. The list is empty exactly if applying the plan would do nothing.
     pub changes: Vec<Change>,
     /// Who gains and who loses access.
@@ -27,8 +31,22 @@ pub struct Plan {
     pub steps: serde_json::Value,
 }
 
+impl Plan {
+    /// Returns whether one of the warnings is of this kind.
+    pub fn warns_of(&self, kind: WarningKind) -> bool {
+        self.warnings.iter().any(|warning| warning.kind == kind)
+    }
+
+    /// Returns whether the target is known to be as the files say. A lack of changes alone does not show that.
+    pub fn confirms_the_files(&self) -> bool {
+        self.changes.is_empty()
+            && !self.warns_of(WarningKind::Incomplete)
+            && !self.warns_of(WarningKind::NotPurged)
+    }
+}
+
 /// One change of one path.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Change {
     /// The path, in the target's spelling.
@@ -40,7 +58,7 @@ pub struct Change {
 }
 
 /// The kinds of changes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Action {
     /// An entry is added.
@@ -89,8 +107,12 @@ pub enum WarningKind {
     StillInherited,
     /// The set no longer names a path, so its entries there are removed.
     Undeclared,
-    /// More users may gain or lose access than the plan lists.
+    /// Not everything could be seen: more may differ from the files, or gain and lose, than the plan lists.
     Incomplete,
+    /// An eligibility or an escalation gives access that no file states.
+    Escalation,
+    /// The same on a path with `purge`, which is to have no other access than the files state.
+    NotPurged,
     /// Anything that is particular to a target.
     Other,
 }

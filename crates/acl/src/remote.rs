@@ -3,14 +3,19 @@
 use crate::{
     language::{Notation, parse, write},
     model::{Declaration, Location, Set},
-    target::Error,
+    plan::Plan,
+    target::{Error, Pulled},
 };
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use sha2::{Digest, Sha256};
 
 /// The name of the module, and of its runtime.
 pub const MODULE: &str = "acl";
 /// The type of the objects that stand for the targets of nodes.
 pub const OBJECT_TYPE: &str = "acl-target";
+/// What the comments begin with that carry the warnings of a pull. Earlier command lines pass over them.
+const WARNING_COMMENT: &str = "# warning: ";
 
 /// A method of [`Target`](crate::Target). A plan stays on its node, and is named by the text in its `steps`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,6 +28,9 @@ pub enum Request {
     },
     Apply {
         plan: String,
+        /// The [`digest_of_shown`] of the caller's file. Earlier command lines send none.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        shown: Option<String>,
         allow_lockout: bool,
         reason: Option<String>,
     },
@@ -36,7 +44,7 @@ pub enum Request {
     Causes {
         plan: String,
     },
-    /// The result is a file in YAML.
+    /// The result is the text of [`write_pulled`].
     Pull {
         path: String,
     },
@@ -53,7 +61,7 @@ pub enum Reply {
     /// The request is still running, as the operation with this id.
     Running(String),
     /// The method returned this.
-    Done(serde_json::Value),
+    Done(Value),
     /// The method failed.
     Failed(Error),
 }
@@ -92,4 +100,38 @@ pub fn to_set(name: &str, written: Vec<Written>) -> Result<Set, Error> {
         }
     }
     Set::new(name, declarations)
+}
+
+/// Writes the result of a [`Request::Pull`], as a file in YAML.
+pub fn write_pulled(pulled: &Pulled) -> String {
+    let comments = pulled.warnings.iter().map(|warning| format!("{WARNING_COMMENT}{warning}\n"));
+    comments.chain([write(Notation::Yaml, &pulled.declarations)]).collect()
+}
+
+/// Reads what [`write_pulled`] wrote.
+pub fn read_pulled(text: &str) -> Result<Pulled, Error> {
+    let warnings = text.lines().map_while(|line| line.strip_prefix(WARNING_COMMENT));
+    Ok(Pulled { declarations: parse("reply.yaml", text)?, warnings: warnings.map(str::to_owned).collect() })
+}
+
+/// Replaces the control characters in a reply, apart from line breaks: a node must not command the user's terminal.
+pub fn defuse(value: &mut Value) {
+    match value {
+        Value::String(text) => *text = text.replace(|c: char| c.is_control() && c != '\n', "\u{fffd}"),
+        Value::Array(items) => items.iter_mut().for_each(defuse),
+        Value::Object(members) => members.values_mut().for_each(defuse),
+        Value::Null | Value::Bool(_) | Value::Number(_) => {}
+    }
+}
+
+/// Returns a digest of all that a plan shows. It is the same for the plan that a node keeps and for the file of its
+/// user, which has another address, no steps and no control characters.
+pub fn digest_of_shown(plan: &Plan) -> Result<String, Error> {
+    let failed = |error: serde_json::Error| Error::Failed(format!("can't write the plan as JSON: {error}"));
+    let shown = Plan { target: String::new(), steps: Value::Null, ..plan.clone() };
+    let mut value = serde_json::to_value(shown).map_err(failed)?;
+    defuse(&mut value);
+    // Unlike a `Value`, a struct has the same order of members in every program.
+    let shown: Plan = serde_json::from_value(value).map_err(failed)?;
+    Ok(hex::encode(Sha256::digest(serde_json::to_vec(&shown).map_err(failed)?)))
 }

@@ -16,6 +16,9 @@ pub trait Target {
 
     /// Makes exactly the changes of a plan. Callers use [`apply`], which has the checks that all targets share.
     ///
+    /// A plan comes from a file that another user may have edited. So a target derives the changes from the steps
+    /// again, and fails with [`Error::not_as_shown`] if the plan shows others.
+    ///
     /// It fails with [`Error::Moved`], before any change, if the state is not the one that was planned on. A target
     /// that can't change everything at once fails with [`Error::Partial`], and continues when it gets the plan again.
     fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> impl Future<Output = Result<Applied, Error>>;
@@ -30,7 +33,16 @@ pub trait Target {
     fn causes(&mut self, plan: &Plan) -> impl Future<Output = Result<Vec<Cause>, Error>>;
 
     /// Describes the explicit entries of a path and of everything below it, parents first.
-    fn pull(&mut self, path: &str) -> impl Future<Output = Result<Vec<Declaration>, Error>>;
+    fn pull(&mut self, path: &str) -> impl Future<Output = Result<Pulled, Error>>;
+}
+
+/// The result of [`Target::pull`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Pulled {
+    /// One declaration for each path that has explicit entries.
+    pub declarations: Vec<Declaration>,
+    /// What could not be seen, one line each.
+    pub warnings: Vec<String>,
 }
 
 /// The result of an apply or an undo.
@@ -118,6 +130,13 @@ impl Error {
     /// Creates the error for something that a file states.
     pub fn invalid(location: &Location, cause: impl Into<String>) -> Self {
         Self::Invalid { location: location.clone(), cause: cause.into() }
+    }
+
+    /// Creates the error for a plan whose steps do something else than it shows.
+    pub fn not_as_shown(difference: impl std::fmt::Display) -> Self {
+        Self::Refused(format!(
+            "the plan does not show what it would do, so nothing was changed: {difference}"
+        ))
     }
 }
 

@@ -1,13 +1,16 @@
 //! The new descriptor of one path that a set declares, or declared earlier.
 
-use super::entries::{IN_EVERY_REQUEST, access_names, describe, entries_of, normalized};
+use super::{
+    dialects,
+    entries::{IN_EVERY_REQUEST, access_names, describe, entries_of, normalized},
+    shown::{Root, WRONG_ORDER},
+};
 use crate::accounts::Accounts;
 use charter_acl::{
-    Action, Change, Declaration, Dialect, Ensure, Entry, Error, Plan, Reconciled, Rule, Warning, WarningKind,
-    reconcile,
+    Declaration, Dialect, Ensure, Entry, Error, Plan, Reconciled, Rule, Warning, WarningKind, reconcile,
 };
 use charter_security_descriptor::{
-    Ace, AceFlags, AceType, Acl, Descriptor, ObjectKind, Sid,
+    Ace, AceFlags, AceType, Descriptor, ObjectKind, Sid,
     rights::{FILE_ALL, map_generic},
 };
 use std::collections::BTreeMap;
@@ -51,45 +54,30 @@ pub(super) struct PathPlanner<'a> {
 impl PathPlanner<'_> {
     /// Returns the new descriptor, and the entries that the set manages afterwards.
     pub(super) fn run(mut self, managed: &[Ace]) -> Result<(Descriptor, Vec<Ace>), Error> {
-        let changes = self.plan.changes.len();
-        let mut after = self.with_owner_and_group()?;
-        let protected = self.protection()?;
-        let (old_inherited, mut existing): (Vec<Ace>, Vec<Ace>) =
-            self.before.entries().unwrap_or_default().iter().cloned().partition(Ace::is_inherited);
-        let inherited = match self.parent {
-            _ if protected && self.before.is_protected() => old_inherited.clone(),
-            _ if protected => Vec::new(),
-            Some(parent) => after.inherited_from(parent, self.kind),
-            None => old_inherited.clone(),
+        let path = self.path.clone();
+        let root = Root {
+            path: &path,
+            kind: self.kind,
+            before: self.before,
+            parent: self.parent,
+            // The released module copies inherited entries when it turns inheritance off. The proposal removes them.
+            keeps_copies: self.declaration.dialect == Dialect::PuppetlabsAcl && !self.declaration.purge,
+            managed,
+            accounts: self.accounts,
         };
-        if protected && !self.before.is_protected() && self.keeps_copies() {
-            let copy = |ace: &Ace| Ace { flags: ace.flags.without(AceFlags::INHERITED), ..ace.clone() };
-            existing.extend(old_inherited.iter().map(copy));
-        }
-        let (existing, managed) = (self.explicit(&existing), self.explicit(managed));
+        let after = self.with_owner_and_group()?;
+        let protected = self.protection()?;
+        let inherited = root.inherited(&after, protected);
+        let existing = self.explicit(&root.existing(protected));
         let wanted = self.wanted(&inherited, &existing)?;
-        let result = reconcile(Rule::of(self.declaration), &wanted, &existing, &managed);
-        self.report(&result, &existing, &managed);
-
-        let mut entries = self.ordered(&result, &existing);
-        entries.extend(inherited.iter().cloned());
-        let is_same = entries == self.before.entries().unwrap_or_default();
-        if !is_same || protected != self.before.is_protected() {
-            after.dacl =
-                Some(Acl { protected, auto_inherited: true, entries: Some(entries), ..Acl::default() });
-        }
-        if !is_same && inherited != old_inherited && protected == self.before.is_protected() {
-            self.change(Action::Set, "inherited entries".to_owned());
-        } else if !is_same && self.plan.changes.iter().skip(changes).all(|c| c.action == Action::Adopt) {
-            self.change(Action::Set, "the order of the entries".to_owned());
-        }
+        let result = reconcile(Rule::of(self.declaration), &wanted, &existing, &self.explicit(managed));
+        let after = root.with_list(&after, protected, [self.ordered(&result, &existing), inherited].concat());
+        let managed_after: Vec<Ace> = result.managed.into_iter().map(|entry| entry.effect).collect();
+        self.warn_of_wide_denies(&managed_after);
         self.check(&after)?;
-        Ok((after, result.managed.into_iter().map(|entry| entry.effect).collect()))
-    }
-
-    /// The released module copies inherited entries when it turns inheritance off. The proposal removes them.
-    fn keeps_copies(&self) -> bool {
-        self.declaration.dialect == Dialect::PuppetlabsAcl && !self.declaration.purge
+        self.warn_of_dialect();
+        self.plan.changes.extend(root.changes(&after, &managed_after)?);
+        Ok((after, managed_after))
     }
 
     fn explicit(&self, entries: &[Ace]) -> Vec<Explicit> {
@@ -104,32 +92,20 @@ impl PathPlanner<'_> {
         self.identities.get(identity).copied().ok_or_else(unknown)
     }
 
-    fn change(&mut self, action: Action, what: String) {
-        self.plan.changes.push(Change { path: self.path.clone(), action, what });
-    }
-
     fn warn(&mut self, message: String) {
         self.plan.warnings.push(Warning { kind: WarningKind::Other, path: self.path.clone(), message });
     }
 
-    fn with_owner_and_group(&mut self) -> Result<Descriptor, Error> {
-        let (mut after, declaration) = (self.before.clone(), self.declaration);
-        for (part, identity, account) in
-            [("owner", &declaration.owner, &mut after.owner), ("group", &declaration.group, &mut after.group)]
-        {
-            let Some(sid) = identity.as_deref().map(|identity| self.sid(identity)).transpose()? else {
-                continue;
-            };
-            let was = account.replace(sid);
-            if was != Some(sid) {
-                let was = was.map_or_else(|| "not set".to_owned(), |was| self.accounts.name(&was));
-                self.change(Action::Set, format!("{part} {} (was {was})", self.accounts.name(&sid)));
-            }
-        }
-        Ok(after)
+    fn with_owner_and_group(&self) -> Result<Descriptor, Error> {
+        let sid = |identity: &Option<String>| identity.as_deref().map(|name| self.sid(name)).transpose();
+        Ok(Descriptor {
+            owner: sid(&self.declaration.owner)?.or(self.before.owner),
+            group: sid(&self.declaration.group)?.or(self.before.group),
+            ..self.before.clone()
+        })
     }
 
-    fn protection(&mut self) -> Result<bool, Error> {
+    fn protection(&self) -> Result<bool, Error> {
         let was = self.before.is_protected();
         let protected = self.declaration.inherit_parent_permissions.map_or(was, |inherits| !inherits);
         if was && !protected && self.parent.is_none() {
@@ -138,11 +114,6 @@ impl PathPlanner<'_> {
                 self.path
             );
             return Err(Error::invalid(&self.declaration.location, cause));
-        }
-        if protected != was {
-            let copies =
-                if protected && self.keeps_copies() { ", with copies of the inherited entries" } else { "" };
-            self.change(Action::Set, format!("inheritance {}{copies}", if protected { "off" } else { "on" }));
         }
         Ok(protected)
     }
@@ -192,21 +163,19 @@ impl PathPlanner<'_> {
         narrowed
     }
 
-    fn report(&mut self, result: &Reconciled<Explicit>, existing: &[Explicit], managed: &[Explicit]) {
-        let gone =
-            managed.iter().filter(|entry| !existing.contains(entry) && !result.managed.contains(entry));
-        let gone: Vec<Explicit> = gone.cloned().collect();
-        for (action, entries, note) in [
-            (Action::Remove, &result.remove, ""),
-            (Action::Remove, &gone, " (already gone)"),
-            (Action::Add, &result.add, ""),
-            (Action::Adopt, &result.adopt, ""),
-        ] {
-            for entry in entries {
-                self.change(action, describe(&entry.effect, self.kind, self.accounts) + note);
-            }
+    fn warn_of_dialect(&mut self) {
+        let difference = dialects::difference(self.declaration, self.kind, self.before);
+        if let Some(difference) = difference.filter(|_| !self.declaration.is_dialect_stated) {
+            self.warn(format!(
+                "{} states no dialect, and is read as `arm16`. The Puppet module differs in {difference}: \
+                 state `dialect: arm16` or `dialect: puppetlabs-acl`",
+                self.declaration.location.file
+            ));
         }
-        for Explicit { effect, .. } in &result.managed {
+    }
+
+    fn warn_of_wide_denies(&mut self, managed: &[Ace]) {
+        for effect in managed {
             if effect.kind.denies() && effect.mask & IN_EVERY_REQUEST != 0 && effect.mask != FILE_ALL {
                 let entry = describe(effect, self.kind, self.accounts);
                 self.warn(format!(
@@ -243,9 +212,7 @@ impl PathPlanner<'_> {
 
     fn check(&mut self, after: &Descriptor) -> Result<(), Error> {
         if after.dacl.as_ref().is_some_and(|dacl| !dacl.is_canonical()) {
-            self.warn(
-                "an allow comes before a deny, and wins over it; Explorer reports this order as wrong".into(),
-            );
+            self.warn(WRONG_ORDER.into());
         }
         if after.entries().is_some_and(<[Ace]>::is_empty) && after != self.before {
             self.warn("its list becomes empty, which allows nothing to any user".into());

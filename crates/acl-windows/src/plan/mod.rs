@@ -2,7 +2,9 @@
 
 pub(crate) mod access;
 mod declared;
+mod dialects;
 mod entries;
+pub(crate) mod shown;
 
 use crate::{
     accounts::Accounts,
@@ -10,7 +12,7 @@ use crate::{
     steps::{Managed, Step, Steps},
     tree::{Node, Tree},
 };
-use charter_acl::{Action, Change, Declaration, Error, Plan, Warning, WarningKind};
+use charter_acl::{Declaration, Error, Plan, Warning, WarningKind};
 use charter_security_descriptor::{Descriptor, Sid};
 use declared::PathPlanner;
 use std::{
@@ -46,11 +48,7 @@ impl Planner<'_> {
             }
             tree.nodes.insert(path, Node { after, ..node });
         }
-        for path in self.managed.paths().filter(|path| !tree.nodes.contains_key(path)) {
-            let what = "the set's entries (the path no longer exists)".to_owned();
-            plan.changes.push(Change { path: path.to_string(), action: Action::Remove, what });
-        }
-        report_below_roots(&tree, &roots, plan);
+        plan.changes.extend(shown::beside_roots(&tree, &steps));
         plan.changes.sort_by(|a, b| a.path.cmp(&b.path));
         self.warn(&tree, plan);
         access::compare(&tree, self.accounts, plan);
@@ -140,23 +138,6 @@ fn require_known_creator(path: &ObjectPath, before: &Descriptor, after: &Descrip
     Ok(())
 }
 
-/// Adds one change for all objects that only inherit from a root.
-fn report_below_roots(tree: &Tree, roots: &BTreeSet<&ObjectPath>, plan: &mut Plan) {
-    let mut counts = BTreeMap::new();
-    for (path, _) in
-        tree.nodes.iter().filter(|(path, node)| node.before != node.after && !roots.contains(path))
-    {
-        let root =
-            std::iter::successors(path.parent(), ObjectPath::parent).find(|above| roots.contains(above));
-        counts.entry(root.unwrap_or_default()).or_insert((path, 0)).1 += 1;
-    }
-    for (root, (first, count)) in counts {
-        let others = if count == 1 { String::new() } else { format!(" and {} more", count - 1) };
-        let what = format!("inherited entries of {first}{others}");
-        plan.changes.push(Change { path: root.to_string(), action: Action::Set, what });
-    }
-}
-
 /// Returns the objects that change, and those that must stay as they are: the roots, their parents, and objects whose
 /// entries fit only the new parent, which an undo would otherwise take for new ones.
 fn steps_of(tree: &Tree, roots: &BTreeSet<&ObjectPath>) -> Vec<Step> {
@@ -187,5 +168,6 @@ pub(crate) fn declaration_of(path: &ObjectPath, node: &Node, accounts: &Accounts
         inherit_parent_permissions: Some(!node.before.is_protected()),
         ..Declaration::default()
     };
-    (!declaration.permissions.is_empty()).then_some(declaration)
+    let is_dialect_stated = dialects::difference(&declaration, node.kind, &node.before).is_some();
+    (!declaration.permissions.is_empty()).then_some(Declaration { is_dialect_stated, ..declaration })
 }

@@ -51,6 +51,17 @@ impl Volume {
         }
     }
 
+    /// Says what its lists may leave out without a trace.
+    pub(crate) const fn blind_spot(&self) -> Option<&'static str> {
+        match self {
+            Self::Share(share) if share.hides_unreadable => Some(
+                "this share hides what you can't read (access-based enumeration), so files and folders may be \
+                 missing here, and keep their access. Use a share without that setting, such as the drive's `c$`",
+            ),
+            Self::Share(_) | Self::File(_) => None,
+        }
+    }
+
     /// Discards what was read earlier.
     pub(crate) fn refresh(&mut self) -> Result<(), Error> {
         match self {
@@ -69,6 +80,15 @@ impl Volume {
     pub(crate) async fn read(&self, path: &ObjectPath) -> Result<Found, Error> {
         match self {
             Self::Share(share) => share.read(path).await,
+            Self::File(file) => Ok(file.read(path)),
+        }
+    }
+
+    /// Reads an object that was just listed. `Found::Nothing` means that it was deleted since, or that a file of
+    /// descriptors only implies it.
+    pub(crate) async fn read_listed(&self, path: &ObjectPath) -> Result<Found, Error> {
+        match self {
+            Self::Share(share) => share.read_listed(path).await,
             Self::File(file) => Ok(file.read(path)),
         }
     }

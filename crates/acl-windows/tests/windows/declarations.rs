@@ -166,7 +166,7 @@ async fn what_is_pulled_only_needs_adopting() {
     let mut target = lab.target().await;
     apply(&mut target, &set([acl("/pulled/a/b.txt", [allow("S-1-5-21-7-7-7-7", &[Write])])])).await;
 
-    let pulled = target.pull("/").await.unwrap();
+    let pulled = target.pull("/").await.unwrap().declarations;
     let permissions = pulled.iter().skip(1).flat_map(|declaration| &declaration.permissions);
     assert_eq!(
         permissions.map(ToString::to_string).collect::<Vec<_>>(),

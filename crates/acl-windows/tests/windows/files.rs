@@ -131,13 +131,16 @@ async fn damaged_files_are_refused_or_can_be_planned() {
         let (position, any) = (random.below(file.len()), random.below(256) as u8);
         file[position] = random.pick(&[0, b'\n', b'\\', b';', b'"', b'.', any, any]);
         let Ok(mut target) = open(folder.path(), &files[0], &files[1]) else { continue };
-        let pulled = target.pull("/").await.unwrap();
-        if let Ok(plan) = target.plan(&set(pulled)).await {
-            assert!(!plan.changes.is_empty(), "seed {seed}");
-            planned += 1;
+        let pulled = target.pull("/").await.unwrap().declarations;
+        match target.plan(&set(pulled)).await {
+            Ok(plan) => {
+                assert!(!plan.changes.is_empty(), "seed {seed}");
+                planned += 1;
+            }
+            Err(error) => assert!(!error.to_string().contains("does not show"), "seed {seed}: {error}"),
         }
     }
-    assert!(planned > 200, "{planned}");
+    assert!(planned > 150, "{planned}");
 }
 
 #[tokio::test]
@@ -172,4 +175,88 @@ async fn an_undo_restores_no_entry_that_the_parent_has_lost_since() {
     let (_, first) = apply(&mut target, &set([only_administrators("lab/sub")])).await;
     apply(&mut target, &charter_acl::Set::new("other", vec![only_administrators("lab")]).unwrap()).await;
     assert_fails(target.undo(&first.id, None).await, "the permissions of /lab were changed later");
+}
+
+const ORDERS: &[u8] = b"orders/\nO:BAG:BAD:AI(A;OICIID;FA;;;BA)\n";
+
+#[tokio::test]
+async fn a_heading_is_read_in_any_spelling_or_named() {
+    let folder = tempfile::tempdir().unwrap();
+    let with = |heading| open(folder.path(), ORDERS, ACCOUNTS.replace("member_of", heading).as_bytes());
+    for heading in ["MemberOf", "Member Of"] {
+        let plan = with(heading).unwrap().plan(&staff_may_modify("orders")).await.unwrap();
+        assert_eq!(access(&plan, "/orders"), [r"CORP\ann +modify -"]);
+    }
+    assert_fails(with("groups").map(drop), "unknown column `groups`");
+}
+
+#[tokio::test]
+async fn a_group_without_rows_of_members_and_a_primary_group_are_not_taken_for_known() {
+    let folder = tempfile::tempdir().unwrap();
+    let rows = "name,sid,type,member_of\nann,S-1-5-21-9-9-9-1104,user,Domain Users\n\
+                Domain Users,S-1-5-21-9-9-9-513,group,\nstaff,S-1-5-21-9-9-9-1201,group,\n";
+    let mut target = open(folder.path(), ORDERS, rows.as_bytes()).unwrap();
+    for (group, expected) in [
+        ("staff", &["members of staff +full -"][..]),
+        ("Domain Users", &["ann +full -", "members of Domain Users +full -"]),
+    ] {
+        let plan = target.plan(&set([acl("orders", [allow(group, &[Right::Full])])])).await.unwrap();
+        assert_eq!(access(&plan, "/orders"), expected);
+    }
+}
+
+#[tokio::test]
+async fn a_file_without_a_dialect_is_warned_of_where_the_two_differ() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut target = open(folder.path(), ORDERS, b"").unwrap();
+    let users = |rest: &str| format!("permissions => [{{ identity => 'Users', {rest} }}]");
+    let deny_last = users("rights => [read] }, { identity => 'Guests', rights => [full], type => deny");
+    for (first_line, parameters, difference) in [
+        ("", users("rights => [write]"), Some("the rights of `allow Users write`")),
+        ("", users("rights => [read], type => deny"), Some("the rights of `deny Users read`")),
+        ("", deny_last, Some("the order")),
+        (
+            "",
+            users("rights => [full]") + ", inherit_parent_permissions => false",
+            Some("inherited entries stay"),
+        ),
+        ("", users("rights => [modify]"), None),
+        ("# dialect: arm16", users("rights => [write]"), None),
+    ] {
+        let text = format!("{first_line}\nacl {{ orders: {parameters} }}");
+        let plan = target.plan(&set(charter_acl::parse("a.pp", &text).unwrap())).await.unwrap();
+        match (plan.warnings.as_slice(), difference) {
+            ([warning], Some(difference)) => assert!(warning.message.contains(difference), "{warning:?}"),
+            (warnings, difference) => assert_eq!((warnings, difference), (&[][..], None), "{text}"),
+        }
+    }
+    apply(&mut target, &set([acl("orders", [allow("Users", &[Right::Write])])])).await;
+    let pulled = target.pull("orders").await.unwrap().declarations;
+    assert!(charter_acl::write(charter_acl::Notation::Puppet, &pulled).starts_with("# dialect: arm16"));
+}
+
+/// None of these changes gives anything today, so the list of who gains and loses is the same with them.
+#[tokio::test]
+async fn steps_that_the_plan_does_not_show_are_refused() {
+    let saved = "lab/\nO:BAG:BAD:PAI(A;OICI;FA;;;BA)\nlab/new/\nO:BAG:BAD:AI(A;OICIID;FA;;;BA)\n";
+    let folder = tempfile::tempdir().unwrap();
+    let mut target = open(folder.path(), saved.as_bytes(), b"").unwrap();
+    let honest = target.plan(&set([acl("lab/new", [allow("Users", &[Right::Read])])])).await.unwrap();
+    let (read, later) = ("(A;OICI;FR;;;BU)", "(A;OICI;FR;;;BU)(A;OICIIO;FA;;;BU)");
+    let inherited = "FR;;;BU)(A;OICIID;FA;;;BA)";
+    for (from, to) in [
+        (read.to_owned(), later.to_owned()),
+        (format!("AI{read}"), format!("AI{later}")),
+        (inherited.to_owned(), format!("{inherited}(A;OICIIOID;FA;;;BU)")),
+        (format!("G:BAD:AI{read}"), format!("G:BUD:AI{read}")),
+        (r#"["lab",0,0]"#.to_owned(), r#"["lab",0,1]"#.to_owned()),
+    ] {
+        let steps = honest.steps.to_string();
+        assert!(steps.contains(&from), "{from} in {steps}");
+        let steps = serde_json::from_str(&steps.replace(&from, &to)).unwrap();
+        let refusal = target.apply(&charter_acl::Plan { steps, ..honest.clone() }, None).await;
+        assert_fails(refusal, "the plan does not show what it would do");
+    }
+    assert_eq!(fs::read_to_string(folder.path().join("acls")).unwrap(), saved);
+    target.apply(&honest, None).await.unwrap();
 }

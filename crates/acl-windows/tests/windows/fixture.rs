@@ -119,6 +119,7 @@ pub(crate) fn acl(target: &str, permissions: impl Into<Vec<Permission>>) -> Decl
         target: target.to_owned(),
         permissions: permissions.into(),
         inherit_parent_permissions: Some(true),
+        is_dialect_stated: true,
         location: Location { file: "acl.pp".to_owned(), line: 1, column: 1 },
         ..Declaration::default()
     }

@@ -13,3 +13,4 @@ mod random;
 mod random_plans;
 mod server;
 mod undo;
+mod unseen;

@@ -37,19 +37,22 @@ const DIALECT_WORDS: [(&str, Dialect); 9] = [
     ("self_and_direct_children_only", Dialect::PuppetlabsAcl),
 ];
 
-pub(super) fn dialect(document: &Document) -> Result<Dialect, Fault> {
-    let builder = Builder { file: "", dialect: Dialect::default() };
-    Ok(builder.optional_word(document.dialect.as_ref(), "dialect", Dialect::WORDS)?.unwrap_or_default())
+/// Returns the dialect that a file states.
+pub(super) fn dialect(document: &Document) -> Result<Option<Dialect>, Fault> {
+    let builder = Builder { file: "", dialect: Dialect::default(), is_dialect_stated: false };
+    builder.optional_word(document.dialect.as_ref(), "dialect", Dialect::WORDS)
 }
 
 pub(super) fn declarations(file: &str, document: &Document) -> Result<Vec<Declaration>, Fault> {
-    let builder = Builder { file, dialect: dialect(document)? };
+    let stated = dialect(document)?;
+    let builder = Builder { file, dialect: stated.unwrap_or_default(), is_dialect_stated: stated.is_some() };
     document.resources.iter().map(|resource| builder.declaration(resource)).collect()
 }
 
 struct Builder<'a> {
     file: &'a str,
     dialect: Dialect,
+    is_dialect_stated: bool,
 }
 
 impl Builder<'_> {
@@ -82,6 +85,7 @@ impl Builder<'_> {
             group: group.map(|node| text(node, "`group`", NAME_CHARS_MAX)).transpose()?,
             inherit_parent_permissions: inherits.or((ensure == Ensure::Present).then_some(true)),
             dialect: self.dialect,
+            is_dialect_stated: self.is_dialect_stated,
             location: resource.at.in_file(self.file),
         })
     }

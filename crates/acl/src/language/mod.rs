@@ -58,7 +58,8 @@ pub fn format(file: &str, text: &str) -> Result<String, Error> {
 
 /// Writes declarations of one dialect in the canonical form.
 pub fn write(notation: Notation, declarations: &[Declaration]) -> String {
-    let dialect = declarations.first().map_or(Dialect::default(), |first| first.dialect);
+    let needs_dialect = |one: &&Declaration| one.is_dialect_stated || one.dialect != Dialect::default();
+    let dialect = declarations.iter().find(needs_dialect).map(|one| one.dialect);
     print::file(notation, dialect, declarations, &comments::Attached::default())
 }
 
@@ -77,7 +78,25 @@ fn read(file: &str, text: &str) -> Result<Document, Error> {
         Notation::Puppet => puppet::read(&text),
         Notation::Yaml => yaml::read(&text),
     };
-    document.map_err(|fault| fault.in_file(file))
+    let document = document.map_err(|fault| fault.in_file(file))?;
+    if let Some(comment) = document.comments.iter().find(|comment| comment.text.lines().any(is_about_dialect))
+    {
+        let cause = "this comment nearly states a dialect: write a first line `# dialect: NAME` \
+                     (in YAML without `#`), or reword it";
+        return Err(Fault::new(Position { line: comment.line, ..start }, cause).in_file(file));
+    }
+    Ok(document)
+}
+
+/// Whether a line of a comment looks meant to state the dialect. Passing over it would change what `write` allows.
+fn is_about_dialect(line: &str) -> bool {
+    let line = line.to_lowercase();
+    let line = line.trim_start_matches(|c: char| !c.is_alphabetic());
+    let rest = line.trim_start_matches(char::is_alphabetic);
+    let word = line.strip_suffix(rest).unwrap_or_default();
+    let rest = rest.trim();
+    let names_one = rest.starts_with([':', '=']) || Dialect::WORDS.iter().any(|(name, _)| *name == rest);
+    names_one && strsim::damerau_levenshtein(word, "dialect") <= 1
 }
 
 impl Fault {

@@ -10,13 +10,14 @@ const PLAIN_KEY_BYTES_MAX: usize = 1_000;
 
 pub(super) fn file(
     notation: Notation,
-    dialect: Dialect,
+    stated: Option<Dialect>,
     declarations: &[Declaration],
     comments: &Attached,
 ) -> String {
+    let dialect = stated.unwrap_or_default();
     let mut printer = Printer { notation, dialect, comments, lines: Vec::new() };
-    match (notation, dialect) {
-        (_, Dialect::Arm16) => {}
+    match (notation, stated) {
+        (_, None) => {}
         (Notation::Puppet, _) => printer.lines.extend([format!("# dialect: {dialect}"), String::new()]),
         (Notation::Yaml, _) => printer.lines.push(format!("dialect: {dialect}")),
     }

@@ -99,3 +99,8 @@ acl { 'c:/a':
 ";
     assert_formats("a.pp", text, expected);
 }
+
+#[test]
+fn the_default_dialect_stays_if_it_is_stated() {
+    assert_formats("a.pp", "#dialect:arm16\n", "# dialect: arm16\n");
+}

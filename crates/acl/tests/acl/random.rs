@@ -96,6 +96,7 @@ fn declarations() -> impl Strategy<Value = Vec<Declaration>> {
                     group,
                     inherit_parent_permissions: inherits.or((ensure == Ensure::Present).then_some(true)),
                     dialect,
+                    is_dialect_stated: dialect != Dialect::default(),
                     ..Declaration::default()
                 }
             },

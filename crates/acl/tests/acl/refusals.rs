@@ -135,3 +135,16 @@ fn set_needs_a_plain_name_and_distinct_titles() {
         assert!(Set::new(name, stated("a.pp", &text)).is_err(), "{name}");
     }
 }
+
+#[test]
+fn a_comment_that_nearly_states_the_dialect_is_refused() {
+    for comment in ["# Dialect: puppetlabs-acl", "## dialect = x", "#dialect puppetlabs-acl", "# dailect : x"]
+    {
+        for file in ["a.pp", "a.yaml"] {
+            let error = crate::refusal(file, &format!("# The lab.\n{comment}\n"));
+            assert!(error.starts_with(&format!("{file}:2:1: this comment nearly states")), "{error}");
+        }
+    }
+    assert!(crate::refusal("a.pp", "/* The lab.\n * dialect: puppetlabs-acl */").contains("nearly states"));
+    assert_eq!(crate::stated("a.pp", "# Dialect and order matter.\n# Direct: only tim.\n"), []);
+}

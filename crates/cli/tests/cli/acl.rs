@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../acl/tests/acl/proposal");
 
-fn demo() -> (tempfile::TempDir, Server, Home) {
+pub(crate) fn demo() -> (tempfile::TempDir, Server, Home) {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(data.path());
     let home = server.set_up();
@@ -15,7 +15,7 @@ fn demo() -> (tempfile::TempDir, Server, Home) {
 }
 
 /// Plans and applies a text, and checks that a second plan is empty. Returns the plan and the id of the apply.
-fn apply(home: &Home, text: &str) -> (Value, Option<String>) {
+pub(crate) fn apply(home: &Home, text: &str) -> (Value, Option<String>) {
     home.file("site.pp", text);
     let plan = home.run("acl plan site.pp --out plan.json -o json").done().json();
     let id = home.run("acl apply plan.json -o json").done().json()["id"].as_str().map(str::to_owned);

@@ -1,6 +1,7 @@
 //! A share of a file server, over SMB 2 or 3. Audit entries are never requested or sent.
 
 mod address;
+mod listing;
 mod lsa;
 mod negotiation;
 mod rpc;
@@ -9,17 +10,18 @@ mod session;
 
 pub use address::ShareAddress;
 
-use super::{Child, Found};
+use super::Found;
 use crate::{accounts::Accounts, path::ObjectPath, steps::Step};
 use charter_acl::Error;
 use charter_security_descriptor::{
-    Acl, Descriptor, ObjectKind, Sid,
+    Acl, Descriptor, Sid,
     rights::{READ_ATTRIBUTES, READ_CONTROL, WRITE_DAC, WRITE_OWNER},
 };
+use listing::{Spellings, has_two_spellings};
 use lsa::Lsa;
 use session::{Session, failure, open_request, unpack};
 use smb2::{
-    CompoundOp, DirectoryEntry, ListOptions, ReparseTag,
+    CompoundOp, ReparseTag,
     msg::{
         close::CloseRequest,
         create::{CreateRequest, CreateResponse},
@@ -43,6 +45,9 @@ const DESCRIPTOR_BYTES_MAX: u32 = 65_536;
 
 pub(crate) struct Share {
     pub(super) address: ShareAddress,
+    /// Whether its lists leave out what the caller can't read.
+    pub(super) hides_unreadable: bool,
+    spellings: Spellings,
     session: Session,
     /// The session for the lookups of accounts, or why the server has none.
     pipes: smb2::Result<Session>,
@@ -51,23 +56,38 @@ pub(crate) struct Share {
 impl Share {
     pub(crate) async fn connect(address: ShareAddress, password: &str) -> Result<Self, Error> {
         let session = Session::connect(&address, password).await?;
-        Ok(Self { pipes: session.pipes().await, address, session })
-    }
-
-    pub(super) async fn list(&self, folder: &ObjectPath) -> Result<Vec<Child>, Error> {
-        let (mut connection, options) =
-            (self.session.connection.clone(), ListOptions::new().index_numbers(true));
-        let entries = self.session.tree.list_directory_with(&mut connection, folder.as_str(), options).await;
-        let entries = entries.map_err(|error| failure(format!("list {folder}"), &error))?;
-        let child = |entry: DirectoryEntry| {
-            let is_link = entry.reparse_tag.is_some_and(is_link_tag);
-            let kind = if entry.is_directory { ObjectKind::Folder } else { ObjectKind::File };
-            Child { name: entry.name, kind: (!is_link).then_some(kind), id: entry.index_number }
-        };
-        Ok(entries.into_iter().filter(|entry| !matches!(&*entry.name, "." | "..")).map(child).collect())
+        let hides_unreadable = session.hides_unreadable().await;
+        let hides_unreadable =
+            hides_unreadable.map_err(|error| failure("read the share's settings", &error))?;
+        let spellings = Spellings::default();
+        Ok(Self { pipes: session.pipes().await, address, hides_unreadable, spellings, session })
     }
 
     pub(super) async fn read(&self, path: &ObjectPath) -> Result<Found, Error> {
+        // Only a listing tells how the server spells such a name, and an undo has made none.
+        if path.names().any(has_two_spellings) {
+            self.read_listed(path).await
+        } else {
+            self.read_once(path).await
+        }
+    }
+
+    /// Reads an object. One that is listed and can't be opened would keep its access unnoticed, so that is an error.
+    pub(super) async fn read_listed(&self, path: &ObjectPath) -> Result<Found, Error> {
+        let found = self.read_once(path).await?;
+        if !matches!(found, Found::Nothing) || !self.is_listed(path).await? {
+            return Ok(found);
+        }
+        match self.read_once(path).await? {
+            Found::Nothing => Err(Error::Failed(format!(
+                "can't read the permissions of {path}: the server lists it, and does not open it by that name. \
+                 Rename it on the server"
+            ))),
+            found => Ok(found),
+        }
+    }
+
+    async fn read_once(&self, path: &ObjectPath) -> Result<Found, Error> {
         match self.read_with(path, READ_CONTROL).await {
             Ok(descriptor) => Ok(Found::Object(descriptor.into())),
             Err(error) => match error.status() {
@@ -174,7 +194,7 @@ impl Share {
     }
 
     fn open_request(&self, path: &ObjectPath, access: u32) -> CreateRequest {
-        let mut name = smb2::encode_path(path.as_str());
+        let mut name = self.spellings.of(path);
         if self.session.tree.is_dfs {
             name =
                 format!(r"{}\{}\{name}", self.address.host, self.address.share).trim_end_matches('\\').into();

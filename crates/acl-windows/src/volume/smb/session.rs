@@ -9,9 +9,15 @@ use smb2::{
     msg::{
         close::CloseRequest,
         create::{CreateDisposition, CreateRequest, ImpersonationLevel, ShareAccess},
+        tree_connect::{TreeConnectRequest, TreeConnectRequestFlags, TreeConnectResponse},
+        tree_disconnect::{TreeDisconnectRequest, TreeDisconnectResponse},
     },
     pack::{Pack, ReadCursor, Unpack},
-    types::{Command, FileId, OplockLevel, flags::FileAccessMask, status::NtStatus},
+    types::{
+        Command, FileId, OplockLevel,
+        flags::{FileAccessMask, ShareFlags},
+        status::NtStatus,
+    },
 };
 
 const INVALID_OWNER: NtStatus = NtStatus(0xC000_005A);
@@ -47,6 +53,19 @@ impl Session {
             connection.activate_encryption(outgoing, incoming, cipher);
         }
         Ok(Self { connection, tree })
+    }
+
+    /// Returns whether the share has access-based enumeration (MS-SMB2 2.2.10). `Tree` drops that flag, so this
+    /// opens the share a second time.
+    pub(super) async fn hides_unreadable(&self) -> smb2::Result<bool> {
+        let path = format!(r"\\{}\{}", self.tree.server, self.tree.share_name);
+        let request = TreeConnectRequest { flags: TreeConnectRequestFlags::default(), path };
+        let frame = self.connection.execute(Command::TreeConnect, &request, None).await?;
+        let response: TreeConnectResponse = unpack(&frame)?;
+        let closed =
+            self.connection.execute(Command::TreeDisconnect, &TreeDisconnectRequest, frame.header.tree_id);
+        unpack::<TreeDisconnectResponse>(&closed.await?)?;
+        Ok(response.share_flags.contains(ShareFlags::ACCESS_BASED_DIRECTORY_ENUM))
     }
 
     /// Returns the share of named pipes, on the same connection.

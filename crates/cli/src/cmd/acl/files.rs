@@ -7,7 +7,9 @@ use crate::{
     exit::{Exit, Failure, Outcome, ResultExt},
 };
 use charter_acl::{FILE_BYTES_MAX, Plan, Set};
+use serde::de::IgnoredAny;
 use std::{
+    collections::BTreeMap,
     fs,
     io::Write,
     path::{Path, PathBuf},
@@ -18,12 +20,12 @@ const FILES_MAX: usize = 1_000;
 const DEPTH_MAX: usize = 16;
 /// The largest saved plan.
 const PLAN_BYTES_MAX: u64 = 256 * 1024 * 1024;
-/// The files that count in a folder. Plans are `.json`, so they may lie beside them.
+/// The files that count in a folder, whatever they hold.
 const EXTENSIONS: [&str; 4] = ["pp", "acl", "yaml", "yml"];
 
-pub(super) fn read_set(name: &str, paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Set> {
+pub(super) fn read_set(app: &App, name: &str, paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Set> {
     let mut declarations = Vec::new();
-    for file in list(paths, mapping)? {
+    for file in list(paths, mapping, |file| is_declaring_json(app, file))? {
         let text = read_text(&file, FILE_BYTES_MAX as u64)?;
         if text.trim().is_empty() {
             // A failed export leaves such a file, and its entries would all be removed.
@@ -54,13 +56,37 @@ fn add_files(folder: &Path, depth: usize, found: &mut Vec<PathBuf>) -> Outcome<(
     Ok(())
 }
 
+/// Whether a `.json` file in a folder belongs to the set. Saved plans and other data may lie there too.
+fn is_declaring_json(app: &App, file: &Path) -> Outcome<bool> {
+    let text = read_text(file, PLAN_BYTES_MAX)?;
+    let members = match serde_json::from_str::<BTreeMap<String, IgnoredAny>>(&text) {
+        Ok(members) => members,
+        // The shell creates the file for this run's output before it starts.
+        Err(error) if error.is_data() || text.trim().is_empty() => BTreeMap::new(),
+        // It may be YAML, or declarations with a slip. The parser reads the one and explains the other.
+        Err(_) => return Ok(true),
+    };
+    let is_declaring = members.contains_key("acl");
+    if !is_declaring && !members.contains_key("steps") {
+        app.out.warn(&format!("warning: `{}` is left out: it has no member `acl`", file.display()));
+    }
+    Ok(is_declaring)
+}
+
 /// Replaces each folder by its files, in the order of their names and without the mapping file.
-fn list(paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Vec<PathBuf>> {
+fn list(
+    paths: &[PathBuf],
+    mapping: Option<&Path>,
+    takes_json: impl Fn(&Path) -> Outcome<bool>,
+) -> Outcome<Vec<PathBuf>> {
     let mapping = mapping.and_then(|path| path.canonicalize().ok());
-    let counts = |file: &PathBuf| {
-        let has_extension = |wanted| file.extension().is_some_and(|end| end.eq_ignore_ascii_case(wanted));
-        let is_mapping = mapping.is_some() && file.canonicalize().ok() == mapping;
-        EXTENSIONS.into_iter().any(has_extension) && !is_mapping
+    let counts = |file: &Path| {
+        let has_extension =
+            |wanted: &str| file.extension().is_some_and(|end| end.eq_ignore_ascii_case(wanted));
+        if mapping.is_some() && file.canonicalize().ok() == mapping {
+            return Ok(false);
+        }
+        if has_extension("json") { takes_json(file) } else { Ok(EXTENSIONS.into_iter().any(has_extension)) }
     };
     let mut files = Vec::new();
     for path in paths {
@@ -70,13 +96,17 @@ fn list(paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Vec<PathBuf>> {
         }
         let mut found = Vec::new();
         add_files(path, 0, &mut found)?;
-        found.retain(counts);
         found.sort();
-        if found.is_empty() {
+        let count = files.len();
+        for file in found {
+            if counts(&file)? {
+                files.push(file);
+            }
+        }
+        if files.len() == count {
             // An empty set would remove every managed entry.
             return Err(Failure::usage(format!("`{}` has no .pp, .acl, .yaml or .yml file", path.display())));
         }
-        files.extend(found);
     }
     if files.len() > FILES_MAX {
         return Err(Failure::usage(format!("a set has at most {FILES_MAX} files")));
@@ -87,7 +117,8 @@ fn list(paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Vec<PathBuf>> {
 /// Formats files. If one of them is refused, none is written.
 pub(super) fn format(app: &App, paths: &[PathBuf], mapping: Option<&Path>, check: bool) -> Outcome {
     let mut changed = Vec::new();
-    for file in list(paths, mapping)? {
+    // The canonical form of a `.json` file is YAML, so it is only rewritten if it is named.
+    for file in list(paths, mapping, |_| Ok(false))? {
         if file == Path::new("-") {
             return Err(Failure::usage("`fmt` rewrites files, and can't read stdin"));
         }

@@ -11,7 +11,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     help::example,
 };
-use charter_acl::{Error, Notation, Plan, Set, Target};
+use charter_acl::{Error, Notation, Plan, Pulled, Set, Target};
 use std::path::PathBuf;
 
 /// A verb, and the target that it is for.
@@ -93,19 +93,19 @@ struct SetArgs {
 
 #[derive(Debug, clap::Args)]
 struct FileArgs {
-    /// All files of the set, or folders with `.pp`, `.acl`, `.yaml` and `.yml` files
+    /// All files of the set, or folders with `.pp`, `.acl`, `.yaml`, `.yml` and `.json` files
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
     #[command(flatten)]
     set: SetArgs,
-    /// Exit with 6 if there are changes
+    /// Exit with 6 if there are changes, or if not everything could be compared
     #[arg(long)]
     detailed_exitcode: bool,
 }
 
 impl FileArgs {
-    const fn exit(&self, plan: &Plan) -> Exit {
-        if self.detailed_exitcode && !plan.changes.is_empty() { Exit::Changes } else { Exit::Done }
+    fn exit(&self, plan: &Plan) -> Exit {
+        if self.detailed_exitcode && !plan.confirms_the_files() { Exit::Changes } else { Exit::Done }
     }
 }
 
@@ -120,7 +120,7 @@ enum Task<'a> {
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
-    let read = |from: &FileArgs| files::read_set(&from.set.set, &from.files, args.mapping.as_deref());
+    let read = |from: &FileArgs| files::read_set(app, &from.set.set, &from.files, args.mapping.as_deref());
     let task = match &args.verb {
         Verb::Fmt { files, check } => return files::format(app, files, args.mapping.as_deref(), *check),
         Verb::Plan { files, out } => Task::Plan(read(files)?, files, out.as_ref()),
@@ -182,8 +182,9 @@ async fn perform(app: &App, mut target: impl Target, task: Task<'_>) -> Outcome 
             report::applied(app, "Applied", applied.as_ref(), &plan.target)?;
         }
         Task::Pull(path, notation) => {
-            let declarations = target.pull(path).await.map_err(to_failure)?;
-            if declarations.is_empty() {
+            let Pulled { declarations, warnings } = target.pull(path).await.map_err(to_failure)?;
+            warnings.iter().for_each(|warning| app.out.warn(&format!("warning: {warning}")));
+            if declarations.is_empty() && warnings.is_empty() {
                 app.out.note(&format!("`{path}` and what lies below it have no explicit permissions."));
             }
             app.out.text(&charter_acl::write(notation, &declarations))?;

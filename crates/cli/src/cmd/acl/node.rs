@@ -3,11 +3,10 @@
 use super::charter::to_error;
 use crate::client::{Client, route};
 use charter_acl::{
-    Applied, Cause, Declaration, Error, Plan, Record, Set, Target,
-    remote::{MODULE, OBJECT_TYPE, Reply, Request, Written},
+    Applied, Cause, Error, Plan, Pulled, Record, Set, Target,
+    remote::{MODULE, OBJECT_TYPE, Reply, Request, Written, defuse, digest_of_shown, read_pulled},
 };
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 use std::time::{Duration, Instant};
 
 /// How long a request may run on the node before this program stops waiting.
@@ -57,16 +56,6 @@ impl NodeTarget<'_> {
     }
 }
 
-/// Replaces the control characters in a reply, apart from line breaks: a node must not command the user's terminal.
-fn defuse(value: &mut Value) {
-    match value {
-        Value::String(text) => *text = text.replace(|c: char| c.is_control() && c != '\n', "\u{fffd}"),
-        Value::Array(items) => items.iter_mut().for_each(defuse),
-        Value::Object(members) => members.values_mut().for_each(defuse),
-        Value::Null | Value::Bool(_) | Value::Number(_) => {}
-    }
-}
-
 fn name_of(plan: &Plan) -> Result<String, Error> {
     plan.steps.as_str().map(str::to_owned).ok_or_else(|| Error::Failed("no node made this plan".to_owned()))
 }
@@ -85,7 +74,8 @@ impl Target for NodeTarget<'_> {
     async fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> Result<Applied, Error> {
         // A plan with a lock-out only gets here if its user has insisted.
         let (allow_lockout, reason) = (!plan.lockouts.is_empty(), reason.map(str::to_owned));
-        self.call(Request::Apply { plan: name_of(plan)?, allow_lockout, reason }).await
+        let shown = Some(digest_of_shown(plan)?);
+        self.call(Request::Apply { plan: name_of(plan)?, shown, allow_lockout, reason }).await
     }
 
     async fn undo(&mut self, id: &str, reason: Option<&str>) -> Result<Applied, Error> {
@@ -100,7 +90,7 @@ impl Target for NodeTarget<'_> {
         self.call(Request::Causes { plan: name_of(plan)? }).await
     }
 
-    async fn pull(&mut self, path: &str) -> Result<Vec<Declaration>, Error> {
-        charter_acl::parse("reply.yaml", &self.call::<String>(Request::Pull { path: path.to_owned() }).await?)
+    async fn pull(&mut self, path: &str) -> Result<Pulled, Error> {
+        read_pulled(&self.call::<String>(Request::Pull { path: path.to_owned() }).await?)
     }
 }

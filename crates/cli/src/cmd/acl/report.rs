@@ -78,7 +78,7 @@ fn warn(app: &App, plan: &Plan) {
 
 fn text(app: &App, plan: &Plan, causes: Option<&[Cause]>) -> String {
     if plan.changes.is_empty() {
-        return "No changes: everything is as the files say.".to_owned();
+        return without_changes(plan).to_owned();
     }
     let mut lines = Vec::new();
     for changes in plan.changes.chunk_by(|one, next| one.path == next.path) {
@@ -102,6 +102,16 @@ fn text(app: &App, plan: &Plan, causes: Option<&[Cause]>) -> String {
     lines.push(String::new());
     lines.extend(access_lines(app, plan));
     lines.join("\n")
+}
+
+fn without_changes(plan: &Plan) -> &'static str {
+    if plan.warns_of(WarningKind::Incomplete) {
+        "Not everything could be compared: see the warnings. The entries that could are as the files say."
+    } else if plan.warns_of(WarningKind::Escalation) || plan.warns_of(WarningKind::NotPurged) {
+        "There is access by escalation: see the warnings. The entries are as the files say."
+    } else {
+        "No changes: everything is as the files say."
+    }
 }
 
 fn cause_line(cause: &Cause) -> String {
@@ -128,7 +138,7 @@ fn access_lines(app: &App, plan: &Plan) -> Vec<String> {
     groups.sort();
     let changes = counted(plan.changes.len(), "change");
     let mut lines = vec![match user_count {
-        0 if plan.warnings.iter().any(|warning| warning.kind == WarningKind::Incomplete) => {
+        0 if plan.warns_of(WarningKind::Incomplete) => {
             format!("With {changes}, no gain or loss of access is visible to you.")
         }
         0 => format!("With {changes}, no user gains or loses access."),

@@ -28,6 +28,12 @@ pub(super) struct Identity {
     pub(super) name: String,
 }
 
+/// An object with its grants, as they were read.
+pub(super) struct ObjectState {
+    pub(super) object: ObjectRow,
+    pub(super) grants: Vec<Grant>,
+}
+
 impl Api {
     /// Reads a whole list. A plan from a part of it would be wrong, so a longer one is an error.
     pub(super) async fn all<T: DeserializeOwned>(
@@ -79,6 +85,10 @@ impl Api {
         // Without the permission the list would be empty, and not refused.
         version_of(object, &[])?;
         self.all("/grants", &[("scope", reference_of(object))], ROWS_MAX).await
+    }
+
+    pub(super) async fn state_of(&self, object: ObjectRow) -> Result<ObjectState, Error> {
+        Ok(ObjectState { grants: self.grants_on(&object).await?, object })
     }
 
     /// Adds the folders above `object` to `folders`, as far as the caller sees them.

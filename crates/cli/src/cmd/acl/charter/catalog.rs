@@ -7,15 +7,23 @@ use super::{
 use charter_acl::{Dialect, Error, Right};
 use charter_api_types::{ObjectTypeInfo, Permission, Permissions, Role};
 use charter_events::{Effect, ObjectType, PermissionKey, Reach};
-use std::collections::BTreeSet;
+use std::{borrow::Cow, collections::BTreeSet};
 
 pub(super) type Keys = BTreeSet<PermissionKey>;
 
+#[derive(Clone)]
 pub(super) struct Catalog<'a> {
-    mapping: &'a Mapping,
+    mapping: Cow<'a, Mapping>,
     permissions: Vec<Permission>,
     types: Vec<ObjectTypeInfo>,
     roles: Vec<Role>,
+}
+
+/// What a grant allows or denies.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Content {
+    Role(String),
+    Keys(Keys),
 }
 
 /// Where and how rights are used.
@@ -38,13 +46,22 @@ impl<'a> Catalog<'a> {
     pub(super) async fn read(api: &Api, mapping: &'a Mapping) -> Result<Self, Error> {
         let page = api.client.get("/permissions", &[("limit", "1".to_owned())]).await.map_err(to_error)?;
         let catalog = Self {
-            mapping,
+            mapping: Cow::Borrowed(mapping),
             permissions: api.all("/permissions", &[], ROWS_MAX).await?,
             types: from_json::<Permissions>(page.body)?.object_types,
             roles: api.all("/roles", &[], ROWS_MAX).await?,
         };
         catalog.check_mapping().map_err(|cause| Error::Failed(format!("`{}`: {cause}", mapping.file)))?;
         Ok(catalog)
+    }
+
+    /// Returns the catalog in which each right has its documented meaning.
+    pub(super) fn with_default_mapping(&self) -> Self {
+        Self { mapping: Cow::Owned(self.mapping.only_default()), ..self.clone() }
+    }
+
+    pub(super) fn roles(&self) -> &[Role] {
+        &self.roles
     }
 
     /// Refuses what stands for nothing in the user's mapping: a slip there would weaken a deny without a sign.
@@ -93,9 +110,16 @@ impl<'a> Catalog<'a> {
             .filter(move |known| !types.is_empty() && known.object_types.iter().any(is_wanted))
     }
 
-    pub(super) fn role_gives(&self, slug: &str, key: &PermissionKey) -> bool {
+    fn role_gives(&self, slug: &str, key: &PermissionKey) -> bool {
         let role = self.roles.iter().find(|role| role.slug == slug);
         role.is_some_and(|role| role.permissions.iter().any(|pattern| pattern.matches(key)))
+    }
+
+    pub(super) fn content_gives(&self, content: &Content, key: &PermissionKey) -> bool {
+        match content {
+            Content::Role(slug) => self.role_gives(slug, key),
+            Content::Keys(keys) => keys.contains(key),
+        }
     }
 
     /// Adds a role, a key, a pattern, `$read` or `$manage`. A deny takes no role, so it gets the role's keys.

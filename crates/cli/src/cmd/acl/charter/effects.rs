@@ -46,6 +46,11 @@ fn path_of(scope: &ChangeScope) -> String {
 }
 
 pub(super) async fn of(api: &Api, path: &str, body: &Value) -> Result<Effects, Error> {
+    let effects = without_lockouts(api, path, body).await?;
+    Ok(Effects { lockouts: lockouts(api, path, body).await?, ..effects })
+}
+
+async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects, Error> {
     let caller: CurrentUser = from_json(api.client.get("/user/me", &[]).await.map_err(to_error)?.body)?;
     let found = preview(api, path, body, None).await?;
     let mut rows: BTreeMap<_, (Vec<_>, Vec<_>)> = BTreeMap::new();
@@ -59,8 +64,14 @@ pub(super) async fn of(api: &Api, path: &str, body: &Value) -> Result<Effects, E
     }
     let access =
         rows.into_iter().map(|((user, path), (gains, loses))| AccessChange { user, path, gains, loses });
-    let lockouts = lockouts(api, path, body).await?;
-    Ok(Effects { access: access.collect(), lockouts, is_complete: found.complete, loses_sight })
+    Ok(Effects { access: access.collect(), lockouts: Vec::new(), is_complete: found.complete, loses_sight })
+}
+
+/// Says in a plan why it does not list who gains and loses.
+pub(super) fn not_previewed(mut plan: Plan, cause: &str) -> Plan {
+    let message = format!("who gains and loses is not shown: {cause}");
+    plan.warnings.push(Warning { kind: WarningKind::Incomplete, path: String::new(), message });
+    plan
 }
 
 /// Adds to a plan who gains and loses, and every reason for which that list may be incomplete.
@@ -71,12 +82,16 @@ pub(super) async fn add_to(
     is_for_drift: bool,
 ) -> Result<Plan, Error> {
     let warning = |message| Warning { kind: WarningKind::Incomplete, path: String::new(), message };
-    let found = match of(api, BATCH_ROUTE, &plan.steps).await {
+    let found = match is_for_drift {
+        // Drift is not applied, so it locks no user out.
+        true => without_lockouts(api, BATCH_ROUTE, &plan.steps).await,
+        false => of(api, BATCH_ROUTE, &plan.steps).await,
+    };
+    let found = match found {
         Err(Error::Denied(_)) if is_for_drift => {
-            plan.warnings
-                .push(warning("who gains and loses is not shown: you may not make these changes".to_owned()));
-            return Ok(plan);
+            return Ok(not_previewed(plan, "you may not make these changes"));
         }
+        Err(Error::Refused(cause)) if is_for_drift => return Ok(not_previewed(plan, &cause)),
         found => found?,
     };
     let is_blind = |object: &&ObjectRow| !object.permissions.iter().any(|key| key == READ_DECISIONS);

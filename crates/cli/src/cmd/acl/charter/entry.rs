@@ -2,7 +2,7 @@
 
 use super::{
     api::{Identity, name_of},
-    catalog::{Catalog, Keys, Usage},
+    catalog::{Catalog, Content, Keys, Usage},
 };
 use charter_acl::{self as acl, Dialect, Error, Permission, Right};
 use charter_api_types::{Grant, GrantCreate};
@@ -32,12 +32,6 @@ fn to_charter<A: PartialEq, C: Copy + Default>(pairs: &[(A, C)], value: &A) -> C
 
 fn to_file<A: Copy + Default, C: PartialEq>(pairs: &[(A, C)], value: &C) -> A {
     pairs.iter().find(|pair| pair.1 == *value).map(|pair| pair.0).unwrap_or_default()
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Content {
-    Role(String),
-    Keys(Keys),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -149,6 +143,23 @@ impl Entry {
             child_types: to_file(&CHILD_TYPES, &self.reach.child_types),
             ..Permission::default()
         }
+    }
+
+    /// Reverses [`Self::to_request`]. It is `None` for a grant with an end, or without exactly one kind of content.
+    pub(super) fn of_request(request: &GrantCreate) -> Option<Self> {
+        let content = match (&request.role, &request.permissions, request.expires_at) {
+            (Some(slug), None, None) => Content::Role(slug.clone()),
+            (None, Some(keys), None) => Content::Keys(keys.iter().cloned().collect()),
+            _ => return None,
+        };
+        let reach = Reach { affects: request.affects?, child_types: request.child_types? };
+        Some(Self {
+            subject: request.subject.clone(),
+            effect: request.effect?,
+            reach,
+            content,
+            is_temporary: false,
+        })
     }
 
     pub(super) fn to_request(&self, scope: String, not_before: Option<Timestamp>) -> GrantCreate {

@@ -2,7 +2,7 @@
 
 use super::{
     catalog::{Catalog, Keys},
-    entry::{Content, Entry},
+    entry::Entry,
 };
 use charter_api_types::ObjectRow;
 use charter_events::{Effect, ObjectId, ObjectType, PermissionKey};
@@ -54,10 +54,7 @@ pub(super) fn on(
             let naming = entries.iter().filter(|(at, entry)| {
                 *at == scope
                     && entry.reach.reaches(distance + levels, is_folder)
-                    && match &entry.content {
-                        Content::Role(slug) => catalog.role_gives(slug, key),
-                        Content::Keys(keys) => keys.contains(key),
-                    }
+                    && catalog.content_gives(&entry.content, key)
             });
             naming.map(|(_, entry)| entry.effect).max_by_key(|effect| *effect == Effect::Deny)
         };

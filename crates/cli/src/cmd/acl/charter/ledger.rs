@@ -133,6 +133,12 @@ impl Ledger {
         left.filter_map(|(_, managed)| managed.issued.object.as_ref()?.reference.as_deref()).collect()
     }
 
+    /// Returns the id of a set's newest apply or undo, or 0.
+    pub(super) fn last_apply(&self, set: &str) -> u64 {
+        let last = self.commands.values().rfind(|command| command.set == set);
+        last.and_then(|command| command.events.last()).map_or(0, |event| event.offset.get())
+    }
+
     /// Finds a command by the offset of one of its events, and returns that with the paths that it changed.
     pub(super) fn find(&self, id: &str) -> Option<(Offset, Vec<String>)> {
         let offset = Offset::new(id.parse().ok()?)?;

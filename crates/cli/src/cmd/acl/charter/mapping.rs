@@ -13,7 +13,7 @@ const MAPPING_BYTES_MAX: u64 = 1024 * 1024;
 /// The entry for the types that have none.
 pub(super) const ANY_TYPE: &str = "any";
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Rights {
     full: Option<Vec<String>>,
@@ -39,7 +39,7 @@ impl Rights {
 }
 
 /// A user's mapping above the default one.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Mapping {
     /// The name of the user's file.
     pub(super) file: String,
@@ -62,6 +62,11 @@ impl Mapping {
         let own =
             path.map(|path| parse(&read_text(path, MAPPING_BYTES_MAX)?)).transpose()?.unwrap_or_default();
         Ok(Self { own, default: parse(DEFAULT)?, file })
+    }
+
+    /// Returns the mapping without the user's file.
+    pub(super) fn only_default(&self) -> Self {
+        Self { file: String::new(), own: BTreeMap::new(), default: self.default.clone() }
     }
 
     /// Returns what a right adds to the rights that it includes.

@@ -3,22 +3,26 @@
 
 mod api;
 mod catalog;
+mod denies;
 mod effects;
 mod entry;
+mod escalations;
 mod inherited;
 mod ledger;
 mod mapping;
 mod plan;
 mod pull;
+mod shown;
+mod wording;
 
 use crate::{client::Client, exit::Outcome};
-use api::Api;
+use api::{Api, ObjectState};
 use catalog::Catalog;
-use charter_acl::{Applied, Cause, Declaration, Error, Plan, Record, Set, Target};
+use charter_acl::{Applied, Cause, Error, Location, Plan, Pulled, Record, Set, Target};
 use charter_api_types::{GrantBatch, UndoRequest, UndoResponse};
 use ledger::Ledger;
 use mapping::Mapping;
-use std::path::Path;
+use std::{collections::BTreeSet, path::Path};
 
 pub(super) use api::to_error;
 
@@ -43,8 +47,9 @@ impl Charter {
         Ok(Self { api: Api { client }, mapping: Mapping::read(mapping)?, is_for_drift })
     }
 
-    /// Names the first object of a batch that is no longer as it was planned on.
-    async fn require_unmoved(&self, batch: &GrantBatch) -> Result<(), Error> {
+    /// Reads the objects of a batch, or names the first that is no longer as it was planned on.
+    async fn read_unmoved(&self, batch: &GrantBatch) -> Result<Vec<ObjectState>, Error> {
+        let mut states = Vec::new();
         for seen in &batch.unchanged {
             let Some(object) = self.api.object(&seen.object).await? else {
                 return Err(Error::Moved(format!(
@@ -52,14 +57,58 @@ impl Charter {
                     seen.object
                 )));
             };
-            if api::version_of(&object, &self.api.grants_on(&object).await?)? != *seen {
+            let state = self.api.state_of(object).await?;
+            if api::version_of(&state.object, &state.grants)? != *seen {
                 return Err(Error::Moved(format!(
                     "{} was changed after the plan was made",
-                    api::path_of(&object)
+                    api::path_of(&state.object)
                 )));
             }
+            states.push(state);
         }
-        Ok(())
+        Ok(states)
+    }
+
+    /// Refuses a plan whose set was applied since, also if that was on other objects.
+    async fn require_newest(&self, plan: &Plan, states: &[ObjectState]) -> Result<(), Error> {
+        let ledger = Ledger::read(&self.api).await?;
+        let is_newest = match plan.last_apply {
+            Some(id) => id == ledger.last_apply(&plan.set),
+            // A plan of an earlier release names no apply. It lists all objects of its set, if they fit.
+            None => {
+                let paths: BTreeSet<_> = states.iter().map(|state| api::path_of(&state.object)).collect();
+                states.len() >= plan::UNCHANGED_MAX
+                    || ledger.objects_of(&plan.set).into_iter().all(|path| paths.contains(path))
+            }
+        };
+        if is_newest {
+            return Ok(());
+        }
+        Err(Error::Moved(format!("the set `{}` was applied or undone since the plan", plan.set)))
+    }
+
+    /// Derives the changes from the steps again, and compares them with those that the plan shows.
+    async fn require_shown(
+        &self,
+        plan: &Plan,
+        batch: &GrantBatch,
+        states: &[ObjectState],
+    ) -> Result<(), Error> {
+        let catalog = Catalog::read(&self.api, &self.mapping).await?;
+        let owners = batch.transfers.iter().map(|change| format!("user:{}", change.owner));
+        let subjects: BTreeSet<_> =
+            batch.issue.iter().map(|grant| grant.subject.clone()).chain(owners).collect();
+        let mut identities = Vec::new();
+        for subject in subjects {
+            identities.push(self.api.identity(&subject, &Location::default()).await.map_err(|error| {
+                match error {
+                    Error::Invalid { cause, .. } => Error::Moved(cause),
+                    other => other,
+                }
+            })?);
+        }
+        let lines = shown::lines_of(&catalog, batch, states.iter(), identities.iter())?;
+        wording::require_same(&catalog, &lines, &plan.changes)
     }
 }
 
@@ -83,7 +132,9 @@ impl Target for Charter {
     async fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> Result<Applied, Error> {
         let batch = batch_of(plan)?;
         let set = Set::parse_name(&plan.set).map_err(Error::Failed)?;
-        self.require_unmoved(&batch).await?;
+        let states = self.read_unmoved(&batch).await?;
+        self.require_newest(plan, &states).await?;
+        self.require_shown(plan, &batch, &states).await?;
         // Members of groups, roles and the folders above may have changed too.
         let now = effects::of(&self.api, BATCH_ROUTE, &plan.steps).await?;
         if let Some(difference) = now.difference_to(plan) {
@@ -132,10 +183,12 @@ impl Target for Charter {
         Ledger::read(&self.api).await?.causes(&self.api, &plan.set, &batch_of(plan)?).await
     }
 
-    async fn pull(&mut self, path: &str) -> Result<Vec<Declaration>, Error> {
-        if path.starts_with("folder:") && !self.api.sees_everything().await? {
-            crate::output::to_stderr("warning: objects that you can't see are left out");
-        }
-        pull::tree(&self.api, &Catalog::read(&self.api, &self.mapping).await?, path).await
+    async fn pull(&mut self, path: &str) -> Result<Pulled, Error> {
+        let may_hide = path.starts_with("folder:") && !self.api.sees_everything().await?;
+        let catalog = Catalog::read(&self.api, &self.mapping).await?;
+        Ok(Pulled {
+            declarations: pull::tree(&self.api, &catalog, path).await?,
+            warnings: Vec::from_iter(may_hide.then(|| "objects that you can't see are left out".to_owned())),
+        })
     }
 }
