@@ -5,7 +5,7 @@ import { expect, test } from "../support/test";
 const FILE = "acl { 'server:lobby': permissions => [{ identity => 'user:jun', rights => [read] }] }";
 
 test("a saved plan is applied, later changes are listed, and the apply is undone", async ({ site, ada }) => {
-  const plan = () => site.commandLine(["acl", "plan", "-", "--set", "lobby", "-q", "-o", "json"], FILE);
+  const plan = (file = FILE) => site.commandLine(["acl", "plan", "-", "--set", "lobby", "-q", "-o", "json"], file);
   const choose = (text: string) =>
     ada.chooseFile("Plan", { name: "plan.json", mimeType: "application/json", buffer: Buffer.from(text) });
   const grant = (scope: string, user: string) =>
@@ -23,13 +23,27 @@ test("a saved plan is applied, later changes are listed, and the apply is undone
   await expect(ada.dialog).toContainText("This plan locks its author out.");
   await choose(outdated);
   await expect(ada.dialog).toContainText("Another user changed this meanwhile.");
-  await choose(await plan());
-  await expect(ada.dialog).toContainText("Add: allow user:jun read");
+  const honest = await plan();
+  const { steps } = JSON.parse(honest) as { steps: { issue: object[] } };
+  const issuing = (issue: object[]) => JSON.stringify({ ...JSON.parse(honest), steps: { ...steps, issue } });
+  const later = { subject: "user:hugo", scope: "global", role: "administrator", not_before: "2099-01-01T00:00:00Z" };
+  await choose(issuing([...steps.issue, later]));
+  await expect(ada.dialog).toContainText("This file does not show what its steps would do.");
+  await expect(ada.dialog.getByRole("button", { name: "Apply", exact: true })).toBeDisabled();
+  await choose(issuing([{ ...steps.issue[0], permissions: ["minecraft.server.manage"] }]));
+  await expect(ada.dialog).toContainText("The set or its users have changed since this plan.");
+  const elsewhere = await plan(FILE.replace("lobby", "survival"));
+  await choose(honest);
+  await expect(ada.dialog).toContainText("Add: allow user:jun minecraft.server.read");
   await ada.seesPreview({ gains: "Jun Jeong" });
   await ada.type("Reason, kept in the history", "Quarterly review");
   await ada.inspect("plan");
   await ada.confirm("Apply");
   expect(JSON.parse(await plan())).toMatchObject({ changes: [] });
+  await ada.press("Apply a plan");
+  await choose(elsewhere);
+  await expect(ada.dialog).toContainText("The set or its users have changed since this plan.");
+  await ada.press("Cancel", ada.dialog);
 
   await grant("server:lobby", "kofi");
   await grant("server:survival", "ines");

@@ -1,19 +1,22 @@
 // Access that `charter acl` keeps in files: the applies of each set, what was changed by hand since, and saved plans.
 
+import { useQuery } from "@tanstack/react-query";
+import { useEffect, useState } from "react";
 import { useAll } from "../../api/queries";
-import { get, post } from "../../api/requests";
+import { get } from "../../api/requests";
 import type { AuditEntry } from "../../api/types";
-import { Change } from "../../changes/Change";
+import { ChangeDialog, DialogButton } from "../../changes/Change";
 import { Undo, undoRequest } from "../../changes/NoticeBar";
 import { Command } from "../../components/auditEntries";
 import { FileField } from "../../components/form";
 import { Section, Table } from "../../components/layout";
 import { userName } from "../../components/names";
-import { asSentence, Loaded, Note } from "../../components/states";
+import { asSentence, Loaded, Loading, Note } from "../../components/states";
 import { exactTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { AuditList, HistoryHeading } from "./Audit";
+import { applyRequest, checkPlan } from "./planCheck";
 import { APPLY_MARK, applyOf, type Plan, readPlan, reasonOf } from "./plans";
 
 const PLAN_BYTES_MAX = 16 * 1024 * 1024;
@@ -29,12 +32,13 @@ function planIn(file: string): Plan {
   return plan;
 }
 
-function PlanView({ plan }: { plan: Plan }) {
+/** `changes` are those of the plan's steps, not those that its file lists. */
+function PlanView({ plan, changes }: { plan: Plan; changes: Plan["changes"] }) {
   return (
     <>
       <Table
         label={t("Plan")}
-        rows={plan.changes.map((change, index) => ({ ...change, index }))}
+        rows={changes.map((change, index) => ({ ...change, index }))}
         rowKey={(change) => change.index}
         empty={t("None")}
         columns={[
@@ -51,26 +55,46 @@ function PlanView({ plan }: { plan: Plan }) {
   );
 }
 
+/** The field for a plan. It passes the file on, because the form's values belong to the dialog. */
+function PlanField({ file, onChosen }: { file: string | undefined; onChosen: (file: string | undefined) => void }) {
+  useEffect(() => onChosen(file), [file, onChosen]);
+  return <FileField name="file" label={t("Plan")} accept=".json" bytesMax={PLAN_BYTES_MAX} />;
+}
+
 function ApplyPlan() {
+  const [chosen, setChosen] = useState<string>();
+  const checked = useQuery({
+    queryKey: ["plan", chosen],
+    queryFn: async ({ signal }) => {
+      const plan = planIn(chosen ?? "");
+      return { plan, changes: await checkPlan(plan, signal) };
+    },
+    enabled: !!chosen,
+    gcTime: 0,
+  });
+  const checkedFor = (file: string | undefined) => (file === chosen && !checked.error ? checked.data : undefined);
   return (
-    <Change
-      label={t("Apply a plan")}
-      main
+    <ChangeDialog
       title={t("Apply a plan")}
       submit={t("Apply")}
       about={t("“charter acl plan --out” saves a plan. It is refused if one of its objects has changed since.")}
       done={t("The plan is applied.")}
       required={["file"]}
       fields={({ file }) => {
-        const plan = readPlan(file ?? "");
+        const shown = checkedFor(file);
         return (
           <>
-            <FileField name="file" label={t("Plan")} accept=".json" bytesMax={PLAN_BYTES_MAX} />
-            {plan && <PlanView plan={plan} />}
+            <PlanField file={file} onChosen={setChosen} />
+            {checked.isLoading && <Loading />}
+            {shown && <PlanView {...shown} />}
           </>
         );
       }}
-      request={({ file }) => post("/grants/batch", { body: planIn(file).steps })}
+      request={({ file }) => {
+        if (file === chosen && checked.error) throw checked.error;
+        const plan = checkedFor(file)?.plan;
+        return plan && applyRequest(plan);
+      }}
       reason={({ file, log_reason }) => reasonOf(planIn(file).set, log_reason)}
     />
   );
@@ -123,7 +147,9 @@ export function Sets() {
   return (
     <>
       <HistoryHeading title={t("Access in files")}>
-        <ApplyPlan />
+        <DialogButton label={t("Apply a plan")} main>
+          <ApplyPlan />
+        </DialogButton>
       </HistoryHeading>
       <Loaded query={query}>
         {(events) => {

@@ -7,6 +7,9 @@ const SET_NAME = "[a-z0-9-]{1,40}";
 
 export interface Plan {
   set: string;
+  /** The newest apply of the set when the plan was made. Plans of earlier releases lack it. */
+  last_apply?: number;
+  access: { user: string; path: string; gains?: string[]; loses?: string[] }[];
   changes: { path: string; action: "add" | "remove" | "adopt" | "set"; what: string }[];
   warnings: { path: string; message: string }[];
   lockouts: unknown[];
@@ -22,7 +25,7 @@ function isListOf(list: unknown, texts: string[]): boolean {
   );
 }
 
-/** Returns the plan in a file, if it is one for Charter's own objects. The server checks its steps. */
+/** Returns the plan in a file, if it is one for Charter's own objects. `checkPlan` says whether it can be applied. */
 export function readPlan(text: string): Plan | undefined {
   let plan: Members | null;
   try {
@@ -37,7 +40,9 @@ export function readPlan(text: string): Plan | undefined {
     matches(plan.set, `^${SET_NAME}$`) &&
     isListOf(plan.changes, ["path", "action", "what"]) &&
     isListOf(plan.warnings, ["path", "message"]) &&
-    isListOf(plan.lockouts, []);
+    isListOf(plan.access, ["user", "path"]) &&
+    isListOf(plan.lockouts, []) &&
+    ["number", "undefined"].includes(typeof plan.last_apply);
   return isPlan ? (plan as unknown as Plan) : undefined;
 }
 
