@@ -52,6 +52,11 @@ const SURPLUS_SESSION_LIMITS: SignInLimits =
 const OWN_CHANGE_LIMITS: SignInLimits =
     SignInLimits { per_name_burst: 300, per_name_refill: Duration::from_secs(12), ..RESET_EMAIL_LIMITS };
 
+/// Limits a user's sign-ins at applications behind gateways, each of which the store keeps for as long as its session:
+/// 100 at once, and 300 an hour.
+const GATEWAY_CODE_LIMITS: SignInLimits =
+    SignInLimits { per_name_burst: 100, per_name_refill: Duration::from_secs(12), ..RESET_EMAIL_LIMITS };
+
 /// The use cases on users and their credentials.
 pub struct Accounts {
     pub(crate) engine: Engine,
@@ -71,6 +76,8 @@ pub struct Accounts {
     pub(crate) surplus_session_limiter: AttemptLimiter,
     /// Limits changes that users make to their own accounts.
     pub(crate) own_change_limiter: AttemptLimiter,
+    /// Limits sign-ins at applications behind gateways.
+    pub(crate) gateway_code_limiter: AttemptLimiter,
     pub(crate) passwords: Passwords,
     /// Locks for profile changes: a profile is read, changed and written as a whole.
     pub(crate) profile_locks: [tokio::sync::Mutex<()>; PROFILE_LOCKS],
@@ -93,6 +100,7 @@ impl Accounts {
             reset_email_limiter: AttemptLimiter::new(&RESET_EMAIL_LIMITS),
             surplus_session_limiter: AttemptLimiter::new(&SURPLUS_SESSION_LIMITS),
             own_change_limiter: AttemptLimiter::new(&OWN_CHANGE_LIMITS),
+            gateway_code_limiter: AttemptLimiter::new(&GATEWAY_CODE_LIMITS),
             passwords: Passwords::new(&config.sign_in),
             profile_locks: [const { tokio::sync::Mutex::const_new(()) }; PROFILE_LOCKS],
             config,

@@ -82,7 +82,15 @@ impl Accounts {
     /// [`AuthError`].
     pub async fn authenticate(&self, secret: &str) -> Result<Authenticated, AuthError> {
         let kind = kind_from_prefix(secret).ok_or(AuthError::Malformed)?;
-        let hash = hash_of(secret);
+        self.authenticate_hash(hash_of(secret), kind).await
+    }
+
+    /// Authenticates the credential whose secret has this hash. The caller must have proof that the client may use it.
+    pub(crate) async fn authenticate_hash(
+        &self,
+        hash: [u8; 32],
+        kind: CredentialKind,
+    ) -> Result<Authenticated, AuthError> {
         let cached = self.find_credential(&hash, kind).await?;
         // The time is read after the lookup, which may have taken a while.
         let now = self.engine.now();
@@ -149,7 +157,7 @@ impl Accounts {
             && now > last.saturating_add_micros(idle.saturating_add(IDLE_MARGIN_MICROS))
     }
 
-    async fn find_credential(
+    pub(crate) async fn find_credential(
         &self,
         hash: &[u8; 32],
         kind: CredentialKind,

@@ -16,6 +16,7 @@ mod email_templates;
 mod error;
 mod escalation_notices;
 mod find_user;
+mod gateway_sessions;
 mod invitations;
 mod listener;
 mod mail_port;

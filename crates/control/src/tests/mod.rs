@@ -10,6 +10,7 @@ mod faulty_store;
 mod fixture;
 mod fleet;
 mod fleet_identity;
+mod gateway_sessions;
 mod idempotency;
 mod identity;
 mod linked_identities;
