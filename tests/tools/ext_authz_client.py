@@ -19,8 +19,10 @@ from google.protobuf.json_format import ParseDict
 def ask(stub: AuthorizationStub, settings: ExtAuthz, request: dict[str, Any]) -> dict[str, Any]:
     call = CheckRequest()
     http = call.attributes.request.http
-    http.method, http.path, http.host = request["method"], request["path"], "app.example.org:8000"
     headers = {name.lower(): value for name, value in request["headers"]}
+    http.method, http.path = request["method"], request["path"]
+    http.host = headers.pop("host", "app.example.org:8000")
+    call.attributes.source.address.socket_address.address = request["source"]
     for name, value in {**headers, ":method": http.method, ":path": http.path}.items():
         if request["raw"]:
             http.header_map.headers.add(key=name, raw_value=value.encode())
@@ -31,7 +33,9 @@ def ask(stub: AuthorizationStub, settings: ExtAuthz, request: dict[str, Any]) ->
     except grpc.RpcError:
         return {"status": 200 if settings.failure_mode_allow else 403, "headers": {}}
     if response.status.code != 0:
-        return {"status": response.denied_response.status.code, "headers": {}}
+        denied = response.denied_response
+        to_client = {option.header.key: option.header.value for option in denied.headers}
+        return {"status": denied.status.code, "headers": {}, "to_client": to_client}
     for option in response.ok_response.headers:
         assert option.append_action == option.OVERWRITE_IF_EXISTS_OR_ADD
         headers[option.header.key] = option.header.value

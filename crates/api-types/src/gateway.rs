@@ -1,5 +1,6 @@
-//! What a request to an application behind a gateway needs.
+//! What a request to an application behind a gateway needs, and how a browser signs in there.
 
+use crate::Secret;
 use charter_events::PermissionKey;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -26,4 +27,19 @@ pub struct GatewayRoute {
     /// Why the request is refused for every user. All other members are absent then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
+}
+
+/// A browser's request to sign in to an application behind a gateway.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GatewaySignIn {
+    /// The parameter `request` of the address that the gateway sent the browser to.
+    pub request: String,
+}
+
+/// The address at which a browser gets the cookie of an application.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct GatewayRedirect {
+    /// A URL on the application's host. It works once, for a minute, in the browser that the gateway sent.
+    pub location: Secret,
 }

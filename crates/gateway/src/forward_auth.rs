@@ -2,12 +2,12 @@
 
 use crate::{
     decide::Gateway,
-    request::{OriginalRequest, USER, USER_ID},
+    request::{OriginalRequest, Outcome, USER, USER_ID},
 };
 use axum::{
     Extension,
     extract::State,
-    http::{HeaderMap, HeaderValue, header},
+    http::{HeaderMap, HeaderValue, StatusCode, header},
     response::{IntoResponse, Response},
 };
 use charter_http_core::{
@@ -22,16 +22,30 @@ pub(crate) async fn check(
     headers: HeaderMap,
 ) -> Response {
     let answer = gateway.answer(original_request(&gateway.app.config, peer, headers)).await;
-    // Every header is always there, so that the gateway overwrites what the client sent.
-    let mut response = answer
-        .result
-        .map(|allowed| {
+    let mut response = match answer.result {
+        Ok(Outcome::Allowed(allowed)) => {
+            // Every header is always there, so that the gateway overwrites what the client sent.
             let user = [(USER, allowed.username), (USER_ID, allowed.user_id)];
-            (user, [(header::COOKIE, allowed.cookies)])
-        })
-        .into_response();
+            (user, [(header::COOKIE, allowed.cookies)]).into_response()
+        }
+        Ok(Outcome::Redirect(redirect)) => redirect.into_response(),
+        Err(problem) => problem.into_response(),
+    };
     response.headers_mut().insert(POLICY_VERSION, HeaderValue::from(answer.version.get()));
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response
+}
+
+/// nginx takes no redirect for an answer. It gets 401 with the same headers, and its configuration redirects.
+pub(crate) async fn check_for_nginx(
+    gateway: State<Arc<Gateway>>,
+    peer: Extension<Peer>,
+    headers: HeaderMap,
+) -> Response {
+    let mut response = check(gateway, peer, headers).await;
+    if response.status().is_redirection() {
+        *response.status_mut() = StatusCode::UNAUTHORIZED;
+    }
     response
 }
 

@@ -1,12 +1,15 @@
-//! Finds out who sent a request: by an API token, a session, a token of the identity provider, or a session cookie.
+//! Finds out who sent a request: by an API token, a session, a token of the identity provider, or a cookie.
 
-use crate::request::OriginalRequest;
+use crate::{
+    request::OriginalRequest,
+    routes::{Application, Routes},
+};
 use axum::http::{HeaderValue, header};
 use charter_control::{ClientKey, SESSION_PREFIX};
 use charter_events::Identity;
 use charter_http_core::{
     app::App,
-    cookies::{self, SEC_FETCH_SITE},
+    cookies::{self, GatewayCookie, SEC_FETCH_SITE},
     oidc::{to_identity, unix_seconds},
     problem::Problem,
     request_context::single_header,
@@ -22,19 +25,23 @@ pub(crate) enum Proof {
     Identity(Identity),
 }
 
-/// Verifies the credential of a request. With a header `Authorization` the cookie is ignored.
+/// Verifies the credential of a request. With a header `Authorization` cookies are ignored.
 pub(crate) async fn identify(
     app: &App,
-    provider_audience: Option<&str>,
+    routes: &Routes,
+    application: Option<&Application>,
     request: &OriginalRequest,
 ) -> Result<Proof, Problem> {
-    let secret = match single_header(&request.headers, "authorization")? {
-        Some(value) => bearer_secret(value)?,
-        None => session_cookie(app, request)?,
+    let secret = match (single_header(&request.headers, "authorization")?, application) {
+        (Some(value), _) => bearer_secret(value)?,
+        (None, Some(application)) => return by_application_cookie(app, application, request).await,
+        (None, None) if routes.accepts_shared_cookie() => shared_cookie(app, request)?,
+        (None, None) => return Err(Problem::unauthenticated()),
     };
     let _place = app.concurrency.admit_lookup(ClientKey::address(request.client_ip))?;
     // Charter's own secrets have no dot.
-    if let (Some(audience), Some(oidc), true) = (provider_audience, &app.oidc, secret.contains('.')) {
+    if let (Some(audience), Some(oidc), true) = (routes.provider_audience(), &app.oidc, secret.contains('.'))
+    {
         let now = unix_seconds(app.control.now());
         return match oidc.relying_party.verify_bearer_token(secret, audience, now).await {
             Ok(subject) => to_identity(&subject).map(Proof::Identity),
@@ -54,16 +61,36 @@ fn bearer_secret(value: &HeaderValue) -> Result<&str, Problem> {
     }
 }
 
-fn session_cookie<'a>(app: &App, request: &'a OriginalRequest) -> Result<&'a str, Problem> {
+async fn by_application_cookie(
+    app: &App,
+    application: &Application,
+    request: &OriginalRequest,
+) -> Result<Proof, Problem> {
+    let secret = GatewayCookie::Session.read(application.is_secure, &request.headers)?;
+    let secret = secret.ok_or_else(Problem::unauthenticated)?;
+    refuse_other_sites(request)?;
+    let _place = app.concurrency.admit_lookup(ClientKey::address(request.client_ip))?;
+    let authenticated = app.control.accounts().authenticate_at_gateway(secret, &application.origin).await?;
+    app.rate_limiters.check_caller(&authenticated, true)?;
+    Ok(Proof::Caller(authenticated.caller))
+}
+
+/// Returns the session of the dashboard, for an application on Charter's own host.
+fn shared_cookie<'a>(app: &App, request: &'a OriginalRequest) -> Result<&'a str, Problem> {
     let secret =
         cookies::read_session(&app.config, &request.headers)?.ok_or_else(Problem::unauthenticated)?;
     if !secret.starts_with(SESSION_PREFIX) {
         return Err(Problem::invalid_token());
     }
+    refuse_other_sites(request)?;
+    Ok(secret)
+}
+
+fn refuse_other_sites(request: &OriginalRequest) -> Result<(), Problem> {
     if is_caused_by_another_site(request)? {
         return Err(Problem::cross_site("the browser sent this request for another site"));
     }
-    Ok(secret)
+    Ok(())
 }
 
 /// Another site may link to a page, and do nothing else. Without TLS, browsers say only `Origin`.

@@ -8,10 +8,14 @@ mod decide;
 mod envoy;
 mod forward_auth;
 mod identify;
+mod permission;
 mod request;
 mod routes;
+mod sign_in;
 
+pub use permission::{is_allowed, scope_of};
 pub use routes::{Access, InvalidRoutes, Match, ROUTES_BYTES_MAX, Refusal, Routes};
+pub use sign_in::SignInRequest;
 
 use axum::{
     Router,
@@ -26,6 +30,7 @@ use std::sync::Arc;
 pub fn router(control: ControlPlane, config: HttpConfig, routes: Arc<Routes>) -> Router {
     Router::new()
         .route("/auth", any(forward_auth::check))
+        .route("/auth/nginx", any(forward_auth::check_for_nginx))
         .route(envoy::CHECK_PATH, post(envoy::check))
         .with_state(Arc::new(decide::Gateway::new(App::new(control, config, Arc::from("")), routes)))
 }

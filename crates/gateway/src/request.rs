@@ -1,6 +1,9 @@
 //! The request that a gateway asks about, and the answer, whatever the protocol.
 
-use axum::http::{HeaderMap, HeaderName, HeaderValue};
+use axum::{
+    http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header},
+    response::{IntoResponse, Response},
+};
 use charter_events::Offset;
 use charter_http_core::problem::Problem;
 use std::net::IpAddr;
@@ -24,13 +27,50 @@ pub(crate) struct OriginalRequest {
 pub(crate) struct Answer {
     /// The version of the policy that decided.
     pub(crate) version: Offset,
-    pub(crate) result: Result<Allowed, Problem>,
+    pub(crate) result: Result<Outcome, Problem>,
+}
+
+/// What becomes of a request that is not refused.
+pub(crate) enum Outcome {
+    /// The application gets it.
+    Allowed(Allowed),
+    /// The application does not get it, and the browser continues elsewhere.
+    Redirect(Redirect),
+}
+
+impl Outcome {
+    /// Returns its label in the metric.
+    pub(crate) const fn code(&self) -> &'static str {
+        match self {
+            Self::Allowed(_) => "allowed",
+            Self::Redirect(_) => "redirected",
+        }
+    }
+}
+
+/// Sends a browser to the sign-in, or back to the page that it asked for.
+pub(crate) struct Redirect {
+    pub(crate) location: HeaderValue,
+    /// There is at most one, because nginx passes on no more.
+    pub(crate) set_cookie: Option<HeaderValue>,
+}
+
+impl IntoResponse for Redirect {
+    fn into_response(self) -> Response {
+        let mut headers = HeaderMap::new();
+        headers.insert(header::LOCATION, self.location);
+        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+        if let Some(cookie) = self.set_cookie {
+            headers.insert(header::SET_COOKIE, cookie);
+        }
+        (StatusCode::SEE_OTHER, headers).into_response()
+    }
 }
 
 /// What the application gets with an allowed request. Each value is empty if there is none.
 pub(crate) struct Allowed {
     pub(crate) username: String,
     pub(crate) user_id: String,
-    /// The cookies without Charter's session, with which the application could act as the user.
+    /// The cookies without Charter's, with which the application could act as the user.
     pub(crate) cookies: HeaderValue,
 }

@@ -33,12 +33,54 @@ pub fn read_session<'a>(config: &HttpConfig, headers: &'a HeaderMap) -> Result<O
     cookie_value(session_cookie_name(config), headers)
 }
 
-/// Returns the cookies of a request that are not Charter's, for an application on the same host.
+/// A cookie on the host of an application behind a gateway. The API reads neither.
+#[derive(Debug, Clone, Copy)]
+pub enum GatewayCookie {
+    /// Stands for a session, at this application alone.
+    Session,
+    /// Marks the browser in which a sign-in began.
+    Browser,
+}
+
+impl GatewayCookie {
+    const fn name(self, is_secure: bool) -> &'static str {
+        match (self, is_secure) {
+            (Self::Session, true) => "__Host-charter-gateway",
+            (Self::Session, false) => "charter-gateway",
+            (Self::Browser, true) => "__Host-charter-browser",
+            (Self::Browser, false) => "charter-browser",
+        }
+    }
+
+    /// Returns its value in a request. `is_secure` says whether browsers reach the application by TLS.
+    ///
+    /// # Errors
+    /// 400, if it is sent twice.
+    pub fn read(self, is_secure: bool, headers: &HeaderMap) -> Result<Option<&str>, Problem> {
+        cookie_value(self.name(is_secure), headers)
+    }
+
+    /// Returns the header that makes a browser store it: for some seconds, or until the browser is closed. It is `Lax`,
+    /// because the browser comes back from Charter's host, and links from other sites have to work.
+    pub fn set(self, is_secure: bool, value: &str, seconds: Option<i64>) -> Option<HeaderValue> {
+        let name = self.name(is_secure);
+        let max_age = seconds.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default();
+        let secure = if is_secure { "; Secure" } else { "" };
+        let line = format!("{name}={value}; Path=/{max_age}; HttpOnly; SameSite=Lax{secure}");
+        let mut value = HeaderValue::from_str(&line).ok()?;
+        value.set_sensitive(true);
+        Some(value)
+    }
+}
+
+/// Returns the cookies of a request that are not Charter's, for an application behind a gateway.
 pub fn without_session(headers: &HeaderMap) -> HeaderValue {
-    let own: [&[u8]; 4] = [b"charter=", b"__Host-charter=", b"charter-oidc=", b"__Host-charter-oidc="];
-    let pairs = cookie_pairs(headers);
-    let kept: Vec<&[u8]> =
-        pairs.filter(|pair| !pair.is_empty() && !own.iter().any(|name| pair.starts_with(name))).collect();
+    let own: [&[u8]; 4] = [b"charter=", b"charter-oidc=", b"charter-gateway=", b"charter-browser="];
+    let is_own = |pair: &[u8]| {
+        let pair = pair.strip_prefix(b"__Host-").unwrap_or(pair);
+        own.iter().any(|name| pair.starts_with(name))
+    };
+    let kept: Vec<&[u8]> = cookie_pairs(headers).filter(|pair| !pair.is_empty() && !is_own(pair)).collect();
     HeaderValue::from_bytes(&kept.join(&b"; "[..])).unwrap_or(HeaderValue::from_static(""))
 }
 

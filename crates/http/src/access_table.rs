@@ -264,6 +264,7 @@ access_table! {
     read   POST   "/api/v1/allowed-objects", SignedIn, ["as_of"], decisions::allowed_objects;
     read   POST   "/api/v1/who-can", Key("core.decision.read"), ["as_of"], decisions::who_can;
     read   GET    "/api/v1/gateway/route", SignedIn, ["request"], gateway::route;
+    read   POST   "/api/v1/gateway/sign-in", SignedIn, [], gateway::sign_in;
 
     read   GET    "/.well-known/authzen-configuration", Public, [], authzen::configuration;
     read   POST   "/access/v1/evaluation", Key("core.decision.read"), [], authzen::evaluation;

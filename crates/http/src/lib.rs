@@ -60,7 +60,7 @@ pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
     middleware::with_served_fallbacks(served, &app)
 }
 
-/// Lets the API explain the routes that gateways are answered by.
+/// Lets the API explain the routes that gateways are answered by, and sign browsers in to their applications.
 pub fn with_gateway_routes(router: Router, routes: std::sync::Arc<charter_gateway::Routes>) -> Router {
     router.layer(Extension(routes))
 }

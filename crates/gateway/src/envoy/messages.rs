@@ -12,8 +12,29 @@ pub(super) struct CheckRequest {
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct AttributeContext {
+    /// The other end of Envoy's connection.
+    #[prost(message, optional, tag = "1")]
+    pub(super) source: Option<Peer>,
     #[prost(message, optional, tag = "4")]
     pub(super) request: Option<Request>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Peer {
+    #[prost(message, optional, tag = "1")]
+    pub(super) address: Option<Address>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Address {
+    #[prost(message, optional, tag = "1")]
+    pub(super) socket_address: Option<SocketAddress>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct SocketAddress {
+    #[prost(string, tag = "2")]
+    pub(super) address: String,
 }
 
 #[derive(Clone, PartialEq, Message)]

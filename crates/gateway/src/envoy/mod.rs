@@ -5,7 +5,7 @@ mod messages;
 
 use crate::{
     decide::Gateway,
-    request::{Allowed, Answer, OriginalRequest, USER, USER_ID},
+    request::{Allowed, Answer, OriginalRequest, Outcome, USER, USER_ID},
 };
 use axum::{
     Extension,
@@ -18,7 +18,10 @@ use charter_http_core::{
 };
 use charter_http_server::{Peer, client_ip};
 use messages::{CheckRequest, CheckResponse, DeniedHttpResponse, HeaderValueOption, OkHttpResponse, Status};
-use std::sync::Arc;
+use std::{
+    net::{IpAddr, SocketAddr},
+    sync::Arc,
+};
 use tonic::{Code, server::Grpc};
 use tonic_prost::ProstCodec;
 
@@ -47,7 +50,9 @@ pub(crate) async fn check(
 }
 
 fn original_request(config: &HttpConfig, peer: Peer, call: CheckRequest) -> Result<OriginalRequest, Problem> {
-    let http = call.attributes.and_then(|attributes| attributes.request?.http);
+    let attributes = call.attributes.unwrap_or_default();
+    let peer = last_hop(config, peer, attributes.source);
+    let http = attributes.request.and_then(|request| request.http);
     let http = http.ok_or_else(|| Problem::malformed("the call describes no HTTP request"))?;
     let raw = http.header_map.into_iter().flat_map(|map| map.headers).map(|header| {
         (header.key, if header.raw_value.is_empty() { header.value.into_bytes() } else { header.raw_value })
@@ -70,11 +75,22 @@ fn original_request(config: &HttpConfig, peer: Peer, call: CheckRequest) -> Resu
     })
 }
 
+/// Envoy passes on a client's own `X-Forwarded-For` unless it is told otherwise, but always reports its connection.
+fn last_hop(config: &HttpConfig, envoy: Peer, source: Option<messages::Peer>) -> Peer {
+    let envoy_address = envoy.address.ip().to_canonical();
+    let is_trusted = config.trusted_proxies.iter().any(|network| network.contains(&envoy_address));
+    match source.and_then(|source| source.address?.socket_address?.address.parse::<IpAddr>().ok()) {
+        Some(address) if is_trusted => Peer { address: SocketAddr::new(address, 0), ..envoy },
+        _ => envoy,
+    }
+}
+
 async fn response(answer: Answer) -> CheckResponse {
     let version = set_header(POLICY_VERSION.as_str(), answer.version.to_string());
     match answer.result {
-        Ok(allowed) => allow(allowed, version),
-        Err(problem) => deny(problem, version).await,
+        Ok(Outcome::Allowed(allowed)) => allow(allowed, version),
+        Ok(Outcome::Redirect(redirect)) => deny(redirect.into_response(), version).await,
+        Err(problem) => deny(problem.into_response(), version).await,
     }
 }
 
@@ -101,8 +117,9 @@ fn allow(allowed: Allowed, version: HeaderValueOption) -> CheckResponse {
     }
 }
 
-async fn deny(problem: Problem, version: HeaderValueOption) -> CheckResponse {
-    let (head, body) = problem.into_response().into_parts();
+/// Keeps the request from the application, and gives the client this response.
+async fn deny(response: Response, version: HeaderValueOption) -> CheckResponse {
+    let (head, body) = response.into_parts();
     let code =
         if head.status == StatusCode::UNAUTHORIZED { Code::Unauthenticated } else { Code::PermissionDenied };
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();

@@ -1,16 +1,24 @@
 //! The routes of the applications behind a gateway: from method, host and path to permission and object. It is pure.
 
+mod application;
+mod member;
+mod method;
 mod path;
 mod route;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use application::{Application, CALLBACK_PATH};
 pub use route::Access;
 
+use charter_http_core::public_url::PublicUrl;
 use charter_policy::Policy;
-use path::Fit;
-use route::{Route, WrittenRoute, is_host, is_method};
+use member::Member;
+use method::is_method;
+use path::{Fit, PathPattern};
+use route::{Route, WrittenRoute, is_host};
 use serde::Deserialize;
+use std::collections::BTreeMap;
 
 /// The largest file of routes, in bytes.
 pub const ROUTES_BYTES_MAX: usize = 1024 * 1024;
@@ -20,13 +28,20 @@ const ROUTES_MAX: usize = 2_000;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
-    provider_audience: Option<String>,
+    #[serde(default)]
+    applications: Member<Vec<String>>,
+    #[serde(default)]
+    extra_methods: Member<Vec<String>>,
+    #[serde(default)]
+    provider_audience: Member<String>,
     routes: Vec<WrittenRoute>,
 }
 
 /// The routes, in order. The first one that fits a request counts.
 #[derive(Debug)]
 pub struct Routes {
+    /// By host. `None` if the file has no such list: then the dashboard's cookie counts instead.
+    applications: Option<BTreeMap<String, Application>>,
     provider_audience: Option<String>,
     routes: Vec<Route>,
 }
@@ -40,6 +55,16 @@ pub enum InvalidRoutes {
     /// It is too large.
     #[error("it has more than 1 MiB or 2,000 routes")]
     TooLarge,
+    /// One application is wrong.
+    #[error("application {number} (`{address}`): {cause}")]
+    Application {
+        /// Its number, from 1.
+        number: usize,
+        /// Its address, as it was written.
+        address: String,
+        /// What is wrong.
+        cause: &'static str,
+    },
     /// One route is wrong.
     #[error("route {number} (`{request}`): {cause}")]
     Route {
@@ -75,6 +100,9 @@ pub enum Refusal {
     /// The method is not one.
     #[error("the method is not written in capitals")]
     Method,
+    /// The application could use another method than the one that was decided about.
+    #[error("the query has `_method`, which overrides the method")]
+    MethodInQuery,
     /// The routes depend on the host.
     #[error("the request has no valid host, and some routes name one")]
     Host,
@@ -94,20 +122,52 @@ impl Routes {
         if file.routes.len() > ROUTES_MAX {
             return Err(InvalidRoutes::TooLarge);
         }
+        let provider_audience =
+            file.provider_audience.text("provider_audience").map_err(InvalidRoutes::Form)?;
+        let addresses = file.applications.value("applications").map_err(InvalidRoutes::Form)?;
+        let applications = addresses.map(parse_applications).transpose()?;
+        let extra_methods =
+            file.extra_methods.value("extra_methods").map_err(InvalidRoutes::Form)?.unwrap_or_default();
+        method::check_extra(&extra_methods).map_err(InvalidRoutes::Form)?;
         let mut routes: Vec<Route> = Vec::new();
         for written in file.routes {
             let (number, request) = (routes.len() + 1, written.request.clone());
-            let route = Route::new(written).and_then(|route| {
-                match routes.iter().position(|earlier| earlier.covers(&route)) {
-                    Some(index) => {
-                        Err(format!("route {} takes all of its requests: put it first", index + 1))
-                    }
-                    None => Ok(route),
-                }
-            });
+            let route = Route::new(written, &extra_methods).and_then(|route| reachable(route, &routes));
             routes.push(route.map_err(|cause| InvalidRoutes::Route { number, request, cause })?);
         }
-        Ok(Self { provider_audience: file.provider_audience, routes })
+        Ok(Self { applications, provider_audience, routes })
+    }
+
+    /// Checks the applications against the address at which their users sign in.
+    ///
+    /// # Errors
+    /// What is wrong, if an application could act in Charter or would expose its cookie.
+    pub fn check_public_url(&self, public_url: Option<&PublicUrl>) -> Result<(), String> {
+        for Application { origin, host, is_secure } in self.applications.iter().flat_map(BTreeMap::values) {
+            let charter =
+                public_url.ok_or("`applications` needs `--public-url`, where their users sign in")?;
+            let own_host = charter.origin().split_once("://").and_then(|(_, authority)| host_name(authority));
+            if own_host.as_ref() == Some(host) {
+                return Err(format!(
+                    "the application `{origin}` is on Charter's own host, whose cookies it would get on any port: \
+                     give it another host"
+                ));
+            }
+            if charter.is_secure() && !is_secure {
+                return Err(format!("the application `{origin}` needs `https`, because Charter has it"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the dashboard's session cookie counts, which browsers send only to applications on Charter's own host.
+    pub const fn accepts_shared_cookie(&self) -> bool {
+        self.applications.is_none()
+    }
+
+    /// Returns the application on a host, which may have a port.
+    pub(crate) fn application(&self, host: &str) -> Option<&Application> {
+        self.applications.as_ref()?.get(&host_name(host)?)
     }
 
     /// The audience that a token of the identity provider must have. Without one, such tokens are refused.
@@ -128,13 +188,22 @@ impl Routes {
             return Err(Refusal::Host);
         }
         let path = path::segments(target).map_err(Refusal::Path)?;
+        if path::overrides_method(target) {
+            return Err(Refusal::MethodInQuery);
+        }
+        let mut with_suffix: Vec<&Route> = Vec::new();
         for (route, number) in self.routes.iter().zip(1..) {
             match route.is_for(method, host.as_deref()).then(|| route.path.fit(&path)) {
                 None | Some(Fit::No) => {}
+                Some(Fit::WithSuffix) => with_suffix.push(route),
                 // Some applications ignore the case, so a later route must not decide.
                 Some(Fit::InAnotherCase) => return Err(Refusal::Path("differs from a route only in case")),
                 Some(Fit::Exactly) => {
-                    return Ok(Match { number, request: &route.request, access: route.access_for(&path) });
+                    let access = route.access_for(&path);
+                    if with_suffix.iter().any(|earlier| is_passed(earlier, route, &path, &access)) {
+                        return Err(Refusal::Path("differs from a route only by a suffix, such as `.json`"));
+                    }
+                    return Ok(Match { number, request: &route.request, access });
                 }
             }
         }
@@ -159,6 +228,43 @@ impl Routes {
         });
         faults.collect()
     }
+}
+
+fn parse_applications(addresses: Vec<String>) -> Result<BTreeMap<String, Application>, InvalidRoutes> {
+    let mut applications = BTreeMap::new();
+    for (address, number) in addresses.into_iter().zip(1..) {
+        let cause = match Application::parse(&address) {
+            None => "write a scheme, a host and perhaps a port, such as `https://app.example.org`",
+            Some(application) if applications.contains_key(&application.host) => {
+                "an earlier one has this host, and browsers send its cookie to every port"
+            }
+            Some(application) => {
+                applications.insert(application.host.clone(), application);
+                continue;
+            }
+        };
+        return Err(InvalidRoutes::Application { number, address, cause });
+    }
+    Ok(applications)
+}
+
+/// Refuses a route that no request would get to.
+fn reachable(route: Route, earlier: &[Route]) -> Result<Route, String> {
+    if PathPattern::parse(CALLBACK_PATH)?.covers(&route.path) {
+        return Err(format!("`{CALLBACK_PATH}` is where browsers return from the sign-in"));
+    }
+    let Some(numbers) = route.hidden_by(earlier) else { return Ok(route) };
+    let numbers: Vec<String> = numbers.iter().map(usize::to_string).collect();
+    Err(match numbers.as_slice() {
+        [number] => format!("route {number} takes all of its requests: put it first"),
+        _ => format!("the routes {} take all of its requests: put it first", numbers.join(", ")),
+    })
+}
+
+/// Whether a suffix would take a request past what an earlier route needs. `found` is the route that its path fits.
+fn is_passed(earlier: &Route, found: &Route, path: &[String], access: &Access) -> bool {
+    let needed = earlier.access_for(path);
+    needed != Access::Public && needed != *access && !found.path.names_suffixes(&earlier.path, path)
 }
 
 /// Returns a host as gateways compare it: in lower case, without its port and without a last dot.

@@ -20,6 +20,17 @@ pub(super) fn segments(target: &str) -> Result<Vec<String>, &'static str> {
     split(path)?.map(decode).collect()
 }
 
+/// Whether the query has `_method`, by which Symfony and others use another method. PHP drops spaces before a name,
+/// reads `.` in it as `_`, and ends it at `[` or a null byte.
+pub(super) fn overrides_method(target: &str) -> bool {
+    let query = target.split_once('?').map_or("", |(_, query)| query);
+    query.split(['&', ';']).any(|parameter| {
+        let decoded = percent_decode_str(parameter).decode_utf8_lossy();
+        let name = decoded.trim_start_matches([' ', '+']).split(['=', '[', '\0']).next().unwrap_or_default();
+        ["_method", ".method"].iter().any(|known| name.eq_ignore_ascii_case(known))
+    })
+}
+
 fn split(path: &str) -> Result<impl Iterator<Item = &str>, &'static str> {
     Ok(path.strip_prefix('/').ok_or("does not begin with `/`")?.split_terminator('/'))
 }
@@ -60,6 +71,9 @@ pub(super) struct PathPattern {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Fit {
     No,
+    /// A segment is the pattern's, followed by `.`, a space or `:`. Rails reads `users.json` as `users`, and Windows
+    /// does so with `users.`, `users ` and `users::$DATA`.
+    WithSuffix,
     InAnotherCase,
     Exactly,
 }
@@ -76,6 +90,12 @@ impl PathPattern {
                 _ if part.contains(['{', '}', '*', '?']) => {
                     return Err(format!(
                         "`{part}` is no segment: use a text, `{{name}}`, or `**` at the end"
+                    ));
+                }
+                _ if is_notation_of_another_router(part) => {
+                    return Err(format!(
+                        "`{part}` looks like a pattern of another router, and would fit only this very text: write \
+                         a variable as `{{name}}`, or percent-encode the text"
                     ));
                 }
                 _ => Segment::Literal(decode(part).map_err(fault)?),
@@ -95,16 +115,20 @@ impl PathPattern {
             return Fit::No;
         }
         let fits = self.segments.iter().zip(path).map(|(segment, text)| match segment {
-            Segment::Literal(literal) if literal != text => {
-                if folded(literal).eq(folded(text)) {
-                    Fit::InAnotherCase
-                } else {
-                    Fit::No
-                }
-            }
-            _ => Fit::Exactly,
+            Segment::Literal(literal) => fit_of_segment(literal, text),
+            Segment::Variable(_) => Fit::Exactly,
         });
         fits.min().unwrap_or(Fit::Exactly)
+    }
+
+    /// Whether this pattern, which `path` fits, spells out every segment that has a suffix for `earlier`.
+    pub(super) fn names_suffixes(&self, earlier: &Self, path: &[String]) -> bool {
+        earlier.segments.iter().zip(path).enumerate().all(|(position, (segment, text))| match segment {
+            Segment::Literal(literal) if fit_of_segment(literal, text) == Fit::WithSuffix => {
+                matches!(self.segments.get(position), Some(Segment::Literal(_)))
+            }
+            _ => true,
+        })
     }
 
     /// Whether every path that fits `other` fits this one too, in any case.
@@ -121,6 +145,27 @@ impl PathPattern {
     fn allows_length(&self, length: usize) -> bool {
         length == self.segments.len() || (self.is_prefix && length > self.segments.len())
     }
+}
+
+fn fit_of_segment(literal: &str, text: &str) -> Fit {
+    if literal == text {
+        return Fit::Exactly;
+    }
+    let mut rest = folded(text);
+    if !folded(literal).all(|letter| rest.next() == Some(letter)) {
+        return Fit::No;
+    }
+    match rest.next() {
+        None => Fit::InAnotherCase,
+        Some('.' | ' ' | ':') => Fit::WithSuffix,
+        Some(_) => Fit::No,
+    }
+}
+
+/// Recognises `:id` and `users.:format`, `<int:id>`, `[id]`, regular expressions, and the `#` of a page's own router.
+fn is_notation_of_another_router(segment: &str) -> bool {
+    let has_variable = segment.starts_with(':') || segment.contains(".:") || segment.contains("-:");
+    has_variable || segment.contains(['<', '>', '[', ']', '(', ')', '^', '|', '#']) || segment.ends_with('$')
 }
 
 fn is_variable_name(name: &str) -> bool {

@@ -1,8 +1,9 @@
 //! One route: which requests it is for, and what they need.
 
-use super::path::PathPattern;
+use super::{member::Member, method::parse_methods, path::PathPattern};
 use charter_events::{ExternalId, ObjectType, PermissionKey};
 use serde::Deserialize;
+use std::collections::BTreeSet;
 
 /// What a request needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,10 +33,14 @@ pub(super) enum Piece {
 #[serde(deny_unknown_fields)]
 pub(super) struct WrittenRoute {
     pub(super) request: String,
-    host: Option<String>,
-    allow: Option<Allow>,
-    permission: Option<PermissionKey>,
-    object: Option<String>,
+    #[serde(default)]
+    host: Member<String>,
+    #[serde(default)]
+    allow: Member<Allow>,
+    #[serde(default)]
+    permission: Member<String>,
+    #[serde(default)]
+    object: Member<String>,
 }
 
 #[derive(Deserialize)]
@@ -58,24 +63,30 @@ pub(super) struct Route {
 }
 
 impl Route {
-    pub(super) fn new(written: WrittenRoute) -> Result<Self, String> {
+    pub(super) fn new(written: WrittenRoute, extra_methods: &[String]) -> Result<Self, String> {
         let (methods, path) = written.request.trim().rsplit_once(' ').ok_or(
             "write methods and a path, such as `GET,POST /servers/{name}`; `*` stands for all methods",
         )?;
         let path = PathPattern::parse(path)?;
-        let access = match (written.allow, written.permission, written.object) {
+        let allow = written.allow.value("allow")?;
+        let permission = written.permission.text("permission")?;
+        let access = match (allow, permission, written.object.text("object")?) {
             (Some(Allow::Anyone), None, None) => Access::Public,
             (Some(Allow::SignedIn), None, None) => Access::SignedIn,
             (None, Some(key), object) => {
+                let key = key
+                    .parse::<PermissionKey>()
+                    .map_err(|error| format!("`{key}` is no permission: {error}"))?;
                 Access::Permission { key, object: object.map(|text| parse_object(&text, &path)).transpose()? }
             }
             _ => return Err("set either `allow`, or `permission` and perhaps `object`".to_owned()),
         };
-        let host = written.host.map(|host| host.to_ascii_lowercase());
+        let host = written.host.text("host")?.map(|host| host.to_ascii_lowercase());
         if host.as_deref().is_some_and(|host| !is_host(host)) {
             return Err("`host` is a name without a port or a wildcard, such as `app.example.org`".to_owned());
         }
-        Ok(Self { methods: parse_methods(methods.trim())?, request: written.request, host, path, access })
+        let methods = parse_methods(methods.trim(), extra_methods)?;
+        Ok(Self { methods, request: written.request, host, path, access })
     }
 
     pub(super) const fn has_host(&self) -> bool {
@@ -90,13 +101,21 @@ impl Route {
         self.methods.as_ref().is_none_or(|methods| methods.iter().any(|own| own == method))
     }
 
-    /// Whether this route takes every request that `other` is for.
-    pub(super) fn covers(&self, other: &Self) -> bool {
-        let has_methods = match &other.methods {
-            Some(methods) => methods.iter().all(|method| self.has_method(method)),
-            None => self.methods.is_none(),
+    /// Returns the numbers of the earlier routes that together take all requests of this one. `None` if it gets some.
+    pub(super) fn hidden_by(&self, earlier: &[Self]) -> Option<BTreeSet<usize>> {
+        let covers_host_and_path =
+            |route: &Self| (route.host.is_none() || route.host == self.host) && route.path.covers(&self.path);
+        let wider: Vec<(&Self, usize)> =
+            earlier.iter().zip(1..).filter(|(route, _)| covers_host_and_path(route)).collect();
+        let number_for = |method: Option<&str>| {
+            let takes =
+                |route: &Self| method.map_or(route.methods.is_none(), |method| route.has_method(method));
+            wider.iter().find(|(route, _)| takes(route)).map(|(_, number)| *number)
         };
-        has_methods && (self.host.is_none() || self.host == other.host) && self.path.covers(&other.path)
+        match &self.methods {
+            Some(methods) => methods.iter().map(|method| number_for(Some(method))).collect(),
+            None => number_for(None).map(|number| BTreeSet::from([number])),
+        }
     }
 
     /// Returns what a request with this path needs.
@@ -119,30 +138,11 @@ impl Route {
     }
 }
 
-pub(super) fn is_method(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'-')
-}
-
 pub(super) fn is_host(text: &str) -> bool {
     let is_label = |label: &str| {
         !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
     };
     text.split('.').all(is_label)
-}
-
-fn parse_methods(text: &str) -> Result<Option<Vec<String>>, String> {
-    if text == "*" {
-        return Ok(None);
-    }
-    let mut methods: Vec<String> = text.split(',').map(|method| method.trim().to_owned()).collect();
-    if let Some(wrong) = methods.iter().find(|method| !is_method(method)) {
-        return Err(format!("`{wrong}` is no method: write it in capitals, such as `GET`"));
-    }
-    // Applications answer HEAD with the handler of GET.
-    if methods.iter().any(|method| method == "GET") {
-        methods.push("HEAD".to_owned());
-    }
-    Ok(Some(methods))
 }
 
 fn parse_object(text: &str, path: &PathPattern) -> Result<(ObjectType, Vec<Piece>), String> {

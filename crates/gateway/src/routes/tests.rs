@@ -56,6 +56,12 @@ fn path_that_applications_read_differently_is_refused() {
         "/admin%00",
         "/admin#x",
         "/ADMIN",
+        "/admin.",
+        "/admin%20",
+        "/admin./users",
+        "/Admin.json",
+        "/admin::$DATA",
+        "/me.json",
         "/%C5%BFervers/a",
         "/%ff",
         "admin",
@@ -68,6 +74,90 @@ fn path_that_applications_read_differently_is_refused() {
         assert!(matches!(find(&format!("GET {path}")), Err(Refusal::Path(_))), "{path}");
     }
     assert_eq!(find("get /servers/a"), Err(Refusal::Method));
+}
+
+#[test]
+fn suffix_passes_a_route_only_where_that_is_named_or_harmless() {
+    let file = "
+routes:
+  - {request: GET /admin/users, permission: game.all.edit}
+  - {request: GET /admin/users.css, allow: anyone}
+  - {request: GET /logo, allow: anyone}
+  - {request: GET /me, allow: signed-in}
+  - {request: GET /admin.old/**, allow: anyone}
+  - {request: '* /**', allow: signed-in}
+";
+    let routes = Routes::parse(file).unwrap();
+    let number = |method, path| routes.find(method, None, path).map(|found| found.number);
+    for (method, path, expected) in [
+        ("GET", "/admin/users.css", 2),
+        ("GET", "/admin.old/users", 5),
+        ("GET", "/logo.png", 6),
+        ("GET", "/me.json", 6),
+        ("GET", "/admin/users-old", 6),
+        ("POST", "/admin/users.json", 6),
+    ] {
+        assert_eq!(number(method, path), Ok(expected), "{method} {path}");
+    }
+    for path in ["/admin/users.json", "/admin/users%2Ejson", "/admin/users.css.json", "/admin.old/users.json"]
+    {
+        assert!(matches!(number("GET", path), Err(Refusal::Path(_))), "{path}");
+    }
+}
+
+#[test]
+fn method_in_the_query_is_refused() {
+    for query in ["_method=DELETE", "a=1&%5FMETHOD=PUT", "a;.method=PUT", "+_method[]=PUT", "_method%00x=PUT"]
+    {
+        assert_eq!(find(&format!("POST /x?{query}")), Err(Refusal::MethodInQuery), "{query}");
+    }
+    assert_eq!(find("POST /x?payment_method=card&q=_method&_methods=1"), Ok((5, None)));
+}
+
+#[test]
+fn unusual_methods_and_texts_can_be_named() {
+    let routes = "routes: [{request: 'BAN,PROPFIND /%3Aid/$metadata/users:batch', allow: anyone}]";
+    let routes = Routes::parse(&format!("extra_methods: [BAN]\n{routes}")).unwrap();
+    assert_eq!(routes.find("BAN", None, "/:id/$metadata/users:batch").map(|found| found.number), Ok(1));
+}
+
+#[test]
+fn wrong_member_of_the_file_is_refused() {
+    for (member, cause) in [
+        ("applications:", "`applications` is empty"),
+        ("applications: ['']", "application 1 (``): write a scheme"),
+        ("applications: [app.example]", "write a scheme"),
+        ("applications: ['https://app.example/shop']", "write a scheme"),
+        ("applications: ['https://*.example']", "write a scheme"),
+        ("applications: ['https://app.example:1@other.example']", "write a scheme"),
+        (
+            "applications: ['https://a.example', 'https://A.example:1']",
+            "application 2 (`https://A.example:1`)",
+        ),
+        ("provider_audience: ''", "`provider_audience` is empty"),
+        ("extra_methods: [ban]", "`ban` in `extra_methods` is no method"),
+    ] {
+        let error = Routes::parse(&format!("{member}\nroutes: []")).unwrap_err().to_string();
+        assert!(error.contains(cause), "{error}");
+    }
+}
+
+#[test]
+fn application_is_apart_from_charter_and_as_secure() {
+    let check = |application: &str, charter: Option<&str>| {
+        let routes = Routes::parse(&format!("applications: ['{application}']\nroutes: []")).unwrap();
+        routes.check_public_url(charter.map(|url| url.parse().unwrap()).as_ref())
+    };
+    assert_eq!(check("https://app.example/", Some("https://charter.example/tools")), Ok(()));
+    assert_eq!(check("http://app.localhost:8000", Some("http://localhost:7400")), Ok(()));
+    for (application, charter, cause) in [
+        ("https://app.example", None, "needs `--public-url`"),
+        ("https://app.example:8443", Some("https://APP.example/charter"), "Charter's own host"),
+        ("http://app.example", Some("https://charter.example"), "needs `https`"),
+    ] {
+        let error = check(application, charter).unwrap_err();
+        assert!(error.contains(cause), "{error}");
+    }
 }
 
 #[test]
@@ -92,6 +182,24 @@ fn wrong_file_is_refused_with_its_cause() {
     for (routes, cause) in [
         ("{request: /a, allow: anyone}", "route 1 (`/a`): write methods and a path"),
         ("{request: get /a, allow: anyone}", "`get` is no method"),
+        ("{request: ANY /admin/**, allow: anyone}", "route 1 (`ANY /admin/**`): `ANY` is no method of HTTP"),
+        ("{request: 'DELETE /users/:id', allow: anyone}", "route 1 (`DELETE /users/:id`): `:id` looks like"),
+        ("{request: 'GET /<int:id>', allow: anyone}", "another router"),
+        ("{request: 'GET /[id]', allow: anyone}", "another router"),
+        ("{request: 'GET /users.:format', allow: anyone}", "another router"),
+        ("{request: 'GET /(a|b)', allow: anyone}", "another router"),
+        ("{request: GET /_charter/callback, allow: anyone}", "where browsers return"),
+        ("{request: GET /a, host: , allow: anyone}", "route 1 (`GET /a`): `host` is empty"),
+        ("{request: GET /a, host: '', allow: anyone}", "`host` is empty"),
+        ("{request: GET /a, permission: a.b.c, object: null}", "`object` is empty"),
+        ("{request: GET /a, permission: , allow: anyone}", "`permission` is empty"),
+        ("{request: GET /a, permission: a.b.c, allow: }", "`allow` is empty"),
+        ("{request: GET /a, permission: A}", "route 1 (`GET /a`): `A` is no permission"),
+        (
+            "{request: GET /a, allow: anyone}, {request: PUT /**, allow: anyone}, \
+             {request: 'GET,PUT /a', allow: signed-in}",
+            "route 3 (`GET,PUT /a`): the routes 1, 2 take all of its requests",
+        ),
         ("{request: GET a, allow: anyone}", "does not begin with `/`"),
         ("{request: GET /a/*, allow: anyone}", "`*` is no segment"),
         ("{request: 'GET /{a}/{a}', allow: anyone}", "a variable twice"),
@@ -115,7 +223,8 @@ fn wrong_file_is_refused_with_its_cause() {
     assert!(matches!(Routes::parse(&many), Err(InvalidRoutes::TooLarge)));
 }
 
-/// How a lenient application reads a path: decoded twice, in any case, without parameters, and with dots resolved.
+/// How a lenient application reads a path: decoded twice, in any case, without parameters and suffixes, and with dots
+/// resolved.
 fn as_a_lenient_application(path: &str) -> Vec<String> {
     let decoded = |text: &str| percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned();
     let mut segments = Vec::new();
@@ -123,7 +232,7 @@ fn as_a_lenient_application(path: &str) -> Vec<String> {
         match part.split(';').next().unwrap() {
             "" | "." => {}
             ".." => drop(segments.pop()),
-            name => segments.push(name.to_lowercase()),
+            name => segments.push(name.split(['.', ' ', ':']).next().unwrap().to_lowercase()),
         }
     }
     segments
@@ -134,7 +243,7 @@ proptest! {
 
     #[test]
     fn no_spelling_of_a_protected_path_is_public(
-        path in r"/(admin|ADMIN|%61dmin|%2561dmin|x|/|/|\.\.|\.|%2e|%2f|%252f|;|\\|%5c|#|\?){0,6}"
+        path in r"/(admin|ADMIN|%61dmin|%2561dmin|x|/|/|\.\.|\.|%2e|%20|:|%2f|%252f|;|\\|%5c|#|\?){0,6}"
     ) {
         if find(&format!("GET {path}")) == Ok((5, None)) {
             prop_assert!(as_a_lenient_application(&path).first().is_none_or(|first| first != "admin"));
@@ -145,7 +254,7 @@ proptest! {
     fn any_route_is_read_or_refused(request in r"[GET*, ]{0,5}[/a{}*%é. ]{0,9}", object in r"s?:?[a{}é]{0,6}") {
         let file = format!("routes: [{{request: '{request}', permission: a.b.c, object: '{object}'}}]");
         match Routes::parse(&file) {
-            Ok(routes) => prop_assert!(routes.routes.iter().all(|route| route.covers(route))),
+            Ok(routes) => prop_assert!(routes.routes[0].hidden_by(&routes.routes).is_some()),
             Err(error) => prop_assert!(error.to_string().starts_with("route 1 "), "{}", error),
         }
     }

@@ -14,7 +14,7 @@ use std::fmt::Write as _;
 const UNAUTHENTICATED: [usize; 5] = [0, 4, 5, 6, 7];
 
 /// Routes that can't succeed with this fixture, with the error code that a permitted caller gets.
-const ALWAYS_REFUSED: [(&str, &str, &str); 7] = [
+const ALWAYS_REFUSED: [(&str, &str, &str); 8] = [
     ("POST", "/api/v1/setup", "setup_closed"),
     ("POST", "/api/v1/operations/{id}/resume", "not_resumable"),
     // No identity provider is configured here.
@@ -23,6 +23,8 @@ const ALWAYS_REFUSED: [(&str, &str, &str); 7] = [
     ("POST", "/api/v1/session/device", "oidc_not_configured"),
     ("POST", "/api/v1/session/device/token", "oidc_not_configured"),
     ("POST", "/api/v1/invitations/oidc", "oidc_not_configured"),
+    // Nor are routes for gateways.
+    ("POST", "/api/v1/gateway/sign-in", "unknown_application"),
 ];
 
 /// Asserts the rules that one response must follow, by its row and the column of its caller.

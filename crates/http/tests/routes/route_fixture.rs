@@ -493,6 +493,7 @@ impl RouteFixture {
             ("POST", "/setup") => {
                 json!({"code": self.api.setup_code, "username": "eve", "password": PASSWORD})
             }
+            ("POST", "/gateway/sign-in") => json!({"request": "none"}),
             ("POST", "/session/device") => json!({}),
             ("POST", "/session/device/token") => json!({"handle": "none"}),
             ("POST", "/session") => json!({"username": "ada", "password": PASSWORD}),

@@ -24,7 +24,17 @@ http {
 
 pub(super) enum Front {
     Proxy { port: u16, _process: Background, _folder: tempfile::TempDir },
-    Envoy { client: Background, answers: BufReader<ChildStdout>, requests: usize },
+    Envoy { client: Background, answers: BufReader<ChildStdout>, requests: usize, source: &'static str },
+}
+
+/// What a request results in.
+#[derive(Debug)]
+pub(super) struct Reply {
+    pub(super) status: u16,
+    /// The headers that the application got.
+    pub(super) to_application: Value,
+    /// The headers that the client got, by their names in lower case.
+    pub(super) to_client: Value,
 }
 
 async fn application() -> String {
@@ -98,11 +108,16 @@ impl Front {
         command.arg(documented_file("gateways.md", "envoy.yaml").unwrap());
         let mut client = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let answers = BufReader::new(client.stdout.take().unwrap());
-        Self::Envoy { client: Background(client), answers, requests: 0 }
+        Self::Envoy { client: Background(client), answers, requests: 0, source: "192.0.2.1" }
     }
 
     /// Sends a request exactly as it is written. Returns the status, and the headers that the application got.
     pub(super) async fn send(&mut self, request: &str, headers: &[(&str, &str)]) -> (u16, Value) {
+        let reply = self.exchange(request, headers).await;
+        (reply.status, reply.to_application)
+    }
+
+    pub(super) async fn exchange(&mut self, request: &str, headers: &[(&str, &str)]) -> Reply {
         match self {
             Self::Proxy { port, .. } => {
                 let lines: String =
@@ -118,19 +133,30 @@ impl Front {
                 // A long body may come as a chunk.
                 let body =
                     text.find('{').zip(text.rfind('}')).map_or("", |(first, last)| &text[first..=last]);
-                (text[9..12].parse().unwrap(), serde_json::from_str(body).unwrap_or_default())
+                let lines =
+                    text.lines().take_while(|line| !line.is_empty()).filter_map(|line| line.split_once(": "));
+                Reply {
+                    status: text[9..12].parse().unwrap(),
+                    to_application: serde_json::from_str(body).unwrap_or_default(),
+                    to_client: lines.map(|(name, value)| (name.to_lowercase(), value)).collect(),
+                }
             }
-            Self::Envoy { client, answers, requests } => {
+            Self::Envoy { client, answers, requests, source } => {
                 let (method, path) = request.split_once(' ').unwrap();
                 // Envoy has two ways to send headers.
                 *requests += 1;
+                let raw = *requests % 2 == 0;
                 let request =
-                    json!({"method": method, "path": path, "headers": headers, "raw": *requests % 2 == 0});
+                    json!({"method": method, "path": path, "headers": headers, "raw": raw, "source": source});
                 writeln!(client.0.stdin.as_mut().unwrap(), "{request}").unwrap();
                 let mut line = String::new();
                 answers.read_line(&mut line).unwrap();
                 let answer: Value = serde_json::from_str(&line).unwrap();
-                (answer["status"].as_u64().unwrap().try_into().unwrap(), answer["headers"].clone())
+                Reply {
+                    status: answer["status"].as_u64().unwrap().try_into().unwrap(),
+                    to_application: answer["headers"].clone(),
+                    to_client: answer["to_client"].clone(),
+                }
             }
         }
     }

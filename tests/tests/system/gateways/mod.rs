@@ -1,6 +1,7 @@
 //! Real gateways in front of an application, which ask Charter.
 
 mod fronts;
+mod sign_in;
 
 use charter_services::free_port;
 use charter_tests::{
@@ -11,15 +12,26 @@ use serde_json::{Value, json};
 
 const CATALOG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/cli/examples/minecraft.yaml");
 const SURVIVAL: &str = "GET /servers/survival";
+const CHARTER: &str = "https://charter.example.org";
+/// The line of the manual's routes.
+const APPLICATIONS: &str = "applications: [https://app.example.org]";
 
 /// Returns an installation with the routes of the manual, and where it answers gateways.
 fn with_routes(installation: Installation, further_lines: &str) -> (Installation, String) {
-    let routes = documented_file("gateways.md", "routes.yaml").unwrap() + further_lines;
+    with_applications(installation, APPLICATIONS, further_lines)
+}
+
+/// Does the same, with another line for the applications.
+fn with_applications(installation: Installation, line: &str, further_lines: &str) -> (Installation, String) {
+    let documented = documented_file("gateways.md", "routes.yaml").unwrap();
+    assert!(documented.contains(APPLICATIONS));
+    let routes = documented.replace(APPLICATIONS, line) + further_lines;
     let file = installation
         .secret_file("routes.yaml", &format!("\u{feff}{}", routes.replace('\n', "\r\n")))
         .unwrap();
     let address = format!("127.0.0.1:{}", free_port().unwrap());
     let installation = installation.with_env("CHARTER_GATEWAY_ROUTES", file.to_str().unwrap());
+    let installation = installation.with_env("CHARTER_PUBLIC_URL", CHARTER);
     (installation.with_env("CHARTER_GATEWAY_LISTEN", &address), address)
 }
 
@@ -58,14 +70,17 @@ async fn bearer_token(user: &Caller, permissions: Value) -> String {
 }
 
 async fn gateway_enforces(program: &str) {
-    let (installation, address) = with_routes(Installation::new(DatabaseKind::Sqlite).unwrap(), "");
+    let further_routes = "  - {request: GET /docs/drafts, permission: core.user.read}
+  - {request: GET /docs/**, allow: anyone}";
+    let (installation, address) =
+        with_routes(Installation::new(DatabaseKind::Sqlite).unwrap(), further_routes);
     let server = Server::start(&installation).await.unwrap();
     let (admin, alice) = populate(&installation, &server).await;
     let mut front =
         if program == "envoy" { Front::envoy(&address) } else { Front::proxy(program, &address).await };
     let token = bearer_token(&alice, json!(["minecraft.*"])).await;
     let narrow = bearer_token(&alice, json!(["minecraft.console.*"])).await;
-    let session = format!("charter={}", alice.secret().unwrap());
+    let session = sign_in::browser_signs_in(&mut front, &alice).await;
     let cookies = format!("theme=dark; {session}; cart=1");
     let (by_token, by_cookie) = (("Authorization", &*token), ("Cookie", &*cookies));
 
@@ -79,7 +94,7 @@ async fn gateway_enforces(program: &str) {
         assert_eq!(got["charter-user-id"], me.body["user"]["id"]);
         assert_eq!(got["policy-version"], me.version.unwrap().to_string());
         assert_eq!(got["cookie"].as_str().unwrap_or_default(), cookies);
-        assert!(!got.to_string().contains("chs_") && !got.to_string().contains("cht_"), "{got}");
+        assert!(!got.to_string().contains("chg_") && !got.to_string().contains("cht_"), "{got}");
     }
     let (status, got) = front.send("GET /static/logo.png", &[]).await;
     assert_eq!((status, got["charter-user"].as_str().unwrap_or_default()), (200, ""));
@@ -95,8 +110,7 @@ async fn gateway_enforces(program: &str) {
 
     expect_statuses(&mut front, by_token, by_cookie, &narrow).await;
     // The gateway may replace or drop such headers. The decision is about the real request in any case.
-    let forged =
-        [("X-Forwarded-Uri", "/static/a"), ("X-Forwarded-Method", "GET"), ("X-Original-URL", "/static/a")];
+    let forged = [("X-Forwarded-Uri", "/static/a"), ("X-Forwarded-Method", "GET")];
     assert_eq!(front.send(SURVIVAL, &forged).await.0, 401);
     let (_, got) = front.send("GET /static/a", &[("Charter_User", "ada")]).await;
     assert!(!got.to_string().contains("ada"), "{got}");
@@ -127,11 +141,15 @@ async fn expect_statuses(front: &mut Front, token: (&str, &str), cookie: (&str, 
         ("GET /", &[token], 403),
         ("GET /servers/creative", &[token], 403),
         ("GET /servers/missing", &[token], 403),
+        ("GET /docs/guide.json", &[], 200),
         ("POST /servers/survival/restart", &[token], 403),
         ("DELETE /servers/survival", &[token], 403),
         (SURVIVAL, &[token, ("Charter-User", "ada")], 403),
         ("GET /static/a", &[("charter-user-id", "1")], 403),
         (SURVIVAL, &[token, ("X-HTTP-Method-Override", "DELETE")], 403),
+        ("GET /static/a", &[("X-Original-URL", "/servers/creative")], 403),
+        ("GET /static/a", &[("X-Rewrite-URL", "/servers/creative")], 403),
+        ("GET /static/a?_method=DELETE", &[], 403),
         (SURVIVAL, &[cookie, ("Origin", "https://other.example")], 403),
         (
             SURVIVAL,
@@ -149,6 +167,8 @@ async fn expect_statuses(front: &mut Front, token: (&str, &str), cookie: (&str, 
         "/servers/survival/..;/creative",
         "/servers/survival%2F..%2Fcreative",
         "//servers/creative",
+        "/docs/drafts.json",
+        "/docs/drafts%20",
     ] {
         assert!([400, 403].contains(&front.send(&format!("GET {path}"), &[token]).await.0), "{path}");
     }
@@ -172,6 +192,26 @@ async fn traefik() {
 #[tokio::test]
 async fn envoy() {
     gateway_enforces("envoy").await;
+}
+
+#[tokio::test]
+async fn client_behind_envoy_does_not_choose_its_address() {
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+    let installation =
+        installation.with_env("CHARTER_TRUSTED_PROXY", "127.0.0.1/32").with_env("CHARTER_ADDRESS_RATE", "1");
+    let (installation, address) = with_routes(installation, "");
+    let _server = Server::start(&installation).await.unwrap();
+    let mut front = Front::envoy(&address);
+    let wrong = ("Authorization", "Bearer wrong");
+    let mut is_limited = false;
+    for number in 1..=100 {
+        let claimed = format!("198.51.100.{number}");
+        is_limited |= front.send(SURVIVAL, &[wrong, ("X-Forwarded-For", &claimed)]).await.0 == 429;
+    }
+    assert!(is_limited);
+    let Front::Envoy { source, .. } = &mut front else { unreachable!() };
+    *source = "192.0.2.2";
+    assert_eq!(front.send(SURVIVAL, &[wrong]).await.0, 401);
 }
 
 /// Asks about `SURVIVAL` as a gateway does.
@@ -229,6 +269,12 @@ async fn routes_are_checked_at_the_start_and_explained() {
             with_routes(new(), "  - {request: GET /static/a, allow: signed-in}").0,
             "route 5 (`GET /static/a`): route 4",
         ),
+        (with_routes(new(), "  - {request: ANY /a, allow: anyone}").0, "route 5 (`ANY /a`)"),
+        (
+            with_routes(new(), "  - request: GET /a\n    host:\n    allow: anyone").0,
+            "route 5 (`GET /a`): `host` is empty",
+        ),
+        (with_applications(new(), &format!("applications: [{CHARTER}]"), "").0, "Charter's own host"),
         (with_routes(new(), "provider_audience: a").0, "needs an identity provider"),
         (with_routes(new(), "").0.with_env("CHARTER_GATEWAY_LISTEN", "192.0.2.1:7403"), "TLS is not set up"),
     ] {
@@ -238,6 +284,7 @@ async fn routes_are_checked_at_the_start_and_explained() {
     let (installation, _) = with_routes(new(), "");
     let server = Server::start(&installation).await.unwrap();
     assert!(server.output().contains("the catalog has no permission `minecraft.server.read`"));
+    assert!(!server.output().contains("dashboard's cookie"));
     let (admin, alice) = populate(&installation, &server).await;
 
     let manual = include_str!("../../../../docs/gateways.md");
@@ -251,6 +298,12 @@ async fn routes_are_checked_at_the_start_and_explained() {
     let (code, text) =
         charter(&installation, &alice, &["why", "--request", "GET https://app.example/servers/survival"]);
     assert!(code == Some(0) && text.contains("yes, allowed by 1 grant"), "{text}");
+    // A user can't read a route that does not let them pass, whether its object exists or not.
+    let route =
+        async |path: &str| alice.get(&format!("/api/v1/gateway/route?request=GET%20{path}")).await.unwrap();
+    let (existing, missing) = (route("/servers/creative").await, route("/servers/missing").await);
+    assert_eq!((existing.status, &existing.body), (403, &missing.body));
+    assert!(!existing.body.to_string().contains("minecraft"), "{existing:?}");
 
     let id = admin.get("/api/v1/objects/server/survival").await.unwrap().text("id").unwrap().to_owned();
     assert_eq!(

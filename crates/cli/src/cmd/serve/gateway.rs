@@ -8,7 +8,7 @@ use crate::{
 };
 use charter_control::ControlPlane;
 use charter_gateway::{ROUTES_BYTES_MAX, Routes};
-use charter_http::{HttpConfig, ServerOptions};
+use charter_http::{HttpConfig, PublicUrl, ServerOptions};
 use std::{fs::File, io::Read, net::SocketAddr, path::PathBuf, sync::Arc};
 use tokio::net::TcpListener;
 
@@ -31,7 +31,12 @@ pub(super) struct GatewayListener {
 
 impl GatewayArgs {
     /// Reads the routes, if a file is configured.
-    pub(super) fn routes(&self, listening: &ListeningArgs, has_provider: bool) -> Outcome<Option<Routes>> {
+    pub(super) fn routes(
+        &self,
+        listening: &ListeningArgs,
+        public_url: Option<&PublicUrl>,
+        has_provider: bool,
+    ) -> Outcome<Option<Routes>> {
         let Some(path) = self.gateway_routes.as_ref().filter(|path| !path.as_os_str().is_empty()) else {
             return Ok(None);
         };
@@ -51,6 +56,7 @@ impl GatewayArgs {
             return Err(wrong("`provider_audience` needs an identity provider".to_owned())
                 .hint("set `--oidc-issuer`"));
         }
+        routes.check_public_url(public_url).map_err(wrong)?;
         Ok(Some(routes))
     }
 
@@ -67,8 +73,15 @@ impl GatewayArgs {
 }
 
 impl GatewayListener {
-    /// A catalog can change while the server runs, so it is no reason to refuse the next start.
-    pub(super) fn warn_about_catalog(&self, app: &App, control: &ControlPlane) {
+    pub(super) fn warn_about_routes(&self, app: &App, control: &ControlPlane) {
+        if self.routes.accepts_shared_cookie() {
+            app.out.warn(
+                "warning: gateways accept the dashboard's cookie, and an application on Charter's host can act in \
+                 Charter as its visitors. Give each application another host, and list them under `applications` in \
+                 the routes. If only programs use them, write `applications: []`.",
+            );
+        }
+        // A catalog can change while the server runs, so it is no reason to refuse the next start.
         for fault in self.routes.faults(&control.policy()) {
             app.out.warn(&format!("warning: gateway {fault}. It refuses every request."));
         }

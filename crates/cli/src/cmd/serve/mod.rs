@@ -142,7 +142,9 @@ impl Args {
     }
 
     fn gateway_routes(&self) -> Outcome<Option<Routes>> {
-        self.gateway.routes(&self.listening, !matches!(self.oidc.issuer(), Ok(None)))
+        // A wrong public URL is reported by its own check.
+        let Ok(public_url) = self.mail.public_url() else { return Ok(None) };
+        self.gateway.routes(&self.listening, public_url.as_ref(), !matches!(self.oidc.issuer(), Ok(None)))
     }
 }
 
@@ -219,7 +221,7 @@ async fn serve(
         }
     };
     accounts::warn_if_nobody_can_administer(app, &control);
-    gateway.iter().for_each(|gateway| gateway.warn_about_catalog(app, &control));
+    gateway.iter().for_each(|gateway| gateway.warn_about_routes(app, &control));
     // Set up before the banner is printed: a caller that waits for the banner may end the server immediately.
     let shutdown = shutdown_signal()?;
     if let Some(tls) = tls.clone() {

@@ -1,0 +1,46 @@
+//! Whether a caller has what a route needs.
+
+use crate::routes::Access;
+use charter_control::ControlPlane;
+use charter_events::{ObjectType, Pattern, Scope};
+use charter_policy::{AccessControl, Caller, Policy};
+
+/// Whether a signed-in caller has what a route needs.
+pub fn is_allowed(control: &ControlPlane, policy: &Policy, caller: &Caller, access: &Access) -> bool {
+    match access {
+        Access::Public => true,
+        // A token that is limited to some permissions is for those alone.
+        Access::SignedIn => {
+            caller.token_permissions().is_none_or(|patterns| patterns.contains(&Pattern::all()))
+        }
+        Access::Permission { key, .. } => {
+            let scope =
+                scope_of(control, policy, access).filter(|scope| policy.permission_applies(key, *scope));
+            scope.is_some_and(|scope| {
+                let decision = policy.at(control.now()).is_allowed(caller, key, scope);
+                decision.is_ok_and(|decision| decision.allowed())
+            })
+        }
+    }
+}
+
+/// Returns the scope that a route is about. `None` if its object does not exist.
+pub fn scope_of(control: &ControlPlane, policy: &Policy, access: &Access) -> Option<Scope> {
+    match access {
+        Access::Permission { object: Some((object_type, name)), .. } => {
+            object_scope(control, policy, object_type, name)
+        }
+        _ => Some(Scope::Global),
+    }
+}
+
+/// The application knows an object by its external id. Charter's own id counts only for an object without one.
+fn object_scope(
+    control: &ControlPlane,
+    policy: &Policy,
+    object_type: &ObjectType,
+    name: &str,
+) -> Option<Scope> {
+    let object = policy.object(control.resolve_object_of(policy, object_type.as_str(), name)?)?;
+    object.external_id.is_none_or(|external| external.as_str() == name).then_some(Scope::Object(object.id))
+}
