@@ -76,7 +76,7 @@ if [ -e "$run/short/browser" ]; then
   TESTS="quickstart units.spec $(cat "$run/screens")"
   export TESTS
 fi
-step browser dashboard-tools node-tools chromium postgres nats minetest
+step browser dashboard-tools node-tools chromium postgres nats minetest caddy
 step packages packaging
 finish_job
 

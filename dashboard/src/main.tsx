@@ -7,6 +7,7 @@ import { createRoot } from "react-dom/client";
 import { cache } from "./api/queries";
 import { language, locale } from "./i18n/texts";
 import { LinkPage, takeLink } from "./screens/sign-in/LinkPage";
+import { keepGatewayRequest } from "./screens/sign-in/OpenApplication";
 import { followHistory } from "./shell/history";
 import { applyPreferences } from "./shell/preferences";
 import { Screen } from "./shell/routes";
@@ -16,6 +17,7 @@ document.documentElement.lang = language;
 applyPreferences();
 
 const link = takeLink();
+keepGatewayRequest();
 followHistory();
 createRoot(document.getElementById("root") ?? document.body).render(
   <QueryClientProvider client={cache}>

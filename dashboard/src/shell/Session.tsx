@@ -6,7 +6,9 @@ import { cache, ME, refresh, useRead } from "../api/queries";
 import { dialog, notice } from "../changes/feedback";
 import { Failure, Loading } from "../components/states";
 import { Entry } from "../screens/sign-in/Entry";
+import { GATEWAY_PATH, OpenApplication } from "../screens/sign-in/OpenApplication";
 import { ChoosePassword, SignIn } from "../screens/sign-in/SignIn";
+import { usePath } from "./address";
 import { CallerContext } from "./caller";
 import { Shell } from "./Shell";
 
@@ -15,6 +17,7 @@ const TIMER_MILLISECONDS_MAX = 2 ** 31 - 1;
 
 export function Session({ children }: { children: ReactNode }) {
   const me = useRead(ME);
+  const path = usePath();
   const [oneTimePassword, setOneTimePassword] = useState<string>();
   // The error is gone while the request is repeated, and the form must keep what was typed.
   const [isSignedOut, setSignedOut] = useState(false);
@@ -52,6 +55,7 @@ export function Session({ children }: { children: ReactNode }) {
     ) : (
       <Loading />
     );
+  if (path === GATEWAY_PATH) return <OpenApplication />;
   return (
     <CallerContext value={me.data}>
       <Shell key={user}>{children}</Shell>
