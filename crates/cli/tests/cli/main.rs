@@ -8,6 +8,7 @@
 )]
 
 mod acl;
+mod acl_plans;
 mod acl_windows;
 mod as_of;
 mod audit;
