@@ -36,6 +36,9 @@ pub struct ProblemBody {
     /// The member, parameter or header that the error is about.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field: Option<String>,
+    /// For `not_found`: the kind of resource that the caller named, such as `object` or `user`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
     /// The permissions that the caller lacks: the first 20, in byte order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<String>,

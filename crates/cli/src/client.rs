@@ -371,7 +371,7 @@ fn failure_of(status: StatusCode, problem: &Value) -> Failure {
         (StatusCode::FORBIDDEN, Some("token_too_narrow")) => {
             failure.hint("use another token, or sign in with `charter login`")
         }
-        (StatusCode::NOT_FOUND, _) if failure.message.starts_with("no object `") => {
+        (StatusCode::NOT_FOUND, _) if text("resource") == Some("object") => {
             failure.hint("`charter object ls --search NAME` finds an object by its name")
         }
         (StatusCode::PRECONDITION_FAILED, _) => {

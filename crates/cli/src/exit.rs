@@ -42,6 +42,18 @@ pub(crate) struct Failure {
     pub(crate) status: Option<u16>,
     /// The stable code of the refusal, if it has one.
     pub(crate) code: Option<String>,
+    pub(crate) cause: Cause,
+}
+
+/// The local causes of a failure that a caller acts on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// The reader of a stream of data has closed stdout. The program ends without a word.
+    ReaderLeft,
+    /// Another server has the store open.
+    StoreInUse,
+    /// Any other.
+    Other,
 }
 
 /// The result of a command.
@@ -49,13 +61,26 @@ pub(crate) type Outcome<T = Exit> = Result<T, Failure>;
 
 impl Failure {
     pub(crate) fn new(exit: Exit, message: impl Into<String>) -> Self {
-        Self { exit, message: message.into(), hints: Vec::new(), previewed: None, status: None, code: None }
+        Self {
+            exit,
+            message: message.into(),
+            hints: Vec::new(),
+            previewed: None,
+            status: None,
+            code: None,
+            cause: Cause::Other,
+        }
     }
 
     /// Ends a command after its first change, which was only previewed.
     pub(crate) fn previewed(preview: Value) -> Self {
         let failure = Self::new(Exit::Done, "nothing was changed: this was a preview");
         Self { previewed: Some(Box::new(preview)), ..failure }
+    }
+
+    /// Ends a command that prints until its reader has enough, as `head` does.
+    pub(crate) fn reader_left() -> Self {
+        Self { cause: Cause::ReaderLeft, ..Self::new(Exit::Done, "stdout is closed") }
     }
 
     /// Creates a failure with exit code 1.

@@ -14,7 +14,7 @@ mod output;
 mod settings;
 mod text_file;
 
-use exit::{Exit, Failure};
+use exit::{Cause, Failure};
 use std::{process::ExitCode, time::Duration};
 
 /// Requests and replays make many small allocations, which are often freed by another thread.
@@ -45,9 +45,8 @@ fn main() -> ExitCode {
 }
 
 fn report(failure: &Failure) -> ExitCode {
-    // A reader may close the pipe early, as `head` does. That is not an error.
-    if failure.message.contains("Broken pipe") {
-        return Exit::Done.into();
+    if failure.cause == Cause::ReaderLeft {
+        return failure.exit.into();
     }
     output::to_stderr(&format!("error: {}", failure.message));
     for hint in &failure.hints {

@@ -43,11 +43,20 @@ struct ProblemData {
     detail: Option<String>,
     field: Option<String>,
     kind: Option<String>,
+    resource: MissingResource,
     missing: Vec<String>,
     more: bool,
     objects: Vec<String>,
     events: Vec<UndoBlocker>,
     headers: Vec<(HeaderName, HeaderValue)>,
+}
+
+/// What a problem says of a resource that is missing or hidden.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum MissingResource {
+    None,
+    Unnamed,
+    OfKind(String),
 }
 
 /// The code of a problem, which the access log takes from the response's extensions.
@@ -63,6 +72,7 @@ impl Problem {
             detail: Some(detail.into()),
             field: None,
             kind: None,
+            resource: MissingResource::None,
             missing: Vec::new(),
             more: false,
             objects: Vec::new(),
@@ -136,13 +146,17 @@ impl Problem {
 
     /// Covers a resource that does not exist and one that the caller may not see. The text must be the same for both.
     pub fn not_found() -> Self {
-        Self::new(StatusCode::NOT_FOUND, "not_found", NOT_FOUND)
+        let mut problem = Self::new(StatusCode::NOT_FOUND, "not_found", NOT_FOUND);
+        problem.0.resource = MissingResource::Unnamed;
+        problem
     }
 
     /// Covers the same for a resource that the caller named. The text repeats the name.
     pub fn no_such(kind: &str, name: &str) -> Self {
         let detail = format!("no {kind} {}, or you can't see it", quoted(name));
-        Self::new(StatusCode::NOT_FOUND, "not_found", detail)
+        let mut problem = Self::new(StatusCode::NOT_FOUND, "not_found", detail);
+        problem.0.resource = MissingResource::OfKind(kind.to_owned());
+        problem
     }
 
     /// No route has the path.
@@ -170,7 +184,7 @@ impl Problem {
 
     /// Whether this is a missing resource whose name the text does not repeat yet.
     pub fn is_unnamed_not_found(&self) -> bool {
-        self.0.code == "not_found" && self.0.field.is_none() && self.0.detail.as_deref() == Some(NOT_FOUND)
+        self.0.resource == MissingResource::Unnamed && self.0.field.is_none()
     }
 
     /// The request has no credential.
@@ -528,6 +542,10 @@ impl IntoResponse for Problem {
             code: data.code.to_owned(),
             detail: data.detail,
             field: data.field,
+            resource: match data.resource {
+                MissingResource::OfKind(kind) => Some(kind),
+                MissingResource::None | MissingResource::Unnamed => None,
+            },
             missing: data.missing,
             more: data.more,
             objects: data.objects,

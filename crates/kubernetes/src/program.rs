@@ -13,11 +13,6 @@ pub(crate) fn run(program: impl Future<Output = anyhow::Result<()>>) -> ExitCode
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     match runtime.map_err(Into::into).and_then(|runtime| runtime.block_on(program)) {
         Ok(()) => ExitCode::SUCCESS,
-        Err(error)
-            if error.downcast_ref().is_some_and(|it: &io::Error| it.kind() == io::ErrorKind::BrokenPipe) =>
-        {
-            ExitCode::SUCCESS
-        }
         Err(error) => {
             warn(&format!("error: {}", describe(&error)));
             ExitCode::FAILURE
@@ -41,8 +36,12 @@ pub(crate) fn describe(error: &anyhow::Error) -> String {
     parts.join(": ")
 }
 
+/// If the reader of stdout has left, as `head` does, the program goes on, so that its exit code stays true.
 pub(crate) fn print(line: &str) -> anyhow::Result<()> {
-    Ok(writeln!(io::stdout(), "{}", printable(line))?)
+    match writeln!(io::stdout(), "{}", printable(line)) {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        written => Ok(written?),
+    }
 }
 
 pub(crate) fn warn(line: &str) {

@@ -77,10 +77,10 @@ async fn tail(app: &App, client: &Client, after: Option<u64>) -> Outcome {
         }
         for event in &page {
             match app.out.format() {
-                Format::Table => app.out.line(&EVENT.cells(event).join("  "))?,
-                Format::Name => app.out.line(&EVENT.name_of(event))?,
+                Format::Table => app.out.endless_line(&EVENT.cells(event).join("  "))?,
+                Format::Name => app.out.endless_line(&EVENT.name_of(event))?,
                 Format::Csv => return Err(crate::output::not_a_list()),
-                _ => app.out.line(&event.to_string())?,
+                _ => app.out.endless_line(&event.to_string())?,
             }
         }
         if page.len() < PAGE_EVENTS {

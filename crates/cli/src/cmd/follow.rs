@@ -185,9 +185,9 @@ fn print_event(app: &App, event: &StoredEvent) -> Outcome<()> {
         Format::Table | Format::Name => {
             let row: Value = serde_json::from_str(&json).context("read an event")?;
             let table = app.out.format() == Format::Table;
-            app.out.line(&if table { EVENT.cells(&row).join("  ") } else { EVENT.name_of(&row) })
+            app.out.endless_line(&if table { EVENT.cells(&row).join("  ") } else { EVENT.name_of(&row) })
         }
-        _ => app.out.line(&json),
+        _ => app.out.endless_line(&json),
     }
 }
 
@@ -204,7 +204,7 @@ fn print_decision(
     match (app.out.format(), allowed) {
         (Format::Table | Format::Name, Some(allowed)) => {
             let word = app.out.mark(if allowed { "yes" } else { "no" }, allowed);
-            app.out.line(&format!("{word}  at version {version}  {because}"))
+            app.out.endless_line(&format!("{word}  at version {version}  {because}"))
         }
         (Format::Table | Format::Name, None) => app
             .out
@@ -215,7 +215,7 @@ fn print_decision(
                 "user": watched.user, "permission": watched.permission, "object": object,
                 "allowed": allowed, "because": because, "version": version,
             }});
-            app.out.line(&value.to_string())
+            app.out.endless_line(&value.to_string())
         }
     }
 }
@@ -261,7 +261,7 @@ impl StatusPrinter {
             app.out.note(&status_text(status, rate));
             return Ok(());
         }
-        app.out.line(&status_json(status, rate).to_string())
+        app.out.endless_line(&status_json(status, rate).to_string())
     }
 }
 

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     app::App,
-    exit::{Exit, Failure, Outcome, error_chain},
+    exit::{Cause, Exit, Failure, Outcome, error_chain},
 };
 use charter_control::{Config, ControlPlane, IdentityError, RecoveryTarget, RequestMeta, SecretText};
 use charter_events::{DisplayName, Profile, Slug, Via};
@@ -48,7 +48,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let password = if args.keep_password { None } else { Some(app.password(args.password_stdin, true)?) };
     bring_up_to_date(app, &location, &args.owner).await?;
     let opened = location.open(Access::Server).await.map_err(|failure| {
-        if failure.message.contains("in use") {
+        if failure.cause == Cause::StoreInUse {
             failure.hint("stop the server first, and start it again afterwards")
         } else {
             failure

@@ -181,7 +181,12 @@ async fn write_log(app: &App, opened: &OpenStore, args: &Export) -> Outcome<Head
         head
     };
     bar.finish();
-    head.map_err(|error| tool_failure(&error))
+    head.map_err(|error| match error {
+        ToolError::File(error) if path == Path::new("-") && error.kind() == io::ErrorKind::BrokenPipe => {
+            Failure::reader_left()
+        }
+        error => tool_failure(&error),
+    })
 }
 
 /// Creates a file that only its owner can read. An existing file is left unchanged.

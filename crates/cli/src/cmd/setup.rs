@@ -50,7 +50,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         email: args.email,
     };
     client.post("/setup", &body).await.map_err(|failure| {
-        if failure.message.contains("(wrong_secret)") {
+        if failure.code.as_deref() == Some("wrong_secret") {
             failure.hint(
                 "copy the code from the server's output; of several servers, use the one that started last",
             )

@@ -5,7 +5,7 @@
 use crate::{
     app::path_or_empty,
     contexts,
-    exit::{Exit, Failure, Outcome, ResultExt, error_chain},
+    exit::{Cause, Exit, Failure, Outcome, ResultExt, error_chain},
 };
 use charter_events::Timestamp;
 use charter_store::{Store, StoreError};
@@ -237,6 +237,7 @@ pub(crate) fn store_failure(error: &StoreError) -> Failure {
         StoreError::Damaged(_) => failure
             .hint("the log is damaged: keep it as it is, and restore a backup into another store")
             .hint("`charter verify` shows the first damaged event"),
+        StoreError::InUse(_) => Failure { cause: Cause::StoreInUse, ..failure },
         _ => failure,
     }
 }

@@ -90,14 +90,21 @@ impl Out {
 
     /// Prints one line of data.
     pub(crate) fn line(&self, text: &str) -> Outcome<()> {
-        writeln!(io::stdout().lock(), "{text}").context("write to stdout")
+        to_stdout(format!("{text}\n").as_bytes())
+    }
+
+    /// Prints one line of an output that has no end. It ends when stdout is closed.
+    pub(crate) fn endless_line(&self, text: &str) -> Outcome<()> {
+        match writeln!(io::stdout().lock(), "{text}") {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Err(Failure::reader_left()),
+            written => written.context("write to stdout"),
+        }
     }
 
     /// Prints text, and a line break if it does not end with one.
     pub(crate) fn text(&self, text: &str) -> Outcome<()> {
-        let mut out = io::stdout().lock();
         let end = if text.is_empty() || text.ends_with('\n') { "" } else { "\n" };
-        write!(out, "{text}{end}").and_then(|()| out.flush()).context("write to stdout")
+        to_stdout(format!("{text}{end}").as_bytes())
     }
 
     /// Prints a note that is not data, unless `--quiet` is given.
@@ -144,6 +151,15 @@ fn no_color() -> bool {
 /// Whether text on stderr may be coloured.
 pub(crate) fn colour_on_stderr() -> bool {
     io::stderr().is_terminal() && !no_color()
+}
+
+/// Writes to stdout. If its reader has left, as `head` does, the command goes on, so that its exit code stays true.
+pub(crate) fn to_stdout(bytes: &[u8]) -> Outcome<()> {
+    let mut out = io::stdout().lock();
+    match out.write_all(bytes).and_then(|()| out.flush()) {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        written => written.context("write to stdout"),
+    }
 }
 
 /// Prints one line on stderr. A closed stderr is ignored.

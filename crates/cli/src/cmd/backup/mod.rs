@@ -10,7 +10,7 @@ use super::store::{Access, OpenStore, StoreArgs};
 use crate::{
     app::App,
     client::Client,
-    exit::{Exit, Failure, Outcome, ResultExt, error_chain},
+    exit::{Cause, Exit, Failure, Outcome, ResultExt, error_chain},
     output::Format,
 };
 use charter_control::{BackupFailed, BackupResult, BackupWatch, Config, ControlPlane, RequestMeta};
@@ -134,7 +134,7 @@ async fn take_offline(app: &App, args: &Take) -> Outcome {
     // Opening a store for writing would create a missing one, and there would be nothing to back up.
     location.open(Access::ReadOnly).await?.close().await;
     let opened = location.open(Access::Server).await.map_err(|failure| {
-        if failure.message.contains("in use") {
+        if failure.cause == Cause::StoreInUse {
             failure.hint("leave out `--offline`, and the server takes the backup")
         } else {
             failure

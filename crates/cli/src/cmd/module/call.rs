@@ -3,13 +3,10 @@
 use crate::{
     client::{Client, route},
     cmd::common::read_document,
-    exit::{Failure, Outcome, ResultExt},
+    exit::{Failure, Outcome},
 };
 use reqwest::header::CONTENT_TYPE;
-use std::{
-    io::{IsTerminal, Write},
-    path::PathBuf,
-};
+use std::{io::IsTerminal, path::PathBuf};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -46,5 +43,5 @@ pub(super) async fn run(client: &Client, args: Args) -> Outcome<()> {
         let is_unsafe = |char: char| char.is_control() && !matches!(char, '\n' | '\t');
         bytes = (String::from_utf8_lossy(&bytes).trim_end().replace(is_unsafe, "\u{fffd}") + "\n").into();
     }
-    std::io::stdout().write_all(&bytes).and_then(|()| std::io::stdout().flush()).context("write to stdout")
+    crate::output::to_stdout(&bytes)
 }
