@@ -41,7 +41,7 @@ pub(crate) fn run(app: &App, args: Args) -> Outcome {
             Ok(scenarios) => {
                 let bar = app.out.progress(&file.display().to_string(), Some(scenarios.len() as u64));
                 for (at, scenario) in scenarios.iter().enumerate() {
-                    let report = run_scenario(scenario);
+                    let report = require_expectations(run_scenario(scenario), at + 1);
                     count.add(&report);
                     bar.set_position(at as u64);
                     if is_table && (args.verbose || report.exit_code() != 0) {
@@ -70,6 +70,22 @@ pub(crate) fn run(app: &App, args: Args) -> Outcome {
     }
     app.out.note(&count.summary());
     Ok(count.exit())
+}
+
+/// A scenario whose checks were lost, as in a merge, must not pass.
+fn require_expectations(report: Report, number: usize) -> Report {
+    if report.question_count > 0 || !matches!(report.outcome, ScenarioOutcome::Passed) {
+        return report;
+    }
+    let refused = charter_scenarios::ScenarioError {
+        file: report.file.clone(),
+        line: None,
+        scenario: Some((number, report.scenario.clone())),
+        place: None,
+        reason: "it expects nothing: add `checks`, `who_can`, `allowed_objects`, `effective` or `holds`"
+            .to_owned(),
+    };
+    Report { outcome: ScenarioOutcome::Invalid(refused), ..report }
 }
 
 fn read(file: &Path) -> Result<Vec<charter_scenarios::Scenario>, String> {

@@ -52,6 +52,10 @@ pub(super) fn grant(grant: &mut Members) -> Result<(), String> {
     if grant.get("scope").is_some_and(|scope| scope.is_null() || scope == "") {
         return Err("scope: it is empty; write `global` for the whole platform".to_owned());
     }
+    // A merged cell in a list of denies is empty from its second line on.
+    if grant.get("effect").is_some_and(|effect| effect.is_null() || effect == "") {
+        return Err("effect: it is empty; write `allow` or `deny`".to_owned());
+    }
     keywords(grant, &["effect", "affects", "child_types"]);
     for member in ["not_before", "expires_at"] {
         if let Some(Value::String(time)) = grant.get_mut(member) {
