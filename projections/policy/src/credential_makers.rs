@@ -1,14 +1,54 @@
-//! Records which other user made each credential of an account. That user may know its secret, so what the account
-//! gains is theirs too. `charter-commands` applies the rule that follows from it.
+//! Answers who may know each credential of an account: the other user who made it, and all who may know a credential
+//! that it was made with. What the account gains is theirs too. `charter-commands` applies the rules that follow.
 
 use crate::{
     Policy,
     index::{GroupIx, UserIx},
-    state::users::UserFacts,
+    state::makers::{AccountMakers, Makers},
 };
 use charter_events::{Subject, TokenId, UserId};
+use serde::{Deserialize, Serialize};
 
-/// A credential of an account that another user made.
+/// A way to act as a user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum AccountCredential {
+    /// The password.
+    Password,
+    /// An API token, which may have expired.
+    Token(TokenId),
+    /// The identity at a provider.
+    Identity,
+    /// The address that one-time links are sent to, if there is one.
+    Address,
+    /// The pending one-time link, if there is one.
+    Link,
+}
+
+/// Where it matters that a user may know a credential. Each includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum MakerLimit {
+    /// The two users count as one in approvals. The maker was a permanent administrator, with nothing to gain.
+    Approvals,
+    /// The account must not come to administer Charter. The credential may as well be its user's alone.
+    Administration,
+    /// The account must gain nothing that the maker lacks. The maker has seen the secret.
+    EveryGain,
+}
+
+/// Another user who may know a credential of an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CredentialMaker {
+    /// The credential.
+    pub credential: AccountCredential,
+    /// The other user.
+    pub maker: UserId,
+    /// Where it matters.
+    pub limit: MakerLimit,
+}
+
+/// A credential of an account whose secret another user has seen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CredentialMadeByOther {
     /// The password, which its owner has not replaced yet.
@@ -17,20 +57,53 @@ pub enum CredentialMadeByOther {
     Token(TokenId),
 }
 
+impl CredentialMaker {
+    /// Returns the credential if it is a password or a token, which a command can end.
+    pub const fn secret(&self) -> Option<CredentialMadeByOther> {
+        match self.credential {
+            AccountCredential::Password => Some(CredentialMadeByOther::Password),
+            AccountCredential::Token(token) => Some(CredentialMadeByOther::Token(token)),
+            AccountCredential::Identity | AccountCredential::Address | AccountCredential::Link => None,
+        }
+    }
+}
+
 impl Policy {
-    /// Returns the password and the tokens of a user that other users made, each with its maker.
+    /// Returns every other user who may know a credential of a user, once for each credential.
+    pub fn credential_makers(&self, user: UserId) -> impl Iterator<Item = CredentialMaker> {
+        let credentials = self.user_ix(user).into_iter().flat_map(|ix| self.makers_by_credential(ix));
+        credentials.flat_map(move |(credential, makers)| {
+            makers.iter().map(move |it| CredentialMaker {
+                credential,
+                maker: self.user_id(it.user),
+                limit: it.limit,
+            })
+        })
+    }
+
+    fn makers_by_credential(&self, user: UserIx) -> impl Iterator<Item = (AccountCredential, &Makers)> {
+        let of_account = self.users.get(user).into_iter().flat_map(|facts| {
+            let AccountMakers { password, identity, address, link } = &facts.makers;
+            [
+                (AccountCredential::Password, password),
+                (AccountCredential::Identity, identity),
+                (AccountCredential::Address, address),
+                (AccountCredential::Link, link),
+            ]
+        });
+        let of_tokens = self.credentials.tokens_of(user).filter_map(move |id| {
+            Some((AccountCredential::Token(id), &self.credentials.tokens.get(&id)?.makers))
+        });
+        of_account.chain(of_tokens)
+    }
+
+    /// Returns the password and the tokens of a user that other users have seen, once for each of those users.
     pub fn credentials_made_by_others(
         &self,
         user: UserId,
     ) -> impl Iterator<Item = (CredentialMadeByOther, UserId)> {
-        let user = self.user_ix(user).filter(|ix| self.credentials.made_by_others.contains(ix));
-        let password = user.and_then(|ix| self.password_by_other(ix));
-        let tokens = user.into_iter().flat_map(|ix| self.credentials.tokens_of(ix)).filter_map(|id| {
-            let maker = self.credentials.tokens.get(&id)?.made_by.to_option()?;
-            Some((CredentialMadeByOther::Token(id), self.user_id(maker)))
-        });
-        let password = password.map(|maker| (CredentialMadeByOther::Password, self.user_id(maker)));
-        password.into_iter().chain(tokens)
+        let seen = self.credential_makers(user).filter(|it| it.limit == MakerLimit::EveryGain);
+        seen.filter_map(|it| Some((it.secret()?, it.maker)))
     }
 
     /// Returns which users of a subject have a token or a password that another user made: the user, or the members of
@@ -57,45 +130,33 @@ impl Policy {
 
     /// Returns the other user who linked a user to their current identity at a provider.
     pub fn identity_set_by(&self, user: UserId) -> Option<UserId> {
-        let has_identity = |facts: &&UserFacts| facts.profile.as_ref().is_some_and(|p| p.identity.is_some());
-        self.set_by(user, has_identity, |facts| facts.set_by.identity)
+        self.direct_maker(user, |account| &account.identity)
     }
 
     /// Returns the other user who set the address that one-time links are sent to, if there is one.
     pub fn address_set_by(&self, user: UserId) -> Option<UserId> {
-        self.set_by(user, |_| true, |facts| facts.set_by.address)
+        self.direct_maker(user, |account| &account.address)
     }
 
     /// Returns the other user who had a user's pending one-time links made, if there is one.
     pub fn links_made_by(&self, user: UserId) -> Option<UserId> {
-        self.set_by(user, |_| true, |facts| facts.set_by.links)
+        self.direct_maker(user, |account| &account.link)
     }
 
     /// Returns the other user who set a user's password, if the user has not replaced it.
     pub fn password_set_by(&self, user: UserId) -> Option<UserId> {
-        self.user_ix(user).and_then(|ix| self.password_by_other(ix)).map(|maker| self.user_id(maker))
+        self.direct_maker(user, |account| &account.password)
     }
 
-    fn password_by_other(&self, user: UserIx) -> Option<UserIx> {
-        self.users.get(user).filter(|facts| facts.has_password)?.set_by.password.to_option()
-    }
-
-    fn set_by(
-        &self,
-        user: UserId,
-        has: impl FnOnce(&&UserFacts) -> bool,
-        by: impl FnOnce(&UserFacts) -> UserIx,
-    ) -> Option<UserId> {
-        let facts = self.users.get(self.user_ix(user)?).filter(has)?;
-        by(facts).to_option().map(|maker| self.user_id(maker))
+    fn direct_maker(&self, user: UserId, of: impl FnOnce(&AccountMakers) -> &Makers) -> Option<UserId> {
+        let facts = self.users.get(self.user_ix(user)?)?;
+        of(&facts.makers).direct().map(|maker| self.user_id(maker))
     }
 
     /// Updates the index after a change of a user's credentials.
     pub(crate) fn refresh_made_by_others(&mut self, user: UserIx) {
-        let credentials = &self.credentials;
-        let token = |id| credentials.tokens.get(&id).is_some_and(|token| token.made_by.to_option().is_some());
-        let any = self.password_by_other(user).is_some() || credentials.tokens_of(user).any(token);
-        if any {
+        let has_any = self.credentials_made_by_others(self.user_id(user)).next().is_some();
+        if has_any {
             self.credentials.made_by_others.insert(user);
         } else {
             self.credentials.made_by_others.remove(&user);

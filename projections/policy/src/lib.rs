@@ -37,7 +37,7 @@ mod who_can;
 
 pub use access_control::{AccessControl, AccessError, At};
 pub use caller::Caller;
-pub use credential_makers::CredentialMadeByOther;
+pub use credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit};
 pub use diff::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffRow, DiffScope};
 pub use error::{FoldError, SnapshotError};
 pub use policy::Policy;

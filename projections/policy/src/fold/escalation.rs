@@ -1,9 +1,7 @@
 //! Applies the events of escalations, and notes what other events mean for them.
 
 use super::{Fold, FoldResult};
-use crate::{
-    Escalation, EscalationNote, EscalationState as State, UserStatus, state::escalations::subject_uuid,
-};
+use crate::{Escalation, EscalationNote, EscalationState as State, state::escalations::subject_uuid};
 use charter_events::{
     Actor, Effect, EscalationEvent, EscalationId, EscalationRequested, Event, Timestamp, UserId,
 };
@@ -24,6 +22,9 @@ impl Fold<'_> {
         match event {
             EscalationEvent::EligibilityGiven(e) => {
                 state.put_eligibility(Arc::new(e.eligibility.clone()));
+                if let Actor::User(giver) | Actor::Service(giver) = self.meta.actor {
+                    state.givers.0.insert((e.eligibility.id.as_uuid(), giver.as_uuid()));
+                }
                 Ok(())
             }
             EscalationEvent::EligibilityWithdrawn(e) => state
@@ -106,14 +107,11 @@ impl Fold<'_> {
         Ok(())
     }
 
-    /// Notes who may know a password, and what may rest on an escalation.
-    pub(super) fn note_origins(&mut self, event: &Event) {
-        let actor = match self.meta.actor {
-            Actor::User(user) | Actor::Service(user) => Some(user),
-            Actor::Module(_) | Actor::System => None,
-        };
-        self.note_password_maker(event, actor);
-        let (policy, now, Some(actor)) = (&*self.policy, self.meta.recorded_at, actor) else { return };
+    /// Notes what may rest on an escalation.
+    pub(super) fn note_derived_from_escalations(&mut self, event: &Event) {
+        let (Actor::User(actor) | Actor::Service(actor)) = self.meta.actor else { return };
+        let policy = &*self.policy;
+        let now = self.meta.recorded_at;
         let links: Vec<_> = match event {
             Event::GrantIssued(e) if e.expires_at.is_some() => {
                 let ids = (e.effect == Effect::Allow)
@@ -135,36 +133,5 @@ impl Fold<'_> {
             _ => return,
         };
         self.policy.escalations.derived.0.extend(links);
-    }
-
-    fn note_password_maker(&mut self, event: &Event, actor: Option<UserId>) {
-        // A link is issued with an invitation, or with the end of the sessions of a user who is not suspended.
-        let may_get_link = |user| {
-            self.policy
-                .user(user)
-                .is_some_and(|user| matches!(user.status, UserStatus::Active | UserStatus::Invited))
-        };
-        let (user, has_password) = match event {
-            Event::UserInvited(e) => (e.user, None),
-            Event::CredentialSessionsEnded(e) if may_get_link(e.user) => (e.user, None),
-            Event::CredentialPasswordChanged(e) => (e.user, Some(e.has_password)),
-            _ => return,
-        };
-        let (state, id) = (&mut self.policy.escalations, user.as_uuid());
-        let (link_makers, other) = (
-            state.link_makers.take(id),
-            actor.filter(|actor| *actor != user).map(|other| (id, other.as_uuid())),
-        );
-        match has_password {
-            None => state.link_makers.0.extend(other),
-            // The maker of the last password could have made this change in the user's name, so they stay.
-            Some(_) if other.is_none() => {
-                state.password_makers.0.extend(link_makers.into_iter().map(|maker| (id, maker)))
-            }
-            Some(has_password) => {
-                state.password_makers.take(id);
-                state.password_makers.0.extend(other.filter(|_| has_password));
-            }
-        }
     }
 }

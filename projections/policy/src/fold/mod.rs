@@ -10,6 +10,7 @@ mod credential;
 mod escalation;
 mod grant;
 mod group;
+mod makers;
 mod module;
 mod object;
 pub(crate) mod reverse_index;
@@ -55,7 +56,7 @@ impl Policy {
 
 impl Fold<'_> {
     fn fold(mut self, event: &Event) -> FoldResult {
-        self.note_origins(event);
+        self.note_derived_from_escalations(event);
         match event.area() {
             Area::Installation(InstallationEvent::Created(e)) => self.installation_created(e),
             Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => self.permissions_registered(e),

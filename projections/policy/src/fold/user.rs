@@ -4,7 +4,7 @@ use super::{Fold, FoldResult};
 use crate::{
     UserStatus,
     index::UserIx,
-    state::users::{SetBy, UserFacts},
+    state::{makers::AccountMakers, users::UserFacts},
 };
 use charter_events::{
     ProfileField, SealedProfile, UserDeletionScheduled, UserId, UserInvited, UserKind, UserProfileChanged,
@@ -22,24 +22,18 @@ impl Fold<'_> {
         }
         let ix = self.change_status(e.user, |status| status == UserStatus::Invited, UserStatus::Active)?;
         let linked = self.policy.users.get(ix).and_then(|facts| facts.profile.as_ref()?.identity);
-        if linked != e.profile.identity {
-            let by = self.other_user(ix);
-            self.update_user(ix, |facts| facts.set_by.identity = by);
-        }
+        self.note_accepted_invitation(ix, linked != e.profile.identity);
         self.set_profile(ix, e.user, e.kind, &e.profile)
     }
 
     pub(super) fn user_profile_changed(&mut self, e: &UserProfileChanged) -> FoldResult {
         let ix = self.unerased_user(e.user)?;
-        let by = self.other_user(ix);
-        self.update_user(ix, |facts| {
-            if e.changed.contains(&ProfileField::Identity) {
-                facts.set_by.identity = by;
-            }
-            if e.changed.contains(&ProfileField::Email) {
-                facts.set_by.address = by;
-            }
-        });
+        if e.changed.contains(&ProfileField::Identity) || e.profile.identity.is_none() {
+            self.note_identity(ix, e.profile.identity.is_some());
+        }
+        if e.changed.contains(&ProfileField::Email) {
+            self.note_address(ix);
+        }
         self.set_profile(ix, e.user, e.kind, &e.profile)
     }
 
@@ -94,6 +88,7 @@ impl Fold<'_> {
         self.update_user(ix, |facts| {
             facts.profile = None;
             facts.has_password = false;
+            facts.makers = AccountMakers::default();
             facts.erase_at = None;
             facts.before_deletion = None;
         });
@@ -125,7 +120,7 @@ impl Fold<'_> {
         profile: &SealedProfile,
         status: UserStatus,
     ) -> FoldResult {
-        let by = self.other_user(UserIx::NONE);
+        let makers = self.makers_of_new_account(profile.identity.is_some(), status);
         let users = &mut self.policy.users;
         let Some(ix) = users.ids.insert(user.as_uuid()) else {
             return Err(self.already_exists("user", &user));
@@ -140,7 +135,7 @@ impl Fold<'_> {
             changed_at: self.meta.offset,
             created_at: self.meta.recorded_at,
             sessions_ended: None,
-            set_by: SetBy::all(by),
+            makers,
         });
         self.set_profile(UserIx(ix), user, kind, profile)
     }

@@ -1,8 +1,8 @@
 //! Queries for eligibilities and escalations.
 
 use crate::{
-    AccessControl, Caller, ContentView, Escalation, EscalationState, GrantView, Policy, Position,
-    RequiredDuration,
+    AccessControl, AccountCredential, Caller, ContentView, CredentialMaker, Escalation, EscalationState,
+    GrantView, Policy, Position, RequiredDuration,
     state::escalations::{scope_uuid, subject_uuid},
 };
 use charter_events::{
@@ -86,6 +86,35 @@ impl Policy {
         })
     }
 
+    /// Returns the eligibilities that a user can escalate by: those of [`Policy::eligibilities_of`] that have not ended
+    /// for them.
+    pub fn usable_eligibilities_of(
+        &self,
+        user: UserId,
+        now: Timestamp,
+    ) -> impl Iterator<Item = &Eligibility> {
+        self.eligibilities_of(user).filter(move |it| !self.has_ended_for_giver(it, user, now))
+    }
+
+    /// Returns the user who last gave an eligibility; `None` if it was the control plane.
+    pub fn eligibility_giver(&self, id: EligibilityId) -> Option<UserId> {
+        self.escalations.givers.of(id.as_uuid()).next().map(UserId::new)
+    }
+
+    /// Whether a user gave an eligibility that needs no approval, and no longer holds its role. It would be their way
+    /// back, on nobody's word but their own.
+    pub fn has_ended_for_giver(&self, eligibility: &Eligibility, user: UserId, now: Timestamp) -> bool {
+        eligibility.rules.approvals == 0
+            && self.eligibility_giver(eligibility.id) == Some(user)
+            && !self.holds_role_permanently(user, eligibility.role, eligibility.scope, now)
+    }
+
+    fn holds_role_permanently(&self, user: UserId, role: RoleId, scope: Scope, now: Timestamp) -> bool {
+        let Some(role) = self.role(role) else { return false };
+        let duration = RequiredDuration::Until(None);
+        self.require_held(&Caller::of(user), role.permissions, scope, Reach::ALL, duration, now).is_ok()
+    }
+
     /// Returns a user and their groups.
     pub fn subjects_of(&self, user: UserId) -> impl Iterator<Item = Subject> {
         self.groups_of(user).map(Subject::Group).chain([Subject::User(user)])
@@ -122,7 +151,7 @@ impl Policy {
             );
             after.apply(&meta, &grant.into()).is_ok() && after.check(user, key, scope, now).allowed()
         };
-        self.eligibilities_of(user)
+        self.usable_eligibilities_of(user, now)
             .filter(|it| !it.rules.break_glass && has_key(it.role) && self.is_within(scope, it.scope))
             .filter(would_allow)
             .min_by_key(|it| (it.scope == Scope::Global, it.scope != scope))
@@ -210,8 +239,8 @@ impl Policy {
             })
     }
 
-    /// Whether `user` is an active person who is not `other`, as far as the log can tell: neither made a credential of
-    /// the other. A maker who has the requested role for good has nothing to gain, and does not count.
+    /// Whether `user` is an active person who is not `other`, as far as the log can tell: neither may know a credential
+    /// of the other. A maker who has the requested role for good has nothing to gain, and does not count.
     pub fn is_independent(
         &self,
         request: &EscalationRequest,
@@ -219,28 +248,19 @@ impl Policy {
         other: UserId,
         now: Timestamp,
     ) -> bool {
-        let has_role = |maker| {
-            self.role(request.role).is_some_and(|role| {
-                self.require_held(
-                    &Caller::of(maker),
-                    role.permissions,
-                    request.scope,
-                    Reach::ALL,
-                    RequiredDuration::Until(None),
-                    now,
-                )
-                .is_ok()
-            })
-        };
+        let has_role = |maker| self.holds_role_permanently(maker, request.role, request.scope, now);
         let controls = |maker: UserId, account: UserId| {
-            let is_maker = [self.identity_set_by(account), self.address_set_by(account)]
-                .contains(&Some(maker))
-                || self.credentials_made_by_others(account).any(|(_, known)| known == maker)
-                || self
-                    .escalations
-                    .password_makers
-                    .of(account.as_uuid())
-                    .any(|known| known == maker.as_uuid());
+            let is_in_force = |it: &CredentialMaker| match it.credential {
+                // Its maker counts once the link is used.
+                AccountCredential::Link => false,
+                AccountCredential::Token(id) => {
+                    self.token(id).is_some_and(|token| token.expires_at.is_none_or(|end| now < end))
+                }
+                AccountCredential::Password | AccountCredential::Identity | AccountCredential::Address => {
+                    true
+                }
+            };
+            let is_maker = self.credential_makers(account).filter(is_in_force).any(|it| it.maker == maker);
             is_maker && !self.holds_everything(maker, now) && !has_role(maker)
         };
         self.user(user).is_some_and(|user| user.is_active() && user.kind == UserKind::Person)

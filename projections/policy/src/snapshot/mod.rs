@@ -43,7 +43,7 @@ fn in_parallel<A: Send, B>(
 impl Policy {
     /// The format of the bytes below. It changes with every change to a record. A snapshot of another format is not
     /// read; the log is folded instead.
-    pub const SNAPSHOT_FORMAT: u16 = 10;
+    pub const SNAPSHOT_FORMAT: u16 = 11;
 
     /// Returns the policy as bytes.
     ///

@@ -53,7 +53,7 @@ impl Head {
                 expires_at: token.expires_at,
                 mask: token.mask.map(Into::into),
                 issued_at: token.issued_at,
-                made_by: token.made_by,
+                makers: token.makers,
                 renewed_at: token.renewed_at,
             };
             policy.credentials.insert_token(TokenId::new(Uuid::from_u128(token.id)), facts);
@@ -131,7 +131,7 @@ fn users(policy: &mut Policy, records: Vec<(u128, UserRecord)>) -> ReadResult {
             changed_at: record.changed_at,
             created_at: record.created_at,
             sessions_ended: record.sessions_ended,
-            set_by: record.set_by,
+            makers: record.makers,
         });
     }
     Ok(())

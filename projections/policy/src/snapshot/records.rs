@@ -4,7 +4,7 @@
 use crate::{
     UserStatus,
     index::{ActorIx, ContentIx, GrantIx, KeyIx, ObjectIx, UserIx},
-    state::users::SetBy,
+    state::makers::{AccountMakers, Makers},
 };
 use charter_events::{
     ActionAlias, Actor, AliasDefinition, DisplayName, ExternalId, NameTag, Namespace, ObjectType,
@@ -97,7 +97,7 @@ pub(super) struct UserRecord {
     pub(super) changed_at: Offset,
     pub(super) created_at: Timestamp,
     pub(super) sessions_ended: Option<Offset>,
-    pub(super) set_by: SetBy,
+    pub(super) makers: AccountMakers,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -204,6 +204,6 @@ pub(super) struct TokenRecord {
     pub(super) expires_at: Option<Timestamp>,
     pub(super) mask: Option<Vec<Pattern>>,
     pub(super) issued_at: Timestamp,
-    pub(super) made_by: UserIx,
+    pub(super) makers: Makers,
     pub(super) renewed_at: Option<Offset>,
 }

@@ -104,7 +104,7 @@ fn user(policy: &Policy, ix: UserIx) -> Option<UserRecord> {
         changed_at: facts.changed_at,
         created_at: facts.created_at,
         sessions_ended: facts.sessions_ended,
-        set_by: facts.set_by,
+        makers: facts.makers.clone(),
     })
 }
 
@@ -170,7 +170,7 @@ fn tokens(policy: &Policy) -> Vec<TokenRecord> {
             expires_at: facts.expires_at,
             mask: facts.mask.as_ref().map(|mask| mask.to_vec()),
             issued_at: facts.issued_at,
-            made_by: facts.made_by,
+            makers: facts.makers.clone(),
             renewed_at: facts.renewed_at,
         })
         .collect()

@@ -1,6 +1,6 @@
 //! Tokens, and sessions that were ended early. No secret is stored here.
 
-use crate::index::UserIx;
+use crate::{index::UserIx, state::makers::Makers};
 use charter_events::{DisplayName, Offset, Pattern, SessionId, Timestamp, TokenId};
 use imbl::{OrdMap, OrdSet};
 use std::sync::Arc;
@@ -13,9 +13,7 @@ pub(crate) struct TokenFacts {
     pub(crate) expires_at: Option<Timestamp>,
     pub(crate) mask: Option<Arc<[Pattern]>>,
     pub(crate) issued_at: Timestamp,
-    /// The other user who made the token, and so may know its secret; [`UserIx::NONE`] if it was its owner or the
-    /// control plane.
-    pub(crate) made_by: UserIx,
+    pub(crate) makers: Makers,
     /// The event by which the token got its current secret, if that is not its first.
     pub(crate) renewed_at: Option<Offset>,
 }
@@ -24,7 +22,7 @@ pub(crate) struct TokenFacts {
 pub(crate) struct Credentials {
     pub(crate) tokens: OrdMap<TokenId, Arc<TokenFacts>>,
     pub(crate) tokens_of: OrdSet<(UserIx, TokenId)>,
-    /// Users with a token or password that another user made. Every command that gives something reads this set, so it
+    /// Users with a token or password that every gain may end. Every command that gives something reads this set, so it
     /// must be quick to see that it concerns no user.
     pub(crate) made_by_others: OrdSet<UserIx>,
     /// Sessions that were ended one by one, with the time at which they would have expired.

@@ -160,10 +160,8 @@ pub(crate) struct Escalations {
     pub(crate) unfinished: OrdSet<EscalationId>,
     /// From an active escalation to the grants and tokens that may rest on it, and to the subjects of those grants.
     pub(crate) derived: Links,
-    /// From a user to the others who may know their password, because they set it or had a link to it.
-    pub(crate) password_makers: Links,
-    /// From a user to the other one who may have a link to their next password.
-    pub(crate) link_makers: Links,
+    /// From an eligibility to the user who last gave it.
+    pub(crate) givers: Links,
     /// The webhook needs the events after the first offset, up to the second.
     pub(crate) unnotified: Option<(Offset, Offset)>,
 }
@@ -197,6 +195,7 @@ impl Escalations {
 
     pub(crate) fn remove_eligibility(&mut self, id: EligibilityId) -> Option<()> {
         let removed = self.eligibilities.remove(&id)?;
+        self.givers.take(id.as_uuid());
         for link in links_of(&removed) {
             self.eligibilities_by_part.0.remove(&link);
         }

@@ -8,6 +8,7 @@ pub(crate) mod credentials;
 pub(crate) mod escalations;
 pub(crate) mod grants;
 pub(crate) mod keys;
+pub(crate) mod makers;
 pub(crate) mod modules;
 pub(crate) mod objects;
 pub(crate) mod roles;

@@ -7,6 +7,7 @@ use crate::{
     intern::Interner,
     persistent_set::PersistentSet,
     persistent_vec::PersistentVec,
+    state::makers::AccountMakers,
     subject_filter::SubjectFilter,
 };
 use charter_events::{DisplayName, ExternalId, NameTag, Offset, SealedProfile, Slug, Timestamp, UserKind};
@@ -27,25 +28,6 @@ pub(crate) struct UserNode {
     pub(crate) subjects: SubjectFilter,
 }
 
-/// The other user who set each credential of an account; [`UserIx::NONE`] if it was the owner or the control plane. A
-/// field has a meaning only while the account has such a credential.
-#[derive(Debug, Clone, Copy, serde::Serialize, serde::Deserialize)]
-pub(crate) struct SetBy {
-    pub(crate) password: UserIx,
-    pub(crate) identity: UserIx,
-    /// The address that one-time links are sent to.
-    pub(crate) address: UserIx,
-    /// The pending one-time links, of an invitation or a password reset.
-    pub(crate) links: UserIx,
-}
-
-impl SetBy {
-    /// Returns a value in which one user, or the owner or the control plane, set everything.
-    pub(crate) const fn all(by: UserIx) -> Self {
-        Self { password: by, identity: by, address: by, links: by }
-    }
-}
-
 /// The data of a user that is only displayed.
 #[derive(Debug, Clone)]
 pub(crate) struct UserFacts {
@@ -59,7 +41,7 @@ pub(crate) struct UserFacts {
     pub(crate) changed_at: Offset,
     pub(crate) created_at: Timestamp,
     pub(crate) sessions_ended: Option<Offset>,
-    pub(crate) set_by: SetBy,
+    pub(crate) makers: AccountMakers,
 }
 
 #[derive(Debug, Clone, Default)]
