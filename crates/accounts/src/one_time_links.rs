@@ -53,7 +53,7 @@ pub struct PendingLink {
 pub(crate) struct ValidLink {
     pub(crate) user: UserId,
     sessions_ended_at: Option<Offset>,
-    shown: bool,
+    pub(crate) shown: bool,
     /// The user's encrypted profile at the time of the check.
     encrypted: Sealed,
 }

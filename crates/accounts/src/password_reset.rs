@@ -13,7 +13,7 @@ use crate::{
     one_time_links::{LinkPurpose, NewLink, into_link_error},
     secret::SecretText,
 };
-use charter_commands::ChangePassword;
+use charter_commands::UseResetLink;
 use charter_engine::{ClientKey, CommandError, Receipt, Request, RequestMeta};
 use charter_events::{UserId, unicode::comparable};
 use charter_policy::{Caller, Policy, UserView};
@@ -113,7 +113,7 @@ impl Accounts {
         let request = Request {
             secrets: vec![LinkPurpose::Reset.remove_all(user)],
             precondition: Some(link.precondition()),
-            ..Request::new(Caller::of(user), ChangePassword { user, has_password: true }.into(), meta)
+            ..Request::new(Caller::of(user), UseResetLink { user, was_shown: link.shown }.into(), meta)
         };
         let receipt =
             self.submit_with_password(request, user, new, names.as_ref()).await.map_err(into_link_error)?;

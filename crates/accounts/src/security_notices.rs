@@ -49,7 +49,12 @@ pub(crate) fn for_events(
 ) -> Vec<SecurityNotice> {
     let mut found: BTreeMap<UserId, Vec<SecurityChange>> = BTreeMap::new();
     for (user, change) in events.iter().flat_map(|event| security_changes(before, event)) {
-        found.entry(user).or_default().push(change);
+        let changes = found.entry(user).or_default();
+        if change == SecurityChange::PasswordSet {
+            // A reset link removes the old password first.
+            changes.retain(|earlier| *earlier != SecurityChange::PasswordRemoved);
+        }
+        changes.push(change);
     }
     let notice = |(id, changes): (UserId, Vec<SecurityChange>)| {
         // Services read no e-mail, and an account that the command itself created has no earlier state that could

@@ -27,6 +27,7 @@ fn is_own(policy: &Policy, command: &Command, caller: UserId) -> bool {
         Command::EditUser(command) => command.user == caller,
         Command::ConfirmIdentity(command) => command.user == caller,
         Command::ChangePassword(command) => command.user == caller,
+        Command::UseResetLink(command) => command.user == caller,
         Command::IssueToken(command) => command.user == caller,
         Command::RenewToken(_) => true,
         Command::RevokeToken(command) => {

@@ -35,6 +35,9 @@ macro_rules! commands {
         pub enum Command { $($command($command)),+ }
 
         impl Command {
+            /// The names of all commands.
+            pub const NAMES: &'static [&'static str] = &[$($name),+];
+
             /// The command's name, such as `grant.issue`.
             pub const fn name(&self) -> &'static str {
                 match self { $(Self::$command(_) => $name),+ }
@@ -125,6 +128,7 @@ commands! {
     "credential.end_session" EndSession;
     "credential.end_sessions" EndSessions;
     "credential.send_reset_link" SendResetLink;
+    "credential.use_reset_link" UseResetLink;
     "operations.record_rebuild" RecordRebuild;
     "operations.record_backup" RecordBackup;
     "operations.record_restore" RecordRestore;

@@ -2,10 +2,11 @@
 //! duration. The policy defines what holding means; this module defines who must hold what.
 
 use crate::{
-    Context,
+    Context, Guard,
+    authorize::core_key,
     refusal::{Code, Refusal},
 };
-use charter_events::{Effect, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, UserId};
+use charter_events::{Effect, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId};
 use charter_policy::{
     ContentView, GrantView, MissingPermissions, Policy, RequiredDuration, potential_grants,
 };
@@ -34,17 +35,25 @@ pub(crate) fn require_content_held(
     require_held(policy, ctx, &content(policy, grant), grant.scope, grant.reach, duration)
 }
 
-/// Requires the caller to hold the content of every unexpired grant of a group, over its reach. Allows must be held for
-/// the given duration, denies permanently, because lifting a deny widens access.
+/// Requires the caller to hold the content of every unexpired grant and eligibility of a group, over its reach.
 pub(crate) fn require_group_content_held(
     policy: &Policy,
     ctx: &Context<'_>,
     group: charter_events::GroupId,
     allows: RequiredDuration,
 ) -> Result<(), Refusal> {
-    for grant in
-        grants_and_eligibilities(policy, Subject::Group(group)).filter(|grant| !grant.has_ended(ctx.now))
-    {
+    require_group_grants_held(policy, ctx, grants_and_eligibilities(policy, Subject::Group(group)), allows)
+}
+
+/// Requires the caller to hold the content of some grants of a group. Allows must be held for the given duration,
+/// denies permanently, because lifting a deny widens access.
+pub(crate) fn require_group_grants_held<'p>(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    grants: impl Iterator<Item = GrantView<'p>>,
+    allows: RequiredDuration,
+) -> Result<(), Refusal> {
+    for grant in grants.filter(|grant| !grant.has_ended(ctx.now)) {
         let duration = match grant.effect {
             Effect::Allow => allows,
             Effect::Deny => RequiredDuration::Until(None),
@@ -56,22 +65,50 @@ pub(crate) fn require_group_content_held(
     Ok(())
 }
 
-/// Requires the caller to hold the content of every unexpired allow grant of a user and their groups. A caller who
-/// could sign in as that user must already have the same permissions.
+/// Requires the caller to permanently hold the content of every unexpired allow grant of a user and their groups. A
+/// caller who could sign in as that user must already have the same permissions.
 pub(crate) fn require_holds_all_of_user(
     policy: &Policy,
     ctx: &Context<'_>,
     user: UserId,
-    duration: RequiredDuration,
+) -> Result<(), Refusal> {
+    require_holds_each_of_user(policy, ctx, user, |_| None)
+}
+
+/// Like [`require_holds_all_of_user`], with a time until which each grant has to be held.
+pub(crate) fn require_holds_each_of_user(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    user: UserId,
+    until: impl Fn(&GrantView<'_>) -> Option<Timestamp>,
 ) -> Result<(), Refusal> {
     for grant in reachable_grants(policy, user) {
         if grant.effect == Effect::Allow && !grant.has_ended(ctx.now) {
-            require_content_held(policy, ctx, &grant, duration).map_err(|refusal| {
-                refusal.describe_not_held("this user has permissions that you don't have yourself")
-            })?;
+            require_content_held(policy, ctx, &grant, RequiredDuration::Until(until(&grant))).map_err(
+                |refusal| refusal.describe_not_held("this user has permissions that you don't have yourself"),
+            )?;
         }
     }
     Ok(())
+}
+
+/// Requires the caller to have a platform-wide permission for as long as the way into an account lasts that they open
+/// with it. Even an account without permissions passes a gateway's route for all who are signed in.
+pub(crate) fn require_lasting_way_in(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    key: &'static str,
+    until: Option<Timestamp>,
+) -> Result<(), Refusal> {
+    ctx.guard(Guard::LastingWayIn, || {
+        let duration = RequiredDuration::Until(until);
+        require_held(policy, ctx, &[core_key(key)?.into()], Scope::Global, Reach::ALL, duration).map_err(
+            |refusal| {
+                let detail = format!("this way into the account would last longer than you have `{key}`");
+                if refusal.code == Code::OutlivesHolder { Refusal { detail, ..refusal } } else { refusal }
+            },
+        )
+    })
 }
 
 /// Requires an administrator, either now or permanently.

@@ -147,12 +147,27 @@ guards! {
     HoldToMakeEligible,
     /// Only people who are independent of the requester, and of each other, decide on an escalation.
     SeparationOfDuties,
+    /// An eligibility without approvals counts for the user who gave it only while they hold its role.
+    EligibilityEndsForItsGiver,
+    /// A password or token that inherits a maker ends when its account comes to administer Charter.
+    InheritedCredentialEnds,
+    /// A token that inherits a maker ends when the password or identity that it was issued with is replaced.
+    TokenEndsWithItsSignIn,
+    /// To issue a service's token, the caller holds each permission of the service for as long as the service has it.
+    HoldAsLongAsService,
+    /// To make a credential of another account, or to bring an account back, the caller has the permission for as long
+    /// as the result lasts.
+    LastingWayIn,
+    /// To turn a person into a service or back, the caller holds the content of every allow grant of that user.
+    HoldToChangeKind,
+    /// The queued jobs and bootstrap tokens that an API token may have ordered end when it is revoked.
+    WorkEndsWithToken,
 }
 
 /// A set of disabled guards.
 #[cfg(feature = "mutants")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Guards(u64);
+pub struct Guards(u128);
 
 #[cfg(feature = "mutants")]
 impl Guards {
@@ -161,12 +176,12 @@ impl Guards {
 
     /// Disables this guard only.
     pub const fn only(guard: Guard) -> Self {
-        Self(1 << guard as u64)
+        Self(1 << guard as u32)
     }
 
     /// Whether the guard is disabled.
     pub const fn contains(self, guard: Guard) -> bool {
-        self.0 & (1 << guard as u64) != 0
+        self.0 & (1 << guard as u32) != 0
     }
 }
 
@@ -176,7 +191,7 @@ mod tests {
 
     #[test]
     fn guards_fit_the_bit_set() {
-        assert!(Guard::ALL.len() <= 64, "the set of removed guards holds 64");
+        assert!(Guard::ALL.len() <= 128, "the set of removed guards holds 128");
         for (index, guard) in Guard::ALL.iter().enumerate() {
             assert_eq!(*guard as usize, index);
         }

@@ -1,60 +1,104 @@
-//! A credential never gives its issuer more permissions than they hold. A user who created another user's token,
-//! password or link may know its secret and could use everything that this account gains. When a command gives an
-//! account permissions that the issuer does not hold, the same command ends the credential.
+//! A credential never gives its makers more permissions than they hold. The policy records who may know each one;
+//! they could use everything that its account gains. When a command gives an account permissions that a user who has
+//! seen its token or password does not hold, the same command ends that credential.
 //!
-//! An identity at a provider can't be ended in this way, because its owner would lose access. It matters when the
-//! account would become an administrator: this is refused until the identity was confirmed.
+//! What another user only may have taken for themselves counts when the account comes to administer Charter: see
+//! [`inherited`].
 //!
 //! Objects that users create themselves are no gain, because the owner's grant on a new object affects no other user.
 
 mod gains;
+mod inherited;
 
 use crate::{
     Context, Guard,
     delegation::{content, reachable_grants},
     last_administrator::apply_events,
-    refusal::{Code, Refusal},
+    refusal::Refusal,
 };
 use charter_events::{
     CredentialPasswordChanged, CredentialSessionsEnded, CredentialTokenRevoked, Effect, Event, Pattern,
-    PermissionKey, Reach, Scope, Subject, Timestamp, UserId,
+    PermissionKey, Reach, Scope, Timestamp, UserId,
 };
-use charter_policy::{Caller, CredentialMadeByOther, Policy, RequiredDuration};
+use charter_policy::{
+    AccountCredential, Caller, CredentialMadeByOther, MakerLimit, Policy, RequiredDuration,
+};
 use gains::{Gain, gains};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) use gains::may_widen_access;
+pub(crate) use inherited::{makers_other_than_administrators, untrusted_makers};
 
-/// The identities and addresses that a user with this global permission sets need no confirmation.
+/// A user with this global permission is trusted with the identities, addresses and first passwords of administrators.
 const VOUCH: &str = "core.user.vouch";
 
-/// Adds the end of each credential that would give its issuer more than they hold, and returns their number. Refuses a
+/// A password or a token that a command ends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct EndedCredential {
+    user: UserId,
+    secret: CredentialMadeByOther,
+}
+
+impl EndedCredential {
+    fn events(&self) -> Vec<Event> {
+        let user = self.user;
+        match self.secret {
+            CredentialMadeByOther::Token(token) => vec![CredentialTokenRevoked { token }.into()],
+            // The sessions that were opened with the password end as well.
+            CredentialMadeByOther::Password => vec![
+                CredentialPasswordChanged { user, has_password: false }.into(),
+                CredentialSessionsEnded { user }.into(),
+            ],
+        }
+    }
+
+    fn is_ended_by(&self, event: &Event) -> bool {
+        match (self.secret, event) {
+            (CredentialMadeByOther::Token(token), Event::CredentialTokenRevoked(e)) => e.token == token,
+            (CredentialMadeByOther::Password, Event::CredentialPasswordChanged(e)) => e.user == self.user,
+            _ => false,
+        }
+    }
+}
+
+/// Adds the end of each credential that would give a maker more than they hold, and returns their number. Refuses a
 /// new administrator whose identity was not confirmed.
 pub(crate) fn end_exceeding_credentials(
     policy: &Policy,
     events: &mut Vec<Event>,
     ctx: &Context<'_>,
 ) -> Result<usize, Refusal> {
-    if !events.iter().any(may_widen_access) {
-        return Ok(0);
+    let mut ended = BTreeSet::new();
+    if events.iter().any(may_widen_access) {
+        let gains = gains(policy, events, ctx.now);
+        let exposures = inherited::exposures(policy, &gains, ctx.now);
+        ctx.guard(Guard::IdentityConfirmed, || inherited::require_identities_confirmed(&exposures))?;
+        if ctx.is_guard_enabled(Guard::InheritedCredentialEnds) {
+            ended.extend(inherited::exposed_secrets(&exposures, events));
+        }
+        if ctx.is_guard_enabled(Guard::CredentialWithinIssuer) {
+            ended.extend(exceeding_credentials(policy, events, &gains, ctx)?);
+        }
     }
-    let gains = gains(policy, events, ctx.now);
-    ctx.guard(Guard::IdentityConfirmed, || require_identities_confirmed(policy, &gains, ctx.now))?;
-    if !ctx.is_guard_enabled(Guard::CredentialWithinIssuer) {
-        return Ok(0);
+    events.extend(ended.iter().flat_map(EndedCredential::events));
+    if !ctx.is_guard_enabled(Guard::TokenEndsWithItsSignIn) {
+        return Ok(ended.len());
     }
-    let ended = exceeding_credentials(policy, events, &gains, ctx)?;
-    events.extend(ended.iter().flat_map(|(user, credential)| end_credential(*user, *credential)));
-    Ok(ended.len())
+    let left_behind = inherited::tokens_left_behind(policy, events, ctx.now);
+    events.extend(left_behind.iter().flat_map(EndedCredential::events));
+    Ok(ended.len() + left_behind.len())
 }
 
-/// Returns the credentials that would give their issuers more than they hold, with their users.
+/// Returns the credentials that would give a user who has seen them more than they hold.
+///
+/// The maker has to hold a gain for as long as it lasts, even if their token ends sooner: within its time, a token can
+/// give away for good all that its user has.
 fn exceeding_credentials(
     policy: &Policy,
     events: &[Event],
     gains: &[Gain],
     ctx: &Context<'_>,
-) -> Result<BTreeSet<(UserId, CredentialMadeByOther)>, Refusal> {
+) -> Result<BTreeSet<EndedCredential>, Refusal> {
     let affected: Vec<(&Gain, Vec<UserId>)> = gains
         .iter()
         .map(|gain| (gain, policy.users_with_credentials_made_by_others(gain.to)))
@@ -63,20 +107,18 @@ fn exceeding_credentials(
     if affected.is_empty() {
         return Ok(BTreeSet::new());
     }
-    // The same command may give the issuer the same permissions, or end the credential anyway.
+    // The same command may give the maker the same permissions, or end the credential anyway.
     let mut after = policy.clone();
     apply_events(&mut after, events, ctx)?;
     let mut ended = BTreeSet::new();
     for (gain, users) in affected {
         let mut missing = BTreeMap::new();
         for user in users {
-            for (credential, issuer) in after.credentials_made_by_others(user) {
-                let end = gain.until(end_of(&after, credential));
-                let missing_items = missing
-                    .entry((issuer, end))
-                    .or_insert_with(|| gain.items_missing_for(&after, issuer, end, ctx.now));
-                if gain.any_is_new_to(policy, user, missing_items, end, ctx.now) {
-                    ended.insert((user, credential));
+            for (secret, maker) in after.credentials_made_by_others(user) {
+                let missing_items =
+                    missing.entry(maker).or_insert_with(|| gain.items_missing_for(&after, maker, ctx.now));
+                if gain.any_is_new_to(policy, user, missing_items, ctx.now) {
+                    ended.insert(EndedCredential { user, secret });
                 }
             }
         }
@@ -84,47 +126,9 @@ fn exceeding_credentials(
     Ok(ended)
 }
 
-fn end_of(policy: &Policy, credential: CredentialMadeByOther) -> Option<Timestamp> {
-    match credential {
-        CredentialMadeByOther::Password => None,
-        CredentialMadeByOther::Token(token) => policy.token(token).and_then(|token| token.expires_at),
-    }
-}
-
-fn end_credential(user: UserId, credential: CredentialMadeByOther) -> Vec<Event> {
-    match credential {
-        CredentialMadeByOther::Token(token) => vec![CredentialTokenRevoked { token }.into()],
-        // The sessions that were opened with the password end as well.
-        CredentialMadeByOther::Password => vec![
-            CredentialPasswordChanged { user, has_password: false }.into(),
-            CredentialSessionsEnded { user }.into(),
-        ],
-    }
-}
-
-fn require_identities_confirmed(policy: &Policy, gains: &[Gain], now: Timestamp) -> Result<(), Refusal> {
-    for gain in gains.iter().filter(|gain| gain.makes_administrators()) {
-        let users: Vec<UserId> = match gain.to {
-            Subject::User(user) => vec![user],
-            Subject::Group(group) => policy.members(group).collect(),
-        };
-        for user in users.into_iter().filter(|user| !policy.is_or_will_be_administrator(*user, now)) {
-            if policy.identity_set_by(user).is_some_and(|issuer| !may_vouch(policy, issuer, now)) {
-                let detail = format!(
-                    "user {user} can't become an administrator yet: another user linked the identity that they sign in \
-                     with. They or an administrator must confirm it first, or grant `{VOUCH}` to the directory that \
-                     linked it"
-                );
-                return Err(Refusal::for_field(Code::IdentityNotConfirmed, "user", detail));
-            }
-        }
-    }
-    Ok(())
-}
-
-/// Whether the identities and addresses that a user sets for administrators are trusted. The user must be a permanent
-/// administrator or have the permission to vouch.
-pub(crate) fn may_vouch(policy: &Policy, issuer: UserId, now: Timestamp) -> bool {
+/// Whether a user is trusted with the credentials of administrators. They must be a permanent administrator or have the
+/// permission to vouch.
+fn may_vouch(policy: &Policy, issuer: UserId, now: Timestamp) -> bool {
     policy.holds_everything(issuer, now)
         || VOUCH.parse::<PermissionKey>().is_ok_and(|key| {
             let wanted = [Pattern::from(key)];
@@ -135,19 +139,28 @@ pub(crate) fn may_vouch(policy: &Policy, issuer: UserId, now: Timestamp) -> bool
         })
 }
 
-/// Whether a pending link would give its issuer more than they hold. A caller who saw the link could sign in as the
-/// user. A caller who set the address of a future administrator can read the e-mail.
+/// Whether a pending link would give a maker more than they hold. A caller who saw the link could sign in as the user.
+/// A caller who set the address of a future administrator can read the e-mail.
 pub fn link_exceeds_issuer(policy: &Policy, user: UserId, show_link: bool, now: Timestamp) -> bool {
+    let is_administrator = policy.is_or_will_be_administrator(user, now);
     if !show_link {
-        return policy.is_or_will_be_administrator(user, now)
-            && policy.address_set_by(user).is_some_and(|issuer| !may_vouch(policy, issuer, now));
+        return is_administrator
+            && untrusted_makers(policy, user, AccountCredential::Address, now).next().is_some();
     }
-    let Some(issuer) = policy.links_made_by(user) else { return false };
-    let issuer = Caller::of(issuer);
-    reachable_grants(policy, user).filter(|grant| grant.effect == Effect::Allow && !grant.has_ended(now)).any(
-        |grant| {
-            let (items, duration) = (content(policy, &grant), RequiredDuration::Until(grant.expires_at));
-            policy.require_held(&issuer, &items, grant.scope, grant.reach, duration, now).is_err()
-        },
-    )
+    let mut makers = policy.credential_makers(user).filter(|it| it.credential == AccountCredential::Link);
+    makers.any(|it| match it.limit {
+        MakerLimit::EveryGain => !holds_all_of(policy, it.maker, user, now),
+        MakerLimit::Administration => is_administrator && !may_vouch(policy, it.maker, now),
+        MakerLimit::Approvals => false,
+    })
+}
+
+fn holds_all_of(policy: &Policy, maker: UserId, user: UserId, now: Timestamp) -> bool {
+    let maker = Caller::of(maker);
+    let mut allows =
+        reachable_grants(policy, user).filter(|grant| grant.effect == Effect::Allow && !grant.has_ended(now));
+    allows.all(|grant| {
+        let duration = RequiredDuration::Until(grant.expires_at);
+        policy.require_held(&maker, &content(policy, &grant), grant.scope, grant.reach, duration, now).is_ok()
+    })
 }

@@ -37,8 +37,8 @@ impl Notices {
         // Every change has its own number.
         if let Some(count) = text(CREDENTIALS_ENDED) {
             to_stderr(&format!(
-                "Tokens and passwords ended by this change: {count}. They were set by other users, who don't have all \
-                 permissions that their owner has now."
+                "Tokens and passwords ended by this change: {count}. Other users may know them, and would \
+                 have gained or kept access by them."
             ));
         }
     }

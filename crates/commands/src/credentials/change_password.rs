@@ -2,7 +2,8 @@
 //! sessions of the user. A caller who changed their own password gets a new session.
 //!
 //! Refusals: for another user, `forbidden` without `core.user.edit`, and `not_held` or `outlives_holder` unless the
-//! caller permanently holds every present and future permission of that user; `token_too_narrow` for the caller's own
+//! caller permanently holds every present and future permission of that user and, to set a password,
+//! `core.user.edit`; `token_too_narrow` for the caller's own
 //! password through a token with limited permissions; `not_found`; `invalid_state`; `invalid_credential` for a service;
 //! `last_administrator`.
 
@@ -11,12 +12,13 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
     command::Decide,
-    delegation::require_holds_all_of_user,
+    delegation::{require_holds_all_of_user, require_lasting_way_in},
+    issuer_limit::makers_other_than_administrators,
     refusal::{Code, Refusal},
     users::find_existing_user,
 };
-use charter_events::{CredentialPasswordChanged, CredentialSessionsEnded, UserId, UserKind};
-use charter_policy::{Policy, RequiredDuration};
+use charter_events::{CredentialPasswordChanged, CredentialSessionsEnded, Event, UserId, UserKind};
+use charter_policy::{AccountCredential, Policy};
 
 /// Sets, changes or removes the password of the caller or of another user. Ends the sessions of that user.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,6 +31,27 @@ pub struct ChangePassword {
 
 impl Decide for ChangePassword {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let mut events = self.events(policy, ctx)?;
+        // A new password inherits the makers of a pending link, unless that has ended.
+        if ctx.caller.user() == Some(self.user)
+            && self.has_password
+            && self.has_link_of_other_maker(policy, ctx)
+        {
+            events.insert(0, CredentialSessionsEnded { user: self.user }.into());
+        }
+        Ok(CommandEvents::new(events))
+    }
+}
+
+impl ChangePassword {
+    fn has_link_of_other_maker(&self, policy: &Policy, ctx: &Context<'_>) -> bool {
+        let makers = |credential| makers_other_than_administrators(policy, self.user, credential, ctx.now);
+        makers(AccountCredential::Link)
+            .any(|maker| !makers(AccountCredential::Password).any(|known| known == maker))
+    }
+
+    /// Applies the guards, and returns the change itself.
+    pub(super) fn events(&self, policy: &Policy, ctx: &Context<'_>) -> Result<Vec<Event>, Refusal> {
         let own = ctx.caller.user() == Some(self.user);
         if own {
             require_unrestricted_token(ctx)?;
@@ -37,9 +60,7 @@ impl Decide for ChangePassword {
         }
         let user = find_existing_user(policy, self.user)?;
         if !own {
-            ctx.guard(Guard::HoldToReset, || {
-                require_holds_all_of_user(policy, ctx, user.id, RequiredDuration::Until(None))
-            })?;
+            ctx.guard(Guard::HoldToReset, || require_holds_all_of_user(policy, ctx, user.id))?;
         }
         if user.kind == UserKind::Service && self.has_password {
             return Err(Refusal::for_field(
@@ -48,11 +69,14 @@ impl Decide for ChangePassword {
                 "a service can't have a password: issue a token for it",
             ));
         }
+        if !own && self.has_password {
+            require_lasting_way_in(policy, ctx, "core.user.edit", None)?;
+        }
         if !self.has_password && !user.has_password {
-            return Ok(CommandEvents::unchanged());
+            return Ok(Vec::new());
         }
         let changed = CredentialPasswordChanged { user: user.id, has_password: self.has_password };
         let ended = CredentialSessionsEnded { user: user.id };
-        Ok(CommandEvents::new(vec![changed.into(), ended.into()]))
+        Ok(vec![changed.into(), ended.into()])
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! Refusals: `session_required` through a token, because a token must not extend itself; for a service, `forbidden`
 //! without `core.user.edit`, and `not_held` or `outlives_holder` unless the caller holds every present and future
-//! permission of the service until the token expires; `invalid_credential` for another person; for the caller's own
+//! permission of the service for as long as the service has it, and `core.user.edit` until the token expires;
+//! `invalid_credential` for another person; for the caller's own
 //! token, `outlives_holder` if it would outlast the caller's grants; `not_found`; `invalid_state`; `invalid_time`;
 //! `unknown_permission`; `empty`; `limit_exceeded`; `name_taken`.
 
@@ -10,7 +11,9 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
     command::Decide,
-    delegation::{content, effective_grants, not_held_refusal, require_holds_all_of_user},
+    delegation::{
+        content, effective_grants, not_held_refusal, require_holds_each_of_user, require_lasting_way_in,
+    },
     refusal::{Code, Refusal},
     users::{find_existing_user, invalid_state},
 };
@@ -64,13 +67,8 @@ impl Decide for IssueToken {
                 self.require_outlasting_grants(policy, ctx, permissions.as_deref())
             })?;
         } else {
-            // Within its time, the token of a service could give away for good all that the service has.
-            let is_escalated = ctx
-                .caller
-                .user()
-                .is_some_and(|caller| policy.escalations_behind(caller, ctx.now).next().is_some());
-            let duration = RequiredDuration::Until(self.expires_at.filter(|_| !is_escalated));
-            ctx.guard(Guard::HoldToReset, || require_holds_all_of_user(policy, ctx, user.id, duration))?;
+            ctx.guard(Guard::HoldToReset, || self.require_holds_all_of_service(policy, ctx))?;
+            require_lasting_way_in(policy, ctx, "core.user.edit", self.expires_at)?;
         }
         self.require_token_limit(policy, ctx)?;
         let issued = CredentialTokenIssued {
@@ -85,6 +83,20 @@ impl Decide for IssueToken {
 }
 
 impl IssueToken {
+    /// The token's own end does not help: within its time, it could give away all that the service has.
+    fn require_holds_all_of_service(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
+        // An escalation can be ended early, and the token would stay.
+        let is_escalated = ctx
+            .caller
+            .user()
+            .is_some_and(|caller| policy.escalations_behind(caller, ctx.now).next().is_some());
+        let counts_each_grant = ctx.is_guard_enabled(Guard::HoldAsLongAsService);
+        require_holds_each_of_user(policy, ctx, self.user, |grant| {
+            let end = if counts_each_grant { grant.expires_at } else { self.expires_at };
+            end.filter(|_| !is_escalated)
+        })
+    }
+
     fn valid_permissions(&self, policy: &Policy, ctx: &Context<'_>) -> Result<Option<Vec<Pattern>>, Refusal> {
         if self.expires_at.is_some_and(|end| end <= ctx.now) {
             return Err(Refusal::for_field(

@@ -7,6 +7,7 @@ mod issue_token;
 mod renew_token;
 mod revoke_token;
 mod send_reset_link;
+mod use_reset_link;
 
 pub use change_password::ChangePassword;
 pub use end_session::EndSession;
@@ -15,6 +16,7 @@ pub use issue_token::IssueToken;
 pub use renew_token::RenewToken;
 pub use revoke_token::RevokeToken;
 pub use send_reset_link::SendResetLink;
+pub use use_reset_link::UseResetLink;
 
 use crate::{
     Context, Guard,

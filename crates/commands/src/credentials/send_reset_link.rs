@@ -5,19 +5,20 @@
 //! limited permissions; `not_found`; `invalid_state` unless the user is active, and for a present or future
 //! administrator, whose password can't be replaced by a link; `invalid_credential` for a service. `not_held` or
 //! `outlives_holder` unless the caller permanently holds every present and future permission of the user: this applies
-//! if the link is shown to the caller, or if the user is an administrator.
+//! if the link is shown to the caller, or if the user is an administrator. A link is shown only to a caller who has
+//! `core.user.edit` permanently.
 
 use super::require_unrestricted_token;
 use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
     command::Decide,
-    delegation::require_holds_all_of_user,
+    delegation::{require_holds_all_of_user, require_lasting_way_in},
     refusal::{Code, Refusal},
     users::{find_user, invalid_state},
 };
 use charter_events::{CredentialSessionsEnded, UserId, UserKind};
-use charter_policy::{Policy, RequiredDuration, UserStatus};
+use charter_policy::{Policy, UserStatus};
 
 /// Creates a link with which a user sets a new password.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,7 +39,7 @@ impl Decide for SendResetLink {
         let administrator = policy.is_or_will_be_administrator(user.id, ctx.now);
         ctx.guard(Guard::HoldToReset, || {
             if self.show_link || administrator {
-                return require_holds_all_of_user(policy, ctx, user.id, RequiredDuration::Until(None));
+                return require_holds_all_of_user(policy, ctx, user.id);
             }
             Ok(())
         })?;
@@ -60,6 +61,9 @@ impl Decide for SendResetLink {
             }
             Ok(())
         })?;
+        if self.show_link {
+            require_lasting_way_in(policy, ctx, "core.user.edit", None)?;
+        }
         // Ends every credential of the account that was created earlier, including links.
         Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))
     }

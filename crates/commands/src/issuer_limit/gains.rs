@@ -18,34 +18,29 @@ pub(super) struct Gain {
     scope: Scope,
     reach: Reach,
     until: Option<Timestamp>,
+    begins_escalation: bool,
 }
 
 impl Gain {
-    /// Returns the end of the period in which both the gain and the credential are active.
-    pub(super) fn until(&self, credential_ends: Option<Timestamp>) -> Option<Timestamp> {
-        match (self.until, credential_ends) {
-            (Some(gain), Some(credential)) => Some(gain.min(credential)),
-            (end, None) | (None, end) => end,
+    /// Returns the part of the gain that administers Charter: the platform-wide wildcards that cover permissions of
+    /// `core`. The start of an escalation has none, because its eligibility was the gain.
+    pub(super) fn of_administration(&self) -> Option<Self> {
+        if self.scope != Scope::Global || self.begins_escalation {
+            return None;
         }
+        let administers = |item: &&Pattern| {
+            item.is_wildcard() && (**item == Pattern::all() || item.as_str().starts_with("core."))
+        };
+        let items: Vec<Pattern> = self.items.iter().filter(administers).cloned().collect();
+        (!items.is_empty()).then_some(Self { items, ..*self })
     }
 
-    /// Whether the gain makes its subject an administrator.
-    pub(super) fn makes_administrators(&self) -> bool {
-        self.scope == Scope::Global && self.items.contains(&Pattern::all())
-    }
-
-    /// Returns the patterns that a user does not hold until the given time.
-    pub(super) fn items_missing_for(
-        &self,
-        policy: &Policy,
-        user: UserId,
-        end: Option<Timestamp>,
-        now: Timestamp,
-    ) -> Vec<Pattern> {
-        if self.is_held(policy, user, &self.items, end, now) {
+    /// Returns the patterns that a user does not hold for as long as the gain lasts.
+    pub(super) fn items_missing_for(&self, policy: &Policy, user: UserId, now: Timestamp) -> Vec<Pattern> {
+        if self.is_held(policy, user, &self.items, now) {
             return Vec::new();
         }
-        let lacks = |item: &&Pattern| !self.is_held(policy, user, std::slice::from_ref(*item), end, now);
+        let lacks = |item: &&Pattern| !self.is_held(policy, user, std::slice::from_ref(*item), now);
         self.items.iter().filter(lacks).cloned().collect()
     }
 
@@ -55,22 +50,14 @@ impl Gain {
         before: &Policy,
         user: UserId,
         items: &[Pattern],
-        end: Option<Timestamp>,
         now: Timestamp,
     ) -> bool {
-        !items.is_empty() && !self.is_held(before, user, items, end, now)
+        !items.is_empty() && !self.is_held(before, user, items, now)
     }
 
-    fn is_held(
-        &self,
-        policy: &Policy,
-        user: UserId,
-        items: &[Pattern],
-        end: Option<Timestamp>,
-        now: Timestamp,
-    ) -> bool {
-        let (caller, duration) = (Caller::of(user), RequiredDuration::Until(end));
-        policy.require_held(&caller, items, self.scope, self.reach, duration, now).is_ok()
+    fn is_held(&self, policy: &Policy, user: UserId, items: &[Pattern], now: Timestamp) -> bool {
+        let duration = RequiredDuration::Until(self.until);
+        policy.require_held(&Caller::of(user), items, self.scope, self.reach, duration, now).is_ok()
     }
 }
 
@@ -110,10 +97,17 @@ pub(crate) const fn may_widen_access(event: &Event) -> bool {
 
 /// Returns the permissions that users may gain from the events of one command, based on the policy before it.
 pub(super) fn gains(policy: &Policy, events: &[Event], now: Timestamp) -> Vec<Gain> {
+    let activated_grant = |event: &Event| match event {
+        Event::EscalationActivated(e) => Some(e.grant),
+        _ => None,
+    };
+    let activated: Vec<GrantId> = events.iter().filter_map(activated_grant).collect();
     let mut gains = Vec::new();
     for event in events {
         match event {
-            Event::GrantIssued(issued) => gains.extend(issued_gain(policy, issued)),
+            Event::GrantIssued(issued) => {
+                gains.extend(issued_gain(policy, issued, activated.contains(&issued.grant)))
+            }
             Event::EligibilityGiven(e) => {
                 gains.extend(potential_grants(&e.eligibility).map(|grant| gain(policy, &grant)))
             }
@@ -167,10 +161,11 @@ fn gain(policy: &Policy, grant: &GrantView<'_>) -> Gain {
         scope: grant.scope,
         reach: grant.reach,
         until: grant.expires_at,
+        begins_escalation: false,
     }
 }
 
-fn issued_gain(policy: &Policy, issued: &GrantIssued) -> Option<Gain> {
+fn issued_gain(policy: &Policy, issued: &GrantIssued, begins_escalation: bool) -> Option<Gain> {
     let exists = match issued.scope {
         Scope::Global => true,
         // An object that the same command creates is not in the policy yet. This is the owner's grant.
@@ -186,6 +181,7 @@ fn issued_gain(policy: &Policy, issued: &GrantIssued) -> Option<Gain> {
         scope: issued.scope,
         reach: Reach { affects: issued.affects, child_types: issued.child_types },
         until: issued.expires_at,
+        begins_escalation,
     })
 }
 
@@ -225,6 +221,7 @@ fn inheritance_gains(
         scope: Scope::Object(object),
         reach: Reach::ALL,
         until: if grant.effect == Effect::Allow { grant.expires_at } else { None },
+        begins_escalation: false,
     };
     widening_grants(policy, now, &view, before, after).into_iter().map(gained).collect()
 }

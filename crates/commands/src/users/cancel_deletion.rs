@@ -2,10 +2,13 @@
 //!
 //! Refusals: `forbidden` without `core.user.delete`; `not_found`; `invalid_state` unless the user awaits deletion;
 //! `not_held` or `outlives_holder` for a present or future administrator, unless the caller is a permanent
-//! administrator.
+//! administrator; `outlives_holder` unless the caller has `core.user.delete` permanently.
 
 use super::{find_user, invalid_state, require_may_restore};
-use crate::{CommandEvents, Context, authorize::require_global, command::Decide, refusal::Refusal};
+use crate::{
+    CommandEvents, Context, authorize::require_global, command::Decide, delegation::require_lasting_way_in,
+    refusal::Refusal,
+};
 use charter_events::{UserDeletionCancelled, UserId};
 use charter_policy::{Policy, UserStatus};
 
@@ -24,6 +27,7 @@ impl Decide for CancelDeletion {
         if user.status != UserStatus::AwaitingDeletion {
             return Err(invalid_state(&user));
         }
+        require_lasting_way_in(policy, ctx, "core.user.delete", None)?;
         Ok(CommandEvents::single(UserDeletionCancelled { user: user.id }))
     }
 }

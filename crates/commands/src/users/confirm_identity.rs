@@ -3,7 +3,7 @@
 //!
 //! Refusals: `forbidden` without `core.user.edit`, and `not_held` or `outlives_holder` unless the caller is a permanent
 //! administrator; for the caller's own identity, `session_required` through a token, and `invalid_state` without a
-//! password that the caller chose, because the user who set the identity could sign in with it and confirm it;
+//! password that only the caller may know, because the user who set the identity could sign in with it and confirm it;
 //! `not_found`; `invalid_state`.
 
 use super::find_existing_user;
@@ -12,11 +12,11 @@ use crate::{
     authorize::require_global,
     command::Decide,
     delegation::require_administrator,
-    issuer_limit::may_vouch,
+    issuer_limit::untrusted_makers,
     refusal::{Code, Refusal},
 };
 use charter_events::{ProfileField, UserId, UserProfileChanged};
-use charter_policy::{Policy, RequiredDuration};
+use charter_policy::{AccountCredential, Policy, RequiredDuration};
 
 /// Confirms the identity that another user linked an account to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,9 +39,12 @@ impl Decide for ConfirmIdentity {
                 "a token can't confirm an identity: sign in first",
             ));
         }
-        let has_own_password = user.has_password && policy.password_set_by(user.id).is_none();
+        let is_trusted = |credential| untrusted_makers(policy, user.id, credential, ctx.now).next().is_none();
+        let has_own_password = user.has_password
+            && policy.password_set_by(user.id).is_none()
+            && is_trusted(AccountCredential::Password);
         if own && !has_own_password {
-            let detail = "set a password of your own to confirm it yourself, or ask an administrator";
+            let detail = "to confirm it yourself you need a password that no other user may know: ask an administrator";
             return Err(Refusal::for_field(Code::InvalidState, "user", detail));
         }
         let Some(profile) = user.profile.filter(|profile| profile.identity.is_some()) else {
@@ -51,7 +54,7 @@ impl Decide for ConfirmIdentity {
                 "the account is not linked to an identity",
             ));
         };
-        if policy.identity_set_by(user.id).is_none_or(|issuer| may_vouch(policy, issuer, ctx.now)) {
+        if is_trusted(AccountCredential::Identity) {
             return Ok(CommandEvents::unchanged());
         }
         let (kind, profile) = (user.kind, profile.clone());

@@ -4,10 +4,10 @@
 //! `token_too_narrow` for the caller's own account through a token with limited permissions; `invalid_credential` for a
 //! service with an identity; `name_taken`; `limit_exceeded`; `last_administrator`.
 //!
-//! `not_held` and `outlives_holder` protect other users. To change a name or identity, or to remove a password by
-//! turning a person into a service, the caller must permanently hold every present and future permission of the user.
-//! To edit an administrator in any way, the caller must be one. To change their own identity, callers must be permanent
-//! administrators.
+//! `not_held` and `outlives_holder` protect other users. To change a name, an identity or the kind, the caller must
+//! permanently hold every present and future permission of the user, and for an address or an identity also
+//! `core.user.edit`. To edit an administrator in any way, the caller must be one. To change their own identity or kind,
+//! callers must be permanent administrators.
 //!
 //! An identity authenticates the user it is linked to, so a change of the identity ends all sessions of the user in the
 //! same command, like a change of the password.
@@ -18,7 +18,7 @@ use crate::{
     authorize::require_global,
     command::Decide,
     credentials::require_unrestricted_token,
-    delegation::{require_administrator, require_holds_all_of_user},
+    delegation::{require_administrator, require_holds_all_of_user, require_lasting_way_in},
     refusal::Refusal,
 };
 use charter_events::{
@@ -58,19 +58,15 @@ impl Decide for EditUser {
         // Gateways, providers and resets identify users by these names. A caller who can change them could take over
         // the account.
         if !own && changed.iter().any(identifies_user) {
-            ctx.guard(Guard::HoldToRename, || {
-                require_holds_all_of_user(policy, ctx, user.id, RequiredDuration::Until(None))
-            })?;
+            ctx.guard(Guard::HoldToRename, || require_holds_all_of_user(policy, ctx, user.id))?;
         }
         let relinked = changed.contains(&ProfileField::Identity);
         if relinked {
             require_may_link(policy, ctx, &user)?;
         }
         let loses_password = kind == UserKind::Service && user.has_password;
-        if !own && loses_password {
-            ctx.guard(Guard::HoldToReset, || {
-                require_holds_all_of_user(policy, ctx, user.id, RequiredDuration::Until(None))
-            })?;
+        if kind != user.kind {
+            require_may_change_kind(policy, ctx, user.id)?;
         }
         let profile = match (&self.profile, user.profile) {
             (Some(profile), _) => profile.clone(),
@@ -79,6 +75,9 @@ impl Decide for EditUser {
         };
         require_identity_fits(kind, &profile)?;
         require_names_free(policy, ctx, user.id, &profile)?;
+        if !own && (changed.contains(&ProfileField::Email) || (relinked && profile.identity.is_some())) {
+            require_lasting_way_in(policy, ctx, "core.user.edit", None)?;
+        }
         let changed = changed.into_iter().collect();
         let mut events: Vec<Event> =
             vec![UserProfileChanged { user: user.id, kind, profile, changed }.into()];
@@ -126,6 +125,16 @@ const fn identifies_user(field: &ProfileField) -> bool {
     }
 }
 
+/// A person loses their password as a service. A service approves escalations as a person, for whoever has its token.
+fn require_may_change_kind(policy: &Policy, ctx: &Context<'_>, user: UserId) -> Result<(), Refusal> {
+    ctx.guard(Guard::HoldToChangeKind, || {
+        if ctx.caller.user() == Some(user) {
+            return require_administrator(policy, ctx, RequiredDuration::Until(None));
+        }
+        require_holds_all_of_user(policy, ctx, user)
+    })
+}
+
 /// A caller who links another user to an identity could sign in as that user, so this requires the same as a reset.
 /// Callers can't link themselves, because that would be a way to sign in without their password. Permanent
 /// administrators are exempt, because they could let another user do it.
@@ -134,6 +143,6 @@ fn require_may_link(policy: &Policy, ctx: &Context<'_>, user: &UserView<'_>) -> 
     if ctx.caller.user() == Some(user.id) {
         ctx.guard(Guard::OwnIdentity, || require_administrator(policy, ctx, lasting))
     } else {
-        ctx.guard(Guard::HoldToLink, || require_holds_all_of_user(policy, ctx, user.id, lasting))
+        ctx.guard(Guard::HoldToLink, || require_holds_all_of_user(policy, ctx, user.id))
     }
 }

@@ -1,13 +1,15 @@
 //! Creates an account that must be accepted by its user.
 //!
 //! Refusals: `forbidden` without `core.user.create`; `invalid_credential` for a service, which can't accept an
-//! invitation, and for an identity, which the user links on acceptance; `name_taken`; `limit_exceeded`.
+//! invitation, and for an identity, which the user links on acceptance; `name_taken`; `limit_exceeded`;
+//! `outlives_holder` unless the caller has that permission permanently.
 
 use super::{require_names_free, require_new_user};
 use crate::{
     CommandEvents, Context,
     authorize::require_global,
     command::Decide,
+    delegation::require_lasting_way_in,
     refusal::{Code, Refusal},
 };
 use charter_events::{SealedProfile, UserId, UserInvited, UserKind};
@@ -37,6 +39,7 @@ impl Decide for InviteUser {
         }
         require_new_user(policy, self.user)?;
         require_names_free(policy, ctx, self.user, &self.profile)?;
+        require_lasting_way_in(policy, ctx, "core.user.create", None)?;
         let user = self.user;
         let invited = UserInvited { user, kind: self.kind, profile: self.profile.clone() };
         Ok(CommandEvents::created(user.as_uuid(), vec![invited.into()]))

@@ -2,10 +2,13 @@
 //!
 //! Refusals: `forbidden` without `core.user.suspend`; `not_found`; `invalid_state` unless the user is suspended or
 //! already active; `not_held` or `outlives_holder` for a present or future administrator, unless the caller is a
-//! permanent administrator.
+//! permanent administrator; `outlives_holder` unless the caller has `core.user.suspend` permanently.
 
 use super::{find_user, invalid_state, require_may_restore};
-use crate::{CommandEvents, Context, authorize::require_global, command::Decide, refusal::Refusal};
+use crate::{
+    CommandEvents, Context, authorize::require_global, command::Decide, delegation::require_lasting_way_in,
+    refusal::Refusal,
+};
 use charter_events::{UserId, UserReactivated};
 use charter_policy::{Policy, UserStatus};
 
@@ -22,7 +25,10 @@ impl Decide for ReactivateUser {
         let user = find_user(policy, self.user)?;
         require_may_restore(policy, ctx, user.id)?;
         match user.status {
-            UserStatus::Suspended => Ok(CommandEvents::single(UserReactivated { user: user.id })),
+            UserStatus::Suspended => {
+                require_lasting_way_in(policy, ctx, "core.user.suspend", None)?;
+                Ok(CommandEvents::single(UserReactivated { user: user.id }))
+            }
             UserStatus::Active => Ok(CommandEvents::unchanged()),
             UserStatus::Invited | UserStatus::AwaitingDeletion | UserStatus::Erased => {
                 Err(invalid_state(&user))

@@ -1,10 +1,14 @@
 //! Creates an active account.
 //!
 //! Refusals: `forbidden` without `core.user.create`; `invalid_credential` for a service with a password or an identity;
-//! `name_taken`; `limit_exceeded`.
+//! `name_taken`; `limit_exceeded`; with a password or an identity, `outlives_holder` unless the caller has that
+//! permission permanently.
 
 use super::{require_identity_fits, require_names_free, require_new_user, require_password_fits};
-use crate::{CommandEvents, Context, authorize::require_global, command::Decide, refusal::Refusal};
+use crate::{
+    CommandEvents, Context, authorize::require_global, command::Decide, delegation::require_lasting_way_in,
+    refusal::Refusal,
+};
 use charter_events::{CredentialPasswordChanged, Event, SealedProfile, UserId, UserKind, UserRegistered};
 use charter_policy::Policy;
 
@@ -28,6 +32,9 @@ impl Decide for RegisterUser {
         require_identity_fits(self.kind, &self.profile)?;
         require_new_user(policy, self.user)?;
         require_names_free(policy, ctx, self.user, &self.profile)?;
+        if self.has_password || self.profile.identity.is_some() {
+            require_lasting_way_in(policy, ctx, "core.user.create", None)?;
+        }
         let user = self.user;
         let registered = UserRegistered { user, kind: self.kind, profile: self.profile.clone() };
         let mut events: Vec<Event> = vec![registered.into()];

@@ -4,18 +4,19 @@
 //! `invalid_state` for a link that would be sent to a future administrator at an address that another user set.
 //! `not_held` or `outlives_holder` unless the caller permanently holds the permissions of the account: this applies if
 //! the link is shown to the caller, who could sign in with it, or if the account will be an administrator.
+//! `outlives_holder` unless the caller has `core.user.create` permanently.
 
 use super::{find_user, invalid_state};
 use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
     command::Decide,
-    delegation::require_holds_all_of_user,
+    delegation::{require_holds_all_of_user, require_lasting_way_in},
     link_exceeds_issuer,
     refusal::{Code, Refusal},
 };
 use charter_events::{CredentialSessionsEnded, UserId};
-use charter_policy::{Policy, RequiredDuration, UserStatus};
+use charter_policy::{Policy, UserStatus};
 
 /// Replaces the link of an invitation.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,7 +36,7 @@ impl Decide for RenewInvitation {
         }
         ctx.guard(Guard::HoldToReset, || {
             if self.show_link || policy.is_or_will_be_administrator(user.id, ctx.now) {
-                return require_holds_all_of_user(policy, ctx, user.id, RequiredDuration::Until(None));
+                return require_holds_all_of_user(policy, ctx, user.id);
             }
             Ok(())
         })?;
@@ -47,6 +48,7 @@ impl Decide for RenewInvitation {
             }
             Ok(())
         })?;
+        require_lasting_way_in(policy, ctx, "core.user.create", None)?;
         // Ends every credential of the account that was created earlier, including links.
         Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))
     }

@@ -211,7 +211,7 @@ cases! {
         w.ok("root", ConfirmIdentity { user: user("b") });
         w.accepts("root", gain());
         assert!(w.ok("root", ConfirmIdentity { user: user("b") }).events.is_empty());
-        // The owner confirms it with a password that they chose.
+        // The owner confirms it with a password that only they may know.
         let mut w = linked();
         w.refused_as(
             &by_token("b", ids::token("b")),
@@ -220,6 +220,9 @@ cases! {
         );
         w.ok("a", reset("b"));
         w.refused("b", ConfirmIdentity { user: user("b") }, Code::InvalidState);
+        w.ok("b", reset("b"));
+        w.refused("b", ConfirmIdentity { user: user("b") }, Code::InvalidState);
+        w.ok("root", reset("b"));
         w.ok("b", reset("b"));
         w.ok("b", ConfirmIdentity { user: user("b") });
         w.accepts("root", gain());

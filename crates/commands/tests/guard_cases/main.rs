@@ -23,7 +23,7 @@ mod gain_oracle;
 mod grants;
 mod groups;
 mod identity;
-mod issued_credentials;
+mod inherited_credentials;
 mod issuer_limit;
 mod last_administrator;
 mod modules;
@@ -52,6 +52,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         grants::CASES,
         groups::CASES,
         identity::CASES,
+        inherited_credentials::CASES,
         issuer_limit::CASES,
         last_administrator::CASES,
         modules::CASES,

@@ -1,8 +1,8 @@
 //! An administrator for an hour creates nothing permanent, but can take access away.
 
 use crate::{commands::*, fixture::*};
-use charter_commands::{Code, DeleteGroup};
-use charter_events::Scope;
+use charter_commands::*;
+use charter_events::{ProfileField, Scope, UserKind};
 use charter_testkit::{History, at, ids, to_group, to_user};
 
 /// Creates a world in which `t` is an administrator for an hour and `root` permanently.
@@ -83,8 +83,46 @@ cases! {
     fn temporary_admin_cannot_reset_users_with_permanent_grants() {
         let mut w = with_temporary_administrator(|h| allow(h, "a", &["srv.server.start"]));
         w.accepts("root", reset("a"));
-        w.accepts("t", reset("c"));
         w.refused("t", reset("a"), Code::OutlivesHolder);
+    }
+
+    fn temporary_admin_opens_no_lasting_way_into_an_account() {
+        let mut w = with_temporary_administrator(|h| h.suspended("d").service("robot").event(password("c")));
+        w.ok("root", schedule("x", TOMORROW));
+        let (new, profile, kind) = (user("new"), ids::profile("new"), UserKind::Person);
+        let register = |has_password| RegisterUser { user: new, kind, profile: profile.clone(), has_password };
+        let lasting: [Command; 9] = [
+            register(true).into(),
+            InviteUser { user: new, kind, profile: profile.clone() }.into(),
+            reset("c").into(),
+            SendResetLink { user: user("c"), show_link: true }.into(),
+            link("c", Some("of t")).into(),
+            EditUser { changed: vec![ProfileField::Email], ..edit("c", ids::profile("c")) }.into(),
+            token("robot", None, None).into(),
+            ReactivateUser { user: user("d") }.into(),
+            CancelDeletion { user: user("x") }.into(),
+        ];
+        for command in lasting {
+            w.accepts("root", command.clone());
+            w.refused("t", command, Code::OutlivesHolder);
+        }
+        w.accepts("t", register(false));
+        w.accepts("t", SendResetLink { user: user("c"), show_link: false });
+        w.accepts("t", ChangePassword { user: user("c"), has_password: false });
+        w.accepts("t", token("robot", Some(at(SOON)), None));
+    }
+
+    fn short_token_of_a_service_gives_nothing_for_longer() {
+        let short = || token("robot", Some(at(SOON)), None);
+        let mut w = with_temporary_administrator(|h| h.service("robot").administrator("robot"));
+        w.accepts("root", short());
+        w.refused("t", short(), Code::OutlivesHolder);
+        // The same holds if the service gets the role afterwards.
+        let mut w = with_temporary_administrator(|h| h.service("robot"));
+        w.ok("t", short());
+        let role = || issue_role("robot", "administrator", Scope::Global);
+        assert_eq!(w.ok("root", until(role(), SOON)).ended_credentials, 0);
+        assert_eq!(w.ok("root", role()).ended_credentials, 1);
     }
 
     fn temporary_admin_can_reduce_access() {
@@ -101,12 +139,12 @@ cases! {
             revoke("a:global").into(),
             leave("ops", "c").into(),
             take_from_role("r", &["srv.server.start"]).into(),
-            charter_commands::DeleteRole { role: ids::role("r") }.into(),
+            DeleteRole { role: ids::role("r") }.into(),
             DeleteGroup { group: ids::group("ops") }.into(),
             inherits(server("o"), false).into(),
             suspend("a").into(),
         ] {
-            let contain: charter_commands::Command = contain;
+            let contain: Command = contain;
             w.accepts("t", contain);
         }
     }

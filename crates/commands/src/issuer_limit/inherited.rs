@@ -1,0 +1,129 @@
+//! The rules for credentials that may as well be their user's alone: an identity, an address, a password that was
+//! chosen by way of another user, and the tokens that were issued with these. They can't end with every gain, because
+//! any owner of an object could then lock their user out.
+
+use super::{EndedCredential, gains::Gain, may_vouch};
+use crate::refusal::{Code, Refusal};
+use charter_events::{Event, Subject, Timestamp, UserId};
+use charter_policy::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit, Policy};
+use std::collections::BTreeSet;
+
+/// Returns the users who may know a credential, unless they are permanent administrators or were at the time.
+pub(crate) fn makers_other_than_administrators(
+    policy: &Policy,
+    user: UserId,
+    credential: AccountCredential,
+    now: Timestamp,
+) -> impl Iterator<Item = UserId> {
+    policy
+        .credential_makers(user)
+        .filter(move |it| it.credential == credential && it.limit > MakerLimit::Approvals)
+        .map(|it| it.maker)
+        .filter(move |maker| !policy.holds_everything(*maker, now))
+}
+
+/// Returns the users who may know a credential, and are not trusted with those of administrators.
+pub(crate) fn untrusted_makers(
+    policy: &Policy,
+    user: UserId,
+    credential: AccountCredential,
+    now: Timestamp,
+) -> impl Iterator<Item = UserId> {
+    makers_other_than_administrators(policy, user, credential, now)
+        .filter(move |maker| !may_vouch(policy, *maker, now))
+}
+
+/// A credential by which another user could come to administer Charter.
+pub(super) struct Exposure {
+    user: UserId,
+    known: CredentialMaker,
+}
+
+/// Returns the credentials of the users who come to administer Charter, with makers who don't.
+pub(super) fn exposures(policy: &Policy, gains: &[Gain], now: Timestamp) -> Vec<Exposure> {
+    let mut exposures = Vec::new();
+    for gain in gains.iter().filter_map(Gain::of_administration) {
+        let users: Vec<UserId> = match gain.to {
+            Subject::User(user) => vec![user],
+            Subject::Group(group) => policy.members(group).collect(),
+        };
+        for user in users {
+            let is_exposed = |known: &CredentialMaker| {
+                known.limit == MakerLimit::Administration
+                    && !may_vouch(policy, known.maker, now)
+                    && gain.any_is_new_to(
+                        policy,
+                        user,
+                        &gain.items_missing_for(policy, known.maker, now),
+                        now,
+                    )
+            };
+            exposures.extend(
+                policy.credential_makers(user).filter(is_exposed).map(|known| Exposure { user, known }),
+            );
+        }
+    }
+    exposures
+}
+
+/// An identity can't end, because its user would lose their way in.
+pub(super) fn require_identities_confirmed(exposures: &[Exposure]) -> Result<(), Refusal> {
+    let Some(exposure) = exposures.iter().find(|it| it.known.credential == AccountCredential::Identity)
+    else {
+        return Ok(());
+    };
+    let detail = format!(
+        "user {} can't become an administrator yet: another user linked the identity that they sign in with. They or \
+         an administrator must confirm it first, or grant `{}` to the directory that linked it",
+        exposure.user,
+        super::VOUCH
+    );
+    Err(Refusal::for_field(Code::IdentityNotConfirmed, "user", detail))
+}
+
+/// Returns the exposed passwords and tokens that the command leaves as they are.
+pub(super) fn exposed_secrets(exposures: &[Exposure], events: &[Event]) -> Vec<EndedCredential> {
+    let secrets =
+        exposures.iter().filter_map(|it| Some(EndedCredential { user: it.user, secret: it.known.secret()? }));
+    secrets.filter(|secret| !events.iter().any(|event| secret.is_ended_by(event))).collect()
+}
+
+/// Returns the tokens that another user may have issued with a password or an identity that the events replace. They
+/// would keep for that user what the replacement takes away.
+pub(super) fn tokens_left_behind(
+    policy: &Policy,
+    events: &[Event],
+    now: Timestamp,
+) -> BTreeSet<EndedCredential> {
+    let mut tokens = BTreeSet::new();
+    for Replaced { user, credential } in events.iter().filter_map(|event| replaced(policy, event)) {
+        let makers: Vec<UserId> = untrusted_makers(policy, user, credential, now).collect();
+        let inherited = policy
+            .credential_makers(user)
+            .filter(|it| it.limit == MakerLimit::Administration && makers.contains(&it.maker));
+        let secrets = inherited.filter_map(|it| it.secret());
+        let of_user = secrets.filter(|secret| *secret != CredentialMadeByOther::Password);
+        tokens.extend(of_user.map(|secret| EndedCredential { user, secret }));
+    }
+    tokens.retain(|token| !events.iter().any(|event| token.is_ended_by(event)));
+    tokens
+}
+
+struct Replaced {
+    user: UserId,
+    credential: AccountCredential,
+}
+
+fn replaced(policy: &Policy, event: &Event) -> Option<Replaced> {
+    match event {
+        Event::CredentialPasswordChanged(e) => {
+            Some(Replaced { user: e.user, credential: AccountCredential::Password })
+        }
+        Event::UserProfileChanged(e) => {
+            let before = policy.user(e.user)?.profile?.identity;
+            (before != e.profile.identity)
+                .then_some(Replaced { user: e.user, credential: AccountCredential::Identity })
+        }
+        _ => None,
+    }
+}
