@@ -3,17 +3,18 @@
 use crate::accounts::Accounts;
 use charter_commands::Command;
 use charter_engine::{CommandError, Request};
-use charter_events::{Subject, UserId};
+use charter_events::{Subject, Timestamp, UserId};
 use charter_policy::Policy;
 
-/// Counts a change that users make to their own account, credentials, memberships or grants, and refuses it when they
-/// have made too many.
+/// Counts a change that users make to their own account, credentials, memberships or grants, or to an
+/// eligibility, and refuses it when they have made too many.
 pub(crate) fn limit_own_changes(
     accounts: &Accounts,
     policy: &Policy,
     request: &Request,
 ) -> Result<(), CommandError> {
-    let Some(user) = request.caller.user().filter(|user| is_own(policy, &request.command, *user)) else {
+    let now = accounts.engine.now();
+    let Some(user) = request.caller.user().filter(|user| is_own(policy, &request.command, *user, now)) else {
         return Ok(());
     };
     let mut key = [0; 32];
@@ -22,7 +23,7 @@ pub(crate) fn limit_own_changes(
     counted.map_err(|retry_after_seconds| CommandError::TooManyOwnChanges { retry_after_seconds })
 }
 
-fn is_own(policy: &Policy, command: &Command, caller: UserId) -> bool {
+fn is_own(policy: &Policy, command: &Command, caller: UserId, now: Timestamp) -> bool {
     match command {
         Command::EditUser(command) => command.user == caller,
         Command::ConfirmIdentity(command) => command.user == caller,
@@ -39,6 +40,10 @@ fn is_own(policy: &Policy, command: &Command, caller: UserId) -> bool {
         Command::RemoveMember(command) => command.user == caller,
         Command::RevokeGrant(command) => {
             policy.grant(command.grant).is_some_and(|grant| grant.subject == Subject::User(caller))
+        }
+        // Any owner of an object may, and each such change is sent to the webhook.
+        Command::GiveEligibility(_) | Command::WithdrawEligibility(_) => {
+            !policy.holds_everything(caller, now)
         }
         _ => false,
     }

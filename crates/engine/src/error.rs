@@ -29,8 +29,8 @@ pub enum CommandError {
         /// Which server does not know which event type, for users.
         reason: String,
     },
-    /// The caller has changed their own account too often (429).
-    #[error("you have changed your own account too often: try again later")]
+    /// The caller has changed their own account, or eligibilities, too often (429).
+    #[error("you have changed your own account or eligibilities too often: try again later")]
     TooManyOwnChanges {
         /// Seconds until the next change is allowed.
         retry_after_seconds: u64,

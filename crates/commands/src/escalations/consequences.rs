@@ -1,10 +1,12 @@
 //! Runs after every command: ends the eligibilities and escalations whose basis it removes, with all that rests on
 //! them. So no other command has to know of escalations.
 
-use crate::{Context, Refusal, authorize::core_key, delegation::content, last_administrator::apply_events};
+use crate::{
+    Context, Guard, Refusal, authorize::core_key, delegation::content, last_administrator::apply_events,
+};
 use charter_events::{
-    Actor, CredentialTokenRevoked, EligibilityWithdrawn, EscalationCancelled, EscalationRevoked, Event,
-    GrantId, GrantRevoked, Scope, TokenId,
+    Actor, CredentialTokenRevoked, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationRevoked,
+    Event, GrantId, GrantRevoked, Scope, TokenId,
 };
 use charter_policy::{Caller, Escalation, EscalationState, GrantView, Policy, RequiredDuration};
 use std::collections::BTreeSet;
@@ -31,8 +33,7 @@ pub(crate) fn end_dependent_escalations(
     events: &mut Vec<Event>,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    if before.eligibilities().next().is_none() || !events.iter().any(|event| may_remove_basis(before, event))
-    {
+    if before.eligibilities().next().is_none() || !may_remove_basis(before, events) {
         return Ok(());
     }
     let (decided, mut outcome) = (std::mem::take(events), Outcome { after: before.clone(), events });
@@ -56,20 +57,20 @@ pub(crate) fn end_dependent_escalations(
             .collect();
         outcome.add(ended, ctx)?;
     }
-    for it in before.unfinished_escalations() {
-        if outcome.after.escalation(it.id).is_some_and(|it| it.state(ctx.now) == EscalationState::Revoked) {
-            let grants =
-                resting_grants(before, it, ctx)?.into_iter().filter(|id| outcome.after.grant(*id).is_some());
-            let tokens =
-                before.derived_from(it.id).map(TokenId::new).filter(|id| outcome.after.token(*id).is_some());
-            let ended = grants
-                .map(|grant| GrantRevoked { grant }.into())
-                .chain(tokens.map(|token| CredentialTokenRevoked { token }.into()))
-                .collect();
-            outcome.add(ended, ctx)?;
-        }
-    }
-    Ok(())
+    let is_revoked = |it: &&Escalation| {
+        outcome.after.escalation(it.id).is_some_and(|it| it.state(ctx.now) == EscalationState::Revoked)
+    };
+    let revoked: Vec<&Escalation> = before.unfinished_escalations().filter(is_revoked).collect();
+    let tokens: BTreeSet<TokenId> =
+        revoked.iter().flat_map(|it| before.derived_from(it.id)).map(TokenId::new).collect();
+    let grants =
+        resting_grants(before, &revoked, ctx)?.into_iter().filter(|id| outcome.after.grant(*id).is_some());
+    let tokens = tokens.into_iter().filter(|id| outcome.after.token(*id).is_some());
+    let ended = grants
+        .map(|grant| GrantRevoked { grant }.into())
+        .chain(tokens.map(|token| CredentialTokenRevoked { token }.into()))
+        .collect();
+    outcome.add(ended, ctx)
 }
 
 /// One command has to end all that rests on an escalation, so its holder must not be able to make that too much.
@@ -100,9 +101,15 @@ const fn deleted(event: &Event) -> Option<Uuid> {
     }
 }
 
-fn may_remove_basis(before: &Policy, event: &Event) -> bool {
-    match event {
-        Event::GrantRevoked(e) => before.is_escalation_grant(e.grant),
+fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
+    // Their users need the role by other grants, and many kinds of events take that away.
+    let has_self_given = || before.unfinished_escalations().any(|it| is_self_given(before, it));
+    events.iter().any(|event| match event {
+        Event::GrantRevoked(e) => before.is_escalation_grant(e.grant) || has_self_given(),
+        Event::GrantIssued(e) if e.effect == Effect::Deny => has_self_given(),
+        Event::GroupMemberAdded(_) | Event::ObjectMoved(_) | Event::ObjectInheritanceChanged(_) => {
+            has_self_given()
+        }
         Event::GrantEnded(_)
         | Event::UserSuspended(_)
         | Event::UserDeletionScheduled(_)
@@ -111,7 +118,11 @@ fn may_remove_basis(before: &Policy, event: &Event) -> bool {
         | Event::EligibilityWithdrawn(_)
         | Event::EscalationRevoked(_) => true,
         event => deleted(event).is_some(),
-    }
+    })
+}
+
+fn is_self_given(policy: &Policy, it: &Escalation) -> bool {
+    policy.eligibility_giver(it.request.eligibility) == Some(it.request.user)
 }
 
 fn lost_basis(
@@ -131,6 +142,10 @@ fn lost_basis(
         Some("its requester was suspended or deleted")
     } else if !after.subjects_of(request.user).any(|subject| subject == eligibility.subject) {
         Some("its requester left the eligible group")
+    } else if ctx.is_guard_enabled(Guard::EligibilityEndsForItsGiver)
+        && after.has_ended_for_giver(eligibility, request.user, ctx.now)
+    {
+        Some("its requester gave the eligibility, and no longer has its role")
     } else if let Some(grant) = it.grant() {
         after.grant(grant).is_none().then_some("its grant was revoked")
     } else if events.iter().any(widens_role) {
@@ -141,36 +156,50 @@ fn lost_basis(
     }
 }
 
-/// Returns the grant of an escalation, and those that their issuers could not have issued without an escalation.
+/// Returns the grants of some escalations, and those that their issuers could not have issued without an escalation.
 /// Otherwise a user could outlast a revocation with a grant to themselves or to a friend.
-fn resting_grants(before: &Policy, it: &Escalation, ctx: &Context<'_>) -> Result<Vec<GrantId>, Refusal> {
-    let grants_from =
-        |source: &Escalation| before.derived_from(source.id).filter_map(|id| before.grant(id.into()));
-    let mut suspects: Vec<_> = grants_from(it)
-        .filter(|grant| !grant.has_ended(ctx.now) && !before.is_escalation_grant(grant.id))
+fn resting_grants(
+    before: &Policy,
+    sources: &[&Escalation],
+    ctx: &Context<'_>,
+) -> Result<Vec<GrantId>, Refusal> {
+    let of_escalations: BTreeSet<GrantId> =
+        before.unfinished_escalations().filter_map(Escalation::grant).collect();
+    let derived: BTreeSet<Uuid> = sources.iter().flat_map(|source| before.derived_from(source.id)).collect();
+    let mut suspects: Vec<GrantView<'_>> = derived
+        .into_iter()
+        .filter_map(|id| before.grant(id.into()))
+        .filter(|grant| !grant.has_ended(ctx.now) && !of_escalations.contains(&grant.id))
         .collect();
     if !suspects.is_empty() {
-        let temporary: BTreeSet<_> = before
-            .unfinished_escalations()
-            .flat_map(|source| grants_from(source).map(|grant| grant.id).chain(source.grant()))
-            .collect();
-        let revoked: Vec<Event> = temporary
-            .into_iter()
-            .filter(|id| before.grant(*id).is_some())
-            .map(|grant| GrantRevoked { grant }.into())
-            .collect();
-        let (mut standing, manage) = (before.clone(), core_key("core.grant.manage")?);
-        apply_events(&mut standing, &revoked, ctx)?;
-        suspects.retain(|grant: &GrantView<'_>| {
+        let standing = without_escalations(before, ctx)?;
+        let manage = core_key("core.grant.manage")?;
+        suspects.retain(|grant| {
             let (Actor::User(issuer) | Actor::Service(issuer)) = grant.issued_by else { return false };
-            let (needed, duration) = (
-                [content(before, grant), vec![manage.clone().into()]].concat(),
-                RequiredDuration::Until(grant.expires_at),
-            );
+            let needed = [content(before, grant), vec![manage.clone().into()]].concat();
+            let duration = RequiredDuration::Until(grant.expires_at);
             standing
                 .require_held(&Caller::of(*issuer), &needed, grant.scope, grant.reach, duration, ctx.now)
                 .is_err()
         });
     }
-    Ok(it.grant().into_iter().chain(suspects.iter().map(|grant| grant.id)).collect())
+    Ok(sources
+        .iter()
+        .filter_map(|source| source.grant())
+        .chain(suspects.iter().map(|grant| grant.id))
+        .collect())
+}
+
+/// Returns the policy without the grants of escalations, and without all that may rest on one. It is costly, so a
+/// command builds it once.
+fn without_escalations(policy: &Policy, ctx: &Context<'_>) -> Result<Policy, Refusal> {
+    let temporary: BTreeSet<GrantId> = policy
+        .unfinished_escalations()
+        .flat_map(|source| policy.derived_from(source.id).map(GrantId::from).chain(source.grant()))
+        .filter(|id| policy.grant(*id).is_some())
+        .collect();
+    let revoked: Vec<Event> = temporary.into_iter().map(|grant| GrantRevoked { grant }.into()).collect();
+    let mut standing = policy.clone();
+    apply_events(&mut standing, &revoked, ctx)?;
+    Ok(standing)
 }

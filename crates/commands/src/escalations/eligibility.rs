@@ -73,7 +73,7 @@ impl Decide for GiveEligibility {
             .eligibilities_at(scope)
             .find(|it| (it.subject, it.role, it.rules.break_glass) == (subject, role, rules.break_glass))
         {
-            Some(known) if known.rules == rules => {
+            Some(known) if known.rules == rules && !relieves_giver(policy, ctx, known) => {
                 return Ok(CommandEvents::created(known.id.as_uuid(), Vec::new()));
             }
             Some(known) => known.id,
@@ -87,6 +87,16 @@ impl Decide for GiveEligibility {
             vec![EligibilityGiven { eligibility: Eligibility { id, subject, role, scope, rules } }.into()],
         ))
     }
+}
+
+/// Whether the user who gave an eligibility is among its users. When another user gives it again, it no longer depends
+/// on the first one's holding.
+fn relieves_giver(policy: &Policy, ctx: &Context<'_>, known: &Eligibility) -> bool {
+    policy.eligibility_giver(known.id).is_some_and(|giver| {
+        known.rules.approvals == 0
+            && ctx.caller.user() != Some(giver)
+            && policy.subjects_of(giver).any(|subject| subject == known.subject)
+    })
 }
 
 fn validate(rules: &EscalationRules) -> Result<(), Refusal> {

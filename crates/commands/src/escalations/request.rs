@@ -8,7 +8,7 @@ use super::{
     activation::{activate, end_if_activated, independent_approvers},
     reason_pattern, require_token_covers, single_line, visible,
 };
-use crate::{Code, CommandEvents, Context, Limits, Refusal, command::Decide};
+use crate::{Code, CommandEvents, Context, Guard, Limits, Refusal, command::Decide};
 use charter_events::{
     Eligibility, EligibilityId, EscalationClamped, EscalationId, EscalationRequest, EscalationRequested,
     EscalationRules, RoleId, Scope, Timestamp, UserId,
@@ -67,9 +67,13 @@ pub fn effective_rules(
     user: UserId,
     one: &Eligibility,
     limits: &Limits,
+    now: Timestamp,
 ) -> (EligibilityId, EscalationRules) {
     let target = |it: &Eligibility| (it.role, it.scope, it.rules.break_glass);
-    let alike = || policy.eligibilities_of(user).filter(|it| target(it) == target(one));
+    let alike = || {
+        let all = policy.eligibilities_of(user).filter(|it| target(it) == target(one));
+        all.filter(|it| !policy.has_ended_for_giver(it, user, now))
+    };
     let strictest =
         alike().min_by_key(|it| (Reverse(it.rules.approvals), it.rules.max_seconds, it.id)).unwrap_or(one);
     let max_seconds = alike().map(|it| it.rules.max_seconds).fold(limits.escalation_seconds, u32::min);
@@ -93,7 +97,7 @@ impl RequestEscalation {
         }
         let (eligible, earlier) = self.eligibility(policy, ctx, user)?;
         require_token_covers(policy, ctx, eligible.role)?;
-        let (eligibility, rules) = effective_rules(policy, user, eligible, ctx.limits);
+        let (eligibility, rules) = effective_rules(policy, user, eligible, ctx.limits, ctx.now);
         let ticket = self
             .ticket
             .as_deref()
@@ -142,6 +146,11 @@ impl RequestEscalation {
             .filter(|it| it.role == role && scope.is_none_or(|scope| scope == it.scope));
         let (fitting, others): (Vec<_>, Vec<_>) =
             for_role.partition(|it| it.rules.break_glass == break_glass);
+        let has_ended = |it: &&Eligibility| {
+            ctx.is_guard_enabled(Guard::EligibilityEndsForItsGiver)
+                && policy.has_ended_for_giver(it, user, ctx.now)
+        };
+        let (ended, fitting): (Vec<_>, Vec<_>) = fitting.into_iter().partition(has_ended);
         // A role or an object that does not exist is refused in the same words.
         let detail = match fitting.first() {
             Some(first) if fitting.iter().all(|it| it.scope == first.scope) => return Ok((first, earlier)),
@@ -151,6 +160,9 @@ impl RequestEscalation {
                     "scope",
                     "you are eligible for this role in several places: name one",
                 ));
+            }
+            None if !ended.is_empty() => {
+                "you gave this eligibility yourself, and no longer have its role: another user has to give it again"
             }
             None if others.is_empty() => "you are not eligible for this role there, or it does not exist",
             None if break_glass => "you are eligible for this role, but not by break-glass",

@@ -9,10 +9,10 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::{core_key, require_global, require_token_permission, require_unchanged},
     command::Decide,
-    delegation::require_group_content_held,
+    delegation::require_group_grants_held,
     refusal::Refusal,
 };
-use charter_events::{Effect, GroupId, GroupMemberRemoved, Subject, UserId};
+use charter_events::{Effect, GroupId, GroupMemberRemoved, Scope, Subject, UserId};
 use charter_policy::{Policy, RequiredDuration};
 
 /// Removes a user from a group. Removing a user who is no member changes nothing.
@@ -44,8 +44,13 @@ impl Decide for RemoveMember {
             };
         }
         if !leaves {
+            // Any owner can name a group in an eligibility on their object. That must not keep leavers in the group.
+            let subject = Subject::Group(group.id);
+            let platform_wide =
+                policy.potential_grants_of(subject).filter(|grant| grant.scope == Scope::Global);
+            let grants = policy.grants_of(subject).chain(platform_wide);
             ctx.guard(Guard::HoldToRemoveMember, || {
-                require_group_content_held(policy, ctx, group.id, RequiredDuration::Now)
+                require_group_grants_held(policy, ctx, grants, RequiredDuration::Now)
             })?;
         }
         Ok(CommandEvents::single(GroupMemberRemoved { group: group.id, user: self.user }))

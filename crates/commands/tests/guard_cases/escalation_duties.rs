@@ -106,6 +106,60 @@ cases! {
         assert_eq!(w.ok("root", join("ops", "d")).ended_credentials, 1);
     }
 
+    fn eligibility_is_no_way_back_for_whoever_gave_it() {
+        for subject in [Subject::User(user("a")), Subject::Group(ids::group("ops"))] {
+            let mut w = world(rules());
+            w.given(|h| h.administrator("a").joined("ops", "d"));
+            let own = GiveEligibility { subject, ..give("administrator", unattended()) };
+            w.ok("a", own.clone());
+            let running = w.request(ask_for("administrator", false, 600));
+            w.ok("root", RevokeGrant { grant: ids::grant("administrator:a") });
+            assert_eq!(w.state(running), "revoked");
+            w.refused("a", ask_for("administrator", false, 600), Code::NotEligible);
+            let of_other_member = w.decide(&caller("d"), ask_for("administrator", false, 600));
+            assert_eq!(of_other_member.is_ok(), subject != Subject::User(user("a")));
+            w.ok("root", own);
+            w.accepts("a", ask_for("administrator", false, 600));
+        }
+    }
+
+    fn former_owner_escalates_only_with_an_approval() {
+        let mut w = world(rules());
+        w.given(|h| h.object("server", "o", None, Some("x")));
+        let subject = Subject::User(user("x"));
+        let own = |rules| GiveEligibility { subject, scope: on_server("o"), ..give("fixer", rules) };
+        w.ok("x", own(rules()));
+        w.ok("x", own(EscalationRules { break_glass: true, ..unattended() }));
+        w.accepts("x", ask_for("fixer", true, 60));
+        w.ok("x", crate::commands::transfer("o", "d"));
+        w.refused("x", ask_for("fixer", true, 60), Code::NotEligible);
+        w.accepts("x", ask(60));
+    }
+
+    fn eligibility_of_an_owner_keeps_no_leaver_in_a_group() {
+        let mut w = World::with(|h| {
+            let h = h.group("leads", ["b"]).role("fixer", "both", [START]).object("server", "o", None, Some("x"));
+            allow(h, "d", &["core.group.manage"])
+        });
+        let leaves = RemoveMember { group: ids::group("leads"), user: user("b") };
+        let own = GiveEligibility { subject: Subject::User(user("x")), ..give("fixer", rules()) };
+        w.ok("x", GiveEligibility { scope: on_server("o"), ..own.clone() });
+        w.accepts("d", leaves.clone());
+        w.refused("d", join("leads", "d"), Code::NotHeld);
+        w.ok("root", own);
+        w.refused("d", leaves, Code::NotHeld);
+    }
+
+    fn service_does_not_become_an_approver() {
+        let mut w = world(rules());
+        w.given(|h| h.service("bot").joined("leads", "bot"));
+        w.given(|h| allow(allow(h, "x", &["core.user.edit"]), "bot", &["core.user.edit"]));
+        let person = crate::commands::turn_into("bot", charter_events::UserKind::Person);
+        w.accepts("root", person.clone());
+        w.refused("x", person.clone(), Code::NotHeld);
+        w.refused("bot", person, Code::NotHeld);
+    }
+
     fn eligibility_reaches_no_further_by_a_role_change_or_a_move() {
         let mut w = world(rules());
         let keys = ["core.role.edit", "core.object.move", "core.grant.manage", "srv.server.create", "srv.server.read"];

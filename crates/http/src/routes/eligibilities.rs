@@ -32,10 +32,12 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     responses((status = 200, description = "One page", body = dto::List<dto::Eligibility>)))]
 pub(crate) async fn own(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Eligibility>> {
     let effective = |it: &Eligibility| {
-        let (id, rules) = effective_rules(&request.policy, request.user, it, request.app.control.limits());
+        let (id, rules) =
+            effective_rules(&request.policy, request.user, it, request.app.control.limits(), request.now);
         (id == it.id).then_some(Eligibility { rules, ..*it })
     };
-    page(&request, request.policy.eligibilities_of(request.user).collect(), effective).await
+    page(&request, request.policy.usable_eligibilities_of(request.user, request.now).collect(), effective)
+        .await
 }
 
 /// Gives an eligibility, or replaces its rules.
