@@ -2,6 +2,7 @@
 
 use crate::{
     Command, CommandEvents, Context, Guard,
+    agents::end_work_of_revoked_tokens,
     escalations::end_dependent_escalations,
     issuer_limit::end_exceeding_credentials,
     last_administrator::require_lasting_administrator,
@@ -22,6 +23,7 @@ pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Resu
     let mut decided = command.decide(policy, ctx)?;
     end_dependent_escalations(policy, &mut decided.events, ctx)?;
     decided.ended_credentials = end_exceeding_credentials(policy, &mut decided.events, ctx)?;
+    end_work_of_revoked_tokens(policy, &mut decided.events, ctx)?;
     require_within_limits(&decided.events, ctx)?;
     require_lasting_administrator(policy, &decided.events, ctx)?;
     Ok(decided)

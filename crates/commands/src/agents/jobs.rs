@@ -8,10 +8,14 @@ use crate::{
     modules::require_may_act,
 };
 use charter_events::{AgentId, AgentJobFinished, AgentJobQueued, JobOrder, JobOutcome, Scope, Timestamp};
-use charter_policy::{AccessControl, Caller, Job, JobState, Policy};
+use charter_policy::{AccessControl, Agent, Caller, Job, JobState, Policy};
 
 const OPEN_JOBS_MAX: usize = 256;
-/// So that the users of one object can't fill the queue of a node.
+/// The last places of a node's queue are for permanent administrators and modules.
+const OPEN_JOBS_RESERVED: usize = 32;
+/// One user's share of a node's queue. Permanent administrators and modules have none.
+const OPEN_JOBS_PER_USER_MAX: usize = 64;
+/// Each user has their own, so that none keeps the others from stopping a server.
 const OPEN_JOBS_PER_OBJECT_MAX: usize = 8;
 
 /// Gives a node a job.
@@ -61,19 +65,37 @@ impl Decide for QueueJob {
         if order.expires_at <= ctx.now || order.expires_at > ctx.now.saturating_add_micros(7 * DAY_MICROS) {
             return Err(Refusal::new(Code::InvalidTime, "a job must expire within the next 7 days"));
         }
-        if agent.open_jobs().filter(|job| job.order.object == order.object).count()
-            >= OPEN_JOBS_PER_OBJECT_MAX
-        {
-            return Err(Refusal::limit("object", "open jobs for one object", OPEN_JOBS_PER_OBJECT_MAX));
-        }
-        if agent.open_jobs().count() >= OPEN_JOBS_MAX {
-            return Err(Refusal::limit("agent", "open jobs for one node", OPEN_JOBS_MAX));
-        }
+        require_place_in_queue(policy, ctx, agent, &order)?;
         let job = ctx.ids.next();
         let queued =
             AgentJobQueued { agent: agent.id, job: job.into(), order, requested_by: ctx.caller.user() };
         Ok(CommandEvents::created(job, vec![queued.into()]))
     }
+}
+
+fn require_place_in_queue(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    agent: &Agent,
+    order: &JobOrder,
+) -> Result<(), Refusal> {
+    let own = || agent.open_jobs().filter(|job| job.requested_by == ctx.caller.user());
+    if own().filter(|job| job.order.object == order.object).count() >= OPEN_JOBS_PER_OBJECT_MAX {
+        return Err(Refusal::limit(
+            "object",
+            "open jobs of one user for one object",
+            OPEN_JOBS_PER_OBJECT_MAX,
+        ));
+    }
+    let has_share = ctx.caller.user().is_some_and(|user| !policy.holds_everything(user, ctx.now));
+    if has_share && own().count() >= OPEN_JOBS_PER_USER_MAX {
+        return Err(Refusal::limit("agent", "open jobs of one user for one node", OPEN_JOBS_PER_USER_MAX));
+    }
+    let places = if has_share { OPEN_JOBS_MAX - OPEN_JOBS_RESERVED } else { OPEN_JOBS_MAX };
+    if agent.open_jobs().count() >= places {
+        return Err(Refusal::limit("agent", "open jobs for one node", places));
+    }
+    Ok(())
 }
 
 impl Decide for EndQueuedJobs {

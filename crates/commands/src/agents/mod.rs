@@ -4,11 +4,13 @@ mod enroll;
 mod jobs;
 mod report;
 mod revoke;
+mod revoked_tokens;
 
 pub use enroll::{AGENTS_MAX, EnrollAgent, IssueBootstrapToken, RequestRotation};
 pub use jobs::{EndQueuedJobs, QueueJob};
 pub use report::{AgentReport, DisconnectAgent, RecordSupersededUse, ReportAgent};
 pub use revoke::RevokeAgent;
+pub(crate) use revoked_tokens::end_work_of_revoked_tokens;
 
 use crate::{Code, Refusal};
 use charter_events::{AgentCertificate, AgentId};

@@ -15,24 +15,24 @@ use uuid::Uuid;
 
 const END: &str = "2026-05-30T12:00:00Z";
 
-fn certificate(number: u8) -> AgentCertificate {
+pub(crate) fn certificate(number: u8) -> AgentCertificate {
     let hash = Hash::new([number; 32]);
     AgentCertificate { fingerprint: hash, public_key: hash, pem: String::new(), expires_at: parsed(END) }
 }
 
-fn issue(name: &str) -> IssueBootstrapToken {
+pub(crate) fn issue(name: &str) -> IssueBootstrapToken {
     IssueBootstrapToken { name: parsed(name), token_hash: Hash::ZERO, expires_at: None }
 }
 
-fn enroll(agent: AgentId) -> EnrollAgent {
+pub(crate) fn enroll(agent: AgentId) -> EnrollAgent {
     EnrollAgent { agent, token_hash: Hash::ZERO, certificate: certificate(1) }
 }
 
-fn report(agent: AgentId, number: u8, report: AgentReport) -> ReportAgent {
+pub(crate) fn report(agent: AgentId, number: u8, report: AgentReport) -> ReportAgent {
     ReportAgent { agent, fingerprint: certificate(number).fingerprint, report }
 }
 
-fn connect() -> AgentReport {
+pub(crate) fn connect() -> AgentReport {
     let runtime = AgentRuntime {
         name: parsed("srv"),
         version: parsed("1"),
@@ -58,7 +58,7 @@ fn connected() -> (World, AgentId) {
     (w, agent)
 }
 
-fn start(agent: AgentId, name: &str, end: &str) -> QueueJob {
+pub(crate) fn start(agent: AgentId, name: &str, end: &str) -> QueueJob {
     QueueJob {
         agent,
         order: JobOrder {
@@ -155,6 +155,45 @@ cases! {
         let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO };
         w.ok("system", RecordRestore { restored });
         assert_eq!(states(&w), ["unknown", "unknown"]);
+    }
+
+    fn no_user_fills_the_queue_for_others() {
+        let (mut w, agent) = connected();
+        let users = ["a", "c", "d", "x"];
+        let servers: Vec<String> = (0..9).map(|number| format!("s{number}")).collect();
+        w.given(|h| servers.iter().fold(h, |h, name| h.object("server", name, None, None)));
+        w.given(|h| users.iter().fold(h, |h, who| h.grant(who, to_user(who).keys(["srv.server.start"]))));
+        let accepted = users.map(|who| {
+            let orders = servers.iter().flat_map(|name| vec![start(agent, name, SOON); 9]);
+            let accepted = orders.filter(|order| {
+                let is_accepted = w.decide(&caller(who), order.clone()).is_ok();
+                if is_accepted {
+                    w.ok(who, order.clone());
+                }
+                is_accepted
+            });
+            accepted.count()
+        });
+        assert_eq!(accepted, [64, 64, 64, 32]);
+        w.accepts("root", start(agent, "s0", SOON));
+    }
+
+    fn waiting_work_of_a_revoked_token_ends() {
+        let (mut w, agent) = connected();
+        w.given(|h| allow(h, "b", &["core.agent.enroll"]));
+        w.ok("b", start(agent, "o", TOMORROW));
+        w.wait(1);
+        let leaked = crate::commands::token("b", None, None);
+        w.ok("b", leaked.clone());
+        let thief = by_token("b", leaked.token);
+        w.ok_as(&thief, start(agent, "o", TOMORROW));
+        w.ok("c", start(agent, "p", TOMORROW));
+        let node = w.ok_as(&thief, issue("eu-2")).created.unwrap().into();
+        let enroll = EnrollAgent { certificate: certificate(2), ..enroll(node) };
+        w.accepts("b", enroll.clone());
+        w.ok("root", RevokeToken { token: leaked.token });
+        assert_eq!(states(&w), ["queued", "cancelled", "queued"]);
+        w.refused("b", enroll, Code::InvalidState);
     }
 
     fn jobs_and_their_steps_are_limited() {
