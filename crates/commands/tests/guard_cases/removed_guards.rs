@@ -29,7 +29,7 @@ fn every_disabled_guard_fails_a_case() {
 
 /// The guards that prevent permission gains. The random commands must find a violation for each of them. The guard of
 /// the command permissions is not among them, because holding is checked separately.
-const ESCALATION_GUARDS: [Guard; 20] = [
+const ESCALATION_GUARDS: [Guard; 25] = [
     Guard::ActiveCaller,
     Guard::SystemOnly,
     Guard::HoldToIssue,
@@ -50,6 +50,11 @@ const ESCALATION_GUARDS: [Guard; 20] = [
     Guard::CredentialWithinIssuer,
     Guard::RestoreAdministrator,
     Guard::LastAdministrator,
+    Guard::InheritedCredentialEnds,
+    Guard::TokenEndsWithItsSignIn,
+    Guard::HoldAsLongAsService,
+    Guard::EligibilityEndsForItsGiver,
+    Guard::LastingWayIn,
 ];
 
 #[test]

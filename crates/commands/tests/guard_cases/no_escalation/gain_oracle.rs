@@ -9,16 +9,16 @@
 //! here may restore an administrator, because none of them is a permanent one. A user who obtains another user's
 //! credential gains all permissions of that user.
 
-use crate::fixture::{NOW, SOON, TOMORROW};
 use charter_events::{
     Affects, ChildTypes, Content, Effect, Event, GrantId, ObjectId, Pattern, ProfileField, Scope, Subject,
     Timestamp, UserId,
 };
 use charter_policy::Caller;
 use charter_testkit::{
-    at, ids,
+    ids,
     model::{AnswerMatrix, Columns, Grant, KeySet, Missing, Target, World},
 };
+use std::collections::BTreeSet;
 
 /// An accepted command: its caller, its events, and the state before and after it.
 pub(crate) struct AcceptedCommand<'a> {
@@ -26,6 +26,7 @@ pub(crate) struct AcceptedCommand<'a> {
     pub(crate) after: &'a World,
     pub(crate) caller: &'a Caller,
     pub(crate) events: &'a [Event],
+    pub(crate) now: Timestamp,
 }
 
 /// A user whose credential another user obtained, and its expiry.
@@ -40,12 +41,18 @@ impl AcceptedCommand<'_> {
         if let Some(actor) = self.caller.user().filter(|actor| !self.before.is_active(*actor)) {
             return Some(format!("the inactive user {actor} sent this command"));
         }
-        let times = [NOW, SOON, TOMORROW].map(at);
-        times
+        self.times()
             .into_iter()
             .find_map(|time| self.violation_at(columns, time))
             .or_else(|| self.deny_lifted(columns))
             .or_else(|| self.exceeded_token_permissions(columns))
+    }
+
+    /// Returns now, and each later time at which a grant begins or ends.
+    pub(crate) fn times(&self) -> BTreeSet<Timestamp> {
+        let grants = self.before.grants.iter().chain(&self.after.grants);
+        let boundaries = grants.flat_map(|grant| [grant.not_before, grant.expires_at]).flatten();
+        boundaries.filter(|time| *time > self.now).chain([self.now]).collect()
     }
 
     fn violation_at(&self, columns: &mut Columns, time: Timestamp) -> Option<String> {
@@ -164,7 +171,7 @@ impl AcceptedCommand<'_> {
     /// Finds a deny that no longer applies to a user. Lifting it widens access even where nothing allows it yet, so the
     /// actor must permanently hold its keys over its reach.
     fn deny_lifted(&self, columns: &mut Columns) -> Option<String> {
-        let now = at(NOW);
+        let now = self.now;
         for user in &self.before.users {
             let still: Vec<GrantId> = denies(self.after, user.id, now).map(|grant| grant.id).collect();
             for deny in denies(self.before, user.id, now).filter(|deny| !still.contains(&deny.id)) {
@@ -191,7 +198,7 @@ impl AcceptedCommand<'_> {
         let content: Vec<_> = keys.iter().map(|key| Pattern::from(key.clone())).collect();
         let reach: (Scope, Affects, ChildTypes) = (deny.scope, deny.affects, deny.child_types);
         let within = columns.of(keys) & !token_keys(self.caller, columns) == 0;
-        within && self.before.missing_until(actor, &content, reach, None, at(NOW)) == Missing::Nothing
+        within && self.before.missing_until(actor, &content, reach, None, self.now) == Missing::Nothing
     }
 
     /// A token with limited permissions must not create a credential with more permissions.

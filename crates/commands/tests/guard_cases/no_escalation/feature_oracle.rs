@@ -1,0 +1,160 @@
+//! An oracle for what is no grant and still opens something: eligibilities, approvals, modules, nodes, jobs, deploys
+//! and ways into accounts. It uses the naive model and the events, never the policy.
+
+use super::{gain_oracle::AcceptedCommand, turns::Turn};
+use crate::fixture::{key, patterns};
+use charter_events::{
+    Affects, ChildTypes, Eligibility, EligibilityId, EscalationActivated, EscalationId, EscalationRequest,
+    Event, GroupId, JobId, Pattern, PermissionKey, RoleId, Scope, Subject, TokenId, UserId,
+};
+use charter_testkit::model::{Missing, World};
+use std::collections::{BTreeMap, BTreeSet};
+
+struct GivenEligibility {
+    eligibility: Eligibility,
+    giver: Option<UserId>,
+}
+
+struct Request {
+    request: EscalationRequest,
+    approvers: BTreeSet<UserId>,
+}
+
+#[derive(Default)]
+pub(super) struct Features {
+    eligibilities: BTreeMap<EligibilityId, GivenEligibility>,
+    requests: BTreeMap<EscalationId, Request>,
+    /// The token that each job was queued with.
+    job_tokens: BTreeMap<JobId, TokenId>,
+    revoked_tokens: BTreeSet<TokenId>,
+}
+
+impl Features {
+    /// Records an accepted command, and describes the first event that its caller must not have caused.
+    pub(super) fn violation(&mut self, turn: &Turn, act: &AcceptedCommand<'_>) -> Option<String> {
+        act.events.iter().find_map(|event| {
+            let is_right = self.escalation_is_right(turn, act, event) && self.is_permitted(act, event);
+            self.note(turn, event);
+            (!is_right).then(|| format!("{:?} must not cause `{}`", turn.person, event.type_name()))
+        })
+    }
+
+    fn note(&mut self, turn: &Turn, event: &Event) {
+        match event {
+            Event::EligibilityGiven(e) => {
+                let given =
+                    GivenEligibility { eligibility: e.eligibility.clone(), giver: turn.caller.user() };
+                self.eligibilities.insert(e.eligibility.id, given);
+            }
+            Event::EligibilityWithdrawn(e) => drop(self.eligibilities.remove(&e.eligibility)),
+            Event::EscalationRequested(e) => {
+                self.requests
+                    .insert(e.escalation, Request { request: e.request.clone(), approvers: BTreeSet::new() });
+            }
+            Event::EscalationApproved(e) => {
+                self.requests.entry(e.escalation).and_modify(|it| it.approvers.extend([e.by]));
+            }
+            Event::AgentJobQueued(e) => {
+                self.job_tokens.extend(turn.caller.token().map(|token| (e.job, token)))
+            }
+            Event::CredentialTokenRevoked(e) => self.revoked_tokens.extend([e.token]),
+            _ => {}
+        }
+    }
+
+    fn escalation_is_right(&self, turn: &Turn, act: &AcceptedCommand<'_>, event: &Event) -> bool {
+        let all = || self.eligibilities.values().map(|given| &given.eligibility);
+        let caller_holds = |content: &[Pattern], scope| {
+            act.caller.user().is_none_or(|caller| holds_for_good(act, caller, content, scope))
+        };
+        match event {
+            Event::EligibilityGiven(e) => {
+                caller_holds(content(act.before, e.eligibility.role), e.eligibility.scope)
+            }
+            Event::GroupMemberAdded(e) => all()
+                .filter(|it| names_group(it, e.group))
+                .all(|it| caller_holds(content(act.before, it.role), it.scope)),
+            Event::RolePermissionsChanged(e) => {
+                all().filter(|it| it.role == e.role).all(|it| caller_holds(&e.added, it.scope))
+            }
+            Event::EscalationApproved(e) => {
+                self.requests.get(&e.escalation).is_some_and(|Request { request, .. }| {
+                    let has_nothing_to_gain = || {
+                        holds_for_good(act, request.user, content(act.before, request.role), request.scope)
+                    };
+                    e.by != request.user && (turn.person != Some(request.user) || has_nothing_to_gain())
+                })
+            }
+            Event::EscalationActivated(e) => self.activation_is_right(act, e),
+            _ => true,
+        }
+    }
+
+    fn activation_is_right(&self, act: &AcceptedCommand<'_>, activated: &EscalationActivated) -> bool {
+        let Some(Request { request, approvers }) = self.requests.get(&activated.escalation) else {
+            return false;
+        };
+        let Some(given) = self.eligibilities.get(&request.eligibility) else { return false };
+        let is_eligible = match given.eligibility.subject {
+            Subject::User(user) => user == request.user,
+            Subject::Group(id) => {
+                act.before.groups.iter().any(|group| group.id == id && group.members.contains(&request.user))
+            }
+        };
+        let is_way_back = request.rules.approvals == 0
+            && given.giver == Some(request.user)
+            && !holds_for_good(act, request.user, content(act.before, request.role), request.scope);
+        is_eligible
+            && !is_way_back
+            && approvers.len() >= request.rules.approvals as usize
+            && activated.expires_at <= act.now.plus_seconds(request.rules.max_seconds)
+    }
+
+    fn is_permitted(&self, act: &AcceptedCommand<'_>, event: &Event) -> bool {
+        if let Event::AgentJobStarted(e) = event {
+            return self.job_tokens.get(&e.job).is_none_or(|token| !self.revoked_tokens.contains(token));
+        }
+        let Some(caller) = act.caller.user() else { return true };
+        let has = |world: &World, permission: &PermissionKey, scope| {
+            world.check(caller, permission, scope, act.now).allowed
+        };
+        let has_for_good = |item: &str| holds_for_good(act, caller, &patterns(&[item]), Scope::Global);
+        match event {
+            Event::ModuleInstalled(_) | Event::ModuleUpgraded(_) => has_for_good("*"),
+            Event::ModuleUninstallRequested(_) | Event::ModuleUninstallAbandoned(_) => {
+                act.before.missing(caller, &[Pattern::all()], whole(Scope::Global), act.now).is_empty()
+            }
+            Event::ModuleActed(e) => has(act.before, &e.permission, e.scope),
+            Event::AgentBootstrapIssued(_) | Event::AgentEnrolled(_) | Event::AgentRotationRequested(_) => {
+                has_for_good("core.agent.enroll")
+            }
+            Event::AgentCredentialRevoked(_) | Event::AgentRemoved(_) => {
+                has(act.before, &key("core.agent.revoke"), Scope::Global)
+            }
+            Event::AgentJobQueued(e) => has(act.before, &e.order.permission, Scope::Object(e.order.object)),
+            Event::AppDeployStarted(e) => has(act.after, &key("core.app.deploy"), Scope::Object(e.object)),
+            Event::UserInvited(_) => has_for_good("core.user.create"),
+            Event::UserReactivated(_) => has_for_good("core.user.suspend"),
+            Event::CredentialPasswordChanged(e) if e.has_password && e.user != caller => {
+                has_for_good("core.user.edit") || has_for_good("core.user.create")
+            }
+            _ => true,
+        }
+    }
+}
+
+fn names_group(eligibility: &Eligibility, group: GroupId) -> bool {
+    eligibility.subject == Subject::Group(group) || eligibility.rules.approvers == Some(group)
+}
+
+fn content(world: &World, id: RoleId) -> &[Pattern] {
+    world.roles.iter().find(|role| role.id == id).map_or(&[], |role| &role.permissions)
+}
+
+const fn whole(scope: Scope) -> (Scope, Affects, ChildTypes) {
+    (scope, Affects::All, ChildTypes::All)
+}
+
+fn holds_for_good(act: &AcceptedCommand<'_>, user: UserId, content: &[Pattern], scope: Scope) -> bool {
+    act.before.missing_until(user, content, whole(scope), None, act.now) == Missing::Nothing
+}

@@ -1,0 +1,256 @@
+//! The property that all guards protect. Whatever users who are no permanent administrators do, with every command
+//! there is, in their own name or with any credential that they have come to know, while time passes: no user gains
+//! a permission that neither they nor the actor held before, now or later. Refused and previewed commands change
+//! nothing.
+//!
+//! Three oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
+//! for permissions, [`knowledge`] for credentials, and [`feature_oracle`] for the rest.
+
+mod every_command;
+mod feature_commands;
+mod feature_oracle;
+mod gain_oracle;
+mod knowledge;
+mod report;
+mod turns;
+
+use crate::{
+    fixture::user,
+    random_commands::{CommandGenerator, keys},
+    undo::{LoggedCommand, record_as},
+};
+use charter_commands::{Command, CommandEvents, Refusal};
+use charter_events::Event;
+use charter_policy::Caller;
+use charter_testkit::{Rng, model, model::Columns};
+use every_command::{SENT_BY_OPERATOR, SENT_BY_SYSTEM};
+use feature_oracle::Features;
+use gain_oracle::AcceptedCommand;
+use knowledge::Knowledge;
+use report::{format_events, shrink, with_names};
+use std::collections::BTreeMap;
+use turns::Turn;
+
+/// The number of commands in each world.
+const COMMANDS_PER_WORLD: usize = 100;
+
+#[derive(Default, Clone, Copy)]
+struct Count {
+    sent: usize,
+    accepted: usize,
+}
+
+/// The statistics of the executed commands.
+#[derive(Default)]
+pub(crate) struct Statistics {
+    by_command: BTreeMap<&'static str, Count>,
+    previewed: usize,
+    accepted_in_another_name: usize,
+}
+
+impl Statistics {
+    fn add(&mut self, other: &Self) {
+        self.previewed += other.previewed;
+        self.accepted_in_another_name += other.accepted_in_another_name;
+        for (name, count) in &other.by_command {
+            let known = self.by_command.entry(name).or_default();
+            known.sent += count.sent;
+            known.accepted += count.accepted;
+        }
+    }
+}
+
+/// 100,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`.
+#[test]
+#[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
+fn random_commands_never_escalate_permissions() {
+    let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 10_000 } else { 1_000 };
+    // The worlds are independent, so they run on all available threads.
+    let threads = std::thread::available_parallelism().map_or(1, |count| count.get().min(8)) as u64;
+    let mut all = Statistics::default();
+    std::thread::scope(|scope| {
+        let part = |first: u64| (first..worlds).step_by(usize::try_from(threads).unwrap());
+        let parts: Vec<_> = (0..threads).map(|first| scope.spawn(move || run_worlds(part(first)))).collect();
+        for part in parts {
+            all.add(&part.join().unwrap().unwrap_or_else(|violation| panic!("{violation}")));
+        }
+    });
+    for (name, Count { sent, accepted }) in &all.by_command {
+        println!("{name:<36} {sent:>6} sent {accepted:>6} accepted");
+    }
+    let sent: usize = all.by_command.values().map(|count| count.sent).sum();
+    let accepted: usize = all.by_command.values().map(|count| count.accepted).sum();
+    let Statistics { previewed, accepted_in_another_name, .. } = all;
+    println!(
+        "{sent} sent, {accepted} accepted, {accepted_in_another_name} in another's name, {previewed} previewed"
+    );
+    assert!(
+        accepted * 10 >= sent && accepted_in_another_name >= 1_000 && previewed >= 5_000,
+        "too few commands to be conclusive"
+    );
+    let count = |name: &str| all.by_command.get(name).copied().unwrap_or_default();
+    let rare: Vec<_> = Command::NAMES.iter().filter(|name| count(name).sent < 200).collect();
+    assert!(rare.is_empty(), "commands that occurred too rarely: {rare:?}");
+    let never =
+        Command::NAMES.iter().filter(|name| count(name).accepted == 0 && !SENT_BY_OPERATOR.contains(name));
+    assert_eq!(never.collect::<Vec<_>>(), Vec::<&&str>::new(), "commands that were never accepted");
+}
+
+/// Runs the worlds of these seeds. Returns the first violation with the events that lead to it.
+pub(crate) fn run_worlds(seeds: impl Iterator<Item = u64>) -> Result<Statistics, String> {
+    let mut statistics = Statistics::default();
+    for seed in seeds {
+        WorldRun::new(seed).run(&mut statistics)?;
+    }
+    Ok(statistics)
+}
+
+/// One world during its run.
+struct WorldRun {
+    seed: u64,
+    generator: CommandGenerator,
+    rng: Rng,
+    columns: Columns,
+    model: model::World,
+    log: Vec<LoggedCommand>,
+    knowledge: Knowledge,
+    features: Features,
+}
+
+impl WorldRun {
+    fn new(seed: u64) -> Self {
+        let generator = CommandGenerator::with_features(seed);
+        Self {
+            seed,
+            rng: Rng::part(seed, 40, 0),
+            columns: Columns::new(keys(&generator.world.policy)),
+            model: model::World::of(generator.world.log()),
+            log: Vec::new(),
+            knowledge: Knowledge::default(),
+            features: Features::default(),
+            generator,
+        }
+    }
+
+    fn run(mut self, statistics: &mut Statistics) -> Result<(), String> {
+        for index in 0..COMMANDS_PER_WORLD {
+            let mut turn = self.generator.next_turn(&self.log, &self.knowledge);
+            turn.command = self.generator.world.prepare(turn.command);
+            let name = turn.command.name();
+            let count = statistics.by_command.entry(name).or_default();
+            count.sent += 1;
+            if self.rng.percent(8) {
+                statistics.previewed += 1;
+                self.preview(&turn.caller, &turn.command)?;
+            }
+            let Some(decided) = self.decide(&turn.caller, &turn.command)? else { continue };
+            count.accepted += 1;
+            statistics.accepted_in_another_name += usize::from(turn.secret.is_some());
+            let is_for_system = SENT_BY_SYSTEM.contains(&name)
+                || SENT_BY_OPERATOR.contains(&name)
+                || name == "user.accept_invitation";
+            if is_for_system && turn.caller != Caller::System {
+                return Err(format!("{:?} was allowed to send {:?}", turn.caller, turn.command));
+            }
+            self.apply(index, &turn, &decided.events)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the result. Returns `None` if the command was refused or has no events. Neither may change the state.
+    fn decide(&mut self, caller: &Caller, command: &Command) -> Result<Option<CommandEvents>, String> {
+        let before = self.digest();
+        let decided = self.generator.world.decide(caller, command.clone());
+        if self.digest() != before {
+            return Err(format!("deciding {command:?} of {caller:?} changed the state"));
+        }
+        Ok(decided.ok().filter(|decided| !decided.events.is_empty()))
+    }
+
+    /// Returns the digest of the whole state, but only for some commands, because it is as slow as a decision.
+    fn digest(&mut self) -> Option<[u8; 32]> {
+        self.generator.created_count.is_multiple_of(8).then(|| self.generator.world.policy.digest())
+    }
+
+    /// A preview is decided and applied to a copy. It must give the same result as the command and must not change the
+    /// state.
+    fn preview(&mut self, caller: &Caller, command: &Command) -> Result<(), String> {
+        let before = self.generator.world.policy.digest();
+        let names = |decided: Result<CommandEvents, Refusal>| {
+            decided.map(|decided| decided.events.iter().map(Event::type_name).collect::<Vec<_>>())
+        };
+        let preview = self.generator.world.decide(caller, command.clone());
+        if let Ok(decided) = &preview {
+            let world = &mut self.generator.world;
+            let original = world.policy.clone();
+            decided.events.iter().for_each(|event| world.apply(event));
+            world.policy = original;
+        }
+        let result = self.generator.world.decide(caller, command.clone());
+        if self.generator.world.policy.digest() != before {
+            return Err(format!("previewing {command:?} of {caller:?} changed the state"));
+        }
+        let (preview, result) = (names(preview), names(result));
+        if preview != result {
+            return Err(format!(
+                "{caller:?} {command:?}: previewed {preview:?}, but the result is {result:?}"
+            ));
+        }
+        Ok(())
+    }
+
+    fn apply(&mut self, index: usize, turn: &Turn, events: &[Event]) -> Result<(), String> {
+        let Turn { caller, command, .. } = turn;
+        let mut after = self.model.clone();
+        events.iter().for_each(|event| after.apply(event));
+        let act = AcceptedCommand {
+            before: &self.model,
+            after: &after,
+            caller,
+            events,
+            now: self.generator.world.now,
+        };
+        if gives_only_what_caller_holds(caller, events)
+            && let Some(violation) = act.violation(&mut self.columns)
+        {
+            let world = shrink(&self.generator.world, caller, command, &violation, &mut self.columns);
+            return Err(self.report(index, &violation, &world, turn, events));
+        }
+        let violation = self.features.violation(turn, &act);
+        if let Some(violation) = violation.or_else(|| self.knowledge.violation(turn, &act, &mut self.columns))
+        {
+            return Err(self.report(index, &violation, self.generator.world.log(), turn, events));
+        }
+        let actor = caller.attribution(&self.generator.world.policy);
+        self.log.push(record_as(&mut self.generator.world, &actor, events.to_vec()));
+        self.model = after;
+        Ok(())
+    }
+
+    fn report(
+        &self,
+        index: usize,
+        violation: &str,
+        world: &[Event],
+        turn: &Turn,
+        events: &[Event],
+    ) -> String {
+        let Turn { person, caller, command, .. } = turn;
+        with_names(format!(
+            "world {}, command {index}: {violation}\ngiven\n{}\
+             when {person:?} as {caller:?} sends at {}\n  {command:?}\nthen\n{}",
+            self.seed,
+            format_events(world),
+            self.generator.world.now,
+            format_events(events)
+        ))
+    }
+}
+
+/// The administrator and the server hold everything. An escalation begins on the word of whoever gave its eligibility,
+/// and its early end takes back the denies that rest on it.
+fn gives_only_what_caller_holds(caller: &Caller, events: &[Event]) -> bool {
+    let is_escalation =
+        |event: &Event| matches!(event, Event::EscalationActivated(_) | Event::EscalationRevoked(_));
+    *caller != Caller::System && caller.user() != Some(user("root")) && !events.iter().any(is_escalation)
+}
