@@ -35,6 +35,10 @@ pub struct ObjectAccess {
     /// How many inherited grants are left out, over all pages.
     #[serde(default)]
     pub hidden_grants: u64,
+    /// Who may escalate to a role on the object. Only on the first page, and absent if no one may.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub eligibilities: Option<crate::EligibleAccess>,
 }
 
 /// The permissions of one subject on an object.

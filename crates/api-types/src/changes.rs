@@ -143,4 +143,54 @@ pub struct PreviewResponse {
     /// Whether `events` and `changes` hold everything that the caller may read. `false` means that there are more than
     /// fit into a response, or that there was more to compare than a preview may.
     pub complete: bool,
+    /// What users would gain later, beyond `changes`. Absent if there is nothing, and with `own_permission`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub later: Option<LaterGains>,
+    /// The eligibilities by which users could get more, or less. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub eligibilities: Option<EligibilityChanges>,
+}
+
+/// The gains of a command that begin later: when an allow begins, or a deny ends.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LaterGains {
+    /// `false` if gains may begin at more than 8 instants, or if there are more than `rows` at one.
+    pub complete: bool,
+    /// The gains, earliest first.
+    pub items: Vec<LaterGain>,
+}
+
+/// The gains that begin at one instant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LaterGain {
+    /// When they begin.
+    #[schema(value_type = String, format = DateTime)]
+    pub from: Timestamp,
+    /// The permissions that users would have then, and would not have without the command.
+    pub changes: Vec<AccessChange>,
+}
+
+/// The eligibilities that a command concerns.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct EligibilityChanges {
+    /// How many the caller may not see.
+    pub hidden: u64,
+    /// How many follow after the first 500.
+    pub more: u64,
+    /// The changes.
+    pub items: Vec<EligibilityChange>,
+}
+
+/// An eligibility that is given or withdrawn, or that comes to cover another user, permission or object.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct EligibilityChange {
+    /// Whether it gives more than before, or less.
+    pub change: Change,
+    /// The user who joins or leaves its group. Absent if it changes for its whole subject.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub member: Option<UserRef>,
+    /// The eligibility.
+    pub eligibility: crate::Eligibility,
 }

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 /// The conditions of an eligibility. Responses have every default filled in.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EscalationRules {
     /// The longest time of one escalation; by default an hour.
@@ -61,7 +61,7 @@ pub struct EligibilityCreate {
 }
 
 /// The right to ask for a role for a time.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Eligibility {
     /// Its id.
     pub id: Uuid,
@@ -79,6 +79,20 @@ pub struct Eligibility {
     pub scope_display_name: Option<String>,
     /// Its conditions, with the ceiling that counts.
     pub rules: EscalationRules,
+    /// The user who gave it, if it no longer counts for them: it needs no approval, and they have lost its role.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ended_for: Option<UserRef>,
+}
+
+/// The eligibilities by which users could get the access that a response is about. A deny may still stop them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct EligibleAccess {
+    /// How many the caller may not see. That takes `core.escalation.read` or `core.escalation.configure` there.
+    pub hidden: u64,
+    /// How many follow after the first 500.
+    pub more: u64,
+    /// The eligibilities, nearest scope first.
+    pub items: Vec<Eligibility>,
 }
 
 /// A request of the caller, with either `role` or `extends`.

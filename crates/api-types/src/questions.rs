@@ -153,6 +153,9 @@ pub struct Explanation {
     pub scopes: Vec<ScopeRef>,
     /// The decision as a sentence.
     pub summary: String,
+    /// If no grant decides: why those that come close don't apply, as clauses for people.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<String>,
     /// Whether the token of this request allows the permission. Present if callers ask about themselves with a token
     /// that is limited to some permissions.
     #[serde(default, rename = "token_reaches", skip_serializing_if = "Option::is_none")]
@@ -218,6 +221,10 @@ pub struct UserAccess {
 pub struct WhoCanResponse {
     /// The users on this page.
     pub users: Vec<UserAccess>,
+    /// Who may escalate to a role with the permission. Only on the first page, and absent if no one may.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub eligibilities: Option<crate::EligibleAccess>,
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,

@@ -204,7 +204,7 @@ access_table! {
     write  POST   "/api/v1/apps/{tenant}/{app}/rollback", Key("core.app.deploy"), [], deploys::rollback;
     read   POST   "/api/v1/apps/{tenant}/{app}/collect", Key("core.app.deploy"), [], deploys::collect;
 
-    read   GET    "/api/v1/eligibilities", SignedIn, ["limit", "cursor", "as_of"], eligibilities::list;
+    read   GET    "/api/v1/eligibilities", SignedIn, ["limit", "cursor", "user", "as_of"], eligibilities::list;
     write  POST   "/api/v1/eligibilities", Key("core.escalation.configure"), [], eligibilities::give;
     write  DELETE "/api/v1/eligibilities/{id}", Key("core.escalation.configure"), [], eligibilities::withdraw;
     read   GET    "/api/v1/user/me/eligibilities", SignedIn, ["limit", "cursor"], eligibilities::own;

@@ -2,6 +2,7 @@
 
 use super::{
     common::{counted, parse_first_version, parse_last_version, user_name},
+    eligible_access,
     table_layouts::CHANGE,
 };
 use crate::{
@@ -94,13 +95,25 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
         app.out.line("")?;
         show(app, &preview.changes)?;
     }
+    for later in preview.later.iter().flat_map(|later| &later.items) {
+        let changes: Vec<_> = later.changes.iter().filter(|change| !change.does_not_apply).cloned().collect();
+        app.out.line(&format!("\nFrom {}:", later.from))?;
+        show(app, &changes)?;
+    }
+    if let Some(changes) = &preview.eligibilities {
+        eligible_access::print_changes(app, changes)?;
+    }
+    let has_other_effects = preview.later.is_some() || preview.eligibilities.is_some();
     let events = counted(preview.event_count, "event");
     app.out.note(&match (preview.event_count, preview.changes.len()) {
         (0, _) => "This would change nothing.".to_owned(),
+        (_, 0) if has_other_effects => {
+            format!("This would append {events}. No user's access would change at once.")
+        }
         (_, 0) => format!("This would append {events}. No user's access would change."),
         (_, changes) => format!("This would append {events}, with {} of access.", counted(changes, "change")),
     });
-    if !preview.complete {
+    if !preview.complete || preview.later.as_ref().is_some_and(|later| !later.complete) {
         app.out.warn("The preview is incomplete: there are more events or changes.");
     }
     app.out.warn(&format!("Nothing was changed: this is a preview at version {}.", preview.policy_version));

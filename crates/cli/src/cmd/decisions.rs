@@ -3,6 +3,7 @@
 
 use super::{
     common::{AsOfArgs, LimitArgs, counted, note_more, parse_permission, without_user_prefix},
+    eligible_access,
     table_layouts::{ALLOWED_USER, EFFECTIVE, GRANT, OBJECT_REF},
 };
 use crate::{
@@ -14,7 +15,8 @@ use crate::{
     output::Format,
 };
 use charter_api_types::{
-    AllowedObjectsRequest, CheckRequest, Decision, EffectiveRequest, Explanation, WhoCanRequest,
+    AllowedObjectsRequest, CheckRequest, Decision, EffectiveRequest, EligibleAccess, Explanation,
+    WhoCanRequest,
 };
 use charter_events::PermissionKey;
 use serde::Serialize;
@@ -49,6 +51,9 @@ pub(crate) struct Who {
     permission: PermissionKey,
     /// Object as `type:id`, such as server:s1 [default: platform-wide]
     object: Option<String>,
+    /// List only who may escalate to a role with the permission
+    #[arg(long)]
+    eligible: bool,
     /// How much of the list
     #[command(flatten)]
     limit: LimitArgs,
@@ -168,11 +173,17 @@ pub(crate) async fn who(app: &App, args: Who) -> Outcome {
     };
     let query = PagedQuery { path: "/who-can", member: "users", query: args.as_of.query() };
     let page = |cursor| WhoCanRequest { cursor, ..request.clone() };
-    let (users, more) = fetch_rows(&app.client()?, &query, args.limit.limit, page).await?;
-    app.out.rows(&ALLOWED_USER, &users)?;
-    if more {
+    let rows_max = if args.eligible { 0 } else { args.limit.limit };
+    let found = fetch_rows(&app.client()?, &query, rows_max, page).await?;
+    if args.eligible {
+        eligible_access::print_alone(app, &found.eligibilities)?;
+        return Ok(Exit::Done);
+    }
+    app.out.rows(&ALLOWED_USER, &found.rows)?;
+    if found.has_more {
         note_more(app, args.limit.limit);
     }
+    eligible_access::print_below(app, &found.eligibilities)?;
     Ok(Exit::Done)
 }
 
@@ -186,9 +197,9 @@ pub(crate) async fn where_(app: &App, args: Where) -> Outcome {
     };
     let query = PagedQuery { path: "/allowed-objects", member: "objects", query: args.as_of.query() };
     let page = |cursor| AllowedObjectsRequest { cursor, ..request.clone() };
-    let (objects, more) = fetch_rows(&app.client()?, &query, args.limit.limit, page).await?;
-    app.out.rows(&OBJECT_REF, &objects)?;
-    if more {
+    let found = fetch_rows(&app.client()?, &query, args.limit.limit, page).await?;
+    app.out.rows(&OBJECT_REF, &found.rows)?;
+    if found.has_more {
         note_more(app, args.limit.limit);
     }
     Ok(Exit::Done)
@@ -223,17 +234,29 @@ struct PagedQuery {
     query: Vec<(&'static str, String)>,
 }
 
+/// What the pages of a query hold.
+struct FoundRows {
+    rows: Vec<Value>,
+    has_more: bool,
+    eligibilities: EligibleAccess,
+}
+
 /// Requests pages until there are no more, or enough rows were read.
 async fn fetch_rows<R: Serialize>(
     client: &Client,
     query: &PagedQuery,
     rows_max: usize,
     request: impl Fn(Option<String>) -> R,
-) -> Outcome<(Vec<Value>, bool)> {
+) -> Outcome<FoundRows> {
     let mut rows = Vec::new();
-    let mut cursor = None;
+    let mut cursor: Option<String> = None;
+    let mut eligibilities = EligibleAccess::default();
     loop {
+        let is_first = cursor.is_none();
         let mut page = client.post_query(query.path, &query.query, &request(cursor)).await?.body;
+        if is_first {
+            eligibilities = eligible_access::of_response(&page)?;
+        }
         if is_true(&page, "does_not_apply") {
             return Err(Failure::new(Exit::Denied, format!("does not apply: {DOES_NOT_APPLY}"))
                 .hint("`charter permission ls --type TYPE` lists those that are"));
@@ -243,9 +266,9 @@ async fn fetch_rows<R: Serialize>(
         }
         cursor = page.get("next").and_then(Value::as_str).map(str::to_owned);
         if cursor.is_none() || rows.len() >= rows_max {
-            let more = cursor.is_some() || rows.len() > rows_max;
+            let has_more = cursor.is_some() || rows.len() > rows_max;
             rows.truncate(rows_max);
-            return Ok((rows, more));
+            return Ok(FoundRows { rows, has_more, eligibilities });
         }
     }
 }

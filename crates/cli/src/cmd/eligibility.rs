@@ -20,7 +20,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::borrow::Cow;
 
-const ELIGIBILITY: TableLayout = TableLayout {
+pub(super) const ELIGIBILITY: TableLayout = TableLayout {
     columns: &[
         column("ELIGIBILITY", "/id"),
         column("WHO", "/who"),
@@ -38,13 +38,19 @@ pub(super) const TARGET: TableLayout = TableLayout {
 };
 
 fn in_words(row: &Value) -> Cow<'_, Value> {
-    let Ok(Eligibility { id, subject, role, scope, rules, .. }) = Eligibility::deserialize(row) else {
+    let Ok(Eligibility { id, subject, role, scope, rules, ended_for, .. }) = Eligibility::deserialize(row)
+    else {
         return Cow::Borrowed(row);
     };
     let user =
         subject.user.map(|user| format!("user:{}", user.username.unwrap_or_else(|| user.id.to_string())));
     let who = subject.group.map(|group| format!("group:{}", group.slug)).or(user);
-    Cow::Owned(json!({"id": id, "who": who, "role": role, "scope": scope, "rules": rules_text(&rules)}))
+    let mut rules = rules_text(&rules);
+    if let Some(giver) = ended_for {
+        let name = giver.username.unwrap_or_else(|| giver.id.to_string());
+        rules.push_str(&format!("; not for {name}, who gave it and lost the role"));
+    }
+    Cow::Owned(json!({"id": id, "who": who, "role": role, "scope": scope, "rules": rules}))
 }
 
 pub(super) fn rules_text(rules: &EscalationRules) -> String {

@@ -19,6 +19,7 @@ mod device;
 pub(crate) mod doctor;
 mod duration;
 pub(crate) mod eligibility;
+mod eligible_access;
 pub(crate) mod escalate;
 pub(crate) mod events;
 pub(crate) mod folder;

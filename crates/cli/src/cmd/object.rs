@@ -294,6 +294,7 @@ async fn access(app: &App, client: &Client, object: &str, as_of: AsOfArgs) -> Ou
     if app.out.format() != crate::output::Format::Table {
         return app.out.value(&body, String::new);
     }
+    let eligibilities = super::eligible_access::of_response(&body)?;
     let mut lists =
         [("Grants on the object", "own", Vec::new()), ("Grants from above", "inherited", Vec::new())];
     loop {
@@ -307,6 +308,7 @@ async fn access(app: &App, client: &Client, object: &str, as_of: AsOfArgs) -> Ou
         app.out.line(&format!("{heading}:"))?;
         app.out.rows(&GRANT, grants)?;
     }
+    super::eligible_access::print_below(app, &eligibilities)?;
     match body.get("hidden_grants").and_then(Value::as_u64) {
         Some(hidden @ 1..) => {
             app.out.line(&format!("From above: {} you can't see.", counted(hidden, "grant")))

@@ -50,6 +50,7 @@ struct Report {
     /// Each grant has a member `through`: the slug of the group, or null for a grant of the user's own.
     grants: Vec<Value>,
     roles: Vec<Value>,
+    eligibilities: Vec<Value>,
     /// Each place, with the permissions that are allowed or denied there.
     places: Vec<Value>,
     owned: Vec<Value>,
@@ -75,11 +76,16 @@ impl Report {
     }
 
     /// Lists silently leave out what the caller may not see. This notes for which lists that may be so.
-    fn note_incomplete_lists(&mut self, me: &Value) {
+    fn note_incomplete_lists(&mut self, me: &Value, is_caller: bool) {
         let permissions = me.get("permissions").and_then(Value::as_array);
         let holds = |key: &str| permissions.is_some_and(|keys| keys.iter().any(|held| held == key));
         if !holds("core.grant.read") {
             self.note_missing("grants that you can't see: this needs core.grant.read, platform-wide");
+        }
+        if !is_caller && !holds("core.escalation.read") && !holds("core.escalation.configure") {
+            self.note_missing(
+                "eligibilities that you can't see: this needs core.escalation.read, platform-wide",
+            );
         }
         if me.get("administrator") != Some(&Value::Bool(true)) {
             self.note_missing("owned objects that you can't see");
@@ -111,6 +117,8 @@ async fn gather(app: &App, client: &Client, user: &str, as_of: AsOfArgs) -> Outc
     let mut report = Report::default();
     let (is_caller, name) = find_user(client, &mut report, user, as_of).await?;
     grants(client, &mut report, &name, as_of).await?;
+    let of_user = [as_of.query(), vec![("user", name.clone())]].concat();
+    report.eligibilities = report.rows(client, "eligibilities", "/eligibilities", &of_user).await?;
     roles(client, &mut report, as_of).await?;
     if as_of.is_now() {
         let query = [("owner", name.clone())];
@@ -160,8 +168,8 @@ async fn find_user(
         }
         Err(failure) => return Err(failure),
     }
-    report.note_incomplete_lists(&me);
     let id = report.user.get("id").and_then(Value::as_str).unwrap_or(requested).to_owned();
+    report.note_incomplete_lists(&me, is_me(&id));
     Ok((is_me(&id), id))
 }
 
@@ -249,6 +257,7 @@ impl Report {
         for (name, rows) in [
             ("memberships", &self.memberships),
             ("grants", &self.grants),
+            ("eligibilities", &self.eligibilities),
             ("roles", &self.roles),
             ("places", &self.places),
             ("owned", &self.owned),

@@ -98,6 +98,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("to", "", "The later version, as an offset or RFC 3339 time. The default is the current version"),
     ("type", "/audit", "Only events of this type, such as `grant.issued`, or of this area, such as `grant`"),
     ("type", "", "Only objects of this type"),
+    ("user", "/eligibilities", "Only those that this user can escalate by"),
     ("user", "/escalations", "Only those that this user requested"),
     ("user", "", "Only permissions of this user: id, username or external id"),
 ];

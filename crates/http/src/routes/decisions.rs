@@ -1,6 +1,6 @@
 //! Permission checks and searches. All of them use the same evaluation of the policy.
 
-use crate::views::{self, Questions, UserNames, subject_access};
+use crate::views::{self, Questions, UserNames, eligible_access, subject_access};
 use charter_api_types as dto;
 use charter_events::{ObjectType, Scope, Subject};
 use charter_http_core::{
@@ -100,10 +100,12 @@ pub(crate) async fn explain(
         let summary_without_token = views::summary(decision, &question.permission);
         summary.push_str(&format!("; without the limits of the token: {summary_without_token}"));
     }
+    let mut causes = Vec::new();
     if result.because == DecisionReason::NotSet {
-        for cause in views::why_not_set(&request, subject.user, &question.permission, scope) {
-            summary.push_str(&format!("; {cause}"));
-        }
+        causes.extend(views::why_not_set(&request, subject.user, &question.permission, scope));
+    }
+    for cause in &causes {
+        summary.push_str(&format!("; {cause}"));
     }
     let deciding = &unlimited.as_ref().unwrap_or(&result).grants;
     let candidates = subject
@@ -119,6 +121,7 @@ pub(crate) async fn explain(
         permission: question.permission,
         object,
         summary,
+        causes,
         token_allows,
         decision_without_token,
         decision,
@@ -219,7 +222,12 @@ pub(crate) async fn who_can(
     let page = request.page_from_body(&filter, question.limit, question.cursor.as_deref())?;
     let found = request.policy.who_can(&question.permission, scope, request.now, page.page());
     let names = UserNames::of(&request, found.users.iter().map(|user| user.user)).await;
+    let eligibilities = match question.cursor {
+        None => eligible_access::on_scope(&request, scope, Some(&question.permission), None).await,
+        Some(_) => None,
+    };
     let answer = dto::WhoCanResponse {
+        eligibilities,
         does_not_apply: !request.policy.permission_applies(&question.permission, scope),
         users: found
             .users

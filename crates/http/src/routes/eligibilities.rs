@@ -1,10 +1,10 @@
 //! The routes that say who may escalate to what.
 
 use super::grants::resolve_subject;
-use crate::views::escalations::eligibilities;
+use crate::views::{eligible_access::can_see, escalations::eligibilities, filters};
 use charter_api_types as dto;
 use charter_commands::{GiveEligibility, WithdrawEligibility, effective_rules};
-use charter_events::{Eligibility, EligibilityId, EscalationRules, GroupId, RoleId, Subject, UserId};
+use charter_events::{Eligibility, EligibilityId, EscalationRules, GroupId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
     problem::Problem,
@@ -18,12 +18,24 @@ const HOUR_SECONDS: u32 = 3_600;
 /// Lists eligibilities.
 ///
 /// These are the ones on scopes where the caller has `core.escalation.read` or `core.escalation.configure`.
+///
+/// With `user`, they are those that this user can escalate by. Those of their groups take `core.group.read`. Users see
+/// all their own.
 #[utoipa::path(get, path = "/api/v1/eligibilities", operation_id = "list_eligibilities",
     tag = "escalations",
     responses((status = 200, description = "One page", body = dto::List<dto::Eligibility>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Eligibility>> {
-    page(&request, request.policy.eligibilities().collect(), |it| can_see(&request, it).then(|| it.clone()))
-        .await
+    let Some(name) = request.params.text("user") else {
+        let visible = |it: &Eligibility| can_see(&request, it).then(|| it.clone());
+        return page(&request, request.policy.eligibilities().collect(), visible).await;
+    };
+    let user = filters::user(&request, "user", name)?.unwrap_or(UserId::UNKNOWN);
+    let reads_groups = request.has_core_permission("core.group.read", Scope::Global);
+    let visible = |it: &Eligibility| {
+        let is_readable = can_see(&request, it) && (reads_groups || it.subject == Subject::User(user));
+        (user == request.user || is_readable).then(|| it.clone())
+    };
+    page(&request, request.policy.usable_eligibilities_of(user, request.now).collect(), visible).await
 }
 
 /// Lists what the caller may escalate to, with the rules that apply to them.
@@ -101,10 +113,6 @@ pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> Api
     let known = request.path_param("id").parse().ok().and_then(|id| request.policy.eligibility(id));
     let eligibility = known.filter(|it| can_see(&request, it)).ok_or_else(Problem::not_found)?.id;
     Ok(ApiResponse::no_content(request.submit(WithdrawEligibility { eligibility }, body.hash).await?.last))
-}
-
-fn can_see(request: &AuthenticatedRequest, it: &Eligibility) -> bool {
-    ["core.escalation.read", CONFIGURE].iter().any(|key| request.has_core_permission(key, it.scope))
 }
 
 async fn page(

@@ -3,7 +3,7 @@
 use super::diff::{DIFF_ROWS_MAX, to_access_changes};
 use crate::{
     preview_router::PreviewRouter,
-    views::{BeforeAndAfter, VisibleEvents},
+    views::{BeforeAndAfter, VisibleEvents, decode_all, later_gains},
 };
 use axum::{
     Extension,
@@ -14,6 +14,7 @@ use axum::{
 };
 use charter_api_types as dto;
 use charter_control::{Preview, PreviewSlot};
+use charter_events::Event;
 use charter_http_core::{
     body::Body,
     cookies::{PAGE_HEADER, SEC_FETCH_SITE},
@@ -74,6 +75,8 @@ pub(crate) async fn preview(
                 event_count: 0,
                 changes: Vec::new(),
                 complete: true,
+                later: None,
+                eligibilities: None,
             };
             Ok(ApiResponse::ok(request.policy.version(), nothing).into_response())
         }
@@ -135,11 +138,13 @@ async fn to_preview_response(
     let sides = states.map(|(policy, now)| request.with_policy(policy, now));
     let [before_request, after_request] = sides;
     let sides = Arc::new(BeforeAndAfter { before: before_request, after: after_request });
+    let is_about_caller = filter.user.is_some();
     let reader = Arc::clone(&sides);
     let readable = move |row: &DiffRow| reader.may_read(row);
     let found =
         request.app.control.diff_where(request.share, before, after, filter, rows_max, readable).await?;
-    let events = visible_events(&sides, preview).await?;
+    let DecodedEvents { all, visible: events } = decode_events(&sides, preview).await?;
+    let later = if is_about_caller { None } else { later_gains(&sides, &all, &found.rows, rows_max).await? };
     let version = preview.before.version();
     let answer = dto::PreviewResponse {
         policy_version: version,
@@ -149,16 +154,27 @@ async fn to_preview_response(
         events: events.events,
         event_count: events.count as u64,
         changes: to_access_changes(request, &sides, &found.rows).await,
+        later,
+        eligibilities: sides.eligibility_changes(&all).await,
     };
     Ok(ApiResponse::ok(version, answer))
 }
 
-/// Returns the events that the caller may see. This runs on a blocking thread, because there can be very many events,
-/// and each is checked.
-async fn visible_events(sides: &Arc<BeforeAndAfter>, preview: &Preview) -> Result<VisibleEvents, Problem> {
+/// The events of a preview.
+struct DecodedEvents {
+    all: Vec<Event>,
+    visible: VisibleEvents,
+}
+
+/// Runs on a blocking thread, because there can be very many events, and each is checked.
+async fn decode_events(sides: &Arc<BeforeAndAfter>, preview: &Preview) -> Result<DecodedEvents, Problem> {
     let (sides, preview) = (Arc::clone(sides), preview.clone());
-    let events =
-        tokio::task::spawn_blocking(move || sides.visible_events(&preview.events, PREVIEW_EVENTS_MAX)).await;
+    let events = tokio::task::spawn_blocking(move || -> Result<DecodedEvents, Problem> {
+        let all = decode_all(&preview.events)?;
+        let visible = sides.visible_events(&preview.events, &all, PREVIEW_EVENTS_MAX)?;
+        Ok(DecodedEvents { all, visible })
+    })
+    .await;
     events.map_err(|error| {
         tracing::error!(%error, "the events of a preview could not be converted");
         Problem::internal()

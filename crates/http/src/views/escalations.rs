@@ -30,8 +30,15 @@ pub(crate) async fn eligibilities(
     request: &AuthenticatedRequest,
     all: &[Eligibility],
 ) -> Vec<dto::Eligibility> {
-    let (names, policy) =
-        (UserNames::of(request, all.iter().filter_map(|it| as_user(it.subject))).await, &request.policy);
+    let policy = &request.policy;
+    let ended_for = |it: &Eligibility| {
+        let giver = policy.eligibility_giver(it.id)?;
+        let is_covered = policy.subjects_of(giver).any(|subject| subject == it.subject);
+        (is_covered && policy.has_ended_for_giver(it, giver, request.now)).then_some(giver)
+    };
+    let users: Vec<_> =
+        all.iter().flat_map(|it| as_user(it.subject).into_iter().chain(ended_for(it))).collect();
+    let names = UserNames::of(request, users).await;
     all.iter()
         .map(|it| {
             let max_seconds = Some(it.rules.max_seconds.min(request.app.control.limits().escalation_seconds));
@@ -43,6 +50,7 @@ pub(crate) async fn eligibilities(
                 role_display_name: policy.role(it.role).map(|role| role.name.to_string()),
                 scope_display_name: object_of(policy, it.scope).map(|object| object.name.to_string()),
                 rules: dto::EscalationRules { max_seconds, ..rules(policy, &it.rules) },
+                ended_for: ended_for(it).map(|user| names.user(user)),
             }
         })
         .collect()

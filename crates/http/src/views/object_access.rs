@@ -2,7 +2,7 @@
 //! each subject.
 
 use super::{
-    UserNames, as_user, grant, object_ref,
+    UserNames, as_user, eligible_access, grant, object_ref,
     reach::{evaluated_scopes, reaches_object, scope_chain},
     subject_access, subject_ref,
 };
@@ -27,7 +27,15 @@ pub(crate) async fn object_access(
         subject: subject_ref(request, subject, &names),
         permissions: subject_access::permissions(request, object, subject, explained),
     };
+    let eligibilities = match request.params.text("cursor") {
+        None => {
+            let wanted = wanted_subjects(request, object, only);
+            eligible_access::on_scope(request, Scope::Object(object.id), None, wanted.as_deref()).await
+        }
+        Some(_) => None,
+    };
     let mut access = dto::ObjectAccess {
+        eligibilities,
         object: object_ref(object),
         inherits: object.inherits,
         own: Vec::new(),
@@ -56,6 +64,18 @@ fn hidden_grants(request: &AuthenticatedRequest, object: &ObjectView<'_>) -> usi
         .sum()
 }
 
+/// Returns the one subject that is asked for, with the groups of a user if the caller may know them.
+fn wanted_subjects(
+    request: &AuthenticatedRequest,
+    object: &ObjectView<'_>,
+    only: Option<Subject>,
+) -> Option<Vec<Subject>> {
+    only.map(|subject| match subject {
+        Subject::User(user) if may_inspect(request, object) => request.policy.subjects_of(user).collect(),
+        _ => vec![subject],
+    })
+}
+
 type Entry<'a> = (u32, GrantView<'a>);
 
 fn entries<'a>(
@@ -64,11 +84,7 @@ fn entries<'a>(
     only: Option<Subject>,
     page: &PageRequest,
 ) -> (Vec<Entry<'a>>, Option<String>) {
-    let shows_groups = may_inspect(request, object);
-    let wanted: Option<Vec<Subject>> = only.map(|subject| match subject {
-        Subject::User(user) if shows_groups => request.policy.subjects_of(user).collect(),
-        _ => vec![subject],
-    });
+    let wanted = wanted_subjects(request, object, only);
     let mut found: Vec<Entry<'a>> = Vec::new();
     for (level, scope) in scope_chain(request, object) {
         if level < page.start.part || !request.has_core_permission("core.grant.read", scope) {

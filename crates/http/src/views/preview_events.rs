@@ -44,13 +44,12 @@ impl BeforeAndAfter {
     pub(crate) fn visible_events(
         &self,
         events: &[StoredEvent],
+        decoded: &[Event],
         events_max: usize,
     ) -> Result<VisibleEvents, Problem> {
-        let decoded: Vec<Event> =
-            events.iter().map(StoredEvent::decode).collect::<Result<_, _>>().map_err(unreadable)?;
-        let reader = Reader::new(self, &decoded);
+        let reader = Reader::new(self, decoded);
         let mut visible = VisibleEvents { events: Vec::new(), count: 0 };
-        for (stored, event) in events.iter().zip(&decoded) {
+        for (stored, event) in events.iter().zip(decoded) {
             let visibility = reader.visibility(event);
             if visibility == Visibility::Nothing {
                 continue;
@@ -62,6 +61,11 @@ impl BeforeAndAfter {
         }
         Ok(visible)
     }
+}
+
+/// Decodes the events of a preview. A failure is a bug: the server has just made them.
+pub(crate) fn decode_all(events: &[StoredEvent]) -> Result<Vec<Event>, Problem> {
+    events.iter().map(StoredEvent::decode).collect::<Result<_, _>>().map_err(unreadable)
 }
 
 fn unreadable(error: impl std::fmt::Display) -> Problem {

@@ -5,7 +5,8 @@ use charter_http::ACCESS_TABLE;
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 27] = [
+const MISSPELT: [(&str, &str, &str, u16); 28] = [
+    ("/eligibilities", "user", "alicia", 404),
     ("/escalations", "user", "alicia", 404),
     ("/escalations", "state", "activ", 400),
     ("/grants", "subject", "user:alicia", 404),

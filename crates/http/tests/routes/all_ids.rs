@@ -225,8 +225,9 @@ async fn existing_and_missing_id_in_query_get_the_same_response() {
             );
             let Some((_, existing, missing)) = named else { continue };
             // The second caller may share an object, and so may find out which users, groups and roles exist.
-            let is_known_to_sharers = ["/api/v1/objects", "/api/v1/grants"].contains(&row.path)
-                && ["owner", "subject", "role"].contains(parameter);
+            let is_known_to_sharers = ["/api/v1/objects", "/api/v1/grants", "/api/v1/eligibilities"]
+                .contains(&row.path)
+                && ["owner", "subject", "role", "user"].contains(parameter);
             for secret in callers.iter().take(if is_known_to_sharers { 1 } else { 2 }) {
                 let send = |value: &str| {
                     let path = prepared.path(row);

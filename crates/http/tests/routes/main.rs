@@ -30,6 +30,7 @@ mod catalog;
 mod cookies;
 mod decisions;
 mod diff;
+mod eligible_access;
 mod escalations;
 mod event_stream;
 mod event_stream_end;

@@ -3,7 +3,10 @@
 use super::Report;
 use crate::{
     app::App,
-    cmd::table_layouts::{self, effective_in_words, grant_in_words},
+    cmd::{
+        eligibility::ELIGIBILITY,
+        table_layouts::{self, effective_in_words, grant_in_words},
+    },
     exit::Outcome,
     output::{Format, TableLayout, as_sent, as_table, column, text_of},
 };
@@ -116,11 +119,12 @@ fn report_text(report: &Report) -> String {
         paper.push_str(&format!("At version {version}, {}.\n", text_of(&report.at)));
     }
     let grouped_permissions = grouped_permissions(report);
-    let sections: [(&str, &TableLayout, &[Value]); 6] = [
+    let sections: [(&str, &TableLayout, &[Value]); 7] = [
         ("Groups", &MEMBERSHIP, &report.memberships),
         ("Grants", &GRANT, &report.grants),
         ("Roles in these grants", &table_layouts::ROLE, &report.roles),
         (RESULT, &PERMISSION_GROUP, &grouped_permissions),
+        ("Eligibilities", &ELIGIBILITY, &report.eligibilities),
         ("Owned objects", &table_layouts::OBJECT, &report.owned),
         ("API tokens", &TOKEN, &report.tokens),
     ];
@@ -183,6 +187,13 @@ fn rows(report: &Report) -> Vec<Value> {
             "section": "grant", "place": words.get("on"), "what": words.get("what"), "state": words.get("effect"),
             "through": group.as_deref().unwrap_or(OWN_GRANT_IN_CSV), "begins": words.get("not_before"),
             "ends": words.get("expires_at"), "detail": words.get("reach"),
+        }));
+    }
+    for eligibility in &report.eligibilities {
+        let words = (ELIGIBILITY.view)(eligibility);
+        rows.push(json!({
+            "section": "eligibility", "place": words.get("scope"), "what": words.get("role"),
+            "through": words.get("who"), "detail": words.get("rules"),
         }));
     }
     for role in &report.roles {
