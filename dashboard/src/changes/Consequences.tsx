@@ -5,10 +5,12 @@ import { queryOf } from "../api/queries";
 import { type ApiRequest, preview } from "../api/requests";
 import type { AccessChange, CharterObject, Grant, Schema } from "../api/types";
 import { usePermissions } from "../components/catalog";
+import { Unlisted } from "../components/eligibilities";
 import { useSettled } from "../components/hooks";
-import { scopeName, userName } from "../components/names";
+import { scopeName, subjectName, userName } from "../components/names";
 import { fullTime } from "../i18n/format";
 import { t } from "../i18n/texts";
+import { target } from "../screens/requests/words";
 import { useCaller } from "../shell/caller";
 
 const NAMES_SHOWN = 6;
@@ -96,7 +98,28 @@ function Side({ title, changes, object }: { title: string; changes: AccessChange
   );
 }
 
-/** A preview compares the moments before and after the change. What a grant does later is said in words. */
+function EligibilityChanges({ changes }: { changes: Schema<"EligibilityChanges"> }) {
+  return (
+    <>
+      <Unlisted {...changes} />
+      {changes.items.map(({ change, member, eligibility }, index) => {
+        const values = {
+          name: member ? userName(member) : subjectName(eligibility.subject),
+          target: target(eligibility),
+        };
+        return (
+          <p key={index}>
+            {change === "gained"
+              ? t("{name} could get more by asking for {target}.", values)
+              : t("{name} could get less by asking for {target}.", values)}
+          </p>
+        );
+      })}
+    </>
+  );
+}
+
+/** Says in words when the new grants begin and end. */
 function laterTimes(result: Schema<"PreviewResponse"> | undefined): string[] {
   const issued = (result?.events ?? []).filter((event) => event.type === "grant.issued");
   const texts = issued.flatMap(({ payload }) => {
@@ -145,10 +168,19 @@ export function Consequences(props: {
           <Side title={t("Who gains")} changes={gained} object={object} />
         </>
       )}
+      {result?.later?.items.map(({ from, changes }) => (
+        <Side
+          key={from}
+          title={t("Who gains from {time}", { time: fullTime(from) })}
+          changes={relevant(changes)}
+          object={object}
+        />
+      ))}
+      {result?.eligibilities && <EligibilityChanges changes={result.eligibilities} />}
       {laterTimes(result).map((text) => (
         <p key={text}>{text}</p>
       ))}
-      {result?.complete === false && (
+      {(result?.complete === false || result?.later?.complete === false) && (
         <p>
           <strong>{t("There are more changes than can be listed.")}</strong>
         </p>

@@ -84,8 +84,7 @@ function Verdict({ explanation, outcome, user, object }: Answer) {
       ? rich("{rule}, and {user} is a member. No nearer scope says anything.", { rule, user: user.name })
       : rich("{rule}. No nearer scope says anything.", { rule });
   };
-  // What follows the first clause of the server's summary says why a grant does not reach the object.
-  const causes = reason === "not_set" ? explanation.summary.split("; ").slice(1) : [];
+  const causes = explanation.causes ?? [];
   return (
     <>
       <h1 className="verdict">

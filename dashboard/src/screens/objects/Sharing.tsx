@@ -5,6 +5,7 @@ import { useAll, usePages } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { CharterObject, Grant } from "../../api/types";
 import { useSubjects } from "../../components/choices";
+import { EligibleAccess } from "../../components/eligibilities";
 import { AddGrant, Grants } from "../../components/grants";
 import { Icon } from "../../components/Icon";
 import { Section } from "../../components/layout";
@@ -121,6 +122,7 @@ export function Sharing({ object }: { object: CharterObject }) {
                   empty={t("There is no grant here yet.")}
                 />
               </Section>
+              {!subject && <EligibleAccess access={pages[0]?.eligibilities} />}
               {!subject && (
                 <p className="hint">{t("Choose a person or group to see each permission, and where it comes from.")}</p>
               )}

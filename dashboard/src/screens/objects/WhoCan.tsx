@@ -1,22 +1,24 @@
 // Who may do one thing on an object, each with the line to the scope that decides.
 
 import { useMutation } from "@tanstack/react-query";
-import { objectReference, pathOf } from "../../api/references";
+import { objectReference, pathOf, subjectReference } from "../../api/references";
 import { read } from "../../api/client";
 import { usePages, useRead } from "../../api/queries";
 import { get, post } from "../../api/requests";
 import type { CharterObject, Schema, ScopeRef } from "../../api/types";
 import { usePermissions } from "../../components/catalog";
 import { type Outcome, State, toStops, Track, TrackHeads } from "../../components/decisions";
+import { EligibleAccess } from "../../components/eligibilities";
 import { download, toCsv } from "../../components/files";
 import { PermissionFilter } from "../../components/filters";
 import { Section, Table } from "../../components/layout";
-import { onScope, UserLink, userName } from "../../components/names";
+import { onScope, subjectName, UserLink, userName } from "../../components/names";
 import { Failure, Loaded, More } from "../../components/states";
 import { list } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { target } from "../requests/words";
 
 type UserAccess = Schema<"UserAccess">;
 
@@ -52,10 +54,24 @@ export function WhoCan({ object }: { object: CharterObject }) {
     async mutationFn() {
       const rows = [[t("Username"), t("Name"), t("Permission"), t("Object"), t("From")]];
       for (let cursor: string | undefined, isFirst = true; isFirst || cursor; isFirst = false) {
-        const { users, next } = await read(page(cursor, 500));
+        const { users, next, eligibilities } = await read(page(cursor, 500));
         rows.push(
           ...users.map((it) => [it.user.username ?? it.user.id, userName(it.user), permission, object.name, how(it)]),
         );
+        for (const it of eligibilities?.items ?? []) {
+          const from = t("May ask for {target}", { target: target(it) });
+          rows.push([subjectReference(it.subject), subjectName(it.subject), permission, object.name, from]);
+        }
+        const unlisted = (eligibilities?.hidden ?? 0) + (eligibilities?.more ?? 0);
+        if (unlisted > 0) {
+          rows.push([
+            "",
+            "",
+            permission,
+            object.name,
+            t("Rights to ask that are not listed: {count}", { count: unlisted }),
+          ]);
+        }
         cursor = next ?? undefined;
       }
       download(`${permission}.csv`, toCsv(rows));
@@ -125,6 +141,7 @@ export function WhoCan({ object }: { object: CharterObject }) {
           );
         }}
       </Loaded>
+      <EligibleAccess access={query.data?.pages[0]?.eligibilities} />
     </>
   );
 }

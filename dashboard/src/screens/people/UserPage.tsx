@@ -1,13 +1,14 @@
 // One person or service: their groups and grants, what they may do, and their history.
 
 import { objectReference } from "../../api/references";
-import { usePages, useRead } from "../../api/queries";
+import { useAll, usePages, useRead } from "../../api/queries";
 import { get, post, put } from "../../api/requests";
 import type { CharterObject, Schema, User } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { usePermissions } from "../../components/catalog";
 import { useGroups } from "../../components/choices";
 import { origin, State } from "../../components/decisions";
+import { EligibilityTable } from "../../components/eligibilities";
 import { PermissionFilter, ScopeFilter, useObject } from "../../components/filters";
 import { PickerField } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
@@ -22,6 +23,25 @@ import { RemoveMember } from "./Groups";
 import { Tokens } from "./Tokens";
 import { STATUS_NAMES } from "./Users";
 import { UserSettings } from "./UserSettings";
+
+function Eligibilities({ user }: { user: User }) {
+  const as_of = useMoment();
+  const name = userName(user);
+  const query = useAll((cursor) => get("/eligibilities", { query: { user: user.id, cursor, limit: 500, as_of } }));
+  return (
+    <Section title={t("What {name} may ask for", { name })}>
+      <Loaded query={query}>
+        {(items) =>
+          items.length > 0 ? (
+            <EligibilityTable items={items} />
+          ) : (
+            <p className="quiet">{t("Nothing that you may see.")}</p>
+          )
+        }
+      </Loaded>
+    </Section>
+  );
+}
 
 function Access({ user }: { user: User }) {
   const [caller, subject, name] = [useCaller(), `user:${user.id}`, userName(user)];
@@ -62,6 +82,7 @@ function Access({ user }: { user: User }) {
       <Section title={t("Own grants")} actions={<AddGrant given={{ subject }} />}>
         <Grants filter={{ subject }} empty={t("{name} has no grant of their own that you may see.", { name })} />
       </Section>
+      <Eligibilities user={user} />
     </>
   );
 }

@@ -5,6 +5,7 @@ import { get, post, remove } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { useGroups, useRoles, useScopes, useSubjects } from "../../components/choices";
+import { conditions } from "../../components/eligibilities";
 import { CheckField, Field, PickerField } from "../../components/form";
 import { PagedTable } from "../../components/layout";
 import { SubjectLink, subjectName } from "../../components/names";
@@ -12,7 +13,7 @@ import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { RequestsHeading } from "./Requests";
-import { MinutesField, rulesText, target, toSeconds } from "./words";
+import { MinutesField, target, toSeconds } from "./words";
 
 function NewEligibility() {
   return (
@@ -116,7 +117,7 @@ export function Eligibilities() {
         columns={[
           { head: t("Person or group"), cell: (it) => <SubjectLink subject={it.subject} /> },
           { head: t("Role"), cell: target },
-          { head: t("Rules"), cell: (it) => rulesText(it.rules) },
+          { head: t("Rules"), cell: conditions },
           mayConfigure && { head: t("Actions"), actions: true, cell: withdraw },
         ]}
       />
