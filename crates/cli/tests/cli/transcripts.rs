@@ -140,6 +140,21 @@ fn messages_leave_nothing_out() {
     in_company("messages.md");
 }
 
+#[test]
+fn help_desk_keeps_nothing_of_an_account() {
+    in_company("help_desk.md");
+}
+
+#[test]
+fn eligibility_is_shown_as_access() {
+    in_company("eligibilities.md");
+}
+
+#[test]
+fn only_a_yes_exits_with_0() {
+    in_company("exit_codes.md");
+}
+
 /// Runs a page of the manual and a transcript of its special cases, each on a new installation. Returns the page.
 fn page_and_transcript(page: &str, transcript: &str) -> String {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(page);
