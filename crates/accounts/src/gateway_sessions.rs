@@ -5,7 +5,7 @@
 //!
 //! The store has a row for each code and cookie, under the hash of its whole text, which proves that Charter issued it.
 //! So every server knows them, and a reader of the database can't make one. The rows are sessions of an id that no
-//! user has: no list shows them, they authenticate nobody, and they are deleted like all that have expired.
+//! user has: no list shows them, they authenticate no user, and they are deleted like all that have expired.
 
 use crate::{
     accounts::Accounts,

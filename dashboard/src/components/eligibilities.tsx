@@ -1,4 +1,4 @@
-// Eligibilities in a view of who has access: whoever may ask for a role is one request away from it.
+// Eligibilities in a view of who has access: a user who may ask for a role is one request away from it.
 
 import type { Schema } from "../api/types";
 import { t } from "../i18n/texts";

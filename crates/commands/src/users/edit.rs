@@ -125,7 +125,7 @@ const fn identifies_user(field: &ProfileField) -> bool {
     }
 }
 
-/// A person loses their password as a service. A service approves escalations as a person, for whoever has its token.
+/// A person loses their password as a service. A service approves escalations as a person, for its token's holder.
 fn require_may_change_kind(policy: &Policy, ctx: &Context<'_>, user: UserId) -> Result<(), Refusal> {
     ctx.guard(Guard::HoldToChangeKind, || {
         if ctx.caller.user() == Some(user) {

@@ -1,4 +1,4 @@
-//! Eligibilities in the views of who has access: whoever may escalate to a role is one request away from it.
+//! Eligibilities in the views of who has access: a user who may escalate to a role is one request away from it.
 
 use super::{BeforeAndAfter, UserNames, escalations::eligibilities, reach::scope_chain};
 use charter_api_types as dto;

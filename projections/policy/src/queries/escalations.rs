@@ -102,7 +102,7 @@ impl Policy {
     }
 
     /// Whether a user gave an eligibility that needs no approval, and no longer holds its role. It would be their way
-    /// back, on nobody's word but their own.
+    /// back, with no other user's consent.
     pub fn has_ended_for_giver(&self, eligibility: &Eligibility, user: UserId, now: Timestamp) -> bool {
         eligibility.rules.approvals == 0
             && self.eligibility_giver(eligibility.id) == Some(user)

@@ -154,7 +154,7 @@ impl Knowledge {
         if was_shown && self.learn(turn, act, account, kind, Promise::NoAdministrator).is_some() {
             return;
         }
-        // The administrator passes a link on to its user. An e-mail goes to whoever reads it.
+        // The administrator passes a link on to its user. An e-mail goes to the address's reader.
         let reader = self.0.iter().find(|it| !was_shown && it.account == account && it.kind == Kind::Address);
         let person = reader.map_or(account, |it| it.person);
         let promise = Promise::NoAdministrator;

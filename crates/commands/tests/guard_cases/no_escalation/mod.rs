@@ -247,7 +247,7 @@ impl WorldRun {
     }
 }
 
-/// The administrator and the server hold everything. An escalation begins on the word of whoever gave its eligibility,
+/// The administrator and the server hold everything. An escalation begins on the word of its eligibility's giver,
 /// and its early end takes back the denies that rest on it.
 fn gives_only_what_caller_holds(caller: &Caller, events: &[Event]) -> bool {
     let is_escalation =
