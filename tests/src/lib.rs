@@ -7,6 +7,7 @@
 mod caller;
 mod fleet;
 mod installation;
+mod link;
 mod load;
 mod log;
 mod metrics;
@@ -18,6 +19,7 @@ mod tools;
 pub use caller::{Caller, Response};
 pub use fleet::Fleet;
 pub use installation::{DatabaseKind, Installation, binary, companion};
+pub use link::{CommitFault, Link, LinkMode};
 pub use load::{Load, LoadTasks, Urls};
 pub use log::{Log, server_state_digest};
 pub use metrics::Metrics;

@@ -22,6 +22,7 @@ pub struct Log {
     pub id: LogId,
     /// Every event, with the JSON line it was read from.
     pub events: Vec<(StoredEvent, String)>,
+    verifier: Verifier,
 }
 
 impl Log {
@@ -33,8 +34,26 @@ impl Log {
     pub async fn read(caller: &Caller, version_min: u64) -> anyhow::Result<Self> {
         let head = caller.get_with_version_min("/api/v1/log", version_min).await?.expect(200)?;
         let id: LogId = head.text("log_id").context("no log id")?.parse()?;
-        let mut verifier = Verifier::from_start(id);
-        let mut events = Vec::new();
+        let mut log = Self::empty(id);
+        log.read_more(caller).await?;
+        ensure!(
+            Some(log.head()) >= head.body.get("head").and_then(|n| n.as_u64()),
+            "the log ends before its head"
+        );
+        Ok(log)
+    }
+
+    /// A log of which nothing is read yet.
+    pub fn empty(id: LogId) -> Self {
+        Self { id, events: Vec::new(), verifier: Verifier::from_start(id) }
+    }
+
+    /// Reads the events after those that were read before, and verifies that they continue their chain.
+    ///
+    /// # Errors
+    /// As [`Log::read`].
+    pub async fn read_more(&mut self, caller: &Caller) -> anyhow::Result<()> {
+        let Self { events, verifier, .. } = self;
         loop {
             let after = verifier.head().offset.get();
             let text = caller.get_text(&format!("/api/v1/events?after={after}&limit={PAGE_EVENTS}")).await?;
@@ -48,11 +67,7 @@ impl Log {
             }
         }
         ensure!(!verifier.within_command(), "the log ends within a command");
-        ensure!(
-            Some(verifier.head().offset.get()) >= head.body.get("head").and_then(|n| n.as_u64()),
-            "the log ends before its head"
-        );
-        Ok(Self { id, events })
+        Ok(())
     }
 
     /// The offset of the last event.

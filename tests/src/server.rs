@@ -7,8 +7,11 @@ use reqwest::Method;
 use serde_json::json;
 use std::{
     io::{BufRead, BufReader},
-    process::{Child, Stdio},
-    sync::{Arc, Mutex, PoisonError},
+    process::{Child, Command, ExitStatus, Stdio},
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
     time::{Duration, Instant},
 };
 
@@ -27,6 +30,7 @@ pub struct Server {
     /// The setup code it printed, if the installation has no administrator yet.
     pub setup_code: Option<String>,
     output: Arc<Mutex<String>>,
+    is_output_read: Arc<AtomicBool>,
 }
 
 impl Server {
@@ -44,7 +48,7 @@ impl Server {
     /// # Errors
     /// Fails if the server exits, or is not ready in time. The error has its output.
     pub async fn start_nth(installation: &Installation, number: usize, port: u16) -> anyhow::Result<Self> {
-        let mut server = Self::spawn(installation, number, port)?;
+        let mut server = Self::spawn(installation.command_for_server(number)?, port)?;
         server.wait_for_probe("/readyz").await?;
         Ok(server)
     }
@@ -54,7 +58,15 @@ impl Server {
     /// # Errors
     /// Fails if the server exits, or does not answer in time. The error has its output.
     pub async fn start_unready(installation: &Installation) -> anyhow::Result<Self> {
-        let mut server = Self::spawn(installation, 0, 0)?;
+        Self::start_command(installation.command()?, 0).await
+    }
+
+    /// Starts a prepared program as a server that may not become ready, and waits until it answers.
+    ///
+    /// # Errors
+    /// Fails if the server exits, or does not answer in time. The error has its output.
+    pub async fn start_command(command: Command, port: u16) -> anyhow::Result<Self> {
+        let mut server = Self::spawn(command, port)?;
         server.wait_for_probe("/healthz").await?;
         Ok(server)
     }
@@ -74,30 +86,34 @@ impl Server {
         Ok(())
     }
 
-    fn spawn(installation: &Installation, number: usize, port: u16) -> anyhow::Result<Self> {
-        let mut child = installation
-            .command_for_server(number)?
+    fn spawn(mut command: Command, port: u16) -> anyhow::Result<Self> {
+        let mut child = command
             .args(["serve", "--listen", &format!("127.0.0.1:{port}")])
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()?;
         let output = Arc::new(Mutex::new(String::new()));
+        let is_output_read = Arc::new(AtomicBool::new(true));
         let pipes: [Option<Box<dyn std::io::Read + Send>>; 2] = [
             child.stdout.take().map(|pipe| Box::new(pipe) as _),
             child.stderr.take().map(|pipe| Box::new(pipe) as _),
         ];
         for pipe in pipes.into_iter().flatten() {
             let output = Arc::clone(&output);
+            let is_read = Arc::clone(&is_output_read);
             std::thread::spawn(move || {
                 for line in BufReader::new(pipe).lines().map_while(Result::ok) {
+                    while !is_read.load(Ordering::Relaxed) {
+                        std::thread::sleep(Duration::from_millis(20));
+                    }
                     let mut output = output.lock().unwrap_or_else(PoisonError::into_inner);
                     output.push_str(&line);
                     output.push('\n');
                 }
             });
         }
-        Ok(Self { child, url: String::new(), setup_code: None, output })
+        Ok(Self { child, url: String::new(), setup_code: None, output, is_output_read })
     }
 
     fn read_banner(&mut self) {
@@ -116,6 +132,19 @@ impl Server {
     /// The output of the server so far, on stdout and stderr.
     pub fn output(&self) -> String {
         self.output.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Stops reading the server's output, as a log collector that hangs, or continues.
+    pub fn set_output_read(&self, is_read: bool) {
+        self.is_output_read.store(is_read, Ordering::Relaxed);
+    }
+
+    /// How the process has exited, or `None` while it runs.
+    ///
+    /// # Errors
+    /// Fails if the system does not say.
+    pub fn exit_status(&mut self) -> anyhow::Result<Option<ExitStatus>> {
+        Ok(self.child.try_wait()?)
     }
 
     /// The process id.
@@ -217,6 +246,7 @@ impl Drop for Server {
         // This fails if the process has exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
+        self.set_output_read(true);
     }
 }
 

@@ -67,6 +67,14 @@ impl Stream {
     /// # Errors
     /// Fails with the first offset at which it differs.
     pub async fn check_equals(&self, log: &Log) -> anyhow::Result<()> {
+        self.check_equals_after(log, 0).await
+    }
+
+    /// Checks the same, but of the messages up to an offset only that they exist.
+    ///
+    /// # Errors
+    /// Fails with the first offset at which it differs.
+    pub async fn check_equals_after(&self, log: &Log, offset: u64) -> anyhow::Result<()> {
         let stream = self.context.get_stream(&self.name).await?;
         let state = &stream.cached_info().state;
         let expected = log.events.len() as u64;
@@ -75,11 +83,12 @@ impl Stream {
             "{state:?}, the log has {expected}"
         );
         ensure!(state.messages == expected, "{} messages of {expected}", state.messages);
-        let messages = futures_util::stream::iter(1..=expected)
+        let messages = futures_util::stream::iter(offset + 1..=expected)
             .map(|sequence| stream.get_raw_message(sequence))
             .buffered(IN_FLIGHT);
         let messages: Vec<_> = messages.try_collect().await?;
-        for (message, (event, line)) in messages.iter().zip(&log.events) {
+        for (message, (event, line)) in messages.iter().zip(log.events.iter().skip(usize::try_from(offset)?))
+        {
             self.check_message(message, event, line)
                 .with_context(|| format!("at offset {}", event.offset))?;
         }

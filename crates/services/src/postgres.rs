@@ -81,12 +81,19 @@ impl Postgres {
     /// # Errors
     /// As [`Postgres::start`].
     pub fn start_with(settings: &PostgresSettings) -> anyhow::Result<Self> {
+        let mut server = Self::without_process(settings)?;
+        server.password = server.prepare()?;
+        server.first_start()?;
+        Ok(server)
+    }
+
+    fn without_process(settings: &PostgresSettings) -> anyhow::Result<Self> {
         let bin = find::postgres_bin()?;
         let folder = Folder::open(settings.folder.as_deref(), "charter-postgres-")?;
         let owner = owner(folder.path())?;
         set_owner(folder.path(), owner, 0o700)?;
         let watchdog = Watchdog::start("QUIT", folder.to_remove())?;
-        let mut server = Self {
+        Ok(Self {
             bin,
             owner,
             durable: settings.durable,
@@ -96,10 +103,34 @@ impl Postgres {
             child: Mutex::default(),
             watchdog,
             folder,
-        };
-        server.password = server.prepare()?;
-        server.first_start()?;
-        Ok(server)
+        })
+    }
+
+    /// Starts a standby of this server, with the same roles and passwords. It replicates from `primary_port`, which is
+    /// this server's port or that of a proxy. It is asynchronous until `synchronous_standby_names` is set here.
+    ///
+    /// # Errors
+    /// Fails if the data can't be copied, and as [`Postgres::start`].
+    pub fn start_standby(&self, settings: &PostgresSettings, primary_port: u16) -> anyhow::Result<Self> {
+        let mut standby = Self::without_process(settings)?;
+        standby.password.clone_from(&self.password);
+        let primary = format!("postgres://{ADMIN}:{}@127.0.0.1:{primary_port}/postgres", self.password);
+        let mut command = standby.program("pg_basebackup");
+        command.arg("--pgdata").arg(standby.data()).args(["--dbname", &primary]);
+        command.args(["--write-recovery-conf", "--checkpoint=fast", "--no-sync", "--no-manifest"]);
+        let output = command.output().context("pg_basebackup could not be started")?;
+        ensure!(output.status.success(), "pg_basebackup failed: {}", String::from_utf8_lossy(&output.stderr));
+        standby.first_start()?;
+        Ok(standby)
+    }
+
+    /// Makes a standby the primary, and waits until it is.
+    ///
+    /// # Errors
+    /// Fails if it is no standby, or does not become the primary within a minute.
+    pub fn promote(&self) -> anyhow::Result<()> {
+        ensure!(self.sql("SELECT pg_promote()")? == "t", "the standby was not promoted in time");
+        Ok(())
     }
 
     /// Returns the path of one of PostgreSQL's programs.

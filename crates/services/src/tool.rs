@@ -55,6 +55,11 @@ impl Tool {
         bail!("{name} is missing: {}, then run `make setup`", hint.trim())
     }
 
+    /// Whether `make setup` could not get it. For a test that has other work too, and says what it leaves out.
+    pub fn is_missing(self) -> bool {
+        tools_folder().join("missing").join(self.0).exists()
+    }
+
     /// The folder of its files, if `make setup` had to install it.
     pub fn folder(self) -> PathBuf {
         tools_folder().join(self.0)
