@@ -75,7 +75,7 @@ pub struct EngineConfig {
     /// What a test does at each step of the writer.
     #[cfg(feature = "failpoints")]
     pub hooks: Option<Arc<dyn crate::failpoints::Hooks>>,
-    /// A bug that a test puts into the writer, to see that it is detected.
+    /// A bug that a test puts into the engine, to see that it is detected.
     #[cfg(feature = "failpoints")]
     pub seeded_bug: Option<crate::failpoints::Bug>,
 }
@@ -106,7 +106,7 @@ impl Default for EngineConfig {
             #[cfg(feature = "failpoints")]
             hooks: None,
             #[cfg(feature = "failpoints")]
-            seeded_bug: None,
+            seeded_bug: crate::failpoints::Bug::from_environment(),
         }
     }
 }

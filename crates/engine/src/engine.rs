@@ -42,6 +42,10 @@ impl Engine {
 
     /// Returns the time to evaluate questions at.
     pub fn now(&self) -> Timestamp {
+        #[cfg(feature = "failpoints")]
+        if self.has_bug(crate::failpoints::Bug::TrustHostClock) {
+            return self.inner.config.clock.now();
+        }
         self.inner.now()
     }
 
@@ -51,6 +55,10 @@ impl Engine {
     /// # Errors
     /// [`VersionNotReached`] after a timeout.
     pub async fn wait_for_version(&self, version: Offset) -> Result<Arc<Policy>, VersionNotReached> {
+        #[cfg(feature = "failpoints")]
+        if self.has_bug(crate::failpoints::Bug::IgnoreVersion) {
+            return Ok(self.policy());
+        }
         if self.inner.published.version() < version {
             self.inner.log_follower.request_poll();
         }
@@ -140,6 +148,8 @@ impl Engine {
     /// # Errors
     /// [`CommandError`].
     pub async fn submit(&self, request: Request) -> Result<Receipt, CommandError> {
+        #[cfg(feature = "failpoints")]
+        let request = self.with_seeded_bug(request);
         writer::submit(&self.inner, request).await
     }
 }
@@ -278,6 +288,18 @@ impl Engine {
 
 #[cfg(feature = "failpoints")]
 impl Engine {
+    /// Whether a test has seeded this bug.
+    pub fn has_bug(&self, bug: crate::failpoints::Bug) -> bool {
+        self.inner.config.seeded_bug == Some(bug)
+    }
+
+    fn with_seeded_bug(&self, mut request: Request) -> Request {
+        if self.has_bug(crate::failpoints::Bug::ForgetKeys) {
+            request.meta.idempotency = None;
+        }
+        request
+    }
+
     /// Returns how many commands wait for the writer.
     pub fn queued_commands(&self) -> usize {
         self.inner.queue.waiting()

@@ -1,5 +1,5 @@
-//! Hooks before each step of the writer, for tests that force an order of steps or a failure. Not compiled into the
-//! product.
+//! Hooks before each step of the writer, for tests that force an order of steps or a failure, and bugs that tests seed.
+//! Not compiled into the product.
 
 use async_trait::async_trait;
 
@@ -46,11 +46,31 @@ pub(crate) async fn run_hook(hooks: Option<&dyn Hooks>, point: Point) -> Outcome
     }
 }
 
-/// A bug in the writer.
+/// A bug that a test seeds, to see that it is detected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Bug {
     /// Commands are answered before they are durable.
     AnswerEarly,
     /// The new policy is published before it is durable.
     PublishEarly,
+    /// Idempotency keys are dropped, so a repeated request is carried out again.
+    ForgetKeys,
+    /// A read does not wait for the version that it requires.
+    IgnoreVersion,
+    /// Questions are evaluated at the time of the host's clock, also after it has jumped.
+    TrustHostClock,
+}
+
+impl Bug {
+    /// The variable with which a test seeds a bug in a server process. Its value is the name of a variant.
+    pub const VARIABLE: &str = "CHARTER_TEST_SEEDED_BUG";
+
+    const ALL: [Self; 5] =
+        [Self::AnswerEarly, Self::PublishEarly, Self::ForgetKeys, Self::IgnoreVersion, Self::TrustHostClock];
+
+    /// Returns the bug that [`Self::VARIABLE`] names.
+    pub(crate) fn from_environment() -> Option<Self> {
+        let name = std::env::var(Self::VARIABLE).ok()?;
+        Self::ALL.into_iter().find(|bug| format!("{bug:?}") == name)
+    }
 }

@@ -285,13 +285,13 @@ impl StagedBatch {
     pub(super) fn apply_seeded_bug(&mut self, inner: &Shared) {
         use crate::failpoints::Bug;
         match inner.config.seeded_bug {
-            None => {}
             Some(Bug::PublishEarly) => drop(inner.published.publish(self.policy.clone(), self.head())),
             Some(Bug::AnswerEarly) => {
                 for (reply, result) in self.replies.drain(..) {
                     let _ = reply.send(result);
                 }
             }
+            _ => {}
         }
     }
 
