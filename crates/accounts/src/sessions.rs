@@ -106,13 +106,12 @@ impl Accounts {
         user: UserId,
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
-        let version = self.engine.policy().version();
         let secrets = vec![SecretWrite::RemoveCredentialsOf { user, kind: Some(CredentialKind::Session) }];
         let request = Request { secrets, ..Request::new(caller, EndSessions { user }.into(), meta) };
         if request.meta.preview.is_none() && !self.has_sessions_or_links(user).await? {
             // Callers that may not end the sessions of this user are still refused.
             self.engine.precheck(&request).await?;
-            return Ok(Receipt::without_events(version));
+            return Ok(self.engine.acknowledge_unchanged(request.caller, request.meta).await?);
         }
         Ok(self.engine.submit(request).await?)
     }

@@ -223,7 +223,7 @@ impl Apps {
 
     /// Returns what an earlier request with the same idempotency key did, unless its switch has not happened.
     async fn earlier_result(&self, request: &SwitchRequest, app: &App) -> Result<Option<Switched>> {
-        let Some(receipt) = self.control.earlier_receipt(&request.start(None)?).await? else {
+        let Some(receipt) = self.control.earlier_receipt(&request.caller, &request.meta).await? else {
             return Ok(None);
         };
         let Some(current) = app.current().await? else { return Ok(None) };

@@ -3,14 +3,57 @@
 use crate::{
     error::CommandError,
     fair_share::{PermitPool, Permits},
-    request::{Receipt, Request},
+    request::{Receipt, Request, RequestMeta},
 };
+use charter_policy::Caller;
 use tokio::sync::{mpsc, oneshot};
 use tracing::Span;
 
-/// A command that waits for the writer.
+/// What a caller needs from the writer. Every acknowledgement comes from there, because only the writer makes sure that
+/// it is durable.
+pub(crate) enum Work {
+    /// Decide a command, and append its events.
+    Command(Box<Request>),
+    /// Acknowledge a request in which its use case found nothing to change.
+    Unchanged(Box<Origin>),
+    /// Acknowledge again a request that has an idempotency record.
+    Repeated(Box<Origin>),
+}
+
+/// The caller and the metadata of a request.
+pub(crate) struct Origin {
+    pub(crate) caller: Caller,
+    pub(crate) meta: RequestMeta,
+}
+
+impl Work {
+    pub(crate) fn caller(&self) -> &Caller {
+        match self {
+            Self::Command(request) => &request.caller,
+            Self::Unchanged(origin) | Self::Repeated(origin) => &origin.caller,
+        }
+    }
+
+    pub(crate) fn meta(&self) -> &RequestMeta {
+        match self {
+            Self::Command(request) => &request.meta,
+            Self::Unchanged(origin) | Self::Repeated(origin) => &origin.meta,
+        }
+    }
+
+    /// The name in traces.
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            Self::Command(request) => request.command.name(),
+            Self::Unchanged(_) => "unchanged",
+            Self::Repeated(_) => "repeated",
+        }
+    }
+}
+
+/// Work that waits for the writer.
 pub(crate) struct Job {
-    pub(crate) request: Request,
+    pub(crate) work: Work,
     pub(crate) reply: oneshot::Sender<Result<Receipt, CommandError>>,
     /// The span of the command, from the queue to its answer.
     pub(crate) span: Span,

@@ -7,7 +7,7 @@ use crate::{
     listener::Listener,
     log_follower,
     published_policy::{State, VersionNotReached},
-    request::{Receipt, Request},
+    request::{Receipt, Request, RequestMeta},
     shared::Shared,
     snapshots,
     store_connectivity::{Freshness, with_timeout},
@@ -15,7 +15,7 @@ use crate::{
 };
 use charter_commands::{CommandEvents, Limits, Refusal};
 use charter_events::{Head, LogId, Offset, StoredEvent, Timestamp};
-use charter_policy::Policy;
+use charter_policy::{Caller, Policy};
 use charter_store::{Leadership, Lease, Store, StoreError, Task, causes};
 use std::sync::Arc;
 use tokio::{sync::watch, task::JoinHandle, time::timeout};
@@ -194,8 +194,25 @@ impl Engine {
     ///
     /// # Errors
     /// [`CommandError::IdempotencyKeyReused`], and an outage of the store.
-    pub async fn earlier_receipt(&self, request: &Request) -> Result<Option<Receipt>, CommandError> {
-        writer::earlier_receipt(&self.inner, request).await
+    pub async fn earlier_receipt(
+        &self,
+        caller: &Caller,
+        meta: &RequestMeta,
+    ) -> Result<Option<Receipt>, CommandError> {
+        writer::earlier_receipt(&self.inner, caller, meta).await
+    }
+
+    /// Acknowledges a request in which a use case has found nothing to change, in place of its command. It waits until
+    /// the state that the request has seen is durable, and records the idempotency key. It checks no permission.
+    ///
+    /// # Errors
+    /// [`CommandError::IdempotencyKeyReused`], and an outage of the store.
+    pub async fn acknowledge_unchanged(
+        &self,
+        caller: Caller,
+        meta: RequestMeta,
+    ) -> Result<Receipt, CommandError> {
+        writer::acknowledge_unchanged(&self.inner, caller, meta).await
     }
 
     /// Decides a request on the newest policy, without writing anything.
@@ -270,9 +287,14 @@ impl Engine {
         &self.inner.stop
     }
 
+    /// Reports that this server is not ready, because it will stop. Everything continues to work.
+    pub fn announce_stop(&self) {
+        self.inner.health.fail(NotReady::Stopping);
+    }
+
     /// Begins the shutdown: refuses further commands, completes the queued ones, and waits for all tasks.
     pub async fn stop_tasks(&self) {
-        self.inner.health.fail(NotReady::Stopping);
+        self.announce_stop();
         self.inner.stop.cancel();
         self.inner.tasks.close();
         self.inner.tasks.wait().await;

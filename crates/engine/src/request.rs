@@ -224,7 +224,7 @@ pub struct Receipt {
 
 impl Receipt {
     /// The result of a command that had nothing to change at this version.
-    pub fn without_events(version: Offset) -> Self {
+    pub(crate) fn without_events(version: Offset) -> Self {
         let command_id = CommandId::new(Uuid::now_v7());
         Self { command_id, first: version, last: version, created: None, repeated: false }
     }

@@ -10,7 +10,7 @@ use crate::{
     list_request::ListRequest,
     patch,
     response::{ScimResponse, ScimResult},
-    users::require_unchanged,
+    users::acknowledge_unchanged,
 };
 use charter_api_types as dto;
 use charter_commands::DeleteGroup;
@@ -161,7 +161,7 @@ async fn change(
     match request.app.control.accounts().change_group(request.caller.clone(), group, change, meta).await? {
         Some(receipt) => group_response(&request.after_version(receipt.last).await?, group, &attributes),
         None => {
-            require_unchanged(request, view.changed_at)?;
+            acknowledge_unchanged(request, view.changed_at, body).await?;
             group_response(request, group, &attributes)
         }
     }

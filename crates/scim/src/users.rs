@@ -182,7 +182,7 @@ async fn change(
     let attributes = attributes(request)?;
     let user = view.id;
     let Some(change) = change else {
-        require_unchanged(request, view.changed_at)?;
+        acknowledge_unchanged(request, view.changed_at, body).await?;
         return user_response(request, user, &attributes).await;
     };
     let meta = request.meta(body).await?;
@@ -192,17 +192,27 @@ async fn change(
     user_response(&request.after_version(receipt.last).await?, user, &attributes).await
 }
 
-/// Checks `If-Match` for a request that changes nothing, and therefore runs no command that would check it.
-pub(crate) fn require_unchanged(request: &AuthenticatedRequest, changed_at: Offset) -> Result<(), Problem> {
-    match request.if_match {
-        Some(expected) if expected != changed_at => {
-            let detail = format!(
-                "it has changed since version {expected}, and is now at version {changed_at}: read it again first"
-            );
-            Err(Problem::new(axum::http::StatusCode::PRECONDITION_FAILED, "stale", detail))
-        }
-        _ => Ok(()),
+/// Does for a request that changes nothing what its command would: checks `If-Match`, records the idempotency key, and
+/// waits until the state is durable.
+pub(crate) async fn acknowledge_unchanged(
+    request: &AuthenticatedRequest,
+    changed_at: Offset,
+    body: Hash,
+) -> Result<(), Problem> {
+    let control = &request.app.control;
+    let meta = request.meta(body).await?;
+    let Some(expected) = request.if_match.filter(|expected| *expected != changed_at) else {
+        control.acknowledge_unchanged(request.caller.clone(), meta).await?;
+        return Ok(());
+    };
+    // If the request is repeated, the first one has changed the version.
+    if control.earlier_receipt(&request.caller, &meta).await?.is_some() {
+        return Ok(());
     }
+    let detail = format!(
+        "it has changed since version {expected}, and is now at version {changed_at}: read it again first"
+    );
+    Err(Problem::new(axum::http::StatusCode::PRECONDITION_FAILED, "stale", detail))
 }
 
 /// Responds with a user as they are at the request's policy version.

@@ -70,10 +70,8 @@ impl Append for PostgresAppend {
     async fn commit(self: Box<Self>) -> Result<Head, StoreError> {
         self.staging.check_committable()?;
         let head = self.staging.head();
-        if !self.staging.wrote() {
-            self.session.rollback().await?;
-            return Ok(head);
-        }
+        // Locking the head's row is a write, so even an empty append waits for the disk and for synchronous standbys.
+        // They store in order, and so have all earlier commits then.
         let new_head = (head != self.initial_head).then_some(head);
         self.session.commit(new_head).await?;
         Ok(head)

@@ -22,6 +22,7 @@ mod rows;
 mod schema;
 mod secret_export;
 mod secrets;
+mod server_warnings;
 mod servers;
 mod statement;
 mod tables;

@@ -5,6 +5,7 @@ use crate::{
     connect::{self, Route},
     error::{self, breaks_connection, map, within},
     read,
+    server_warnings::ServerWarnings,
     statement::{Statement, integer},
 };
 use charter_events::Head;
@@ -35,6 +36,7 @@ pub(crate) struct WriteConnection {
     /// `None` after an error that made it unusable.
     connection: Option<PgConnection>,
     state: State,
+    warnings: ServerWarnings,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,7 +51,7 @@ enum State {
 impl WriteConnection {
     /// The connection is opened by the first [`Self::begin`].
     pub(crate) fn new(route: Route) -> Self {
-        Self { route, connection: None, state: State::Idle }
+        Self { route, connection: None, state: State::Idle, warnings: ServerWarnings::new() }
     }
 
     /// Begins a transaction that holds the head's lock, and returns the head.
@@ -144,11 +146,20 @@ impl WriteConnection {
                 return Err(StoreError::HeadMoved { head, continues: from.offset });
             }
         }
+        let warnings = self.warnings.clone();
         let commit = raw_sql("COMMIT").execute(self.usable_connection()?);
-        match within(STEP_MAX, commit).await {
-            Ok(_) => {
+        match within(STEP_MAX, warnings.without_warning(commit)).await {
+            Ok(Some(_)) => {
                 self.state = State::Idle;
                 Ok(())
+            }
+            // If its wait for a standby is cancelled (`pg_cancel_backend`), a commit succeeds with a warning.
+            Ok(None) => {
+                self.state = State::Idle;
+                Err(StoreError::unavailable(
+                    "committing",
+                    "the database warned: a standby may lack the commit",
+                ))
             }
             Err(error) => {
                 self.discard();

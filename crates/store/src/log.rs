@@ -135,8 +135,9 @@ pub trait Append: Send {
     /// [`StoreError::Full`], [`StoreError::Unavailable`], [`StoreError::Damaged`].
     async fn write(&mut self, batch: &Batch) -> Result<(), StoreError>;
 
-    /// Makes everything durable, then visible, and returns the new head. An append that wrote nothing is rolled back.
-    /// The commit is refused while the last command lacks events.
+    /// Makes everything durable, then visible, and returns the new head. All earlier commits are durable then too, even
+    /// those that reported an error, and even if this append wrote nothing. The commit is refused while the last
+    /// command lacks events.
     ///
     /// # Errors
     /// Any error means that it is **not known** whether the append is durable. The caller discards what it staged and

@@ -6,13 +6,13 @@
 use super::obsolete_secrets::obsolete_secrets;
 use crate::{
     TRACES,
-    command_queue::Job,
+    command_queue::{Job, Work},
     error::CommandError,
     listener::{AfterCommit, Listener},
     log_follower::record_head_metrics,
     preview::{Preview, PreviewSlot},
     published_policy::State,
-    request::{Receipt, Request},
+    request::{Receipt, Request, RequestMeta},
     shared::Shared,
 };
 use charter_commands::{Code, Command, CommandEvents, Context, Refusal, decide};
@@ -98,6 +98,11 @@ impl StagedBatch {
         self.batch.events.is_empty() && self.batch.idempotency_records.is_empty()
     }
 
+    /// Whether a caller will be told that their request succeeded.
+    pub(super) fn acknowledges(&self) -> bool {
+        self.replies.iter().any(|(_, result)| result.is_ok())
+    }
+
     /// Decides one command. An error is one of the store, and fails the whole transaction.
     pub(super) async fn process(
         &mut self,
@@ -105,29 +110,13 @@ impl StagedBatch {
         append: &mut dyn Append,
         job: Job,
     ) -> Result<(), StoreError> {
-        let Job { mut request, reply, span, place: _until_decided } = job;
-        let first_record = match idempotency_key(&request) {
-            None => None,
-            Some(key) => match self.batch.idempotency_records.iter().find(|record| record.key == key) {
-                Some(record) => Some(record.clone()),
-                None => match append.idempotency_record(&key).await {
-                    Ok(record) => record,
-                    Err(error) => {
-                        self.replies.push((reply, Err(CommandError::Unavailable { reason: "" })));
-                        return Err(error);
-                    }
-                },
-            },
-        };
-        let result = match first_record {
-            Some(record) => repeated_receipt(&request, &record),
-            None => match self.update_undo(append, &mut request).await {
-                Ok(()) => span.in_scope(|| self.decide(inner, request)),
-                Err(error) => {
-                    self.replies.push((reply, Err(CommandError::Unavailable { reason: "" })));
-                    return Err(error);
-                }
-            },
+        let Job { work, reply, span, place: _until_decided } = job;
+        let result = match self.result_of(inner, append, work, &span).await {
+            Ok(result) => result,
+            Err(error) => {
+                self.replies.push((reply, Err(CommandError::Unavailable { reason: "" })));
+                return Err(error);
+            }
         };
         self.replies.push((reply, result));
         self.spans.push(span);
@@ -135,6 +124,40 @@ impl StagedBatch {
             return Err(StoreError::Refused("the commands of a batch can't be applied again".to_owned()));
         }
         Ok(())
+    }
+
+    /// Returns what the caller is told once the batch is durable.
+    async fn result_of(
+        &mut self,
+        inner: &Shared,
+        append: &mut dyn Append,
+        work: Work,
+        span: &Span,
+    ) -> Result<Result<Receipt, CommandError>, StoreError> {
+        if let Some(key) = idempotency_key(work.caller(), work.meta()) {
+            let record = match self.batch.idempotency_records.iter().find(|record| record.key == key) {
+                Some(record) => Some(record.clone()),
+                None => append.idempotency_record(&key).await?,
+            };
+            if let Some(record) = record {
+                return Ok(repeated_receipt(work.meta(), &record));
+            }
+        }
+        Ok(match work {
+            Work::Command(mut request) => {
+                self.update_undo(append, &mut request).await?;
+                span.in_scope(|| self.decide(inner, *request))
+            }
+            Work::Unchanged(origin) => {
+                let receipt = Receipt::without_events(self.chain.head().offset);
+                self.record(&origin.caller, &origin.meta, &receipt, false);
+                Ok(receipt)
+            }
+            // The record was deleted for its age, or lost in a failover.
+            Work::Repeated(_) => {
+                Err(CommandError::Unavailable { reason: "the first result is gone: try again" })
+            }
+        })
     }
 
     /// Passes to an undo what happened while it waited. An undo that has not received everything is refused when it is
@@ -252,19 +275,24 @@ impl StagedBatch {
             self.batch.secrets.extend(request.secrets);
             self.batch.secrets.extend(request.credential.map(|credential| credential.beginning_at(last)));
         }
-        if let Some((key, request_hash)) = request.meta.idempotency {
-            self.batch.idempotency_records.push(IdempotencyRecord {
-                key: IdempotencyKey { caller: idempotency_owner(&request.caller), key },
-                request_hash,
-                command_id,
-                first,
-                last,
-                created_id: created,
-                has_secret: request.returns_secret,
-                at: self.now,
-            });
-        }
-        Receipt { command_id, first, last, created, repeated: false }
+        let receipt = Receipt { command_id, first, last, created, repeated: false };
+        self.record(&request.caller, &request.meta, &receipt, request.returns_secret);
+        receipt
+    }
+
+    /// Stages the idempotency record of a request, if it has a key.
+    fn record(&mut self, caller: &Caller, meta: &RequestMeta, receipt: &Receipt, has_secret: bool) {
+        let Some((key, request_hash)) = &meta.idempotency else { return };
+        self.batch.idempotency_records.push(IdempotencyRecord {
+            key: IdempotencyKey { caller: idempotency_owner(caller), key: key.clone() },
+            request_hash: *request_hash,
+            command_id: receipt.command_id,
+            first: receipt.first,
+            last: receipt.last,
+            created_id: receipt.created,
+            has_secret,
+            at: self.now,
+        });
     }
 
     /// Publishes the new policy, and begins the work of listeners. Everything in the batch must be durable.
@@ -340,11 +368,8 @@ pub(crate) fn preview(inner: &Shared, request: Request, slot: &PreviewSlot) -> C
 }
 
 /// Returns the first result again, if the request is the same.
-pub(super) fn repeated_receipt(
-    request: &Request,
-    record: &IdempotencyRecord,
-) -> Result<Receipt, CommandError> {
-    let hash: Option<Hash> = request.meta.idempotency.as_ref().map(|(_, hash)| *hash);
+fn repeated_receipt(meta: &RequestMeta, record: &IdempotencyRecord) -> Result<Receipt, CommandError> {
+    let hash: Option<Hash> = meta.idempotency.as_ref().map(|(_, hash)| *hash);
     if hash != Some(record.request_hash) {
         return Err(CommandError::IdempotencyKeyReused);
     }
@@ -355,9 +380,9 @@ pub(super) fn repeated_receipt(
     Ok(Receipt { command_id, first, last, created, repeated: true })
 }
 
-pub(super) fn idempotency_key(request: &Request) -> Option<IdempotencyKey> {
-    let (key, _) = request.meta.idempotency.as_ref()?;
-    Some(IdempotencyKey { caller: idempotency_owner(&request.caller), key: key.clone() })
+pub(super) fn idempotency_key(caller: &Caller, meta: &RequestMeta) -> Option<IdempotencyKey> {
+    let (key, _) = meta.idempotency.as_ref()?;
+    Some(IdempotencyKey { caller: idempotency_owner(caller), key: key.clone() })
 }
 
 /// Returns the owner of an idempotency key: no caller ever gets the result of another one.

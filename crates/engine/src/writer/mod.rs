@@ -9,7 +9,8 @@
 //! 4. for each command with an idempotency key, its idempotency record; for each undo, the events since it read the
 //!    log;
 //! 5. the write of all events, idempotency records and secrets;
-//! 6. the commit. If it fails, one more lock and read find out the outcome.
+//! 6. the commit. If it fails, one more lock, read and commit find out the outcome. A batch that acknowledges a request
+//!    is committed even if it writes nothing: what it has found may be visible, and not yet durable.
 //!
 //! Besides these, a refusal without the writer reads the head once, and each commit notifies the other servers once,
 //! without delaying the answers.
@@ -21,7 +22,7 @@ mod task;
 
 use crate::{
     TRACES,
-    command_queue::{Job, WriterMessage},
+    command_queue::{Job, Origin, Work, WriterMessage},
     error::CommandError,
     fair_share::{BlockingError, ClientKey},
     preview::PreviewSlot,
@@ -29,10 +30,10 @@ use crate::{
     shared::Shared,
     store_connectivity::with_timeout,
 };
-use batch::{decide_at, idempotency_key, repeated_receipt};
+use batch::{decide_at, idempotency_key};
 use charter_commands::{Code, Command, CommandEvents, Refusal};
 use charter_events::envelope::{REASON_BYTES_MAX, REQUEST_ID_BYTES_MAX};
-use charter_policy::Policy;
+use charter_policy::{Caller, Policy};
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
 
@@ -43,13 +44,7 @@ const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
 
 /// Queues a command, and waits for its result. A preview is decided here and not queued.
 pub(crate) async fn submit(inner: &Arc<Shared>, request: Request) -> Result<Receipt, CommandError> {
-    check_meta(&request.meta)?;
-    if inner.stop.is_cancelled() {
-        return Err(CommandError::Unavailable { reason: "the server is shutting down" });
-    }
-    if let Some(reason) = inner.write_blocker() {
-        return Err(CommandError::Unavailable { reason: reason.reason() });
-    }
+    require_acceptable(inner, &request.meta)?;
     if let Some(slot) = request.meta.preview.clone() {
         return Err(preview(inner, request, slot).await);
     }
@@ -57,23 +52,46 @@ pub(crate) async fn submit(inner: &Arc<Shared>, request: Request) -> Result<Rece
     for listener in inner.listeners.all() {
         listener.admit(&inner.published.policy(), &request)?;
     }
+    enqueue(inner, Work::Command(Box::new(request))).await
+}
+
+/// Acknowledges a request that has nothing to change, once the state that it has seen is durable.
+pub(crate) async fn acknowledge_unchanged(
+    inner: &Shared,
+    caller: Caller,
+    meta: RequestMeta,
+) -> Result<Receipt, CommandError> {
+    require_acceptable(inner, &meta)?;
+    if meta.preview.is_some() {
+        return Ok(Receipt::without_events(inner.published.version()));
+    }
+    enqueue(inner, Work::Unchanged(Box::new(Origin { caller, meta }))).await
+}
+
+fn require_acceptable(inner: &Shared, meta: &RequestMeta) -> Result<(), CommandError> {
+    check_meta(meta)?;
+    if inner.stop.is_cancelled() {
+        return Err(CommandError::Unavailable { reason: "the server is shutting down" });
+    }
+    match inner.write_blocker() {
+        Some(reason) => Err(CommandError::Unavailable { reason: reason.reason() }),
+        None => Ok(()),
+    }
+}
+
+async fn enqueue(inner: &Shared, work: Work) -> Result<Receipt, CommandError> {
     let (reply, answer) = oneshot::channel();
-    let span = tracing::info_span!(target: TRACES, "command", charter.command = request.command.name());
-    let place = inner
-        .queue
-        .places
-        .try_acquire(ClientKey::caller(&request.caller), 1)
-        .ok_or(CommandError::QueueFull)?;
-    inner
-        .queue
-        .sender
-        .try_send(WriterMessage::Command(Box::new(Job { request, reply, span, place })))
-        .map_err(|error| match error {
+    let span = tracing::info_span!(target: TRACES, "command", charter.command = work.name());
+    let place =
+        inner.queue.places.try_acquire(ClientKey::caller(work.caller()), 1).ok_or(CommandError::QueueFull)?;
+    inner.queue.sender.try_send(WriterMessage::Command(Box::new(Job { work, reply, span, place }))).map_err(
+        |error| match error {
             mpsc::error::TrySendError::Full(_) => CommandError::QueueFull,
             mpsc::error::TrySendError::Closed(_) => {
                 CommandError::Unavailable { reason: "the server is shutting down" }
             }
-        })?;
+        },
+    )?;
     answer
         .await
         .unwrap_or(Err(CommandError::Unavailable { reason: "the writer has failed: restart the server" }))
@@ -106,7 +124,7 @@ pub(crate) async fn precheck(inner: &Arc<Shared>, request: &Request) -> Result<(
         return Ok(());
     }
     let Err(refusal) = dry_run(inner, &state.policy, request) else { return Ok(()) };
-    if let Some(key) = idempotency_key(request) {
+    if let Some(key) = idempotency_key(&request.caller, &request.meta) {
         // Checked only now. Once a command was carried out, the same command is refused (the name is taken), but its
         // repeat must get the first result.
         let record = inner.store.idempotency_record(&key);
@@ -124,14 +142,19 @@ pub(crate) async fn precheck(inner: &Arc<Shared>, request: &Request) -> Result<(
     }
 }
 
+/// Returns the result of an earlier request with the same idempotency key, once that is durable.
 pub(crate) async fn earlier_receipt(
     inner: &Shared,
-    request: &Request,
+    caller: &Caller,
+    meta: &RequestMeta,
 ) -> Result<Option<Receipt>, CommandError> {
-    let Some(key) = idempotency_key(request) else { return Ok(None) };
+    let Some(key) = idempotency_key(caller, meta) else { return Ok(None) };
     let record = inner.store.idempotency_record(&key);
-    let record = with_timeout(inner.config.store_wait, "reading an idempotency record", record).await?;
-    record.map(|record| repeated_receipt(request, &record)).transpose()
+    if with_timeout(inner.config.store_wait, "reading an idempotency record", record).await?.is_none() {
+        return Ok(None);
+    }
+    let origin = Origin { caller: caller.clone(), meta: meta.clone() };
+    enqueue(inner, Work::Repeated(Box::new(origin))).await.map(Some)
 }
 
 /// Decides a request on a policy, without writing anything.

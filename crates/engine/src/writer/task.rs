@@ -291,7 +291,12 @@ async fn transaction(
     }
     step!(inner, Append);
     if stage.writes_nothing() {
-        append.rollback().await?;
+        if stage.acknowledges() {
+            // The answer rests on earlier commits. One that reported an error may be visible without being durable.
+            append.commit().await?;
+        } else {
+            append.rollback().await?;
+        }
     } else {
         let span = stage.append_span();
         append.write(&stage.batch).instrument(span.clone()).await?;
@@ -349,12 +354,19 @@ async fn commit(
     }
 }
 
-/// Whether a batch that ends with this head is in the log, for a commit whose outcome is unknown. The head is locked
-/// for this: then the transaction of the batch has ended, so a no is final. Other servers may have appended since.
+/// Whether a batch that ends with this head is durable, for a commit whose outcome is unknown. The head is locked for
+/// this: then the transaction of the batch has ended, so a no is final. Other servers may have appended since.
 async fn is_committed(inner: &Shared, staged: &Head) -> Result<bool, BatchError> {
     let before = Offset::new(staged.offset.get().saturating_sub(1)).unwrap_or(Offset::ZERO);
     let mut append = lock_head(inner).await?;
     let events = append.read_since(before, 1).await?;
-    append.rollback().await?;
-    Ok(events.first().is_some_and(|event| event.offset == staged.offset && event.hash == staged.hash))
+    let is_in_log =
+        events.first().is_some_and(|event| event.offset == staged.offset && event.hash == staged.hash);
+    if is_in_log {
+        // A database shows a commit that was interrupted while it waited for a standby. This one waits again.
+        append.commit().await?;
+    } else {
+        append.rollback().await?;
+    }
+    Ok(is_in_log)
 }

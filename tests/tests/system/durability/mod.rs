@@ -7,3 +7,4 @@ mod aborted_requests;
 mod fsync;
 mod fsync_shim;
 mod full_disk;
+mod killed_commit;
