@@ -35,6 +35,13 @@ install_postgres() {
   expose usr/lib/postgresql/*/bin/{initdb,postgres,psql,pg_basebackup,pg_dump}
 }
 
+tool pgbouncer 'install PgBouncer'
+works_pgbouncer() { pgbouncer --version; }
+install_pgbouncer() {
+  from_debian pgbouncer
+  expose usr/sbin/pgbouncer
+}
+
 tool python 'install Python 3.11 or newer, with pip'
 works_python() { python3 -c 'import pip, ssl, sys; sys.exit(sys.version_info < (3, 11))'; }
 install_python() {

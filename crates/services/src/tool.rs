@@ -27,6 +27,7 @@ impl Tool {
     pub const NODE: Self = Self("node");
     pub const NODE_TOOLS: Self = Self("node-tools");
     pub const OLDEST_NATS: Self = Self("oldest-nats");
+    pub const PGBOUNCER: Self = Self("pgbouncer");
     pub const POSTGRES: Self = Self("postgres");
     pub const PROMTOOL: Self = Self("promtool");
     pub const ROOT: Self = Self("root");

@@ -2,8 +2,8 @@
 //! disappeared, so that these hold no lock for long.
 
 use crate::{Access, error::within, url::SecretUrl};
-use sqlx::{ConnectOptions, PgConnection, Row, postgres::PgConnectOptions, raw_sql};
-use std::{io, time::Duration};
+use sqlx::{AssertSqlSafe, ConnectOptions, PgConnection, Row, postgres::PgConnectOptions, raw_sql};
+use std::{io, sync::Arc, time::Duration};
 
 /// The time limit for connecting.
 pub(crate) const CONNECT_SECONDS_MAX: u64 = 2;
@@ -53,6 +53,8 @@ pub(crate) enum ConnectionPurpose {
 #[derive(Clone)]
 pub(crate) struct Route {
     options: PgConnectOptions,
+    /// The statement that applies the settings. They are no startup parameters, because poolers refuse or drop those.
+    configure: Arc<str>,
     /// Host and port, for error messages.
     server: String,
     /// Whether the server has to be the primary. After a failover, a name may lead to a standby, which returns data of
@@ -63,12 +65,19 @@ pub(crate) struct Route {
 impl Route {
     /// The settings for the purpose override those in the address.
     pub(crate) fn new(url: &SecretUrl, purpose: ConnectionPurpose, access: Access) -> Self {
-        let options = url.options().application_name("charter").options(settings(purpose, access));
-        let primary = access == Access::Server;
-        Self { options: options.disable_statement_logging(), server: url.server(), primary }
+        // Poolers refuse `extra_float_digits` too. It only affects numbers that are sent as text.
+        let options = url.options().application_name("charter").extra_float_digits(None);
+        let assignments =
+            settings(purpose, access).into_iter().map(|(name, value)| format!("SET {name} = '{value}'; "));
+        Self {
+            options: options.disable_statement_logging(),
+            configure: (assignments.collect::<String>() + "SELECT pg_is_in_recovery()").into(),
+            server: url.server(),
+            primary: access == Access::Server,
+        }
     }
 
-    /// Returns the options for callers that connect by themselves.
+    /// Returns the options for callers that connect by themselves. They call [`Self::configure`] next.
     pub(crate) fn options(&self) -> PgConnectOptions {
         self.options.clone()
     }
@@ -83,19 +92,29 @@ impl Route {
         })
     }
 
-    /// Opens a connection; the error does not name the server.
-    pub(crate) async fn try_connect(&self) -> Result<PgConnection, sqlx::Error> {
+    async fn try_connect(&self) -> Result<PgConnection, sqlx::Error> {
         let connecting = async {
-            let mut connection = self.options.connect().await?;
-            if self.primary {
-                let row = raw_sql("SELECT pg_is_in_recovery()").fetch_one(&mut connection).await?;
-                if row.try_get(0)? {
-                    return Err(sqlx::Error::Configuration(STANDBY.into()));
-                }
-            }
+            let mut connection = self.connect_without_settings().await?;
+            self.configure(&mut connection).await?;
             Ok(connection)
         };
         within(Duration::from_secs(CONNECT_SECONDS_MAX), connecting).await
+    }
+
+    /// Opens a connection that has no time limits yet; the error does not name the server.
+    pub(crate) async fn connect_without_settings(&self) -> Result<PgConnection, sqlx::Error> {
+        within(Duration::from_secs(CONNECT_SECONDS_MAX), self.options.connect()).await
+    }
+
+    /// Applies the settings to a new connection, and refuses a standby where the primary is needed.
+    pub(crate) async fn configure(&self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
+        // The statement consists of constants.
+        let query = raw_sql(AssertSqlSafe(Arc::clone(&self.configure))).fetch_one(connection);
+        let is_standby: bool = within(Duration::from_secs(CONNECT_SECONDS_MAX), query).await?.try_get(0)?;
+        if self.primary && is_standby {
+            return Err(sqlx::Error::Configuration(STANDBY.into()));
+        }
+        Ok(())
     }
 }
 
@@ -136,7 +155,11 @@ fn settings(purpose: ConnectionPurpose, access: Access) -> Vec<(&'static str, St
     }
     match (access, purpose) {
         (Access::ReadOnly, _) => settings.push(("default_transaction_read_only", "on".to_owned())),
-        (Access::Server, ConnectionPurpose::Append | ConnectionPurpose::Migration) => {}
+        // Only a warning tells that a commit has stopped waiting for a standby.
+        (Access::Server, ConnectionPurpose::Append) => {
+            settings.push(("client_min_messages", "warning".to_owned()))
+        }
+        (Access::Server, ConnectionPurpose::Migration) => {}
         // Leases, notifications and derived data need not survive a crash, so these statements don't wait for the disk.
         (Access::Server, _) => settings.push(("synchronous_commit", "off".to_owned())),
     }

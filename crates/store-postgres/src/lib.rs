@@ -16,6 +16,7 @@ mod leadership;
 mod notify;
 mod opening;
 mod pool;
+mod pooler;
 mod privileges;
 mod read;
 mod rows;

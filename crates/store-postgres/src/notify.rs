@@ -11,7 +11,7 @@ use charter_events::Offset;
 use charter_store::{HeadNotifications, StoreError};
 use sqlx::{
     PgConnection,
-    postgres::{PgConnectOptions, PgListener, PgPoolOptions},
+    postgres::{PgListener, PgPoolOptions},
 };
 use std::time::Duration;
 use tokio::{sync::watch, task::JoinHandle};
@@ -91,7 +91,8 @@ pub(crate) struct Listener {
 }
 
 impl Listener {
-    pub(crate) async fn listen(options: PgConnectOptions) -> Result<Self, StoreError> {
+    pub(crate) async fn listen(route: Route) -> Result<Self, StoreError> {
+        let options = route.options();
         // A listener takes its connection from a pool, so it gets its own pool of one.
         let pool = PgPoolOptions::new()
             .max_connections(1)
@@ -99,6 +100,10 @@ impl Listener {
             .test_before_acquire(false)
             .idle_timeout(None)
             .max_lifetime(None)
+            .after_connect(move |connection, _| {
+                let route = route.clone();
+                Box::pin(async move { route.configure(connection).await })
+            })
             .connect_lazy_with(options);
         let listening = async {
             let mut listener = PgListener::connect_with(&pool).await?;

@@ -6,7 +6,7 @@ use crate::{
     error,
     notify::Notifier,
     pool::ConnectionPool,
-    privileges, schema,
+    pooler, privileges, schema,
     tables::Tables,
     writer::Writer,
 };
@@ -35,13 +35,14 @@ const OPENING_SECONDS_MAX: u64 = 30;
 
 /// The oldest supported version of PostgreSQL.
 const MAJOR_OLDEST: i32 = 13;
+/// The first version that can end an idle session.
+const MAJOR_WITH_IDLE_LIMIT: i32 = 14;
 
 impl PostgresStore {
     /// Opens the store in a database; `snapshots` is the folder of this server's snapshots.
     ///
     /// A server checks its privileges, and the start and the end of the log, before it opens. A tool that reads can
-    /// open a damaged log too, to examine it. The address must lead to the server itself: leadership and notifications
-    /// don't work through a pooler that shares connections between transactions.
+    /// open a damaged log too, to examine it. A pooler that shares sessions between transactions is refused.
     ///
     /// # Errors
     /// [`StoreError::NotAStore`] says in one line what is wrong with the address, the database or the role's
@@ -128,7 +129,14 @@ pub(crate) async fn connect(
     purpose: ConnectionPurpose,
     access: Access,
 ) -> Result<PgConnection, StoreError> {
-    Route::new(url, purpose, access).try_connect().await.map_err(|error| refused(url, error))
+    let route = Route::new(url, purpose, access);
+    let connecting = async {
+        let mut connection = route.connect_without_settings().await?;
+        pooler::require_own_session(&route, &mut connection).await?;
+        route.configure(&mut connection).await?;
+        Ok(connection)
+    };
+    connecting.await.map_err(|error| refused(url, error))
 }
 
 fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
@@ -198,6 +206,11 @@ pub(crate) async fn check_server(connection: &mut PgConnection, url: &SecretUrl)
             url,
             format!("PostgreSQL {found} is too old: version {MAJOR_OLDEST} or later is needed"),
         ));
+    }
+    if version < MAJOR_WITH_IDLE_LIMIT * 10_000 {
+        tracing::warn!(
+            "before PostgreSQL {MAJOR_WITH_IDLE_LIMIT}, a server that is paused keeps its leaderships"
+        );
     }
     let encoding: &str = row.try_get(1).map_err(map)?;
     if encoding != "UTF8" {

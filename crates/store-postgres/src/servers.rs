@@ -133,7 +133,7 @@ impl ServerStore for PostgresStore {
     }
 
     async fn head_notifications(&self) -> Result<Box<dyn HeadNotifications>, StoreError> {
-        Ok(Box::new(notify::Listener::listen(self.coordination.options()).await?))
+        Ok(Box::new(notify::Listener::listen(self.coordination.clone()).await?))
     }
 }
 

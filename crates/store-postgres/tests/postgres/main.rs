@@ -8,6 +8,7 @@ mod lost_connections;
 mod managed;
 mod migration;
 mod opening;
+mod pooler;
 mod privileges;
 mod proxy;
 mod servers;
