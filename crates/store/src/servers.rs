@@ -71,7 +71,7 @@ pub enum Task {
     Webhook,
 }
 
-/// The leadership of a task. Dropping it releases the leadership.
+/// The leadership of a task. Dropping it releases the leadership, and a server that is paused loses it.
 #[async_trait]
 pub trait Leadership: Send + Sync {
     /// Checks with the store whether this server still has the leadership.

@@ -1,6 +1,9 @@
 //! Several servers on one database: leadership, leases, notifications, and concurrent appends.
 
-use crate::common::{Db, append, connection, end_connections, fill, scan, wait_for};
+use crate::{
+    common::{Db, append, connection, end_connections, fill, scan, wait_for},
+    proxy::{Mode, Proxy},
+};
 use charter_events::{Offset, Timestamp};
 use charter_services::Postgres;
 use charter_store::{
@@ -8,6 +11,7 @@ use charter_store::{
     chain::Verifier,
     conformance::{EventWriter, batch_of, sample_time},
 };
+use charter_store_postgres::{Access, PostgresStore};
 use std::{sync::Arc, time::Duration};
 use uuid::Uuid;
 
@@ -37,6 +41,31 @@ async fn leadership_passes_on_when_its_connection_ends() {
     assert!(next.is_held().await);
     assert!(one.acquire_leadership(Task::Publish).await.unwrap().is_none());
     assert!(!leadership.is_held().await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leadership_passes_on_from_a_silent_server_and_stays_with_an_idle_one() {
+    let db = Db::fresh().await;
+    let proxy = Proxy::to(&db.database.server_url).await;
+    let url = proxy.url(&db.database.server_url).parse().unwrap();
+    let silent = PostgresStore::open(&url, db.folder.path(), Access::Server).await.unwrap();
+    let other = db.server().await;
+    let mut idle = other.acquire_leadership(Task::Housekeeping).await.unwrap().unwrap();
+    let mut lost = silent.acquire_leadership(Task::Tables).await.unwrap().unwrap();
+    assert!(other.acquire_leadership(Task::Tables).await.unwrap().is_none());
+
+    // The connection stays open, as that of a paused process does.
+    proxy.set(Mode::Hang);
+
+    let taken = async {
+        while other.acquire_leadership(Task::Tables).await.unwrap().is_none() {
+            tokio::time::sleep(Duration::from_millis(500)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), taken).await.unwrap();
+    assert!(idle.is_held().await);
+    proxy.set(Mode::Pass);
+    assert!(!lost.is_held().await);
 }
 
 #[tokio::test]
