@@ -367,7 +367,8 @@ impl Accounts {
         let remove_old = |new: &NewCredential| SecretWrite::RemoveCredential(CredentialRef::Id(new.row.id));
         let secrets = credential.iter().map(remove_old).collect();
         let request = Request::new(auth.caller.clone(), command.into(), meta);
-        let request = Request { secrets, credential, precondition, ..request };
+        // Requests are compared without their passwords, so a repeated key can't be answered as if this one was set.
+        let request = Request { secrets, credential, precondition, returns_secret: true, ..request };
         let receipt = self.submit_with_password(request, auth.user, new, profile.as_ref()).await?;
         let session = renewed.map(|(secret, NewCredential { hash, row })| {
             let session = SignedIn {

@@ -1,11 +1,13 @@
 //! The HTTP client: sends requests to the native API, turns problem documents into failures and follows cursors. Knows
 //! the API's conventions, not its routes.
 
+mod idempotency;
 mod notices;
 mod preview;
 
 use crate::exit::{Exit, Failure, Outcome, ResultExt, error_chain};
 use charter_api_types::{Secret, SetupState, UndoBlocker};
+use idempotency::IdempotencyKeys;
 use notices::Notices;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Method, Response, StatusCode, header};
@@ -33,6 +35,8 @@ pub(crate) struct Client {
     notices: Arc<Notices>,
     /// Whether changes are previewed instead of made.
     is_preview: bool,
+    /// Present if changes may be sent again.
+    idempotency_keys: Option<Arc<IdempotencyKeys>>,
 }
 
 /// A successful response of the server.
@@ -83,7 +87,16 @@ impl Client {
             .no_proxy()
             .build()?;
         let notices = Arc::default();
-        Ok(Self { http, server, secret, reason, sign_in_hint: None, notices, is_preview: false })
+        Ok(Self {
+            http,
+            server,
+            secret,
+            reason,
+            sign_in_hint: None,
+            notices,
+            is_preview: false,
+            idempotency_keys: None,
+        })
     }
 
     /// Adds a hint that is shown when the server rejects a request as unauthenticated.

@@ -205,11 +205,8 @@ impl RequestContext {
                 )),
             },
         };
-        let key = if self.route.method == "POST" {
-            text(IDEMPOTENCY_KEY, IDEMPOTENCY_KEY_BYTES_MAX)?
-        } else {
-            None
-        };
+        let key =
+            if self.route.method == "GET" { None } else { text(IDEMPOTENCY_KEY, IDEMPOTENCY_KEY_BYTES_MAX)? };
         let reason = text("x-reason", REASON_BYTES_MAX)?;
         if reason.as_deref().is_some_and(Undoes::is_claimed_by) {
             let detail = "must not start with `undoes <offset>`: only an undo records that";

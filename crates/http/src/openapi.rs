@@ -140,12 +140,14 @@ fn table_parameters(route: &RouteRule) -> Vec<RefOr<Parameter>> {
         let description = "The reason for the change, which is recorded with it: at most 1,024 bytes. It must not \
                            begin with `undoes <offset>`";
         parameters.push(header("X-Reason", description, text_within(REASON_BYTES_MAX), false));
-        if route.method == "POST" {
-            let description = "With the same key, a repeated request is carried out only once. Keys are stored for at \
-                               least 24 hours";
-            let key = text_within(IDEMPOTENCY_KEY_BYTES_MAX);
-            parameters.push(header("Idempotency-Key", description, key, false));
-        }
+        let description = "With the same key, a repeated request is carried out only once. Keys are stored for at \
+                           least 24 hours";
+        parameters.push(header(
+            "Idempotency-Key",
+            description,
+            text_within(IDEMPOTENCY_KEY_BYTES_MAX),
+            false,
+        ));
     }
     parameters
 }

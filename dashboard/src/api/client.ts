@@ -48,7 +48,7 @@ export async function send<Response>(
   const line = reason.replace(/[\p{Cc}\s]+/gu, " ").trim();
   // A header is a string of bytes, and the server reads them as UTF-8.
   if (line) headers.set("x-reason", Array.from(new TextEncoder().encode(line), (b) => String.fromCharCode(b)).join(""));
-  if (idempotencyKey && request.method === "POST") headers.set("idempotency-key", idempotencyKey);
+  if (idempotencyKey) headers.set("idempotency-key", idempotencyKey);
   const receipt = await exchange(request, headers);
   ownChange = { version: receipt.version, until: Date.now() + OWN_CHANGE_MILLISECONDS };
   return receipt;

@@ -20,8 +20,10 @@ export function useSave<Response>() {
       return send(request, { reason, idempotencyKey: attempt.current.key });
     },
     onSettled(_, error) {
-      // Only a request without a response is repeated. After any other, the next one is a new change.
-      if (problemOf(error)?.code !== "unreachable") attempt.current.request = "";
+      // Only a request whose outcome is unknown is repeated. After any other, the next one is a new change.
+      const status = problemOf(error)?.status;
+      const isUnknown = status !== undefined && (status === 0 || status >= 500);
+      if (!isUnknown) attempt.current.request = "";
       // A refusal may mean that the permissions or the resource are not what the page shows.
       if (error) void refresh();
     },

@@ -47,7 +47,11 @@ impl Client {
             let response = self.preview(method, path, current, body.as_ref()).await?;
             return Err(Failure::previewed(response.body));
         }
+        let key = self.idempotency_keys.as_ref().map(|keys| keys.key_of(&method, path, body.as_ref()));
         let mut request = self.request(method, path);
+        if let Some(key) = key {
+            request = request.header("Idempotency-Key", key.to_string());
+        }
         if let Some(current) = current {
             request = current.add_precondition(request);
         }

@@ -36,7 +36,7 @@ const UPLOAD_BYTES_MAX: usize = 192 << 20;
 /// How long an upload may take to arrive, in seconds.
 const UPLOAD_SECONDS_MAX: u64 = 300;
 /// The header that lets a client repeat a command safely.
-pub(crate) const IDEMPOTENCY_KEY: &str = "idempotency-key";
+pub const IDEMPOTENCY_KEY: &str = "idempotency-key";
 
 /// A JSON body. An idempotency key is bound to `hash`, which covers the method, the path, and the body without its
 /// secrets.

@@ -1,7 +1,7 @@
 //! The gate of a route: it determines the caller, the policy version and the parameters, and checks whether the caller
 //! holds the rule's key at any scope. It fails closed. Handlers get these results only from here.
 
-use super::{authenticate::authenticate_and_limit, request::LoggedUser};
+use super::{authenticate::authenticate_and_limit, repeated_deletion, request::LoggedUser};
 use axum::{
     RequestExt,
     extract::{RawPathParams, Request},
@@ -155,6 +155,14 @@ async fn run_handler(
 ) -> Response {
     let user = LoggedUser(caller.user);
     let current = AuthenticatedRequest::new(Arc::clone(context), caller);
+    if repeated_deletion::may_be_repeated(context)
+        && let Some(first) =
+            Box::pin(repeated_deletion::first_response(&current, &mut request)).await.transpose()
+    {
+        let mut response = first.into_response();
+        response.extensions_mut().insert(user);
+        return response;
+    }
     let admitted = match context.params.text(AS_OF) {
         None => require_route_permission(&current).map(|()| current),
         Some(text) => Box::pin(resolve_as_of(&current, text)).await,

@@ -2,6 +2,7 @@
 
 mod authenticate;
 mod authorize;
+mod repeated_deletion;
 mod request;
 mod request_metrics;
 mod route;

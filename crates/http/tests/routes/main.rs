@@ -10,6 +10,7 @@ mod all_conventions;
 mod all_credentials;
 mod all_filters;
 mod all_hidden_resources;
+mod all_idempotency;
 mod all_ids;
 mod all_limits;
 mod all_lists;

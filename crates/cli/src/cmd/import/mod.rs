@@ -166,9 +166,11 @@ async fn import_with_retries<K: ImportKind>(
     context: &ImportContext,
     line: &K::Line,
 ) -> Outcome<LineResult> {
+    // After a 503, a change may have been made.
+    let context = ImportContext { client: context.client.for_retries(), update: context.update };
     let mut tries = 1;
     loop {
-        match kind.import_line(context, line).await {
+        match kind.import_line(&context, line).await {
             Err(failure) if matches!(failure.status, Some(429 | 503)) && tries < BUSY_TRIES_MAX => {
                 tokio::time::sleep(Duration::from_secs(u64::from(tries))).await;
                 tries += 1;
