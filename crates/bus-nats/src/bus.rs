@@ -6,7 +6,8 @@ use crate::{
     error::{BusError, MESSAGE_BYTES_MAX},
 };
 use async_nats::{
-    Client, ConnectError, ConnectErrorKind, ConnectOptions, Event, ServerError, connection::State, jetstream,
+    Client, ClientError, ConnectError, ConnectErrorKind, ConnectOptions, Event, ServerError,
+    connection::State, jetstream,
 };
 use jetstream::{ErrorCode, context::RequestErrorKind, response::Response};
 use serde::{Serialize, de::DeserializeOwned};
@@ -26,6 +27,9 @@ const PING_SECONDS: u64 = 10;
 const RECONNECT_MILLIS_MAX: u64 = 2_000;
 /// The oldest server version that supports `first_sequence` for a stream.
 const VERSION_MIN: (u64, u64) = (2, 10);
+/// The errors that mean that the credentials are rejected, or can't be used.
+const REFUSALS: [ConnectErrorKind; 2] =
+    [ConnectErrorKind::AuthorizationViolation, ConnectErrorKind::Authentication];
 
 /// A connection to NATS, shared by its clones. It reconnects automatically, without a limit on attempts.
 #[derive(Clone)]
@@ -58,7 +62,7 @@ struct ConnectionStatus {
     /// The inbox that the user may not subscribe to. It is kept because the client subscribes only once.
     inbox_denied: Mutex<Option<String>>,
     /// The last connection error.
-    last_error: Mutex<Option<String>>,
+    last_error: Mutex<Option<ClientError>>,
 }
 
 /// A permission that the user lacks.
@@ -221,11 +225,11 @@ impl Bus {
         let url = self.shared.url.clone();
         let last_error = lock(&self.shared.status.last_error).clone();
         match last_error {
-            Some(why) if is_refusal(&why) => {
+            Some(error) if is_refusal(&error) => {
                 let CredentialSource { what, variable } = self.shared.credential_source;
                 BusError::Unauthorized { url, what, variable }
             }
-            Some(why) => BusError::Away { url, why },
+            Some(error) => BusError::Away { url, why: error.to_string() },
             None => BusError::Away { url, why: why.into() },
         }
     }
@@ -263,7 +267,7 @@ impl ConnectionStatus {
                     let _ = self.denied.send(denied);
                 }
             }
-            Event::ClientError(error) => *lock(&self.last_error) = Some(error.to_string()),
+            Event::ClientError(error) => *lock(&self.last_error) = Some(error),
             _ => {}
         }
     }
@@ -313,9 +317,7 @@ fn connect_error(config: &NatsConfig, error: &ConnectError) -> BusError {
     let url = config.url.to_string();
     let why = error.source().map_or_else(|| error.kind().to_string(), ToString::to_string);
     let io = error.source().and_then(|source| source.downcast_ref::<std::io::Error>());
-    let unauthorized =
-        matches!(error.kind(), ConnectErrorKind::AuthorizationViolation | ConnectErrorKind::Authentication);
-    if unauthorized || is_refusal(&why) {
+    if REFUSALS.contains(&error.kind()) {
         let CredentialSource { what, variable } = credential_source(config);
         return BusError::Unauthorized { url, what, variable };
     }
@@ -326,10 +328,10 @@ fn connect_error(config: &NatsConfig, error: &ConnectError) -> BusError {
     }
 }
 
-/// Returns whether the server rejected the credentials.
-fn is_refusal(text: &str) -> bool {
-    let text = text.to_lowercase();
-    ["authentication", "authorization", "revoked", "signing nonce"].iter().any(|word| text.contains(word))
+/// Returns whether an attempt to reconnect failed for its credentials. The client reports only the name of the error's
+/// kind there, so it is compared with the client's own names.
+fn is_refusal(error: &ClientError) -> bool {
+    REFUSALS.iter().any(|kind| *error == ClientError::Other(kind.to_string()))
 }
 
 const fn credential_source(config: &NatsConfig) -> CredentialSource {
@@ -382,6 +384,15 @@ mod tests {
             assert_eq!(denied(text), Some(PermissionDenied { action, subject: subject.to_owned() }));
         }
         assert_eq!(denied("Stale Connection"), None);
+    }
+
+    #[test]
+    fn words_in_another_error_do_not_make_it_a_refusal() {
+        let config = NatsConfig::new("nats://127.0.0.1:4222".parse().unwrap(), "test");
+        let revoked = ConnectError::from(std::io::Error::other("the certificate is revoked"));
+        assert!(matches!(connect_error(&config, &revoked), BusError::Away { .. }));
+        let refused = ConnectError::from(ConnectErrorKind::AuthorizationViolation);
+        assert!(matches!(connect_error(&config, &refused), BusError::Unauthorized { .. }));
     }
 
     #[test]
