@@ -1,13 +1,37 @@
 //! A cluster of three servers that keep every message three times.
 
 use crate::support::*;
-use async_nats::jetstream::message::PublishMessage;
+use async_nats::jetstream::{message::PublishMessage, stream::Config};
 use charter_bus_nats::{Consumer, NatsConfig, connect, message_id, stream_name, subject};
 use charter_services::{Nats, NatsSettings};
-use std::{net::TcpListener, path::Path};
+use std::{net::TcpListener, path::Path, time::Duration};
 
-/// Starts three servers that form a cluster.
-fn cluster(program: Option<&Path>) -> Vec<Nats> {
+/// How long a new cluster may take until it has all its members.
+const FORMING_MAX: Duration = Duration::from_secs(30);
+const CLUSTERS_MAX: usize = 3;
+
+/// Starts a cluster of three servers. A server of NATS 2.10 that starts during the first election can stay outside it,
+/// and no stream gets three replicas then. Such a cluster is replaced.
+async fn cluster(program: Option<&Path>) -> Vec<Nats> {
+    for _ in 0..CLUSTERS_MAX {
+        let servers = start_servers(program);
+        if tokio::time::timeout(FORMING_MAX, until_three_members(&servers[0].url())).await.is_ok() {
+            return servers;
+        }
+    }
+    panic!("none of {CLUSTERS_MAX} clusters got three members");
+}
+
+async fn until_three_members(url: &str) {
+    let mut admin = admin(url).await;
+    // A cluster does not answer before it has a leader.
+    admin.set_timeout(Duration::from_secs(1));
+    let probe = Config { name: "PROBE".to_owned(), num_replicas: 3, ..Config::default() };
+    until("a stream gets three replicas", || async { admin.create_stream(probe.clone()).await.is_ok() })
+        .await;
+}
+
+fn start_servers(program: Option<&Path>) -> Vec<Nats> {
     // The listeners are kept until all ports are chosen, so that the ports differ.
     let listeners: Vec<TcpListener> = (0..3).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
     let ports: Vec<u16> = listeners.iter().map(|listener| listener.local_addr().unwrap().port()).collect();
@@ -27,7 +51,7 @@ fn cluster(program: Option<&Path>) -> Vec<Nats> {
 
 #[tokio::test]
 async fn cluster_keeps_the_whole_log_when_servers_fail() {
-    let servers = cluster(None);
+    let servers = cluster(None).await;
     let config = three_replicas(&servers).await;
     let store = log_of(0).await;
     let bus = connect(&config).await.unwrap();
@@ -62,7 +86,7 @@ async fn three_replicas(servers: &[Nats]) -> NatsConfig {
 }
 
 async fn publishing_survives_changes_of_leader(program: Option<&Path>) {
-    let servers = cluster(program);
+    let servers = cluster(program).await;
     let (url, store) = (servers[0].url(), log_of(1).await);
     let bus = connect(&three_replicas(&servers).await).await.unwrap();
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
@@ -106,7 +130,7 @@ async fn publishing_survives_changes_of_leader_on_the_oldest_version() {
 
 #[tokio::test]
 async fn replicas_of_an_existing_stream_are_raised_and_never_lowered() {
-    let servers = cluster(None);
+    let servers = cluster(None).await;
     let (config, url, store) = (three_replicas(&servers).await, servers[0].url(), log_of(0).await);
     for (events, replicas, expected) in [(1, 1, 1), (2, 3, 3), (3, 1, 3)] {
         let bus = connect(&NatsConfig { replicas, ..config.clone() }).await.unwrap();
