@@ -1,8 +1,10 @@
 //! Records how far the stream lags behind the log, as metrics. Must not know why it lags.
 //!
 //! While the stream's position is unknown, the lag counts from where this server became the leader: those events are
-//! certainly not published.
+//! certainly not published. A server that does not lead asks the stream, because the leader may be too stuck to report.
 
+use crate::stream::LogStream;
+use async_nats::jetstream::stream::State;
 use charter_events::Offset;
 use charter_store::Store;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -21,10 +23,7 @@ pub(super) async fn record(
     loop {
         let known = *position.borrow_and_update();
         let (version, published) = (*versions.borrow(), known.unwrap_or(led_since));
-        let events = version.get().saturating_sub(published.get());
-        let seconds = if events == 0 { 0.0 } else { age_seconds(store, published).await.unwrap_or(0.0) };
-        metrics::gauge!("charter_publish_lag_events").set(events as f64);
-        metrics::gauge!("charter_publish_lag_seconds").set(seconds);
+        record_lag(store, version, published).await;
         let position_known = async {
             // It only fails when the publisher stops.
             let _ = position.wait_for(|now| now.is_some() && known.is_none()).await;
@@ -32,6 +31,42 @@ pub(super) async fn record(
         // A timeout is the usual case: the next record is due.
         let _ = timeout(RECORD_EVERY, position_known).await;
     }
+}
+
+/// Records how far the stream lags behind a version, for a server that does not publish. If the stream does not tell
+/// within `limit`, the lag is not known.
+pub(super) async fn observe(store: &dyn Store, stream: &LogStream, version: Offset, limit: Duration) {
+    let observing = async {
+        let state = stream.info().await.ok()?.map(|info| info.state);
+        let last = state.as_ref().map_or(0, |state| state.last_sequence);
+        record_missing(state.as_ref().map_or(0, missing_messages));
+        record_lag(store, version, Offset::new(last).unwrap_or(Offset::MAX)).await;
+        Some(())
+    };
+    if timeout(limit, observing).await != Ok(Some(())) {
+        record_unknown();
+    }
+}
+
+pub(super) fn record_unknown() {
+    metrics::gauge!("charter_publish_lag_events").set(f64::NAN);
+    metrics::gauge!("charter_publish_lag_seconds").set(f64::NAN);
+}
+
+/// Returns how many messages the stream has lost before its last one.
+pub(super) const fn missing_messages(state: &State) -> u64 {
+    state.last_sequence.saturating_sub(state.messages)
+}
+
+pub(super) fn record_missing(messages: u64) {
+    metrics::gauge!("charter_stream_missing_events").set(messages as f64);
+}
+
+async fn record_lag(store: &dyn Store, version: Offset, published: Offset) {
+    let events = version.get().saturating_sub(published.get());
+    let seconds = if events == 0 { 0.0 } else { age_seconds(store, published).await.unwrap_or(0.0) };
+    metrics::gauge!("charter_publish_lag_events").set(events as f64);
+    metrics::gauge!("charter_publish_lag_seconds").set(seconds);
 }
 
 /// Returns the age of the first event after an offset.

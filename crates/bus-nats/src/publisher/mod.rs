@@ -9,7 +9,7 @@ mod lag;
 mod session;
 mod status_log;
 
-use crate::{Bus, BusError, Fork};
+use crate::{Bus, BusError, Fork, stream::LogStream};
 use charter_events::{LogId, Offset};
 use charter_store::{Backoff, Leadership, Store, Task, causes};
 use session::{Session, SessionError};
@@ -134,8 +134,19 @@ impl Publisher {
                 Ok(None) => log.other_server_publishes(),
                 Err(error) => log.warn(&causes(&error), error.code()),
             }
-            sleep(self.options.lead_every).await;
+            tokio::join!(sleep(self.options.lead_every), self.observe_lag());
         }
+    }
+
+    /// Records the lag while another server publishes, or should.
+    async fn observe_lag(&self) {
+        // Without a connection, requests would pile up in the client.
+        if !self.bus.is_connected() {
+            return lag::record_unknown();
+        }
+        let stream = LogStream::new(self.bus.clone(), self.log_id, self.options.duplicate_window);
+        let version = *self.versions.borrow();
+        lag::observe(&*self.store, &stream, version, self.options.lead_every).await;
     }
 
     /// Publishes until it is cancelled.

@@ -9,7 +9,7 @@
 //! message of another history. Therefore, after a start and after any unconfirmed message, as many messages are
 //! compared as can have been in flight.
 
-use super::{Publisher, PublisherOptions, status_log::StatusLog};
+use super::{Publisher, PublisherOptions, lag, status_log::StatusLog};
 use crate::{
     Bus, BusError, Fork,
     message::{self, Message, StoredMessage, Unpublishable},
@@ -118,7 +118,8 @@ impl<'a> Session<'a> {
             self.position.send_replace(Some(same));
             return Err(BusError::Fork(fork).into());
         }
-        let lacking = last.saturating_sub(info.state.messages);
+        let lacking = lag::missing_messages(&info.state);
+        lag::record_missing(lacking);
         if lacking > self.lacking {
             tracing::warn!(
                 stream = self.stream.name(),

@@ -12,6 +12,7 @@ pub(super) struct StatusLog<'a> {
 impl<'a> StatusLog<'a> {
     pub(super) fn new(alarm: &'a (dyn Fn(Option<Fork>) + Send + Sync)) -> Self {
         metrics::gauge!("charter_stream_forked").set(0.0);
+        metrics::gauge!("charter_stream_missing_events").set(0.0);
         metrics::counter!("charter_published_events_total").increment(0);
         let log = Self { alarm, forked: None, last_error: None };
         log.clear_gauges();

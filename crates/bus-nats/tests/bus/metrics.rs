@@ -1,8 +1,10 @@
 //! The metrics of publishers and consumers.
 
 use crate::support::*;
-use charter_bus_nats::{Consumer, connect_later, stream_name};
+use async_nats::jetstream::stream::Config;
+use charter_bus_nats::{Consumer, connect_later, stream_name, subject};
 use charter_services::Nats;
+use charter_store::{ServerStore, Task};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 
 fn value(handle: &PrometheusHandle, name: &str) -> Option<f64> {
@@ -96,4 +98,44 @@ async fn fork_and_gap_are_recorded() {
     append_named(&ours, 5, "Ours").await;
     read_to(&mut consumer, 15).await;
     until_value(&handle, "charter_follower_gaps_total", 1.0).await;
+}
+
+#[tokio::test]
+async fn server_that_does_not_lead_reports_the_lag_and_a_hole() {
+    let recorder = PrometheusBuilder::new().build_recorder();
+    let handle = recorder.handle();
+    let _local = metrics::set_default_local_recorder(&recorder);
+    let nats = Nats::start().unwrap();
+    let store = log_of(10).await;
+    // Given a leader that publishes nothing
+    let stuck = store.acquire_leadership(Task::Publish).await.unwrap().unwrap();
+    let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
+    until_value(&handle, "charter_publish_lag_events", 10.0).await;
+    until("the lag has an age", || async { value(&handle, "charter_publish_lag_seconds") > Some(0.0) }).await;
+    assert_eq!(value(&handle, "charter_publisher_leads"), Some(0.0));
+
+    // And a stream that has lost four messages, and kept their numbers
+    let config = Config {
+        name: stream_name(LOG),
+        subjects: vec![subject(LOG, ">")],
+        first_sequence: Some(5),
+        ..Config::default()
+    };
+    admin(&nats.url()).await.create_stream(config).await.unwrap();
+    until_value(&handle, "charter_publish_lag_events", 6.0).await;
+    until_value(&handle, "charter_stream_missing_events", 4.0).await;
+
+    nats.kill().unwrap();
+    let is_unknown = || async { value(&handle, "charter_publish_lag_events").is_some_and(f64::is_nan) };
+    until("the lag is not known", is_unknown).await;
+    nats.restart().unwrap();
+
+    // The leader reports the hole too, until the stream is deleted.
+    drop(stuck);
+    until_last(&nats.url(), 10).await;
+    until_value(&handle, "charter_publish_lag_events", 0.0).await;
+    assert_eq!(value(&handle, "charter_stream_missing_events"), Some(4.0));
+    admin(&nats.url()).await.delete_stream(stream_name(LOG)).await.unwrap();
+    until_value(&handle, "charter_stream_missing_events", 0.0).await;
+    running.stop().await;
 }
