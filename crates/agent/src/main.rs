@@ -10,6 +10,7 @@ mod state;
 
 use anyhow::{Context, Result};
 use charter_agent_protocol::Token;
+use charter_daemon::{LogQueue, print_last_lines, stop_signal};
 use clap::Parser;
 use state::StateFolder;
 use std::{
@@ -18,7 +19,6 @@ use std::{
     process::ExitCode,
     sync::Arc,
 };
-use tokio::signal::unix::{SignalKind, signal};
 
 const TOKEN_BYTES_MAX: u64 = 4_096;
 
@@ -67,8 +67,7 @@ async fn main() -> ExitCode {
         Verb::Run { runtimes } => run(state, server, runtimes).await,
     };
     let Err(error) = result else { return ExitCode::SUCCESS };
-    // If stderr is closed, the exit code still says it.
-    drop(writeln!(io::stderr(), "error: {error:#}"));
+    print_last_lines(format!("error: {error:#}"));
     ExitCode::FAILURE
 }
 
@@ -87,8 +86,9 @@ async fn enroll(state: PathBuf, servers: Vec<String>) -> Result<()> {
 }
 
 async fn run(state: PathBuf, servers: Vec<String>, programs: Option<PathBuf>) -> Result<()> {
+    let (queue, _logs) = LogQueue::start();
     tracing_subscriber::fmt()
-        .with_writer(io::stderr)
+        .with_writer(move || queue.clone())
         .with_ansi(io::stderr().is_terminal())
         .with_target(false)
         .init();
@@ -98,7 +98,7 @@ async fn run(state: PathBuf, servers: Vec<String>, programs: Option<PathBuf>) ->
     if rustix::process::geteuid().is_root() {
         tracing::warn!("the agent and all that it deploys run as root: give it a user of its own");
     }
-    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+    let stop = stop_signal()?;
     let programs = match programs {
         Some(folder) => std::path::absolute(folder)?,
         None => std::env::current_exe()?.with_file_name(""),
@@ -108,8 +108,7 @@ async fn run(state: PathBuf, servers: Vec<String>, programs: Option<PathBuf>) ->
     let agent = connection::Agent { state, servers, process: uuid::Uuid::new_v4(), runtimes, jobs };
     tokio::select! {
         _ = agent.stay_connected() => {}
-        _ = terminate.recv() => {}
-        _ = interrupt.recv() => {}
+        () = stop => {}
     }
     tracing::info!("the agent stops");
     agent.jobs.finish().await;

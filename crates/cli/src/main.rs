@@ -31,6 +31,7 @@ fn main() -> ExitCode {
         Ok(cli) => cli,
         Err(failure) => return report(&failure),
     };
+    let is_server = matches!(cli.verb, cli::Verb::Serve(_));
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return report(&Failure::error(format!("can't start: {error}"))),
@@ -40,17 +41,23 @@ fn main() -> ExitCode {
     runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
     match result {
         Ok(exit) => exit.into(),
+        // The reader of a server's logs may have stalled. That of a command may be a person with a pager.
+        Err(failure) if is_server => {
+            charter_daemon::print_last_lines(describe(&failure));
+            failure.exit.into()
+        }
         Err(failure) => report(&failure),
     }
 }
 
 fn report(failure: &Failure) -> ExitCode {
-    if failure.cause == Cause::ReaderLeft {
-        return failure.exit.into();
-    }
-    output::to_stderr(&format!("error: {}", failure.message));
-    for hint in &failure.hints {
-        output::to_stderr(&format!("hint: {hint}"));
+    if failure.cause != Cause::ReaderLeft {
+        output::to_stderr(&describe(failure));
     }
     failure.exit.into()
+}
+
+fn describe(failure: &Failure) -> String {
+    let hints = failure.hints.iter().map(|hint| format!("hint: {hint}"));
+    std::iter::once(format!("error: {}", failure.message)).chain(hints).collect::<Vec<_>>().join("\n")
 }

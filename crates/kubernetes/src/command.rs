@@ -5,11 +5,12 @@ use crate::{
     cluster::ClusterArgs,
     connector::Connector,
     install,
-    program::{self, print, stop_signal},
+    program::{self, print},
     settings::{SETTINGS_BYTES_MAX, Settings},
     webhook,
 };
 use anyhow::Context;
+use charter_daemon::{LogGuard, LogQueue, stop_signal};
 use charter_http_server::Tls;
 use clap::Parser;
 use std::{
@@ -85,7 +86,7 @@ async fn run(Args { cluster, verb }: Args) -> anyhow::Result<()> {
         Verb::Kubeconfig => print(install::kubeconfig(cluster.config().await?).await?.trim_end()),
         Verb::Check => install::check(&Charter::from_environment()?, cluster.config().await?).await,
         Verb::Run { metrics_listen } => {
-            start_logs();
+            let _logs = start_logs();
             let stop = stop_signal()?;
             let connector =
                 Connector::start(cluster.connect().await?, Charter::from_environment()?, metrics_listen);
@@ -95,10 +96,11 @@ async fn run(Args { cluster, verb }: Args) -> anyhow::Result<()> {
             }
         }
         Verb::Webhook { listen, tls_certificate, tls_key } => {
-            start_logs();
+            let _logs = start_logs();
+            let stop = stop_signal()?;
             let tls = Tls::from_files(&tls_certificate, &tls_key)?;
             let peers = (cluster.connect().await?, Charter::from_environment()?);
-            webhook::serve(peers, (listen, tls), stop_signal()?).await
+            webhook::serve(peers, (listen, tls), stop).await
         }
     }
 }
@@ -110,7 +112,9 @@ fn read_settings(path: &Path) -> anyhow::Result<Settings> {
 }
 
 /// The client library would log every failed request, which the connector reports once.
-fn start_logs() {
-    let logs = tracing_subscriber::fmt().json().flatten_event(true).with_writer(std::io::stderr);
+fn start_logs() -> LogGuard {
+    let (queue, guard) = LogQueue::start();
+    let logs = tracing_subscriber::fmt().json().flatten_event(true).with_writer(move || queue.clone());
     logs.with_env_filter("info,kube_client=off").init();
+    guard
 }

@@ -4,7 +4,6 @@ use std::{
     io::{self, Write},
     process::ExitCode,
 };
-use tokio::signal::unix::{SignalKind, signal};
 
 /// Runs a program to its end, and reports its error.
 pub(crate) fn run(program: impl Future<Output = anyhow::Result<()>>) -> ExitCode {
@@ -14,7 +13,7 @@ pub(crate) fn run(program: impl Future<Output = anyhow::Result<()>>) -> ExitCode
     match runtime.map_err(Into::into).and_then(|runtime| runtime.block_on(program)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            warn(&format!("error: {}", describe(&error)));
+            charter_daemon::print_last_lines(printable(&format!("error: {}", describe(&error))));
             ExitCode::FAILURE
         }
     }
@@ -52,15 +51,4 @@ pub(crate) fn warn(line: &str) {
 /// Annotations and messages come from other users, and must not control the terminal.
 fn printable(text: &str) -> String {
     text.replace(|char: char| char.is_control() && char != '\n', " ")
-}
-
-/// Returns what resolves at SIGTERM or SIGINT.
-pub(crate) fn stop_signal() -> io::Result<impl Future<Output = ()> + Send> {
-    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
-    Ok(async move {
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
-    })
 }

@@ -52,7 +52,7 @@ const CRATES: &[CrateRule] = &[
     impure("module-sdk", "aside", &["plugin", "module-protocol"]),
     impure("minetest", "aside", &["module-sdk"]),
     impure("agent-protocol", "2", &["plugin", "module-protocol"]),
-    impure("agent", "aside", &["plugin", "module-protocol", "agent-protocol"]),
+    impure("agent", "aside", &["plugin", "module-protocol", "agent-protocol", "daemon"]),
     impure("peers", "3", &["events", "control", "plugin"]),
     impure(
         "nodes",
@@ -70,7 +70,8 @@ const CRATES: &[CrateRule] = &[
     impure("api-types", "2", &["events"]),
     impure("contexts", "2", &["api-types"]),
     impure("http-server", "2", &[]),
-    impure("actors", "aside", &["deploys", "http-server", "module-sdk"]),
+    impure("daemon", "2", &[]),
+    impure("actors", "aside", &["deploys", "http-server", "daemon", "module-sdk"]),
     impure(
         "http-core",
         "4",
@@ -90,7 +91,7 @@ const CRATES: &[CrateRule] = &[
     impure("scim", "4", &["events", "policy", "commands", "api-types", "control", "http-core"]),
     impure("authzen", "4", &["events", "policy", "commands", "api-types", "http-core"]),
     impure("gateway", "4", &["events", "policy", "control", "oidc", "http-server", "http-core"]),
-    impure("kubernetes", "aside", &["events", "api-types", "contexts", "http-server"]),
+    impure("kubernetes", "aside", &["events", "api-types", "contexts", "http-server", "daemon"]),
     impure(
         "http",
         "4",
@@ -138,6 +139,7 @@ const CRATES: &[CrateRule] = &[
             "apps",
             "webhook",
             "contexts",
+            "daemon",
             "gateway",
             "http",
             "replay-tools",

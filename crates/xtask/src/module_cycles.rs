@@ -23,6 +23,7 @@ const CRATES: &[&str] = &[
     "apps",
     "authzen",
     "control",
+    "daemon",
     "deploys",
     "engine",
     "gateway",

@@ -34,6 +34,7 @@ mod secret_leaks;
 mod servers;
 mod sql_examples;
 mod start_errors;
+mod stuck_parts;
 mod synchronous_standby;
 mod tamper;
 mod traces;

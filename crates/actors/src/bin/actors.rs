@@ -1,12 +1,12 @@
 //! The program `charter-actors`: one node, without an agent.
 
 use charter_actors::{Node, Options};
+use charter_daemon::{LogQueue, print_last_lines, stop_signal};
 use clap::Parser;
 use std::{
-    io::{self, IsTerminal, Write},
+    io::{self, IsTerminal},
     process::ExitCode,
 };
-use tokio::signal::unix::{SignalKind, signal};
 
 /// Runs the actors of an app
 #[derive(Parser)]
@@ -19,25 +19,22 @@ enum Verb {
 #[tokio::main]
 async fn main() -> ExitCode {
     let Verb::Serve(options) = Verb::parse();
-    tracing_subscriber::fmt()
-        .with_writer(io::stderr)
-        .with_ansi(io::stderr().is_terminal())
-        .with_target(false)
-        .init();
     let Err(error) = serve(options).await else { return ExitCode::SUCCESS };
-    // If stderr is closed, the exit code still says it.
-    drop(writeln!(io::stderr(), "error: {error:#}"));
+    print_last_lines(format!("error: {error:#}"));
     ExitCode::FAILURE
 }
 
 async fn serve(options: Options) -> anyhow::Result<()> {
-    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+    let (queue, _logs) = LogQueue::start();
+    tracing_subscriber::fmt()
+        .with_writer(move || queue.clone())
+        .with_ansi(io::stderr().is_terminal())
+        .with_target(false)
+        .init();
+    let stop = stop_signal()?;
     let node = Node::start(options).await?;
     tracing::info!("listening on {}", node.url);
-    tokio::select! {
-        _ = terminate.recv() => {}
-        _ = interrupt.recv() => {}
-    }
+    stop.await;
     tracing::info!("the node stops");
     node.stop().await;
     Ok(())

@@ -25,6 +25,11 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>, N: for<'a> FormatFields<'a> + 'stat
 }
 
 fn main() -> std::process::ExitCode {
-    tracing_subscriber::fmt().with_writer(std::io::stderr).with_ansi(false).event_format(ForAgent).init();
+    let (queue, _logs) = charter_daemon::LogQueue::start();
+    tracing_subscriber::fmt()
+        .with_writer(move || queue.clone())
+        .with_ansi(false)
+        .event_format(ForAgent)
+        .init();
     charter_module_sdk::serve_runtime::<charter_actors::ActorsRuntime>()
 }

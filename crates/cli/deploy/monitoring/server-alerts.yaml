@@ -51,6 +51,16 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The stream has another history than the log"
+      - alert: CharterStreamHasHole
+        expr: max(charter_stream_missing_events) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The stream has lost events: delete it, and it is published again"
+      - alert: CharterLogLinesDropped
+        expr: increase(charter_log_lines_dropped_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The logs of {{ $labels.instance }} are read too slowly, and lines are lost"
       - alert: CharterFollowerStale
         expr: charter_follower_stale_seconds > 10
         for: 1m

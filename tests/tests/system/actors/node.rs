@@ -5,7 +5,12 @@ use charter_services::{free_port, signal};
 use charter_tests::{Background, Caller, companion, eventually};
 use reqwest::{Method, RequestBuilder};
 use serde_json::Value;
-use std::{fs, path::PathBuf, process::Command};
+use std::{
+    fs,
+    path::PathBuf,
+    process::Command,
+    time::{Duration, Instant},
+};
 
 /// How long anything may take that has to happen. A machine that runs other tests is slow.
 pub(super) const PATIENCE_SECONDS: u64 = 120;
@@ -65,8 +70,21 @@ impl Node {
         fs::read_to_string(&self.log).unwrap()
     }
 
+    /// Waits until the log has all lines so far, which a thread writes. The line about SIGHUP comes after them.
+    fn wait_for_log(&self) {
+        let signals = || self.log().matches("SIGHUP is ignored").count();
+        let before = signals();
+        self.signal("HUP");
+        let deadline = Instant::now() + Duration::from_secs(60);
+        while signals() == before {
+            assert!(Instant::now() < deadline, "the node does not log SIGHUP");
+            std::thread::sleep(Duration::from_millis(5));
+        }
+    }
+
     /// Returns how many lines of the log have a level and a text.
     pub(super) fn logged(&self, level: &str, text: &str) -> usize {
+        self.wait_for_log();
         self.log().lines().filter(|line| line.contains(&format!(" {level} ")) && line.contains(text)).count()
     }
 }

@@ -66,6 +66,8 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
         ("CharterProjectionDiffers", "charter_projection_differences_total", "1x70", "_x60 1x10"),
         ("CharterPublishingLags", "charter_publish_lag_seconds", "1x70", "0+60x70"),
         ("CharterStreamForked", "charter_stream_forked", "0x70", "1x70"),
+        ("CharterStreamHasHole", "charter_stream_missing_events", "0x70", "4x70"),
+        ("CharterLogLinesDropped", "charter_log_lines_dropped_total", "5x70", "0+1x70"),
         ("CharterFollowerStale", "charter_follower_stale_seconds", "1x70", "0+60x70"),
         ("CharterFollowerStopped", "charter_follower_stopped", "0x70", "1x70"),
         ("CharterBackupOld", "charter_last_backup_timestamp_seconds", "0x70", "-200000+0x9"),

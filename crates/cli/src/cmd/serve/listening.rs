@@ -156,11 +156,18 @@ impl ListeningArgs {
     }
 
     /// Reloads the certificate when its files change and on SIGHUP, for as long as the server runs. If the new one
-    /// can't be used, that is logged, and the previous one stays in use.
-    pub(super) fn reload_on_change(&self, tls: Tls) -> Outcome<()> {
+    /// can't be used, that is logged, and the previous one stays in use. Without a certificate the signal is received
+    /// too, because it would end the server.
+    pub(super) fn reload_on_change(&self, tls: Option<Tls>) -> Outcome<()> {
         let files = [self.tls_certificate.clone(), self.tls_key.clone()].map(Option::unwrap_or_default);
         let mut signal = reload_signal()?;
         tokio::spawn(async move {
+            let Some(tls) = tls else {
+                loop {
+                    signal.wait().await;
+                    tracing::info!("SIGHUP is ignored: there is no certificate to reload");
+                }
+            };
             let mut seen = modified_at(&files);
             loop {
                 let is_signalled = tokio::select! {

@@ -2,12 +2,11 @@
 
 use crate::exit::{Failure, Outcome};
 use charter_control::TRACES;
+use charter_daemon::{LogGuard, LogQueue};
 use opentelemetry_sdk::trace::SdkTracer;
-use std::{io::BufWriter, panic};
-use tracing_appender::non_blocking::{NonBlockingBuilder, WorkerGuard};
+use std::panic;
 use tracing_subscriber::{
-    EnvFilter, Layer, Registry, filter::filter_fn, fmt::writer::MakeWriterExt, layer::SubscriberExt,
-    util::SubscriberInitExt,
+    EnvFilter, Layer, Registry, filter::filter_fn, layer::SubscriberExt, util::SubscriberInitExt,
 };
 
 /// How logs are written.
@@ -21,9 +20,8 @@ pub(crate) enum LogFormat {
 
 /// The bus reports its connections better than the NATS client does. Directives can override this.
 const NATS_DIRECTIVE: &str = "async_nats=warn";
-/// The target of the access log, which a thread of its own writes.
-const ACCESS_TARGET: &str = "charter::access";
-const WAITING_LINES_MAX: usize = 16_384;
+/// The target that reports dropped lines. They are always logged.
+const QUEUE_TARGET: &str = "charter_daemon";
 /// The target of panics. They are always logged.
 const PANIC_TARGET: &str = "charter::panic";
 
@@ -47,7 +45,8 @@ fn for_crates_of_parts(directives: &str) -> String {
 /// Builds the filter for logs.
 pub(super) fn filter(directives: &str) -> Outcome<EnvFilter> {
     let parts = for_crates_of_parts(directives);
-    EnvFilter::try_new(format!("{NATS_DIRECTIVE},{parts}{directives},{TRACES}=off,{PANIC_TARGET}=error"))
+    let fixed = format!("{TRACES}=off,{PANIC_TARGET}=error,{QUEUE_TARGET}=error");
+    EnvFilter::try_new(format!("{NATS_DIRECTIVE},{parts}{directives},{fixed}"))
         .map_err(|error| Failure::usage(format!("`{directives}` does not say what to log: {error}")))
 }
 
@@ -56,14 +55,10 @@ pub(super) fn start_logs(
     format: LogFormat,
     directives: &str,
     tracer: Option<SdkTracer>,
-) -> Outcome<WorkerGuard> {
+) -> Outcome<LogGuard> {
     let filter = filter(directives)?;
-    // With a full queue, requests wait: the line of an error or a change must not be dropped.
-    let queue = NonBlockingBuilder::default().lossy(false).buffered_lines_limit(WAITING_LINES_MAX);
-    // The thread flushes whenever its queue is empty, so lines that come together are written together.
-    let (access_log, guard) = queue.thread_name("access-log").finish(BufWriter::new(std::io::stderr()));
-    let writer = access_log.with_filter(|line| line.target() == ACCESS_TARGET).or_else(std::io::stderr);
-    let lines = tracing_subscriber::fmt::layer().with_writer(writer);
+    let (queue, guard) = LogQueue::start();
+    let lines = tracing_subscriber::fmt::layer().with_writer(move || queue.clone());
     let lines: Box<dyn Layer<Registry> + Send + Sync> = match format {
         LogFormat::Text => lines.with_ansi(crate::output::colour_on_stderr()).boxed(),
         LogFormat::Json => lines.json().flatten_event(true).boxed(),

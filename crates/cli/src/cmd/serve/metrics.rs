@@ -63,6 +63,11 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_letters_total", Counter, "E-mails by outcome: sent, tried or given_up"),
     ("charter_lock_timeouts_total", Counter, "Transactions that waited too long for the lock on the log"),
     ("charter_log_head", Gauge, "Last known head of the log"),
+    (
+        "charter_log_lines_dropped_total",
+        Counter,
+        "Lines that were not logged, because stderr was read too slowly",
+    ),
     ("charter_module_requests_total", Counter, "Requests to a module by outcome: answered or failed"),
     ("charter_module_running", Gauge, "1 if the module runs on this server"),
     ("charter_module_starts_total", Counter, "Attempts to start a module"),
@@ -87,6 +92,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_servers", Gauge, "Running servers"),
     ("charter_store_unavailable_seconds", Gauge, "Seconds since the database became unreachable"),
     ("charter_stream_forked", Gauge, "1 if the stream has another history than the log"),
+    ("charter_stream_missing_events", Gauge, "Events before the last one on the stream that it has lost"),
     ("charter_tables_leads", Gauge, "1 if this server updates the projections"),
     ("charter_trace_spans_total", Counter, "Spans of traces by outcome: sent, failed or dropped"),
     ("charter_writer_batch_commands", Commands, "Commands in one transaction"),
@@ -119,6 +125,7 @@ pub(super) fn install_recorder() -> Outcome<PrometheusHandle> {
             Seconds | Commands => metrics::describe_histogram!(*name, *about),
         }
     }
+    metrics::counter!("charter_log_lines_dropped_total").increment(0);
     let recorder = handle.clone();
     tokio::spawn(async move {
         let mut every = tokio::time::interval(UPKEEP_EVERY);

@@ -11,7 +11,7 @@ mod logs;
 mod metrics;
 mod modules;
 mod oidc;
-
+mod shutdown;
 mod smtp_mailer;
 mod stream;
 mod traces;
@@ -22,13 +22,12 @@ use super::{
     common::now,
     nats::NatsArgs,
     schema::{OwnerArgs, bring_up_to_date},
-    signals::shutdown_signal,
     store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
 };
 use crate::{
     app::App,
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
-    output::{Progress as Bar, to_stderr},
+    output::Progress as Bar,
 };
 use accounts::AccountArgs;
 use banner::Banner;
@@ -111,6 +110,11 @@ pub(crate) struct Args {
     #[arg(long, env = "CHARTER_STALE_DECISIONS", value_name = "SECONDS", default_value_t = 10)]
     #[arg(value_parser = clap::value_parser!(u64).range(0..=86_400))]
     stale_decisions: u64,
+    /// For how many seconds a server continues to answer after SIGTERM while it reports that it is not ready, so that
+    /// load balancers can take it out first
+    #[arg(long, env = "CHARTER_SHUTDOWN_DELAY", value_name = "SECONDS", default_value_t = 0)]
+    #[arg(value_parser = clap::value_parser!(u64).range(0..=3_600))]
+    shutdown_delay: u64,
     /// Format of the logs on stderr
     #[arg(long, env = "CHARTER_LOG_FORMAT", value_enum, default_value = "text")]
     log_format: LogFormat,
@@ -161,7 +165,9 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let location = args.store.location()?;
     let nats = args.nats.config("charter server")?;
     let traces = args.traces.begin()?;
-    let _access_log = start_logs(args.log_format, &args.log, traces.as_ref().map(Traces::tracer))?;
+    let _logs = start_logs(args.log_format, &args.log, traces.as_ref().map(Traces::tracer))?;
+    // Before the log is read, which may take long.
+    args.listening.reload_on_change(tls.clone())?;
     // As many again are for the store, NATS and files. macOS allows no more than 10,240.
     charter_http::raise_open_files_limit(2 * charter_http::CONNECTIONS_MAX as u64);
     if let Some(file) = location.unused_sqlite_file() {
@@ -223,10 +229,7 @@ async fn serve(
     accounts::warn_if_nobody_can_administer(app, &control);
     gateway.iter().for_each(|gateway| gateway.warn_about_routes(app, &control));
     // Set up before the banner is printed: a caller that waits for the banner may end the server immediately.
-    let shutdown = shutdown_signal()?;
-    if let Some(tls) = tls.clone() {
-        args.listening.reload_on_change(tls)?;
-    }
+    let shutdown = shutdown::after_signal(control.clone(), Duration::from_secs(args.shutdown_delay))?;
     let addresses =
         (address, tls.is_some(), modules.nodes().address(), gateway.as_ref().map(|it| it.address));
     app.out.text(&banner_text(location, &started, &others, publishing.as_ref(), addresses))?;
@@ -242,7 +245,7 @@ async fn serve(
     });
     let served =
         answer((listener, gateway), &control, (config, args.listening.server_options(tls)), shutdown).await;
-    to_stderr("Shutting down: completing running commands and writing a snapshot.");
+    tracing::info!("completing running commands and writing a snapshot");
     modules.stop().await;
     control.clone().shutdown().await;
     if let Some(publishing) = publishing {
