@@ -7,7 +7,7 @@ SHELL := bash
 
 # further arguments of `charter serve`, such as SERVE="--listen 127.0.0.1:8080"
 SERVE ?=
-# what `make run` keeps its data in: sqlite or postgres
+# what `make run` keeps its data in: sqlite or postgres. `make faults` and `make soak` take both, unless it is given
 STORE ?= sqlite
 # what it publishes on: none or nats
 BUS ?= none
@@ -19,6 +19,14 @@ PROFILE ?= default
 FILTER ?= all()
 # lets `make test` run the short form of a suite that covers nothing changed; see tests/suites.toml
 SKIP_UNCHANGED ?=
+# how many rounds `make faults` has on each store; each kind of fault once when it is empty
+ROUNDS ?=
+# what chooses their order
+SEED ?= 1
+# the kinds of fault, such as FAULTS=Kill,Failover; all when it is empty
+FAULTS ?=
+# how long `make soak` loads each store
+MINUTES ?= 60
 # sizes `make bench` measures
 SIZES ?= S,M
 # further arguments of the benchmark, such as BENCH="--only http"
@@ -37,6 +45,9 @@ TESTED := --workspace --exclude charter-bench --features charter-commands/mutant
 # what nextest needs to run the built tests without cargo, which the linters keep busy
 TEST_PROGRAMS := $(BUILT)/test-programs.json
 TEST_METADATA := $(BUILT)/test-metadata.json
+# runs a test on each chosen store, one after the other, with its output and without a time limit
+LONG_RUN = $(MAKE) --no-print-directory tests PROFILE=long NEXTEST_FLAGS=--no-capture \
+  FILTER='test(/^$(1)::on_$(if $(filter file,$(origin STORE)),,$(STORE))/)'
 # PostgreSQL and NATS on loopback, around a command or by themselves
 SERVICES := $(CARGO) run --quiet $(FLAGS) --package charter-services --
 # the same around tests, without a server that is missing
@@ -55,7 +66,7 @@ DASHBOARD := npm --prefix dashboard run --silent
 CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
-  test test-long setup build test-programs tests doc-tests browser packages compat oldest-rust go-module python-actor \
+  test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust go-module python-actor \
   check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   fmt schemas dashboard pictures guests need-cargo need-cc need-postgres need-nats need-none need-sqlite
 
@@ -134,10 +145,18 @@ test-programs: build
 # Some tests open two thousand connections.
 tests: $(if $(CHARTER_TEST_RECORDS),,test-programs) ## run the Rust tests, or some: FILTER='test(/^oidc::/)'
 	ulimit -Sn 4096 2>/dev/null || echo "The limit of open files stays at $$(ulimit -n)."; \
-	$(SHARED_SERVICES) cargo-nextest nextest run --profile $(PROFILE) --test-threads $(TEST_SLOTS) \
+	$(SHARED_SERVICES) cargo-nextest nextest run --profile $(PROFILE) $(NEXTEST_FLAGS) \
 	  --cargo-metadata $(TEST_METADATA) --binaries-metadata $(TEST_PROGRAMS) --filterset "$$FILTER"
 tests: export FILTER := $(FILTER)
+tests: NEXTEST_FLAGS = --test-threads $(TEST_SLOTS)
 tests: TEST_SLOTS = $$((6 * $(or $(JOBS),$$(getconf _NPROCESSORS_ONLN))))
+
+faults: ## run servers under load through every kind of fault: ROUNDS=250 SEED=7 STORE=postgres
+	CHARTER_TEST_FAULTS_ROUNDS=$(ROUNDS) CHARTER_TEST_FAULTS_SEED=$(SEED) CHARTER_TEST_FAULTS_ONLY=$(FAULTS) \
+	  $(call LONG_RUN,faults)
+
+soak: ## load servers for an hour, and see whether their memory and open files grow: MINUTES=60 STORE=sqlite
+	CHARTER_TEST_SOAK_MINUTES=$(MINUTES) $(call LONG_RUN,faults::soak)
 
 doc-tests:
 	$(CARGO) test $(FLAGS) $(TESTED) --doc --quiet | sed -E '/^$$|^running 0 tests| 0 passed; 0 failed/d'

@@ -247,6 +247,10 @@ impl Drop for Server {
         let _ = self.child.kill();
         let _ = self.child.wait();
         self.set_output_read(true);
+        // A killed process leaves these behind if it had libfaketime. Otherwise they don't exist.
+        for name in ["faketime_shm", "sem.faketime_sem"] {
+            let _ = std::fs::remove_file(format!("/dev/shm/{name}_{}", self.pid()));
+        }
     }
 }
 

@@ -1,9 +1,8 @@
-//! PostgreSQL fails in several ways. Acknowledged commands are never lost, checks are answered for a limited time, and
-//! afterwards everything recovers without intervention.
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a test")]
+//! What servers answer while PostgreSQL is away, is locked, or has lost events. `faults` shows that nothing is lost.
+#![expect(clippy::unwrap_used, reason = "a test")]
 
 use charter_services::{Postgres, StopMode};
-use charter_tests::{Caller, Fleet, Installation, Load, Response, Server, eventually};
+use charter_tests::{Caller, Fleet, Installation, Load, Response, Server};
 use serde_json::json;
 use sqlx::Connection;
 use std::time::{Duration, Instant};
@@ -24,32 +23,6 @@ fn separate_postgres() -> (Postgres, Installation) {
 async fn check_permission(caller: &Caller) -> Response {
     let question = json!({"user": "ada", "permission": "core.user.read"});
     caller.post("/api/v1/check", &question).await.unwrap()
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn terminated_connections_lose_no_command() {
-    const TIMES: usize = 20;
-    let (postgres, installation) = separate_postgres();
-    let fleet = Fleet::start(installation, 2).await.unwrap();
-    let load = fleet.load("t");
-    let callers = load.start(CALLERS, COMMANDS_EACH_MAX);
-
-    for _ in 0..TIMES {
-        // These are more commands than were in flight when the connections ended, so new connections are in use.
-        load.wait_for_count(load.count() + 3 * CALLERS, LOAD_SECONDS_MAX).await.unwrap();
-        let ended =
-            "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = 'charter_server'";
-        assert_ne!(postgres.sql(ended).unwrap(), "0");
-    }
-    load.wait_for_count(load.count() + 200, LOAD_SECONDS_MAX).await.unwrap();
-    load.stop();
-    Load::join(callers).await.unwrap();
-
-    for number in 0..2 {
-        fleet.server(number).unwrap().wait_for_readiness(true, 30).await.unwrap();
-    }
-    fleet.check_consistency(&load).await.unwrap();
-    fleet.stop_and_verify().unwrap();
 }
 
 /// Checks a server from the time at which the database stopped. Its responses say how old their data is, it is not
@@ -110,109 +83,6 @@ async fn checks_continue_for_a_limited_time_without_database() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn repeated_database_restarts_lose_no_command() {
-    const TIMES: usize = 6;
-    let (postgres, installation) = separate_postgres();
-    let fleet = Fleet::start(installation, 2).await.unwrap();
-    let load = fleet.load("r");
-    let callers = load.start(CALLERS, COMMANDS_EACH_MAX);
-
-    for time in 0..TIMES {
-        load.wait_for_count(load.count() + 100, LOAD_SECONDS_MAX).await.unwrap();
-        postgres.stop(if time % 2 == 0 { StopMode::Immediate } else { StopMode::Fast }).unwrap();
-        postgres.restart().unwrap();
-    }
-    load.wait_for_count(load.count() + 200, LOAD_SECONDS_MAX).await.unwrap();
-    load.stop();
-    Load::join(callers).await.unwrap();
-
-    fleet.check_consistency(&load).await.unwrap();
-    fleet.stop_and_verify().unwrap();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn paused_idle_server_blocks_no_other_and_catches_up() {
-    let (_postgres, installation) = separate_postgres();
-    let fleet = Fleet::start(installation, 2).await.unwrap();
-    let load = fleet.load_on("p", 0).unwrap();
-
-    fleet.server(1).unwrap().pause().unwrap();
-    Load::join(load.start(CALLERS, 25)).await.unwrap();
-    fleet.server(1).unwrap().resume().unwrap();
-
-    assert_eq!(load.count(), CALLERS * 25);
-    fleet.check_consistency(&load).await.unwrap();
-    fleet.stop_and_verify().unwrap();
-}
-
-/// Pauses the server while it has the head of the log locked.
-async fn pause_within_an_append(postgres: &Postgres, server: &Server) {
-    const TRIES_MAX: usize = 500;
-    let holds = "SELECT count(*) FROM pg_stat_activity \
-                 WHERE usename = 'charter_server' AND state = 'idle in transaction'";
-    for _ in 0..TRIES_MAX {
-        server.pause().unwrap();
-        // PostgreSQL still executes what the server has sent before.
-        tokio::time::sleep(Duration::from_millis(30)).await;
-        if postgres.sql(holds).unwrap() != "0" {
-            return;
-        }
-        server.resume().unwrap();
-        tokio::time::sleep(Duration::from_millis(3)).await;
-    }
-    panic!("the server was never within an append, so nothing was tested");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn head_locked_by_paused_server_is_released_in_time() {
-    const LOCKED_SECONDS_MAX: u64 = 60;
-    let (postgres, installation) = separate_postgres();
-    let fleet = Fleet::start(installation, 2).await.unwrap();
-    let load = fleet.load_on("h", 1).unwrap();
-    let callers = load.start(CALLERS, COMMANDS_EACH_MAX);
-    load.wait_for_count(20, LOAD_SECONDS_MAX).await.unwrap();
-
-    let paused = fleet.server(1).unwrap();
-    pause_within_an_append(&postgres, paused).await;
-    load.stop();
-    let admin = fleet.admin(0).unwrap();
-    let body = json!({"slug": "other", "name": "Other"});
-    eventually("a command on another server is accepted", LOCKED_SECONDS_MAX, async || {
-        admin.post("/api/v1/groups", &body).await.is_ok_and(|response| response.status == 201)
-    })
-    .await
-    .unwrap();
-    paused.resume().unwrap();
-
-    Load::join(callers).await.unwrap();
-    paused.wait_for_readiness(true, 30).await.unwrap();
-    fleet.check_consistency(&load).await.unwrap();
-    fleet.stop_and_verify().unwrap();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn server_killed_within_append_leaves_nothing_of_it() {
-    const TIMES: usize = 5;
-    let (postgres, installation) = separate_postgres();
-    let mut fleet = Fleet::start(installation, 2).await.unwrap();
-    let load = fleet.load("k");
-    let callers = load.start(CALLERS, COMMANDS_EACH_MAX);
-
-    for _ in 0..TIMES {
-        load.wait_for_count(load.count() + 50, LOAD_SECONDS_MAX).await.unwrap();
-        pause_within_an_append(&postgres, fleet.server(1).unwrap()).await;
-        fleet.kill(1).unwrap();
-        load.wait_for_count(load.count() + 50, LOAD_SECONDS_MAX).await.unwrap();
-        fleet.restart(1).await.unwrap();
-    }
-    load.stop();
-    Load::join(callers).await.unwrap();
-
-    fleet.check_consistency(&load).await.unwrap();
-    fleet.stop_and_verify().unwrap();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn head_locked_by_idle_session_blocks_only_commands() {
     const REFUSED_WITHIN: Duration = Duration::from_secs(45);
     let (_postgres, installation) = separate_postgres();
@@ -264,6 +134,10 @@ async fn failover_that_loses_events_is_named_and_a_restart_recovers() {
     server.wait_for_readiness(false, 30).await.unwrap();
     assert!(server.output().contains("failover to an asynchronous standby"), "{}", server.output());
     server.stop().unwrap();
+    let shown = installation.run(&["accept-loss", "-o", "json"]).unwrap();
+    let shown: serde_json::Value = serde_json::from_slice(&shown.stdout).unwrap();
+    let events = ["first", "last"].map(|end| shown.get(end).unwrap().to_string()).join("-");
+    installation.run_ok(&["accept-loss", &events]).unwrap();
     let server = Server::start(&installation).await.unwrap();
     let admin = server.sign_in("ada", charter_tests::PASSWORD).await.unwrap();
     assert_eq!(admin.post("/api/v1/groups", &group).await.unwrap().status, 201);

@@ -10,11 +10,12 @@ mod deploy_cli;
 mod durability;
 mod erasure;
 mod escalation;
+#[cfg(test)]
+mod faults;
 mod faults_nats;
 mod faults_postgres;
 #[cfg(test)]
 mod gateways;
-mod kill;
 #[cfg(test)]
 mod kubernetes;
 mod links_page;

@@ -1,5 +1,5 @@
-//! A permission that is revoked on one server is denied by another: after a short time, or at once if the request names
-//! the version. These tests measure the time because it is promised.
+//! A permission that is revoked on one server is denied by another after a short time. This test measures the time
+//! because it is promised. `faults` checks that it is denied at once if the request names the version.
 #![expect(
     clippy::unwrap_used,
     clippy::indexing_slicing,
@@ -12,7 +12,6 @@ use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 const ROUNDS: usize = 1_000;
-const ROUNDS_WITH_VERSION: usize = 200;
 /// The time that is promised for 99 of 100 revocations.
 const DENIED_WITHIN: Duration = Duration::from_millis(100);
 /// A busy machine distorts the measurement, so it is repeated up to this many times.
@@ -43,11 +42,10 @@ impl TwoServers {
         granted.text("id").unwrap().to_owned()
     }
 
-    /// Revokes a grant on server A. Returns the version from which on it is revoked.
-    async fn revoke(&self, grant: &str) -> Option<u64> {
+    /// Revokes a grant on server A.
+    async fn revoke(&self, grant: &str) {
         let revoked = self.admin_a.delete(&format!("/api/v1/grants/{grant}")).await.unwrap();
         assert!(revoked.status < 300, "{revoked:?}");
-        revoked.version
     }
 
     /// Checks the permission on server B, at the given version or a later one.
@@ -96,21 +94,5 @@ async fn revocation_is_denied_by_other_server_within_100_ms() {
         }
     }
     assert!(best <= DENIED_WITHIN, "p99 is {best:?} at best");
-    servers.fleet.stop_and_verify().unwrap();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn revocation_is_denied_at_once_at_its_version() {
-    let servers = TwoServers::start().await;
-    for round in 0..ROUNDS_WITH_VERSION {
-        let grant = servers.grant().await;
-        let version = servers.revoke(&grant).await;
-        assert!(version.is_some());
-
-        let response = servers.check(version).await;
-
-        assert_eq!(response.body["allowed"], false, "round {round}: {response:?}");
-        assert!(response.version >= version, "{response:?}");
-    }
     servers.fleet.stop_and_verify().unwrap();
 }

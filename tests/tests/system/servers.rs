@@ -1,5 +1,4 @@
-//! Several servers on one PostgreSQL database stay consistent, even if they are killed, restarted or used at the same
-//! time.
+//! Several servers on one PostgreSQL database stay consistent, also when they are used at the same time.
 #![expect(clippy::unwrap_used, reason = "a test")]
 
 use charter_bus_nats::NatsConfig;
@@ -7,27 +6,7 @@ use charter_follower::{Follower, FollowerConfig, Token};
 use charter_services::Nats;
 use charter_tests::{Caller, DatabaseKind, Fleet, Installation, Load, Log, PASSWORD};
 use serde_json::json;
-use std::time::{Duration, Instant};
-
-const CALLERS: usize = 64;
-const COMMANDS_DEFAULT: usize = 20_000;
-/// The least and the most commands that are acknowledged between two kills.
-const COMMANDS_BETWEEN_KILLS: (usize, usize) = (600, 1_800);
-const LOAD_SECONDS_MAX: u64 = 400;
-
-/// A random number generator that repeats its numbers for the same seed.
-struct SeededRng(u64);
-
-impl SeededRng {
-    fn below(&mut self, limit: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) as usize % limit
-    }
-}
-
-fn setting(name: &str, default: usize) -> usize {
-    std::env::var(name).map_or(default, |text| text.parse().unwrap())
-}
+use std::time::Duration;
 
 async fn follower(admin: &Caller, nats: &Nats) -> Follower {
     let body = json!({"name": "follower"});
@@ -47,54 +26,6 @@ async fn check_follower(follower: &Follower, log: &Log) {
 
 fn hex(bytes: [u8; 32]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-/// Repeatedly kills or stops a random server and starts it again, while the load runs. Returns how often.
-async fn disturb(fleet: &mut Fleet, load: &Load, commands: usize, seed: u64) -> usize {
-    let mut rng = SeededRng(seed);
-    let (least, most) = COMMANDS_BETWEEN_KILLS;
-    let (mut next, mut disturbed) = (0, 0);
-    loop {
-        next += least + rng.below(most - least);
-        if next >= commands {
-            return disturbed;
-        }
-        load.wait_for_count(next, LOAD_SECONDS_MAX).await.unwrap();
-        let number = rng.below(3);
-        if rng.below(4) == 0 {
-            fleet.stop(number).unwrap()
-        } else {
-            fleet.kill(number).unwrap()
-        }
-        fleet.restart(number).await.unwrap();
-        disturbed += 1;
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn killed_servers_keep_each_command_once_and_agree() {
-    let nats = Nats::start().unwrap();
-    let installation = Installation::new(DatabaseKind::Postgres).unwrap().with_nats(nats.url());
-    let mut fleet = Fleet::start(installation, 3).await.unwrap();
-    let follower = follower(&fleet.admin(0).unwrap(), &nats).await;
-    let commands = setting("CHARTER_SERVERS_COMMANDS", COMMANDS_DEFAULT);
-    let load = fleet.load("c");
-
-    let started = Instant::now();
-    let callers = load.start(CALLERS, commands.div_ceil(CALLERS));
-    let seed = setting("CHARTER_SERVERS_SEED", 20_261_130) as u64;
-    let disturbed = disturb(&mut fleet, &load, commands, seed).await;
-    Load::join(callers).await.unwrap();
-    eprintln!("{} commands, {disturbed} servers ended, {:?}", load.count(), started.elapsed());
-
-    assert!(
-        load.count() >= commands && (disturbed > 0 || commands < 2_000),
-        "only {disturbed} kills, so nothing was tested"
-    );
-    let log = fleet.check_consistency_with_stream(&load, &nats.url()).await.unwrap();
-    check_follower(&follower, &log).await;
-    follower.shutdown().await;
-    fleet.stop_and_verify().unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,12 +1,9 @@
 //! Responses wait for the disk. If the disk fails, only commands become unavailable.
 
 use crate::durability::fsync_shim::ShimmedInstallation;
-use charter_services::StopMode;
-use charter_tests::{ADMIN, DatabaseKind, Fleet, Installation, Load, PASSWORD, Server};
+use charter_tests::{ADMIN, DatabaseKind, Installation, PASSWORD, Server};
 use serde_json::{Value, json};
 use std::{sync::Arc, time::Duration};
-
-const LOAD_SECONDS_MAX: u64 = 60;
 
 fn group(slug: &str) -> Value {
     json!({"slug": slug, "name": slug})
@@ -84,47 +81,6 @@ async fn command_is_invisible_while_the_disk_hangs(database: DatabaseKind) {
     installation.verify().unwrap();
 }
 
-async fn failing_disk_loses_no_acknowledged_command(database: DatabaseKind) {
-    const ROUNDS: usize = 3;
-    const CALLERS: usize = 8;
-    let ShimmedInstallation { shim, postgres, installation } = ShimmedInstallation::new(database);
-    let mut fleet = Fleet::start(installation, 1).await.unwrap();
-    let load = fleet.load("f");
-    let callers = load.start(CALLERS, 100_000);
-    for round in 0..ROUNDS {
-        load.wait_for_count(load.count() + 40, LOAD_SECONDS_MAX).await.unwrap();
-        let mark = shim.mark();
-        shim.fail();
-        shim.wait_for_entry("fail", mark).await;
-
-        let admin = fleet.admin(0).unwrap();
-        let refused = admin.post("/api/v1/groups", &group(&format!("no{round}"))).await.unwrap();
-        assert_eq!(refused.status, 503, "{refused:?}");
-        fleet.server(0).unwrap().wait_for_readiness(false, 10).await.unwrap();
-        // Either a poll or a commit fails first. In both cases the server logs the error code.
-        assert!(fleet.server(0).unwrap().output().contains("store_unavailable"));
-
-        // PostgreSQL ends its sessions if it can't sync its write-ahead log, and then tries to recover repeatedly. In
-        // some rounds, both PostgreSQL and the server are restarted before the disk works again.
-        let restart_both = round % 2 == 1;
-        if restart_both {
-            fleet.kill(0).unwrap();
-            postgres.iter().for_each(|postgres| postgres.stop(StopMode::Immediate).unwrap());
-        }
-        shim.repair();
-        if restart_both {
-            postgres.iter().for_each(|postgres| postgres.restart().unwrap());
-            fleet.restart(0).await.unwrap();
-        }
-        fleet.server(0).unwrap().wait_for_readiness(true, 60).await.unwrap();
-    }
-    load.wait_for_count(load.count() + 40, LOAD_SECONDS_MAX).await.unwrap();
-    load.stop();
-    Load::join(callers).await.unwrap();
-    fleet.check_consistency(&load).await.unwrap();
-    fleet.stop_and_verify().unwrap();
-}
-
 /// The groups that a server acknowledged before a sync of its file failed, or `None` if it did not start.
 async fn acknowledged_before_failure(installation: &Installation, commands: usize) -> Option<Vec<String>> {
     // A server that can't start reports it and exits.
@@ -179,8 +135,4 @@ macro_rules! on_both {
     };
 }
 
-on_both!(
-    response_waits_for_the_disk_sync,
-    command_is_invisible_while_the_disk_hangs,
-    failing_disk_loses_no_acknowledged_command,
-);
+on_both!(response_waits_for_the_disk_sync, command_is_invisible_while_the_disk_hangs);

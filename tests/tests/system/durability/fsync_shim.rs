@@ -18,7 +18,7 @@ pub(crate) struct FsyncShim {
 
 impl FsyncShim {
     /// Compiles the library. At first it only logs the syncs.
-    fn build() -> Self {
+    pub(crate) fn build() -> Self {
         let folder = tempfile::Builder::new().prefix("charter-shim-").tempdir().unwrap();
         // PostgreSQL runs as another user.
         fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o777)).unwrap();
@@ -37,7 +37,7 @@ impl FsyncShim {
     }
 
     /// The environment variables for a process. The library controls its syncs of files whose path contains `files`.
-    fn environment(&self, files: &str) -> Vec<(String, String)> {
+    pub(crate) fn environment(&self, files: &str) -> Vec<(String, String)> {
         let text = |path: &Path| path.display().to_string();
         [
             ("LD_PRELOAD", text(&self.path("fsync.so"))),

@@ -1,52 +1,13 @@
 //! PostgreSQL on a full disk: commands are refused as unavailable, and accepted again once there is space.
 
+use super::small_disk::SmallDisk;
 use charter_services::{Postgres, PostgresSettings};
 use charter_tests::{Caller, Fleet, Installation, Load, eventually};
 use serde_json::json;
-use std::{
-    fs,
-    io::Write,
-    os::unix::fs::PermissionsExt,
-    path::{Path, PathBuf},
-    process::Command,
-};
+use std::{fs, os::unix::fs::PermissionsExt};
 
 const COMMANDS_THAT_FIT_MAX: usize = 1_000;
 const LOAD_SECONDS_MAX: u64 = 60;
-
-/// A small file system in memory. It is unmounted when this is dropped.
-struct SmallDisk(tempfile::TempDir);
-
-impl SmallDisk {
-    fn mount(mebibytes: usize) -> Self {
-        charter_services::Tool::MOUNT.require().unwrap();
-        let folder = tempfile::Builder::new().prefix("charter-small-").tempdir().unwrap();
-        let mut mount = Command::new("mount");
-        mount.args(["-t", "tmpfs", "-o", &format!("size={mebibytes}m,mode=0755"), "tmpfs"]);
-        let output = mount.arg(folder.path()).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        Self(folder)
-    }
-
-    fn path(&self) -> &Path {
-        self.0.path()
-    }
-
-    /// Writes a file that takes all free space, and returns its path.
-    fn fill(&self) -> PathBuf {
-        let ballast = self.path().join("ballast");
-        let mut file = fs::File::create(&ballast).unwrap();
-        while file.write_all(&[0; 64 * 1024]).is_ok() {}
-        while file.write_all(&[0; 512]).is_ok() {}
-        ballast
-    }
-}
-
-impl Drop for SmallDisk {
-    fn drop(&mut self) {
-        let _ = Command::new("umount").arg("-l").arg(self.path()).output();
-    }
-}
 
 /// Whether one of so many commands is refused as unavailable. The first ones may fit into the existing files.
 async fn refused_within(admin: &Caller, commands: usize) -> bool {

@@ -5,6 +5,7 @@
 
 mod aborted_requests;
 mod fsync;
-mod fsync_shim;
+pub(crate) mod fsync_shim;
 mod full_disk;
 mod killed_commit;
+pub(crate) mod small_disk;

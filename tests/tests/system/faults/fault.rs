@@ -1,0 +1,132 @@
+//! The kinds of fault. Each happens while the load runs, and is repaired as the manual says.
+
+use super::{
+    clocks, database, disks, judge::Seen, losses, machines::Machines, processes, site::Site, stream,
+};
+use anyhow::ensure;
+use charter_services::StopMode;
+use charter_testkit::Rng;
+use charter_tests::{CommitFault, DatabaseKind};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fault {
+    Kill,
+    KillWithinCommit,
+    Terminate,
+    Hangup,
+    Pause,
+    StalledLogReader,
+    LateRepeat,
+    FailingDisk,
+    FullDisk,
+    NatsAway,
+    StreamDeleted,
+    StreamRestored,
+    ClockAhead,
+    ClockBehind,
+    ClockAheadAtStart,
+    LostEnd,
+    KillWithinAppend,
+    PausedLeader,
+    SilentLink,
+    CommitLost,
+    CommitUnanswered,
+    ConnectionsEnded,
+    LeadershipsEnded,
+    DatabaseCrash,
+    DatabaseRestart,
+    DatabaseClockAhead,
+    DatabaseClockBehind,
+    Failover,
+    FailoverWhileCommitWaits,
+}
+
+const ON_BOTH_STORES: [Fault; 16] = [
+    Fault::Kill,
+    Fault::KillWithinCommit,
+    Fault::Terminate,
+    Fault::Hangup,
+    Fault::Pause,
+    Fault::StalledLogReader,
+    Fault::LateRepeat,
+    Fault::FailingDisk,
+    Fault::FullDisk,
+    Fault::NatsAway,
+    Fault::StreamDeleted,
+    Fault::StreamRestored,
+    Fault::ClockAhead,
+    Fault::ClockBehind,
+    Fault::ClockAheadAtStart,
+    Fault::LostEnd,
+];
+
+const ON_POSTGRES: [Fault; 13] = [
+    Fault::KillWithinAppend,
+    Fault::PausedLeader,
+    Fault::SilentLink,
+    Fault::CommitLost,
+    Fault::CommitUnanswered,
+    Fault::ConnectionsEnded,
+    Fault::LeadershipsEnded,
+    Fault::DatabaseCrash,
+    Fault::DatabaseRestart,
+    Fault::DatabaseClockAhead,
+    Fault::DatabaseClockBehind,
+    Fault::Failover,
+    Fault::FailoverWhileCommitWaits,
+];
+
+impl Fault {
+    /// The kinds that these machines can have. `only` selects some by their names, with commas between them.
+    pub(super) fn possible_on(machines: &Machines, only: Option<&str>) -> anyhow::Result<Vec<Self>> {
+        let mut kinds = ON_BOTH_STORES.to_vec();
+        if machines.store() == DatabaseKind::Postgres {
+            kinds.extend(ON_POSTGRES);
+        }
+        if machines.small_disk.is_none() {
+            println!("NOT TESTED without mount: {:?}", Self::FullDisk);
+            kinds.retain(|kind| *kind != Self::FullDisk);
+        }
+        let Some(only) = only else { return Ok(kinds) };
+        let names: Vec<_> = only.split(',').collect();
+        let selected: Vec<_> =
+            kinds.iter().copied().filter(|kind| names.contains(&format!("{kind:?}").as_str())).collect();
+        ensure!(selected.len() == names.len(), "`{only}` are not all among {kinds:?}");
+        Ok(selected)
+    }
+
+    pub(super) async fn happen(self, site: &mut Site, seen: &mut Seen, rng: &mut Rng) -> anyhow::Result<()> {
+        let server = rng.below(site.count());
+        match self {
+            Self::Kill => processes::kill(site, rng).await,
+            Self::KillWithinCommit => disks::kill_within_commit(site).await,
+            Self::Terminate => processes::terminate(site, server).await,
+            Self::Hangup => processes::hang_up(site, server).await,
+            Self::Pause => processes::pause(site, server, rng).await,
+            Self::StalledLogReader => processes::stall_log_reader(site, server).await,
+            Self::LateRepeat => database::repeat_late(site, server).await,
+            Self::FailingDisk => disks::fail(site, rng).await,
+            Self::FullDisk => disks::fill(site).await,
+            Self::NatsAway => stream::stop_nats(site).await,
+            Self::StreamDeleted => stream::delete(site, seen).await,
+            Self::StreamRestored => stream::restore_old_copy(site).await,
+            Self::ClockAhead => clocks::jump_on_server(site, server, clocks::AHEAD).await,
+            Self::ClockBehind => clocks::jump_on_server(site, server, clocks::BEHIND).await,
+            Self::ClockAheadAtStart => clocks::start_ahead(site).await,
+            Self::LostEnd => losses::lose_end(site, seen).await,
+            Self::KillWithinAppend => processes::kill_within_append(site, server).await,
+            Self::PausedLeader => processes::pause_leader(site, rng).await,
+            Self::SilentLink => database::silence_link_of_leader(site, rng).await,
+            Self::CommitLost => database::cut_commit(site, server, CommitFault::LoseRequest).await,
+            Self::CommitUnanswered => database::cut_commit(site, server, CommitFault::LoseResponse).await,
+            Self::ConnectionsEnded => database::end_sessions(site, database::ALL_SESSIONS).await,
+            Self::LeadershipsEnded => database::end_sessions(site, database::LEADING_SESSIONS).await,
+            Self::DatabaseCrash => database::restart(site, StopMode::Immediate).await,
+            Self::DatabaseRestart => database::restart(site, StopMode::Fast).await,
+            Self::DatabaseClockAhead => clocks::jump_on_database(site, clocks::AHEAD).await,
+            Self::DatabaseClockBehind => clocks::jump_on_database(site, clocks::BEHIND).await,
+            Self::Failover => losses::fail_over(site).await,
+            Self::FailoverWhileCommitWaits => losses::fail_over_while_commit_waits(site, seen, rng).await,
+        }
+    }
+}
