@@ -15,6 +15,7 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["components are built and deployed by jobs, with the command line", /^POST \/api\/v1\/apps\/.*\/deploy$/],
   ["the servers collect old versions by themselves", /^POST \/api\/v1\/apps\/.*\/collect$/],
   ["it changes nothing, and only nodes ask it", /^POST \/api\/v1\/apps\/check$/],
+  ["no screen lists jobs", /^POST \/api\/v1\/jobs\//],
   ["no screen edits the settings or files of a game", /^(PUT|PATCH) \/api\/v1\/modules\/\{name\}\/api/],
 ];
 

@@ -81,6 +81,7 @@ commands! {
     "agent.disconnect" DisconnectAgent;
     "agent.record_superseded_use" RecordSupersededUse;
     "agent.queue_job" QueueJob;
+    "agent.cancel_job" CancelJob;
     "agent.end_queued_jobs" EndQueuedJobs;
     "app.start_deploy" StartDeploy;
     "app.record_switch" RecordSwitch;

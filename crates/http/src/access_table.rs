@@ -192,6 +192,8 @@ access_table! {
     write  POST   "/api/v1/agents/{id}/rotate", Key("core.agent.enroll"), [], agents::rotate;
     write  POST   "/api/v1/agents/{id}/revoke", Key("core.agent.revoke"), [], agents::revoke;
     write  DELETE "/api/v1/agents/{id}", Key("core.agent.revoke"), [], agents::remove;
+    // The command decides: a job's own user needs no permission for this.
+    write  POST   "/api/v1/jobs/{id}/cancel", SignedIn, [], agents::cancel_job;
 
     read   GET    "/api/v1/apps", Key("core.app.read"), ["limit", "cursor"], apps::list;
     read   POST   "/api/v1/apps/check", SignedIn, [], apps::check;

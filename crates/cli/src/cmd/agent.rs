@@ -9,7 +9,7 @@ use crate::{
     output::{TableLayout, column},
 };
 use charter_api_types::{Agent, AgentEnrollment, AgentStatus, BootstrapTokenIssued};
-use charter_events::{Slug, Timestamp};
+use charter_events::{JobId, Slug, Timestamp};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -65,6 +65,11 @@ pub(crate) enum Verb {
         /// The node
         name: String,
     },
+    /// Cancel a job that still waits for its node
+    CancelJob {
+        /// The job's id, as its module shows it
+        job: JobId,
+    },
     /// Revoke the token and certificates of an agent, and cut its connection
     Revoke {
         /// The node
@@ -94,6 +99,10 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Rotate { name } => {
             client.send(Method::POST, &route(&["agents", &name, "rotate"])?).await?;
             app.out.note(&format!("Node {name} replaces its key as soon as it is connected."));
+        }
+        Verb::CancelJob { job } => {
+            client.send(Method::POST, &route(&["jobs", &job.to_string(), "cancel"])?).await?;
+            app.out.note(&format!("Job {job} cancelled."));
         }
         Verb::Revoke { name, confirm } => {
             app.confirm(confirm.yes, &format!("revoke node {name}"), &name)?;

@@ -1,11 +1,13 @@
 //! Agents: their credentials, what their servers record of them, and their jobs.
 
+mod cancel_job;
 mod enroll;
 mod jobs;
 mod report;
 mod revoke;
 mod revoked_tokens;
 
+pub use cancel_job::CancelJob;
 pub use enroll::{AGENTS_MAX, EnrollAgent, IssueBootstrapToken, RequestRotation};
 pub use jobs::{EndQueuedJobs, QueueJob};
 pub use report::{AgentReport, DisconnectAgent, RecordSupersededUse, ReportAgent};

@@ -178,6 +178,26 @@ cases! {
         w.accepts("root", start(agent, "s0", SOON));
     }
 
+    fn waiting_job_is_cancelled_by_its_user_or_by_those_who_could_end_it_anyway() {
+        let (mut w, agent) = connected();
+        w.given(|h| allow_on(h, "d", "o", &["srv.server.start"]));
+        w.given(|h| allow_on(h, "x", "o", &["srv.server.read", "srv.server.start"]));
+        w.given(|h| h.grant("revoker", to_user("a").keys(["core.agent.revoke"])));
+        let [waiting, running]: [JobId; 2] = [(); 2].map(|()| created(&mut w, "d", start(agent, "o", SOON)));
+        w.ok("system", report(agent, 1, AgentReport::Claimed(running)));
+        w.refused("d", CancelJob { job: running }, Code::InvalidState);
+
+        let cancel = CancelJob { job: waiting };
+        w.refused("c", cancel.clone(), Code::NotFound);
+        w.refused("x", cancel.clone(), Code::Forbidden);
+        w.accepts("a", cancel.clone());
+        w.accepts("b", cancel.clone());
+        w.ok("d", cancel.clone());
+        assert_eq!(states(&w), ["cancelled", "running"]);
+        assert!(w.ok("d", cancel).events.is_empty());
+        w.refused("system", report(agent, 1, AgentReport::Claimed(waiting)), Code::NotFound);
+    }
+
     fn waiting_work_of_a_revoked_token_ends() {
         let (mut w, agent) = connected();
         w.given(|h| allow(h, "b", &["core.agent.enroll"]));

@@ -1,9 +1,9 @@
 //! The inventory of agents. Agents themselves use another port and protocol.
 
 use charter_api_types::{self as dto, AgentStatus};
-use charter_commands::{IssueBootstrapToken, RequestRotation, RevokeAgent};
+use charter_commands::{CancelJob, IssueBootstrapToken, RequestRotation, RevokeAgent};
 use charter_control::Request;
-use charter_events::{Hash, Scope, Timestamp};
+use charter_events::{Hash, JobId, Scope, Timestamp};
 use charter_http_core::{
     body::{Body, NoBody},
     problem::Problem,
@@ -86,6 +86,18 @@ pub(crate) async fn revoke(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let agent = path_agent(&request, "core.agent.revoke")?.id;
     Ok(ApiResponse::no_content(request.submit(RevokeAgent { agent, remove: true }, body.hash).await?.last))
+}
+
+/// Cancels a job that still waits for its node.
+///
+/// The user who queued it may, and so may those who manage its object or have `core.agent.revoke`. A job that has
+/// begun can't be cancelled.
+#[utoipa::path(post, path = "/api/v1/jobs/{id}/cancel", operation_id = "cancel_job", tag = "agents",
+    params(("id" = String, Path, description = "The job's id")),
+    responses((status = 204, description = "The job is cancelled, and will never run")))]
+pub(crate) async fn cancel_job(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
+    let job = request.path_param("id").parse().unwrap_or(JobId::UNKNOWN);
+    Ok(ApiResponse::no_content(request.submit(CancelJob { job }, body.hash).await?.last))
 }
 
 /// Requires a permission platform-wide, and returns the agent of the path.

@@ -34,13 +34,14 @@ struct ExistingIds {
     token: String,
     session: String,
     operation: String,
+    job: String,
     user: String,
     group: String,
 }
 
 impl ExistingIds {
     async fn create(api: &Api) -> Self {
-        crate::agents::enroll(api, "eu-1").await;
+        let job = crate::agents::queue_job(api, "eu-1", "server:s1").await;
         api.user("dana").await;
         let group = api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
         api.admin("PUT", "/groups/ops/members/dana", Value::Null).await.ok(204);
@@ -62,6 +63,7 @@ impl ExistingIds {
             token: issued.body["token"]["id"].as_str().unwrap().to_owned(),
             session: sessions.ids("items").remove(0),
             operation: rebuild.body["id"].as_str().unwrap_or(MISSING_ID).to_owned(),
+            job: job.to_string(),
             user: api.id_of("dana").to_string(),
             group: group.body["id"].as_str().unwrap().to_owned(),
         }
@@ -80,6 +82,7 @@ impl ExistingIds {
             path if path.contains("/objects/") => ("s1", ""),
             path if path.contains("/grants/") => (self.grant.as_str(), ""),
             path if path.contains("/operations/") => (self.operation.as_str(), ""),
+            path if path.contains("/jobs/") => (self.job.as_str(), ""),
             path if path.contains("/agents/") => ("eu-1", ""),
             path if path.contains("/eligibilities/") => (self.eligibility.as_str(), ""),
             path if path.contains("/escalations/") || path.contains("/requests/") => {

@@ -494,6 +494,8 @@ async fn preview_of_large_change_is_truncated_and_has_the_count() {
 fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
     TESTED_ELSEWHERE.contains(&row.path)
         || row.path.starts_with("/api/v1/agents")
+        || row.path.starts_with("/api/v1/jobs")
+        || row.path.starts_with("/api/v1/clock")
         || row.path.starts_with("/api/v1/apps")
         || is_about_escalations(row)
         || crate::modules::code_without_prerequisite(row).is_some()
@@ -506,9 +508,9 @@ fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
 #[tokio::test]
 async fn preview_of_a_removal_agrees_with_its_effect() {
     let api = Api::populated().await;
-    crate::agents::enroll(&api, "eu-1").await;
-    crate::modules::register(&api).await;
+    let job = crate::agents::queue_job(&api, "eu-1", "server:s1").await;
     for (method, path, body) in [
+        ("POST", format!("/jobs/{job}/cancel").as_str(), Value::Null),
         ("POST", "/agents/eu-1/rotate", Value::Null),
         ("POST", "/agents/eu-1/revoke", Value::Null),
         ("POST", "/agents", json!({"name": "eu-1"})),

@@ -233,7 +233,7 @@ impl RouteFixture {
                 prepared.set("{type}", "server");
                 prepared.set("{id}", if area == "grants" { grant } else { format!("t{}", prepared.n) });
             }
-            "agents" => prepared.set("{id}", agents::enroll(&self.api, &format!("n{}", prepared.n)).await),
+            "agents" | "jobs" => self.prepare_node(area, &mut prepared).await,
             "apps" => self.prepare_app(&mut prepared).await,
             "modules" => {
                 crate::modules::register(&self.api).await;
@@ -263,6 +263,17 @@ impl RouteFixture {
         };
         prepared.body = self.body(row, prepared.n).await;
         prepared
+    }
+
+    async fn prepare_node(&self, area: &str, prepared: &mut PreparedRequest) {
+        let node = format!("n{}", prepared.n);
+        if area == "agents" {
+            prepared.set("{id}", agents::enroll(&self.api, &node).await);
+            return;
+        }
+        self.create_owned_server(prepared.n).await;
+        let job = agents::queue_job(&self.api, &node, &format!("server:t{}", prepared.n)).await;
+        prepared.set("{id}", job);
     }
 
     async fn prepare_app(&self, prepared: &mut PreparedRequest) {

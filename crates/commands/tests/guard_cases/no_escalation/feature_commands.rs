@@ -99,6 +99,11 @@ impl CommandGenerator {
                 let order = start(agent, "s0", crate::fixture::SOON).order;
                 QueueJob { agent, order: JobOrder { object: self.object(), expires_at, ..order } }.into()
             }
+            "agent.cancel_job" => {
+                let open = self.world.policy.agents().flat_map(|agent| agent.open_jobs());
+                let jobs: Vec<_> = open.map(|job| job.id).collect();
+                CancelJob { job: self.rng.any(&jobs).unwrap_or_else(|| Uuid::nil().into()) }.into()
+            }
             "agent.end_queued_jobs" => EndQueuedJobs { agent }.into(),
             _ => return None,
         })

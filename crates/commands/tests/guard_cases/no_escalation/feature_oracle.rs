@@ -3,9 +3,11 @@
 
 use super::{gain_oracle::AcceptedCommand, turns::Turn};
 use crate::fixture::{key, patterns};
+use charter_commands::Command;
 use charter_events::{
-    Affects, ChildTypes, Eligibility, EligibilityId, EscalationActivated, EscalationId, EscalationRequest,
-    Event, GroupId, JobId, Pattern, PermissionKey, RoleId, Scope, Subject, TokenId, UserId,
+    Affects, AgentJobQueued, ChildTypes, Eligibility, EligibilityId, EscalationActivated, EscalationId,
+    EscalationRequest, Event, GroupId, JobId, Pattern, PermissionKey, RoleId, Scope, Subject, TokenId,
+    UserId,
 };
 use charter_testkit::model::{Missing, World};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,6 +28,7 @@ pub(super) struct Features {
     requests: BTreeMap<EscalationId, Request>,
     /// The token that each job was queued with.
     job_tokens: BTreeMap<JobId, TokenId>,
+    jobs: BTreeMap<JobId, AgentJobQueued>,
     revoked_tokens: BTreeSet<TokenId>,
 }
 
@@ -33,7 +36,9 @@ impl Features {
     /// Records an accepted command, and describes the first event that its caller must not have caused.
     pub(super) fn violation(&mut self, turn: &Turn, act: &AcceptedCommand<'_>) -> Option<String> {
         act.events.iter().find_map(|event| {
-            let is_right = self.escalation_is_right(turn, act, event) && self.is_permitted(act, event);
+            let is_right = self.escalation_is_right(turn, act, event)
+                && self.is_permitted(act, event)
+                && self.cancellation_is_right(turn, act);
             self.note(turn, event);
             (!is_right).then(|| format!("{:?} must not cause `{}`", turn.person, event.type_name()))
         })
@@ -55,7 +60,8 @@ impl Features {
                 self.requests.entry(e.escalation).and_modify(|it| it.approvers.extend([e.by]));
             }
             Event::AgentJobQueued(e) => {
-                self.job_tokens.extend(turn.caller.token().map(|token| (e.job, token)))
+                self.jobs.insert(e.job, e.clone());
+                self.job_tokens.extend(turn.caller.token().map(|token| (e.job, token)));
             }
             Event::CredentialTokenRevoked(e) => self.revoked_tokens.extend([e.token]),
             _ => {}
@@ -108,6 +114,22 @@ impl Features {
             && !is_way_back
             && approvers.len() >= request.rules.approvals as usize
             && activated.expires_at <= act.now.plus_seconds(request.rules.max_seconds)
+    }
+
+    fn cancellation_is_right(&self, turn: &Turn, act: &AcceptedCommand<'_>) -> bool {
+        let (Command::CancelJob(cancel), Some(caller)) = (&turn.command, act.caller.user()) else {
+            return true;
+        };
+        let has =
+            |permission: &str, scope| act.before.check(caller, &key(permission), scope, act.now).allowed;
+        self.jobs.get(&cancel.job).is_some_and(|job| {
+            let object = Scope::Object(job.order.object);
+            job.requested_by == Some(caller)
+                || has("core.agent.revoke", Scope::Global)
+                || ["srv.server.manage", "core.folder.manage", "core.app.manage"]
+                    .iter()
+                    .any(|it| has(it, object))
+        })
     }
 
     fn is_permitted(&self, act: &AcceptedCommand<'_>, event: &Event) -> bool {
