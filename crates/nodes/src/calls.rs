@@ -1,8 +1,9 @@
 //! Delivers a call to a node, through the server that holds its connection. No call is sent twice.
 
-use crate::{session::CALLS_MAX, shared::Shared};
+use crate::shared::Shared;
 use charter_agent_protocol::{Assignment, ForwardedCall, relay_client::RelayClient, relay_server::Relay};
-use charter_events::AgentConnection;
+use charter_control::ClientKey;
+use charter_events::{AgentConnection, UserId};
 use charter_module_protocol::{MESSAGE_BYTES_MAX, Problem, TaskResult};
 use std::time::Duration;
 use tokio::{sync::oneshot, time::timeout};
@@ -17,6 +18,10 @@ pub(crate) fn offline() -> Problem {
     Problem::new(503, "node_unavailable", "the node is not connected, so nothing was done")
 }
 
+fn busy() -> Problem {
+    Problem::new(503, "node_unavailable", "the node is busy, so nothing was done")
+}
+
 fn no_answer() -> Problem {
     Problem::new(502, "node_failed", "the node did not answer; it may have acted: check before you repeat it")
 }
@@ -25,17 +30,19 @@ pub(crate) async fn send(
     shared: &Shared,
     connection: &AgentConnection,
     call: Assignment,
+    user: Option<UserId>,
 ) -> Result<TaskResult, Problem> {
     let host = &connection.host;
     if host.server == shared.control.server_id() {
-        return deliver(shared, connection.id, call).await;
+        return deliver(shared, connection.id, call, user).await;
     }
     let channel = shared.peers.channel(host).await.map_err(|error| {
         tracing::warn!(address = host.address, %error, "the server of an agent can't be reached");
         offline()
     })?;
     let mut client = RelayClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    let forwarded = ForwardedCall { connection: connection.id.to_string(), call: Some(call) };
+    let user = user.map(|user| user.to_string()).unwrap_or_default();
+    let forwarded = ForwardedCall { connection: connection.id.to_string(), call: Some(call), user };
     match timeout(FORWARD_TIMEOUT, client.forward(forwarded)).await {
         Ok(Ok(result)) => Ok(result.into_inner()),
         failure => {
@@ -46,14 +53,19 @@ pub(crate) async fn send(
     }
 }
 
-async fn deliver(shared: &Shared, connection: Uuid, call: Assignment) -> Result<TaskResult, Problem> {
+async fn deliver(
+    shared: &Shared,
+    connection: Uuid,
+    call: Assignment,
+    user: Option<UserId>,
+) -> Result<TaskResult, Problem> {
     let (id, (caller, result)) = (call.id.clone(), oneshot::channel());
     let mut sessions = shared.sessions.lock().await;
     let session = sessions.get_mut(&connection).ok_or_else(offline)?;
     session.waiting.retain(|_, caller| !caller.is_closed());
-    if session.waiting.len() >= CALLS_MAX || session.calls.try_send(call).is_err() {
-        return Err(Problem::new(503, "node_unavailable", "the node is busy, so nothing was done"));
-    }
+    let client = user.map_or(ClientKey::Unidentified, ClientKey::User);
+    let _permit = session.permits.try_acquire(client, 1).ok_or_else(busy)?;
+    session.calls.try_send(call).map_err(|_| busy())?;
     session.waiting.insert(id, caller);
     drop(sessions);
     timeout(CALL_TIMEOUT, result).await.ok().and_then(Result::ok).ok_or_else(no_answer)
@@ -62,9 +74,10 @@ async fn deliver(shared: &Shared, connection: Uuid, call: Assignment) -> Result<
 #[tonic::async_trait]
 impl Relay for Shared {
     async fn forward(&self, request: Request<ForwardedCall>) -> Result<Response<TaskResult>, Status> {
-        let ForwardedCall { connection, call } = request.into_inner();
+        let ForwardedCall { connection, call, user } = request.into_inner();
         let (connection, call) =
             connection.parse().ok().zip(call).ok_or_else(|| Status::invalid_argument("no call"))?;
-        Ok(Response::new(deliver(self, connection, call).await.unwrap_or_else(TaskResult::from)))
+        let result = deliver(self, connection, call, user.parse().ok()).await;
+        Ok(Response::new(result.unwrap_or_else(TaskResult::from)))
     }
 }

@@ -2,11 +2,11 @@
 
 use crate::{
     calls, housekeeping, listener,
-    shared::{Shared, sha256},
+    shared::{Shared, pseudonym, sha256},
 };
 use charter_agent_protocol::{Assignment, Token, relay_server::RelayServer};
 use charter_control::{ControlPlane, SecretText};
-use charter_events::{Hash, Namespace};
+use charter_events::{Hash, Namespace, UserId};
 use charter_module_protocol::{Problem, Task};
 use charter_peers::Peers;
 use charter_policy::Agent;
@@ -93,19 +93,25 @@ impl Nodes {
         Ok((token.expose().into(), sha256(&token.secret)))
     }
 
-    /// Has a runtime do a task now, and returns its output.
-    pub async fn call(&self, agent: &Agent, runtime: &Namespace, task: Task) -> Result<Vec<u8>, Problem> {
+    /// Has a runtime do a task now, and returns its output. It uses the user's share of the node's calls.
+    pub async fn call(
+        &self,
+        agent: &Agent,
+        runtime: &Namespace,
+        task: Task,
+        user: Option<UserId>,
+    ) -> Result<Vec<u8>, Problem> {
         if prost::Message::encoded_len(&task) > TASK_BYTES_MAX {
             return Err(Problem::new(422, "limit_exceeded", "a task has at most 2 MiB"));
         }
         let call = Assignment {
             id: Uuid::new_v4().to_string(),
             runtime: runtime.to_string(),
-            task: Some(task),
+            task: Some(Task { pseudonym: pseudonym(agent.id, user), ..task }),
             claimed: false,
         };
         let result =
-            calls::send(&self.0, agent.connection.as_ref().ok_or_else(calls::offline)?, call).await?;
+            calls::send(&self.0, agent.connection.as_ref().ok_or_else(calls::offline)?, call, user).await?;
         match result.problem {
             None => Ok(result.output),
             Some(problem @ Problem { status: 404 | 409 | 422 | 500..=503, .. }) => Err(problem),

@@ -1,8 +1,9 @@
 //! One connection of an agent, from its first heartbeat to the record of its end.
 
-use crate::shared::{Identity, SessionHandle, Shared, count_refusal, failed};
+use crate::shared::{Identity, SessionHandle, Shared, count_refusal, failed, pseudonym};
 use charter_agent_protocol::{Assignment, HEARTBEAT_EVERY, Heartbeat, SILENCE_MAX, Work};
 use charter_commands::{AgentReport, DisconnectAgent};
+use charter_control::PermitPool;
 use charter_events::{AgentConnection, AgentDisconnected, AgentRuntime, InvalidName, Timestamp};
 use charter_module_protocol::{Capabilities, Task};
 use charter_policy::JobState;
@@ -20,7 +21,7 @@ use tonic::{Status, Streaming};
 use uuid::Uuid;
 
 /// The most calls that wait for one node. A node that hangs must not hold up all calls of a module.
-pub(crate) const CALLS_MAX: usize = 16;
+const CALLS_MAX: usize = 16;
 /// However fast the log grows, a connection looks at it only this often.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
@@ -49,7 +50,9 @@ impl Session {
         let (shared, agent, (calls, queued_calls)) =
             (&self.shared, self.identity.agent, mpsc::channel(CALLS_MAX));
         // Housekeeping ends a recorded connection that has no handle, so the handle comes first.
-        shared.sessions.lock().await.insert(self.id, SessionHandle { agent, calls, waiting: HashMap::new() });
+        let handle =
+            SessionHandle { agent, calls, permits: PermitPool::new(CALLS_MAX), waiting: HashMap::new() };
+        shared.sessions.lock().await.insert(self.id, handle);
         let mut last_seen = shared.control.now();
         let served = async {
             let first = next_heartbeat(&mut heartbeats).await?;
@@ -146,7 +149,10 @@ impl Session {
         let jobs = agent.open_jobs().filter(|job| objects.insert(job.order.object)).map(|job| Assignment {
             id: job.id.to_string(),
             runtime: job.order.module.to_string(),
-            task: Some(Task::new(job.order.action.as_str(), &job.order.object.to_string())),
+            task: Some(Task {
+                pseudonym: pseudonym(agent.id, job.requested_by),
+                ..Task::new(job.order.action.as_str(), &job.order.object.to_string())
+            }),
             claimed: job.state != JobState::Queued,
         });
         let rotate =

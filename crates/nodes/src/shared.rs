@@ -2,8 +2,8 @@
 
 use charter_agent_protocol::{Assignment, Authority};
 use charter_commands::{AgentReport, Class, Code, Command, ReportAgent};
-use charter_control::{CommandError, ControlPlane, Request};
-use charter_events::{AgentId, Hash};
+use charter_control::{CommandError, ControlPlane, PermitPool, Request};
+use charter_events::{AgentId, Hash, UserId};
 use charter_module_protocol::TaskResult;
 use charter_peers::Peers;
 use charter_policy::{Agent, CertificateFault, Policy};
@@ -37,6 +37,8 @@ pub(crate) struct Shared {
 pub(crate) struct SessionHandle {
     pub(crate) agent: AgentId,
     pub(crate) calls: mpsc::Sender<Assignment>,
+    /// One for each call that waits, so that no user takes all of them.
+    pub(crate) permits: PermitPool,
     pub(crate) waiting: HashMap<String, oneshot::Sender<TaskResult>>,
 }
 
@@ -108,6 +110,11 @@ impl Shared {
 
 pub(crate) fn sha256(bytes: &[u8]) -> Hash {
     Hash::new(Sha256::digest(bytes).into())
+}
+
+/// Returns what stands for a user on one node. Two nodes can't tell that they serve the same user.
+pub(crate) fn pseudonym(agent: AgentId, user: Option<UserId>) -> String {
+    user.map(|user| sha256(format!("pseudonym {agent} {user}").as_bytes()).to_string()).unwrap_or_default()
 }
 
 pub(crate) fn refused(fault: CertificateFault) -> Status {

@@ -30,7 +30,9 @@ impl CallContext<'_> {
     }
 
     pub(super) async fn call_node(&self, call: wire::CallNode) -> Result<HostReply> {
-        Ok(match self.nodes.call(self.agent(&call.node)?, self.module, call.task.unwrap_or_default()).await {
+        let agent = self.agent(&call.node)?;
+        let task = call.task.unwrap_or_default();
+        Ok(match self.nodes.call(agent, self.module, task, self.caller.user()).await {
             Ok(output) => HostReply { output, ..HostReply::default() },
             Err(problem) => HostReply { problem: Some(problem), ..HostReply::default() },
         })
