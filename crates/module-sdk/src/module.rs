@@ -4,7 +4,7 @@ use crate::{
     error::{Error, Result},
     host::Host,
 };
-use charter_module_protocol::{Caller, Description, HttpResponse};
+use charter_module_protocol::{Caller, Description, HttpResponse, Object};
 use serde::de::DeserializeOwned;
 use std::{collections::HashMap, path::PathBuf};
 
@@ -22,6 +22,12 @@ pub trait Module: Sized + Send + Sync + 'static {
     /// Ends the work, before the process and its descendants are ended.
     fn stop(&self) -> impl Future<Output = Result> + Send {
         async { Ok(()) }
+    }
+
+    /// Returns why an object must not be deleted through Charter's own API now, if there is a reason. It must change
+    /// nothing, and is only called if the module needs its data folder.
+    fn pre_delete_object(&self, _object: Object) -> impl Future<Output = Result<Option<String>>> + Send {
+        async { Ok(None) }
     }
 
     /// Returns why the module must not be uninstalled now, if there is a reason.

@@ -6,8 +6,8 @@ use crate::{
     module::{Module, Request},
 };
 use charter_module_protocol::{
-    Description, Empty, HostCall, HostReply, HttpRequest, HttpResponse, MESSAGE_BYTES_MAX, PROTOCOL,
-    PreUninstallResponse, StartRequest, module_server,
+    Description, Empty, HostCall, HostReply, HttpRequest, HttpResponse, MESSAGE_BYTES_MAX, Object, PROTOCOL,
+    PreDeleteObjectResponse, PreUninstallResponse, StartRequest, module_server,
 };
 use std::{process::ExitCode, sync::Arc};
 use tokio::sync::{Mutex, OnceCell, mpsc};
@@ -58,6 +58,14 @@ pub(crate) fn failed(error: Error) -> Status {
     Status::internal(error.to_string())
 }
 
+/// In the protocol, an empty text agrees.
+fn objection(reason: Option<String>) -> String {
+    match reason {
+        Some(reason) if reason.is_empty() => "the module gave no reason".to_owned(),
+        reason => reason.unwrap_or_default(),
+    }
+}
+
 #[tonic::async_trait]
 impl<M: Module> module_server::Module for Service<M> {
     type HostCallsStream = UnboundedReceiverStream<Result<HostCall, Status>>;
@@ -104,12 +112,14 @@ impl<M: Module> module_server::Module for Service<M> {
         Ok(Response::new(Empty {}))
     }
 
+    async fn pre_delete_object(&self, object: tonic::Request<Object>) -> Reply<PreDeleteObjectResponse> {
+        let reason = self.started()?.pre_delete_object(object.into_inner()).await.map_err(failed)?;
+        Ok(Response::new(PreDeleteObjectResponse { objection: objection(reason) }))
+    }
+
     async fn pre_uninstall(&self, _: tonic::Request<Empty>) -> Reply<PreUninstallResponse> {
-        let objection = match self.started()?.pre_uninstall().await.map_err(failed)? {
-            Some(reason) if reason.is_empty() => "the module gave no reason".to_owned(),
-            objection => objection.unwrap_or_default(),
-        };
-        Ok(Response::new(PreUninstallResponse { objection }))
+        let reason = self.started()?.pre_uninstall().await.map_err(failed)?;
+        Ok(Response::new(PreUninstallResponse { objection: objection(reason) }))
     }
 
     async fn delete_data(&self, _: tonic::Request<Empty>) -> Reply<Empty> {

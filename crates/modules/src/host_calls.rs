@@ -9,7 +9,7 @@ use charter_control::{ControlPlane, Receipt, Request, RequestMeta};
 use charter_events::{ModuleActed, Namespace, ObjectId, PermissionKey, Scope, UserId, names::FOLDER};
 use charter_module_protocol::{self as wire, GLOBAL, HostReply, host_call::Call};
 use charter_nodes::Nodes;
-use charter_policy::{AccessControl, At, Caller, DecisionReason, Page, Position};
+use charter_policy::{AccessControl, At, Caller, DecisionReason, Page, Policy, Position};
 use std::{fmt::Display, str::FromStr};
 
 /// The most scopes of a batch, and the most objects of a page.
@@ -189,14 +189,18 @@ impl CallContext<'_> {
     }
 
     fn describe(&self, id: ObjectId) -> Option<wire::Object> {
-        let object = self.access.policy().object(id)?;
-        Some(wire::Object {
-            id: id.to_string(),
-            object_type: object.object_type.to_string(),
-            external_id: object.external_id.map_or_else(|| id.to_string(), ToString::to_string),
-            name: object.name.to_string(),
-        })
+        describe_object(self.access.policy(), id)
     }
+}
+
+pub(crate) fn describe_object(policy: &Policy, id: ObjectId) -> Option<wire::Object> {
+    let object = policy.object(id)?;
+    Some(wire::Object {
+        id: id.to_string(),
+        object_type: object.object_type.to_string(),
+        external_id: object.external_id.map_or_else(|| id.to_string(), ToString::to_string),
+        name: object.name.to_string(),
+    })
 }
 
 const fn object_of(scope: Scope) -> Option<ObjectId> {

@@ -2,6 +2,7 @@
 //! runs a module and how far its uninstallation has come; this crate makes the processes follow it. Must not know HTTP
 //! routes or the command line.
 
+mod deletion;
 mod description;
 mod error;
 mod host_calls;

@@ -1,7 +1,7 @@
 //! The use cases of modules.
 
 use crate::{
-    description,
+    deletion, description,
     error::ModuleError,
     instance::{START_TIMEOUT, call, launch},
     peer, program,
@@ -11,7 +11,7 @@ use crate::{
 };
 use charter_commands::{ApplyCatalog, require_may_install};
 use charter_control::{Authenticated, ControlPlane};
-use charter_events::{ModuleHost, ModuleRelease, Offset};
+use charter_events::{ModuleHost, ModuleRelease, ObjectId, Offset};
 use charter_module_protocol::{Empty, ForwardedRequest, HttpResponse, peer_server::PeerServer};
 use charter_nodes::Nodes;
 use charter_peers::Peers;
@@ -107,6 +107,11 @@ impl Modules {
     /// Whether the server that took on a module is still running.
     pub async fn has_running_host(&self, module: &InstalledModule) -> bool {
         self.0.has_running_host(module).await
+    }
+
+    /// Requires that the object's module, if it has one that keeps files, agrees to its deletion.
+    pub async fn require_may_delete(&self, object: ObjectId) -> Result<(), ModuleError> {
+        deletion::require_no_objection(&self.0, object).await
     }
 
     /// Passes a request to a module, wherever it runs. Returns its response, and the policy version after it.

@@ -1,6 +1,7 @@
 //! Passes a request to the server that runs its module.
 
 use crate::{
+    deletion,
     error::ModuleError,
     instance::{CALL_TIMEOUT, call},
     requests::{admit, deliver},
@@ -8,8 +9,8 @@ use crate::{
 };
 use charter_events::{ModuleHost, Offset};
 use charter_module_protocol::{
-    ForwardedRequest, ForwardedResponse, HttpResponse, MESSAGE_BYTES_MAX, Problem, peer_client::PeerClient,
-    peer_server::Peer,
+    ForwardedDeletion, ForwardedRequest, ForwardedResponse, HttpResponse, MESSAGE_BYTES_MAX,
+    PreDeleteObjectResponse, Problem, peer_client::PeerClient, peer_server::Peer,
 };
 use std::time::Duration;
 use tonic::{Request, Response, Status};
@@ -54,5 +55,13 @@ impl Peer for Shared {
         };
         let response = Some(answered.await.unwrap_or_else(|error| Problem::from(error).into()));
         Ok(Response::new(ForwardedResponse { response, policy_version: self.control.version().get() }))
+    }
+
+    async fn pre_delete_object(
+        &self,
+        request: Request<ForwardedDeletion>,
+    ) -> Result<Response<PreDeleteObjectResponse>, Status> {
+        let answer = deletion::ask(self, request.into_inner()).await;
+        answer.map(Response::new).map_err(|error| Status::unavailable(error.detail))
     }
 }

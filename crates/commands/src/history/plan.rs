@@ -13,7 +13,7 @@ use crate::{
     AddMember, CancelDeletion, ChangeRole, Command, CommandBatch, DeleteGroup, DeleteObject, DeleteRole,
     EditUser, IssueGrant, MoveObject, ReactivateUser, RemoveMember, RenameGroup, RenameObject, RevokeGrant,
     RevokeToken, ScheduleDeletion, SetGroupExternalId, SetInheritance, SuspendUser, TransferObject,
-    groups::ChangeGroupSlug,
+    groups::ChangeGroupSlug, module_with_files_of,
 };
 use charter_events::{
     Content, GroupId, ObjectId, Offset, Pattern, RoleId, Scope, Subject, Timestamp, UserId, UserKind,
@@ -256,7 +256,10 @@ impl UndoContext<'_> {
                 let view = known(object)?;
                 let scope = Scope::Object(*object);
                 let alone = self.policy.child_count(*object) == 0;
-                if !alone || !self.is_unused(view.changed_at, self.policy.grants_at(scope)) {
+                // Only the module knows what it has stored for the object, and an undo can't ask it.
+                let may_have_files = module_with_files_of(self.policy, *object).is_some();
+                if !alone || may_have_files || !self.is_unused(view.changed_at, self.policy.grants_at(scope))
+                {
                     return Err(StepPlan::Impossible(NotUndoableReason::InUse));
                 }
                 Ok(run(DeleteObject { object: *object }))

@@ -15,8 +15,15 @@ pub use uninstall::{AbandonUninstall, ContinueUninstall, RequestUninstall};
 pub use uninstall_plan::UninstallPlan;
 
 use crate::Refusal;
-use charter_events::Namespace;
+use charter_events::{Namespace, ObjectId};
 use charter_policy::{InstalledModule, Policy};
+
+/// Returns the module that an object belongs to, if that module keeps files. It has a say in the object's deletion.
+pub fn module_with_files_of(policy: &Policy, object: ObjectId) -> Option<(&Namespace, &InstalledModule)> {
+    let object_type = policy.object_type(policy.object(object)?.object_type.as_str())?;
+    let module = policy.module(object_type.namespace.as_str())?;
+    module.release.needs_data_folder.then_some((object_type.namespace, module))
+}
 
 fn installed<'p>(policy: &'p Policy, name: &Namespace) -> Result<&'p InstalledModule, Refusal> {
     policy.module(name.as_str()).ok_or_else(|| Refusal::not_found("module"))

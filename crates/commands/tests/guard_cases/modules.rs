@@ -57,6 +57,17 @@ cases! {
         w.accepts("system", report(2, ModuleReport::Connected));
     }
 
+    fn undo_deletes_no_object_of_a_module_with_files() {
+        let mut w = installed();
+        let name = ids::shown("new");
+        let create = CreateObject { object_type: parsed("server"), external_id: None, name, parent: None };
+        let created = crate::undo::execute(&mut w, "root", create);
+        w.accepts("root", created.undo());
+        let release = ModuleRelease { needs_data_folder: true, ..w.policy.module("srv").unwrap().release.clone() };
+        w.ok("root", UpgradeModule { catalog: document(), release });
+        assert_eq!(crate::undo::current_reasons(&w, &created.undo()), [NotUndoableReason::InUse]);
+    }
+
     fn action_is_recorded_only_with_its_permission() {
         let mut w = installed();
         let (module, permission, action) = (parsed("srv"), key("srv.server.start"), ids::shown("started"));

@@ -97,13 +97,14 @@ pub(crate) async fn patch(
 
 /// Deletes an object.
 ///
-/// A folder must be empty.
+/// A folder must be empty. A module that keeps files is asked about its objects, and may object.
 #[utoipa::path(delete, path = "/api/v1/objects/{type}/{id}", operation_id = "delete_object", tag = "objects",
     params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's id or external id")),
     responses((status = 204, description = "The object was deleted")))]
 pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let object = request.path_object(&RequiredPermission::Manage)?.id;
+    request.app.modules.require_may_delete(object).await?;
     let receipt = request.submit(DeleteObject { object }, body.hash).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
