@@ -28,6 +28,12 @@ pub(crate) struct HostSettings {
     /// The most memory of one game, and the size of its largest file.
     pub(crate) memory_mib: u32,
     pub(crate) file_mib: u32,
+    /// The most running games of one owner. Without it, a quarter of the ports.
+    games_per_owner: Option<u16>,
+    /// The most that the worlds, backups and logs of one owner take together.
+    pub(crate) mib_per_owner: u32,
+    /// The free space that games leave on the disk, for Charter's log or the agent's records.
+    pub(crate) reserve_mib: u32,
     /// Whether code may be put into worlds.
     pub(crate) mods: bool,
     /// Where new servers go unless a node is chosen. Only the module reads it.
@@ -44,6 +50,9 @@ impl Default for HostSettings {
             last_port: 30_019,
             memory_mib: 2_048,
             file_mib: 16_384,
+            games_per_owner: None,
+            mib_per_owner: 10_240,
+            reserve_mib: 1_024,
             mods: true,
             default_node: LOCAL_NODE.into(),
         }
@@ -65,6 +74,11 @@ impl HostSettings {
         toml::from_str(&text).map_err(|error| {
             Error::refused(500, "invalid_settings", format!("`host.toml` is invalid: {}", error.message()))
         })
+    }
+
+    pub(crate) fn games_per_owner(&self) -> usize {
+        let ports = (self.first_port..=self.last_port).len();
+        self.games_per_owner.map_or((ports / 4).max(1), usize::from)
     }
 }
 

@@ -16,6 +16,8 @@ pub(crate) const READ_FILES: &str = "minetest.serverfile.read";
 pub(crate) const WRITE_FILES: &str = "minetest.serverfile.write";
 pub(crate) const INSTALL_MODS: &str = "minetest.mod.install";
 pub(crate) const CHOOSE_NODE: &str = "minetest.node.choose";
+pub(crate) const USE_LOCAL_NODE: &str = "minetest.node.local";
+pub(crate) const OWN_QUOTA: &str = "minetest.quota.separate";
 
 /// The permissions that each capability of a runtime gives a meaning to. The catalog never depends on a node.
 const BY_CAPABILITY: [(&str, &[&str]); 4] = [
@@ -51,6 +53,8 @@ pub(crate) fn description() -> Description {
             Permission::new(WRITE_FILES, "Change the files of a server's world, except code", &[SERVER]),
             Permission::new(INSTALL_MODS, "Put code into worlds, which then runs on the host", &[]),
             Permission::new(CHOOSE_NODE, "Choose the node of a new server", &[]),
+            Permission::new(USE_LOCAL_NODE, "Put servers on Charter's own host", &[]),
+            Permission::new(OWN_QUOTA, "Create servers that each have a quota of their own", &[]),
         ],
         object_types: vec![ObjectType::new(SERVER, "minetest.server")],
         needs_data_folder: true,

@@ -1,12 +1,14 @@
 //! The module: its API, and on which node each server is.
 
+mod adoption;
 mod catalog;
+mod deleted;
 mod jobs;
 mod routes;
 mod servers;
 mod work;
 
-use charter_module_sdk::{Description, Host, Module, Request, Response, Result};
+use charter_module_sdk::{Description, Host, Module, Object, Request, Response, Result};
 use servers::Servers;
 use std::{path::PathBuf, sync::Arc};
 use tokio_util::task::AbortOnDropHandle;
@@ -23,7 +25,7 @@ impl Module for MinetestModule {
     }
 
     async fn start(host: Host, data_folder: PathBuf) -> Result<Self> {
-        let servers = Arc::new(Servers::new(host, data_folder));
+        let servers = Arc::new(Servers::open(host, data_folder)?);
         Ok(Self {
             supervision: AbortOnDropHandle::new(tokio::spawn(Arc::clone(&servers).supervise())),
             servers,
@@ -37,6 +39,10 @@ impl Module for MinetestModule {
     async fn stop(&self) -> Result {
         self.supervision.abort();
         self.servers.local.stop_all().await
+    }
+
+    async fn pre_delete_object(&self, object: Object) -> Result<Option<String>> {
+        Ok(self.servers.objection_to(&object.id, &object.name).await)
     }
 
     async fn pre_uninstall(&self) -> Result<Option<String>> {

@@ -1,20 +1,21 @@
 //! The module's API. `action` names the permission of every route of a server, and it is required before any work.
 
 use super::{
+    adoption,
     catalog::*,
-    jobs,
+    deleted, jobs,
     servers::Servers,
     work::{Work, require_support, summary},
 };
 use crate::tasks::{Action, SERVER};
-use charter_module_sdk::{Error, GLOBAL, Object, Request, Response, Result};
+use charter_module_sdk::{Error, GLOBAL, Object, Request, Response, Result, log_error};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{collections::HashSet, time::Duration};
 use tokio::time::timeout;
 
-/// How long a list waits for one node.
-const LIST_WAIT: Duration = Duration::from_secs(3);
+/// How long a request waits for a node that it can do without.
+const NODE_WAIT: Duration = Duration::from_secs(3);
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -29,6 +30,7 @@ fn action(method: &str, path: &[&str]) -> Result<(&'static str, Action)> {
         ("GET", []) => (READ, Action::Show),
         ("PATCH", []) => (CONFIGURE, Action::Configure),
         ("DELETE", []) => (MANAGE, Action::Delete),
+        ("POST", ["adopt"]) => (MANAGE, Action::Adopt),
         ("POST", ["start"]) => (START, Action::Start),
         ("POST", ["stop"]) => (STOP, Action::Stop),
         ("POST", ["restart"]) => (RESTART, Action::Restart),
@@ -36,6 +38,7 @@ fn action(method: &str, path: &[&str]) -> Result<(&'static str, Action)> {
         ("POST", ["console"]) => (CONSOLE, Action::SendCommand),
         ("GET", ["backups"]) => (BACKUP, Action::ListBackups),
         ("POST", ["backups"]) => (BACKUP, Action::Backup),
+        ("DELETE", ["backups", _]) => (BACKUP, Action::DeleteBackup),
         ("GET", ["files", ..]) => (READ_FILES, Action::ReadFile),
         ("PUT", ["files", _, ..]) => (WRITE_FILES, Action::WriteFile),
         ("DELETE", ["files", _, ..]) => (WRITE_FILES, Action::DeleteFile),
@@ -48,6 +51,8 @@ pub(crate) async fn handle(servers: &Servers, request: &Request) -> Result<Respo
         ("GET", ["nodes"]) => list_nodes(servers, request).await?,
         ("GET", ["servers"]) => list_servers(servers, request).await?,
         ("POST", ["servers"]) => return create(servers, request).await,
+        ("GET", ["deleted-servers"]) => deleted::list(servers, request).await?,
+        ("DELETE", ["deleted-servers", id]) => return deleted::delete(servers, request, id).await,
         // Charter returns only the jobs that the user may see.
         ("GET", ["servers", id, "jobs"]) => {
             request.host.jobs(&format!("{SERVER}:{id}")).await?.iter().rev().map(jobs::view).collect()
@@ -87,7 +92,7 @@ async fn list_servers(servers: &Servers, request: &Request) -> Result<Vec<Value>
         let status = if silent_nodes.contains(&node) {
             None
         } else {
-            timeout(LIST_WAIT, servers.status(&object.id)).await.ok().and_then(Result::ok)
+            timeout(NODE_WAIT, servers.status(Some(request), &object.id)).await.ok().and_then(Result::ok)
         };
         silent_nodes.extend(status.is_none().then_some(node));
         let running = status.map(|status| status.address.is_some());
@@ -109,7 +114,15 @@ async fn create(servers: &Servers, request: &Request) -> Result<Response> {
         Error::invalid(format!("no node `{wanted}` has connected with the Minetest runtime"))
     })?;
     require_support(Some(&node), CREATE)?;
+    adoption::require_may_use(request, &node.id).await?;
     let object = servers.place(&node, create_object(request, name, folder)).await?;
+    // A node that does not hear of this counts the server for the first user who starts it or writes to it.
+    if node.connected
+        && let Ok(Err(error)) =
+            timeout(NODE_WAIT, adoption::assign_to_caller(servers, request, &object)).await
+    {
+        log_error(format_args!("server {}: {error}", object.id));
+    }
     Ok(Response { status: 201, ..Response::json(&summary(&object, Some(false))) })
 }
 

@@ -4,26 +4,31 @@ use super::catalog::{READ, RESTART, STOP};
 use crate::{
     runtime::{
         files,
-        games::{Games, Recovery, SUPERVISE_EVERY},
+        games::{Games, Intervention, SUPERVISE_EVERY},
     },
     settings::{LOCAL_NODE, if_found},
     tasks::{Action, SERVER, Status},
 };
-use charter_module_sdk::{Error, Host, Node, Object, Result, Task, log_error, log_info};
+use charter_module_sdk::{Error, Host, Node, Object, Request, Result, Task, log_error, log_info};
 use serde::de::DeserializeOwned;
-use std::{collections::HashSet, fs, path::PathBuf, sync::Arc};
+use std::{
+    collections::{BTreeSet, HashSet},
+    fs, io,
+    path::PathBuf,
+    sync::Arc,
+};
 use tokio::{sync::RwLock, time::sleep};
 
 pub(crate) struct Servers {
     host: Host,
     pub(crate) local: Games,
-    /// A folder with the id of the node for each server that is not local.
+    /// A folder with the id of the node for each server that a user was allowed to put there. Others count as local.
     placements: RwLock<PathBuf>,
 }
 
 impl Servers {
-    pub(crate) fn new(host: Host, data_folder: PathBuf) -> Self {
-        Self { host, placements: data_folder.join("placements").into(), local: Games::new(data_folder) }
+    pub(crate) fn open(host: Host, data_folder: PathBuf) -> io::Result<Self> {
+        Ok(Self { host, placements: data_folder.join("placements").into(), local: Games::open(data_folder)? })
     }
 
     /// Returns all nodes, `local` first.
@@ -39,8 +44,16 @@ impl Servers {
 
     /// Returns the id of a server's node.
     pub(crate) async fn node_of(&self, server: &str) -> Result<String> {
-        Ok(if_found(fs::read_to_string(self.placements.read().await.join(server)))?
-            .unwrap_or_else(|| LOCAL_NODE.into()))
+        Ok(self.placement(server).await?.unwrap_or_else(|| LOCAL_NODE.into()))
+    }
+
+    pub(crate) async fn placement(&self, server: &str) -> Result<Option<String>> {
+        Ok(if_found(fs::read_to_string(self.placements.read().await.join(server)))?)
+    }
+
+    /// Records that a server which counts as local may be there.
+    pub(crate) async fn place_locally(&self, server: &str) -> Result {
+        Ok(files::write_atomically(&self.placements.write().await.join(server), LOCAL_NODE.as_bytes())?)
     }
 
     /// Creates a server on a node. No request sees it before its placement.
@@ -51,40 +64,42 @@ impl Servers {
     ) -> Result<Object> {
         let placements = self.placements.write().await;
         let object = create.await?;
-        if node.id != LOCAL_NODE
-            && let Err(error) = files::write_atomically(&placements.join(&object.id), node.id.as_bytes())
-        {
+        if let Err(error) = files::write_atomically(&placements.join(&object.id), node.id.as_bytes()) {
             self.host.delete_object(&object.reference()).await?;
             return Err(error.into());
         }
         Ok(object)
     }
 
-    /// Does a task now, wherever its server is.
-    pub(crate) async fn run(&self, task: Task) -> Result<Vec<u8>> {
+    /// Does a task now, wherever its server is. That of a request uses its caller's share of the node.
+    pub(crate) async fn run(&self, request: Option<&Request>, task: Task) -> Result<Vec<u8>> {
         match self.node_of(&task.object).await?.as_str() {
-            LOCAL_NODE => self.local.run(task, &|_| ()).await,
-            node => self.host.call_node(node, task).await,
+            LOCAL_NODE => {
+                let pseudonym = request.map(|request| request.caller.id.clone()).unwrap_or_default();
+                self.local.run(Task { pseudonym, ..task }, &|_| ()).await
+            }
+            node => request.map_or(&self.host, |request| &request.host).call_node(node, task).await,
         }
     }
 
     /// Does a task whose output is JSON.
-    pub(crate) async fn ask<T: DeserializeOwned>(&self, task: Task) -> Result<T> {
-        serde_json::from_slice(&self.run(task).await?)
+    pub(crate) async fn ask<T: DeserializeOwned>(&self, request: Option<&Request>, task: Task) -> Result<T> {
+        serde_json::from_slice(&self.run(request, task).await?)
             .map_err(|_| Error::refused(502, "node_failed", "the node's answer can't be read"))
     }
 
-    pub(crate) async fn status(&self, server: &str) -> Result<Status> {
-        self.ask(Action::Show.task(server)).await
+    pub(crate) async fn status(&self, request: Option<&Request>, server: &str) -> Result<Status> {
+        self.ask(request, Action::Show.task(server)).await
     }
 
-    pub(crate) async fn is_protected(&self, server: &str) -> Result<bool> {
-        Ok(unless_removed(self.status(server).await)?.is_some_and(|status| status.settings.protected))
+    pub(crate) async fn is_protected(&self, request: Option<&Request>, server: &str) -> Result<bool> {
+        Ok(unless_removed(self.status(request, server).await)?
+            .is_some_and(|status| status.settings.protected))
     }
 
     /// Stops or deletes a server whose object is gone.
-    pub(crate) async fn retire(&self, server: &str, action: Action) -> Result {
-        unless_removed(self.run(action.task(server)).await)?;
+    pub(crate) async fn retire(&self, request: Option<&Request>, server: &str, action: Action) -> Result {
+        unless_removed(self.run(request, action.task(server)).await)?;
         if action == Action::Delete {
             if_found(fs::remove_file(self.placements.read().await.join(server)))?;
         }
@@ -96,6 +111,16 @@ impl Servers {
             .into_iter()
             .chain(self.local.stored_ids()?)
             .collect())
+    }
+
+    /// Returns the servers that have files or a placement, and no object.
+    pub(crate) async fn deleted_ids(&self) -> Result<BTreeSet<String>> {
+        // Taken before the objects are listed, so that a server created in between does not look deleted.
+        let mut deleted: BTreeSet<String> = self.known_ids().await?.into_iter().collect();
+        for object in self.host.allowed_objects(READ, SERVER).await? {
+            deleted.remove(&object.id);
+        }
+        Ok(deleted)
     }
 
     pub(crate) async fn supervise(self: Arc<Self>) {
@@ -111,12 +136,12 @@ impl Servers {
         let mut deleted = &self.known_ids().await? - &*stopped;
         for object in self.host.allowed_objects(READ, SERVER).await? {
             deleted.remove(&object.id);
-            self.recover(&object)
+            self.supervise_game(&object)
                 .await
                 .unwrap_or_else(|error| log_error(format_args!("server {}: {error}", object.id)));
         }
         for id in deleted {
-            match self.retire(&id, Action::Stop).await {
+            match self.retire(None, &id, Action::Stop).await {
                 Ok(()) => {
                     log_info(format_args!("server {id} was deleted; its game is off"));
                     stopped.insert(id);
@@ -129,31 +154,38 @@ impl Servers {
         Ok(())
     }
 
-    /// Other nodes recover their games themselves.
-    async fn recover(&self, object: &Object) -> Result {
-        let Some(recovery) = self.local.recover(&object.id).await? else { return Ok(()) };
-        let permission = match recovery {
-            Recovery::Restarted => RESTART,
-            Recovery::GaveUp => STOP,
+    /// Other nodes supervise their games themselves.
+    async fn supervise_game(&self, object: &Object) -> Result {
+        let Some(done) = self.local.supervise(&object.id).await? else { return Ok(()) };
+        let permission = match done {
+            Intervention::Restarted => RESTART,
+            Intervention::GaveUp | Intervention::Stopped(_) => STOP,
         };
-        self.host.record(permission, &object.reference(), recovery.as_str()).await
+        self.host.record(permission, &object.reference(), done.as_str()).await
+    }
+
+    /// Returns why a server can't be deleted now. If its node does not answer, it may be protected.
+    pub(crate) async fn objection_to(&self, id: &str, name: &str) -> Option<String> {
+        match self.is_protected(None, id).await {
+            Ok(is_protected) => is_protected.then(|| format!("server {name} is protected")),
+            Err(Error::Refused(problem)) => Some(format!("server {name}: {}", problem.detail)),
+            Err(Error::Failed(error)) => {
+                log_error(format_args!("server {id}: {error}"));
+                Some(format!("server {name} can't be read; the log of its host has the details"))
+            }
+        }
     }
 
     /// Returns why the servers can't all be deleted now.
     pub(crate) async fn objection(&self) -> Result<Option<String>> {
-        let mut servers: Vec<_> = self
-            .host
-            .allowed_objects(READ, SERVER)
-            .await?
-            .into_iter()
-            .map(|object| (object.id, Some(object.name)))
-            .collect();
-        servers.extend(self.known_ids().await?.into_iter().map(|id| (id, None)));
-        for (id, name) in servers {
-            match (self.is_protected(&id).await, name) {
-                (Ok(true), Some(name)) => return Ok(Some(format!("server {name} is protected"))),
-                (Err(error), name) => return Ok(Some(format!("server {}: {error}", name.unwrap_or(id)))),
-                _ => {}
+        for object in self.host.allowed_objects(READ, SERVER).await? {
+            if let Some(objection) = self.objection_to(&object.id, &object.name).await {
+                return Ok(Some(objection));
+            }
+        }
+        for id in self.deleted_ids().await? {
+            if let Err(error) = self.is_protected(None, &id).await {
+                return Ok(Some(format!("server {id}: {error}")));
             }
         }
         Ok(None)
@@ -161,7 +193,7 @@ impl Servers {
 
     pub(crate) async fn delete_all(&self) -> Result {
         for id in self.known_ids().await? {
-            self.retire(&id, Action::Delete).await?;
+            self.retire(None, &id, Action::Delete).await?;
         }
         Ok(())
     }

@@ -1,13 +1,14 @@
 //! Answers a request for one server, once its permission has been required.
 
 use super::{
+    adoption,
     catalog::{INSTALL_MODS, supported_by},
     jobs,
     servers::Servers,
 };
 use crate::{
     settings::{LOCAL_NODE, ServerSettings},
-    tasks::{Action, Status, is_code, not_running},
+    tasks::{Action, Status, is_code, may_hold_lua, not_running},
 };
 use charter_module_sdk::{Error, Node, Object, QueueJob, Request, Response, Result, Task, log_error};
 use serde::Deserialize;
@@ -50,8 +51,19 @@ pub(crate) fn require_support(node: Option<&Node>, permission: &str) -> Result {
 impl Work<'_> {
     pub(crate) async fn run(self) -> Result<Response> {
         require_support(self.node.as_ref(), self.permission)?;
+        if self.action.takes_resources() {
+            adoption::require_placed(self.servers, self.request, &self.object).await?;
+        }
         match self.action {
             Action::Show => self.show().await,
+            Action::Adopt => {
+                adoption::adopt(self.servers, self.request, &self.object, &self.node_id).await?;
+                Ok(Response::no_content())
+            }
+            Action::DeleteBackup => {
+                self.recorded("deleted a backup of", Vec::new()).await?;
+                Ok(Response::no_content())
+            }
             Action::Configure => self.configure().await,
             Action::Delete => self.delete().await,
             action if action.is_job() && self.node_id != LOCAL_NODE => self.queue().await,
@@ -60,9 +72,7 @@ impl Work<'_> {
                 let name = self.recorded("backed up", Vec::new()).await?;
                 Ok(Response::json(&json!({"name": String::from_utf8_lossy(&name)})))
             }
-            Action::ReadLog => {
-                Ok(Response::ok("text/plain", self.servers.run(self.task(self.action)).await?))
-            }
+            Action::ReadLog => Ok(Response::ok("text/plain", self.call(self.task(self.action)).await?)),
             Action::SendCommand => self.send_command().await,
             Action::ListBackups => {
                 let items = self.names(self.action).await?;
@@ -70,16 +80,15 @@ impl Work<'_> {
             }
             Action::ListFiles | Action::ReadFile => Ok(match self.names(Action::ListFiles).await? {
                 Some(items) => Response::json(&json!({"items": items})),
-                None => Response::ok(
-                    "application/octet-stream",
-                    self.servers.run(self.task(Action::ReadFile)).await?,
-                ),
+                None => {
+                    Response::ok("application/octet-stream", self.call(self.task(Action::ReadFile)).await?)
+                }
             }),
             Action::WriteFile | Action::DeleteFile => self.change_file().await,
         }
     }
 
-    /// The arguments are the segments after `servers/ID/files`.
+    /// The arguments are the segments after `servers/ID/files` or `servers/ID/backups`.
     fn task(&self, action: Action) -> Task {
         Task {
             arguments: self.request.path.iter().skip(3).cloned().collect(),
@@ -87,19 +96,23 @@ impl Work<'_> {
         }
     }
 
+    async fn call(&self, task: Task) -> Result<Vec<u8>> {
+        self.servers.run(Some(self.request), task).await
+    }
+
     async fn names(&self, action: Action) -> Result<Option<Vec<String>>> {
-        self.servers.ask(self.task(action)).await
+        self.servers.ask(Some(self.request), self.task(action)).await
     }
 
     async fn status(&self) -> Result<Status> {
-        self.servers.status(&self.object.id).await
+        self.servers.status(Some(self.request), &self.object.id).await
     }
 
     /// Records the action, and then does it. So a failure is recorded too.
     async fn recorded(&self, action: &str, input: Vec<u8>) -> Result<Vec<u8>> {
         let object = self.object.reference();
         self.request.host.record(self.permission, &object, action).await?;
-        let output = self.servers.run(Task { input, ..self.task(self.action) }).await;
+        let output = self.call(Task { input, ..self.task(self.action) }).await;
         if output.is_err() {
             let failure = if matches!(self.action, Action::Start | Action::Restart) {
                 "could not start"
@@ -161,11 +174,11 @@ impl Work<'_> {
     }
 
     async fn delete(&self) -> Result<Response> {
-        if self.servers.is_protected(&self.object.id).await? {
+        if self.servers.is_protected(Some(self.request), &self.object.id).await? {
             return Err(Error::refused(409, "invalid_state", "the server is protected"));
         }
         self.request.host.delete_object(&self.object.reference()).await?;
-        self.servers.retire(&self.object.id, Action::Delete).await.map_err(|error| {
+        self.servers.retire(Some(self.request), &self.object.id, Action::Delete).await.map_err(|error| {
             log_error(format_args!("server {}: {error}", self.object.id));
             Error::refused(
                 502,
@@ -189,7 +202,8 @@ impl Work<'_> {
     }
 
     async fn change_file(&self) -> Result<Response> {
-        if is_code(&self.task(self.action).arguments) {
+        let path = self.task(self.action).arguments;
+        if is_code(&path) || (self.action == Action::WriteFile && may_hold_lua(&path)) {
             self.request.host.require_global(INSTALL_MODS).await?;
             require_support(self.node.as_ref(), INSTALL_MODS)?;
         }

@@ -5,7 +5,7 @@ use charter_module_sdk::{Error, Result};
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom, Write},
-    path::Path,
+    path::{Path, PathBuf},
 };
 use tempfile::TempPath;
 
@@ -13,6 +13,8 @@ const FILE_BYTES_MAX: u64 = 15 * 1024 * 1024;
 const LOG_BYTES_MAX: u64 = 64 * 1024;
 const LOG_FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 const BACKUPS_MAX: usize = 10;
+/// Each file and folder counts as at least this much, so that a quota limits their number too.
+pub(crate) const ENTRY_BYTES_MIN: u64 = 16 * 1024;
 
 pub(crate) fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
@@ -44,13 +46,53 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>> {
     }
 }
 
+/// Returns what a folder counts for a quota. A game may be changing it, so what has vanished counts as nothing.
+pub(crate) async fn size_of(folder: PathBuf) -> io::Result<u64> {
+    let measure = move || {
+        let mut bytes = 0_u64;
+        let mut unseen = vec![folder];
+        while let Some(path) = unseen.pop() {
+            let Some(found) = if_found(fs::symlink_metadata(&path))? else { continue };
+            bytes = bytes.saturating_add(found.len().max(ENTRY_BYTES_MIN));
+            if found.is_dir() {
+                for entry in if_found(fs::read_dir(&path))?.into_iter().flatten() {
+                    unseen.push(entry?.path());
+                }
+            }
+        }
+        Ok(bytes)
+    };
+    tokio::task::spawn_blocking(measure).await?
+}
+
+/// Returns whole lines, because a path that is cut in two could not be hidden.
 pub(crate) fn end_of_log(folder: &Path) -> io::Result<Vec<u8>> {
+    let Some(mut log) = if_found(File::open(folder.join("log")))? else { return Ok(Vec::new()) };
+    let skipped = log.seek(SeekFrom::Start(log.metadata()?.len().saturating_sub(LOG_BYTES_MAX)))?;
     let mut bytes = Vec::new();
-    if let Some(mut log) = if_found(File::open(folder.join("log")))? {
-        log.seek(SeekFrom::Start(log.metadata()?.len().saturating_sub(LOG_BYTES_MAX)))?;
-        log.take(LOG_BYTES_MAX).read_to_end(&mut bytes)?;
+    log.take(LOG_BYTES_MAX).read_to_end(&mut bytes)?;
+    let lines = bytes.split_inclusive(|byte| *byte == b'\n').skip(usize::from(skipped > 0));
+    Ok(lines.flatten().copied().collect())
+}
+
+/// Replaces the path of the data folder by a dot in what a game has printed.
+pub(crate) fn hide_folder(output: &[u8], data_folder: &Path) -> io::Result<Vec<u8>> {
+    let spellings = [fs::canonicalize(data_folder)?, std::path::absolute(data_folder)?];
+    let hide = |text: String, path: &PathBuf| text.replace(&*path.to_string_lossy(), ".");
+    Ok(spellings.iter().fold(String::from_utf8_lossy(output).into_owned(), hide).into())
+}
+
+/// Adds a line to a game's log, where its users look for why it stopped.
+pub(crate) fn add_to_log(folder: &Path, line: &str) -> io::Result<()> {
+    writeln!(File::options().create(true).append(true).open(folder.join("log"))?, "{line}")
+}
+
+pub(crate) fn delete_backup(folder: &Path, name: &str) -> Result {
+    let backups = folder.join("backups");
+    if !names_in(&backups)?.iter().any(|known| known == name) {
+        return Err(Error::refused(404, "not_found", "no such backup"));
     }
-    Ok(bytes)
+    Ok(fs::remove_file(backups.join(name))?)
 }
 
 /// The game keeps its log open, so a large one is copied and emptied.

@@ -1,9 +1,14 @@
 //! All servers of one host, and the tasks on them.
 
-use super::{files, game::Game, server::Server};
+use super::{
+    files::{self, ENTRY_BYTES_MIN},
+    game::Game,
+    quotas::{Quotas, Shortage},
+    server::Server,
+};
 use crate::{
     settings::{HostSettings, RestartPolicy, if_found},
-    tasks::{Action, MOD, SERVER, Status, WORLD, WORLD_BACKUP, is_code},
+    tasks::{Action, Adoption, MOD, SERVER, Status, WORLD, WORLD_BACKUP, may_hold_lua},
 };
 use charter_module_sdk::{Capabilities, Error, Progress, Result, Task, log_error};
 use serde_json::json;
@@ -26,19 +31,23 @@ pub(crate) const SUPERVISE_EVERY: Duration = Duration::from_secs(1);
 const CALL_WAIT: Duration = Duration::from_secs(3);
 /// A game that crashes again within this time stays off.
 const CRASH_WINDOW: Duration = Duration::from_secs(60);
+const PATH_SEGMENTS_MAX: usize = 32;
 
-/// What was done about a game that should run, and did not.
+/// What was done about a game without a user's request.
 #[derive(Clone, Copy)]
-pub(crate) enum Recovery {
+pub(crate) enum Intervention {
     Restarted,
     GaveUp,
+    Stopped(Shortage),
 }
 
-impl Recovery {
+impl Intervention {
     pub(crate) const fn as_str(self) -> &'static str {
         match self {
             Self::Restarted => "restarted",
             Self::GaveUp => "gave up restarting",
+            Self::Stopped(Shortage::Disk) => "stopped, for lack of disk space,",
+            Self::Stopped(Shortage::Quota) => "stopped, for its owner's quota,",
         }
     }
 }
@@ -52,13 +61,12 @@ struct Slot {
 pub(crate) struct Games {
     data_folder: PathBuf,
     by_id: Mutex<HashMap<String, Arc<Slot>>>,
-    /// Held from the choice of a port until the game has bound it.
-    starting: Mutex<()>,
+    quotas: Quotas,
 }
 
 impl Games {
-    pub(crate) fn new(data_folder: PathBuf) -> Self {
-        Self { data_folder, by_id: Mutex::default(), starting: Mutex::default() }
+    pub(crate) fn open(data_folder: PathBuf) -> io::Result<Self> {
+        Ok(Self { quotas: Quotas::open(data_folder.clone())?, data_folder, by_id: Mutex::default() })
     }
 
     pub(crate) fn host_settings(&self) -> Result<HostSettings> {
@@ -84,7 +92,8 @@ impl Games {
         Ok(match self.by_id.lock().await.entry(id) {
             Entry::Occupied(known) => Arc::clone(known.get()),
             Entry::Vacant(place) => {
-                let mut server = Server::open(self.data_folder.join("servers").join(place.key()))?;
+                let folder = self.data_folder.join("servers").join(place.key());
+                let mut server = Server::open(place.key().clone(), folder)?;
                 Arc::clone(
                     place.insert(Arc::new(Slot {
                         last_status: server.status().into(),
@@ -112,8 +121,45 @@ impl Games {
         };
         // A stop that arrives during a start must not look needless.
         slot.last_status.lock().await.should_run |= action == Action::Start;
-        let output = self.act(&mut server, action, &task, progress).await;
+        let output = self.claim_and_act(&mut server, action, &task, progress).await;
+        self.note(&slot, &mut server).await;
+        output
+    }
+
+    /// Publishes the state of a server before its lock is released.
+    async fn note(&self, slot: &Slot, server: &mut Server) {
+        let port = server.game.as_ref().map(|game| game.address.port());
+        self.quotas.note_game(&server.id, server.stored.should_run, port);
         *slot.last_status.lock().await = server.status();
+    }
+
+    async fn claim_and_act(
+        &self,
+        server: &mut Server,
+        action: Action,
+        task: &Task,
+        progress: Progress<'_>,
+    ) -> Result<Vec<u8>> {
+        if server.is_deleted && !matches!(action, Action::Show | Action::Delete | Action::Stop) {
+            return Err(Error::refused(404, "not_found", "the server was deleted"));
+        }
+        let bytes = bytes_needed(server, action, task).await?;
+        if let Some(bytes) = bytes {
+            let host = self.host_settings()?;
+            // A node that was away when a server was created has not heard whose it is.
+            if !self.quotas.has_owner(&server.id) && !server.folder.exists() && !task.pseudonym.is_empty() {
+                self.quotas.assign(&server.id, &task.pseudonym, &host).await?;
+            }
+            self.quotas.claim_bytes(&server.id, bytes, &host).await?;
+        }
+        let output = self.act(server, action, task, progress).await;
+        if bytes.is_some() || matches!(action, Action::Stop | Action::DeleteFile | Action::DeleteBackup) {
+            // The task is done, so this must not look like its failure. A claim stays until a measurement succeeds.
+            self.quotas
+                .measure(&server.id)
+                .await
+                .unwrap_or_else(|error| log_error(format_args!("server {}: {error}", server.id)));
+        }
         output
     }
 
@@ -126,9 +172,6 @@ impl Games {
     ) -> Result<Vec<u8>> {
         match action {
             Action::Show => return Ok(json!(server.status()).to_string().into()),
-            _ if server.is_deleted && !matches!(action, Action::Delete | Action::Stop) => {
-                return Err(Error::refused(404, "not_found", "the server was deleted"));
-            }
             Action::Configure => {
                 server.stored.settings = server
                     .stored
@@ -136,14 +179,19 @@ impl Games {
                     .with(serde_json::from_slice(&task.input).map_err(io::Error::from)?)?;
                 server.save()?;
             }
+            Action::Adopt => self.adopt(server, task).await?,
             Action::Delete => {
                 server.stored.should_run = false;
                 server.stop_game().await?;
                 if_found(tokio::fs::remove_dir_all(&server.folder).await)?;
                 server.is_deleted = true;
+                self.quotas.forget(&server.id)?;
             }
             Action::Start if server.running().is_ok() => {}
-            Action::Start => self.start(server).await?,
+            Action::Start => {
+                self.quotas.claim_game(&server.id, &self.host_settings()?)?;
+                self.start(server).await?;
+            }
             Action::Stop if !server.stored.should_run => {}
             Action::Stop => server.turn_off().await?,
             Action::Restart => {
@@ -153,14 +201,18 @@ impl Games {
                 progress("starting the game");
                 self.start(server).await?;
             }
-            Action::ReadLog => return Ok(files::end_of_log(&server.folder)?),
+            Action::ReadLog => {
+                return Ok(files::hide_folder(&files::end_of_log(&server.folder)?, &self.data_folder)?);
+            }
             Action::SendCommand => {
-                return server.running()?.command(&String::from_utf8_lossy(&task.input)).await;
+                let reply = server.running()?.command(&String::from_utf8_lossy(&task.input)).await?;
+                return Ok(files::hide_folder(&reply, &self.data_folder)?);
             }
             Action::ListBackups => {
                 return Ok(json!(files::names_in(&server.folder.join("backups"))?).to_string().into());
             }
             Action::Backup => return Ok(server.back_up()?.into()),
+            Action::DeleteBackup => files::delete_backup(&server.folder, &task.arguments.join("/"))?,
             Action::ListFiles => {
                 let path = world_path(server, task)?;
                 return Ok(json!(path.is_dir().then(|| files::names_in(&path)).transpose()?)
@@ -168,7 +220,7 @@ impl Games {
                     .into());
             }
             Action::ReadFile => return files::read(&world_path(server, task)?),
-            Action::WriteFile if is_code(&task.arguments) && !self.host_settings()?.mods => {
+            Action::WriteFile if may_hold_lua(&task.arguments) && !self.host_settings()?.mods => {
                 return Err(Error::invalid("this node takes no mods"));
             }
             Action::WriteFile => files::write_atomically(&world_path(server, task)?, &task.input)?,
@@ -179,6 +231,15 @@ impl Games {
         Ok(Vec::new())
     }
 
+    async fn adopt(&self, server: &Server, task: &Task) -> Result {
+        let Adoption { has_own_quota } = serde_json::from_slice(&task.input).map_err(io::Error::from)?;
+        let owner = if has_own_quota { &server.id } else { &task.pseudonym };
+        if owner.is_empty() {
+            return Err(Error::invalid("the task names no user: upgrade the servers and the agent"));
+        }
+        self.quotas.assign(&server.id, owner, &self.host_settings()?).await
+    }
+
     async fn start(&self, server: &mut Server) -> Result {
         let started = self.start_game(server).await;
         server.stored.should_run = started.is_ok();
@@ -187,40 +248,79 @@ impl Games {
     }
 
     async fn start_game(&self, server: &mut Server) -> Result {
-        let (_starting, host) = (self.starting.lock().await, self.host_settings()?);
-        let range = host.first_port..=host.last_port;
-        let mut ports = server.stored.port.filter(|port| range.contains(port)).into_iter().chain(range);
-        let port = ports.find(|port| UdpSocket::bind((host.address, *port)).is_ok());
-        let port =
-            port.ok_or_else(|| Error::refused(409, "no_port", "the host has no free port for another game"))?;
+        let host = self.host_settings()?;
+        // A game that has crashed must not keep its port if this start fails.
+        server.game = None;
+        let port = self.quotas.claim_port(&server.id, server.stored.port, &host)?;
         server.game = Some(Game::start(&server.folder, &host, port, &server.stored.settings).await?);
         server.stored.port = Some(port);
         Ok(())
     }
 
-    /// Starts a game that should run and does not, as its restart policy says.
-    pub(crate) async fn recover(&self, id: &str) -> Result<Option<Recovery>> {
+    /// Starts a game that should run and does not, as its restart policy says, and stops one that takes too much.
+    pub(crate) async fn supervise(&self, id: &str) -> Result<Option<Intervention>> {
         let slot = self.slot(id).await?;
-        let Ok(mut server) = slot.server.try_lock() else { return Ok(None) };
-        *slot.last_status.lock().await = server.status();
-        if !server.stored.should_run || server.running().is_ok() {
-            files::rotate_log(&server.folder)?;
+        // A user who keeps a server busy must not keep its game from being measured.
+        let patience = if self.quotas.is_measurement_due(id) { CALL_WAIT } else { Duration::ZERO };
+        let Ok(mut server) = timeout(patience, slot.server.lock()).await else { return Ok(None) };
+        self.note(&slot, &mut server).await;
+        let intervention = if server.running().is_ok() {
+            self.limit(&mut server).await
+        } else if server.stored.should_run {
+            self.recover(&mut server).await
+        } else {
+            Ok(None)
+        };
+        self.note(&slot, &mut server).await;
+        intervention
+    }
+
+    async fn limit(&self, server: &mut Server) -> Result<Option<Intervention>> {
+        if self.quotas.is_measurement_due(&server.id) {
+            self.quotas.measure(&server.id).await?;
+        }
+        let shortage = self.quotas.shortage(&server.id, &self.host_settings()?).await?;
+        match shortage {
+            None => files::rotate_log(&server.folder)?,
+            Some(Shortage::Disk) => {
+                server.stop_game().await?;
+                files::add_to_log(
+                    &server.folder,
+                    "The disk is nearly full. The game is off until there is room.",
+                )?;
+            }
+            Some(Shortage::Quota) => {
+                server.turn_off().await?;
+                files::add_to_log(
+                    &server.folder,
+                    "The game was stopped: its owner's servers exceed their quota.",
+                )?;
+            }
+        }
+        Ok(shortage.map(Intervention::Stopped))
+    }
+
+    async fn recover(&self, server: &mut Server) -> Result<Option<Intervention>> {
+        // A fault of the host is no reason to give a game up: it starts once the fault is fixed.
+        let host = self.host_settings()?;
+        UdpSocket::bind((host.address, 0))?;
+        if !self.quotas.has_reserve(&host)? {
             return Ok(None);
         }
-        // A fault of the host is no reason to give a game up: it starts once the fault is fixed.
-        UdpSocket::bind((self.host_settings()?.address, 0))?;
         if server.game.take().is_some() {
             server.stored.crashes = server.stored.crashes.saturating_add(1);
             let is_repeated =
                 server.recovered_at.replace(Instant::now()).is_some_and(|last| last.elapsed() < CRASH_WINDOW);
             if is_repeated || server.stored.settings.restart == RestartPolicy::Never {
                 server.turn_off().await?;
-                return Ok(Some(Recovery::GaveUp));
+                return Ok(Some(Intervention::GaveUp));
             }
         }
-        let started =
-            self.start(&mut server).await.map_err(|error| log_error(format_args!("server {id}: {error}")));
-        Ok(Some(if started.is_ok() { Recovery::Restarted } else { Recovery::GaveUp }))
+        let started = self
+            .start(server)
+            .await
+            .map_err(|error| log_error(format_args!("server {}: {error}", server.id)));
+        Ok(Some(if started.is_ok() { Intervention::Restarted } else { Intervention::GaveUp }))
     }
 
     /// Stops all games in order. They start again with the runtime.
@@ -231,6 +331,23 @@ impl Games {
         }
         Ok(stopping.join_all().await.into_iter().collect::<io::Result<()>>()?)
     }
+}
+
+/// Returns how much a task may add to its server's folder, or `None` if it adds nothing.
+async fn bytes_needed(server: &mut Server, action: Action, task: &Task) -> Result<Option<u64>> {
+    let is_running = server.running().is_ok();
+    Ok(match action {
+        Action::Configure if !server.folder.exists() => Some(ENTRY_BYTES_MIN),
+        Action::Start if !is_running => Some(ENTRY_BYTES_MIN),
+        // A restart that would be refused must not stop the game first.
+        Action::Restart if is_running => Some(0),
+        Action::Backup => Some(files::size_of(server.folder.join("world")).await? + ENTRY_BYTES_MIN),
+        Action::WriteFile if task.arguments.len() > PATH_SEGMENTS_MAX => {
+            return Err(Error::invalid(format!("a path has at most {PATH_SEGMENTS_MAX} segments")));
+        }
+        Action::WriteFile => Some(task.input.len() as u64 + task.arguments.len() as u64 * ENTRY_BYTES_MIN),
+        _ => None,
+    })
 }
 
 fn world_path(server: &Server, task: &Task) -> Result<PathBuf> {

@@ -3,7 +3,10 @@
 pub(crate) mod files;
 mod game;
 pub(crate) mod games;
+mod quotas;
 mod server;
+#[cfg(test)]
+mod tests;
 
 use charter_module_sdk::{Capabilities, Progress, Result, Runtime, Task, log_error, log_info};
 use games::{Games, SUPERVISE_EVERY};
@@ -18,7 +21,7 @@ pub struct MinetestRuntime {
 
 impl Runtime for MinetestRuntime {
     async fn start(data_folder: PathBuf) -> Result<Self> {
-        let games = Arc::new(Games::new(data_folder));
+        let games = Arc::new(Games::open(data_folder)?);
         Ok(Self { supervision: AbortOnDropHandle::new(tokio::spawn(supervise(Arc::clone(&games)))), games })
     }
 
@@ -39,9 +42,9 @@ impl Runtime for MinetestRuntime {
 async fn supervise(games: Arc<Games>) {
     loop {
         for id in games.stored_ids().map_err(log_error).unwrap_or_default() {
-            match games.recover(&id).await {
+            match games.supervise(&id).await {
                 Ok(None) => {}
-                Ok(Some(recovery)) => log_info(format_args!("{} server {id}", recovery.as_str())),
+                Ok(Some(done)) => log_info(format_args!("{} server {id}", done.as_str())),
                 Err(error) => log_error(format_args!("server {id}: {error}")),
             }
         }

@@ -28,6 +28,7 @@ pub(crate) struct Stored {
 }
 
 pub(crate) struct Server {
+    pub(crate) id: String,
     pub(crate) folder: PathBuf,
     pub(crate) stored: Stored,
     /// A game that has ended stays here until that is noticed.
@@ -39,10 +40,11 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    pub(crate) fn open(folder: PathBuf) -> io::Result<Self> {
+    pub(crate) fn open(id: String, folder: PathBuf) -> io::Result<Self> {
         let stored =
             if_found(std::fs::read(folder.join(STORED)))?.map(|bytes| serde_json::from_slice(&bytes));
         Ok(Self {
+            id,
             folder,
             stored: stored.transpose()?.unwrap_or_default(),
             game: None,

@@ -4,6 +4,7 @@ mod abuse;
 mod agents;
 mod both;
 mod lifecycle;
+mod limits;
 mod minetest;
 
 use charter_tests::{Caller, DatabaseKind, Fleet, Installation, PASSWORD, Response, companion, eventually};
@@ -61,7 +62,10 @@ impl Site {
         let port = charter_services::free_port().unwrap();
         fs::write(site.data().join("host.toml"), host_settings_from(port)).unwrap();
         let olga = site.user("olga").await;
-        site.cli("grant allow olga -p NAME.server.create --on global");
+        // Only this build's Minetest module has a permission for Charter's own host.
+        let has_key = module == "minetest" && std::env::var_os("CHARTER_EARLIER").is_none();
+        let local = if has_key { " -p NAME.node.local" } else { "" };
+        site.cli(&format!("grant allow olga -p NAME.server.create{local} --on global"));
         site.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
         (site, olga)
     }

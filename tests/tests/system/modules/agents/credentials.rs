@@ -5,8 +5,9 @@ use charter_agent_protocol::{
     Authority, CallResult, CertificateRequest, Client, Heartbeat, JobReport, NodeKey, Outcome, Token, Work,
     connect,
 };
-use charter_module_protocol::{Capabilities, TaskResult};
-use futures_util::future::join_all;
+use charter_module_protocol::{Capabilities, Task, TaskResult};
+use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
+use std::collections::HashSet;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -320,13 +321,21 @@ async fn agent_gets_only_its_own_work_and_nothing_about_users() {
     assert_eq!(repeated().await, repeated().await);
     let job = next(&mut work, |mut work| work.jobs.pop()).await;
     let object = site.admin.get("/api/v1/objects/minetest-server/survival").await.unwrap();
-    assert_eq!(job.task, Some(charter_module_protocol::Task::new("start", object.text("id").unwrap())));
+    let task = job.task.unwrap();
+    let pseudonym = task.pseudonym.clone();
+    assert_eq!(pseudonym.len(), 64, "it is a hash, and no id or name");
+    assert_eq!(task, Task { pseudonym, ..Task::new("start", object.text("id").unwrap()) });
     assert_eq!(next(&mut other.attach(address).await.unwrap(), Some).await, Work::default());
     site.cli("grant allow finn -p NAME.server.restart --on NAME-server:survival");
     for route in ["GET servers/survival/jobs", "GET servers/missing/jobs"] {
         assert_eq!(site.call(&finn, route, Value::Null, 200).await, json!({"items": []}));
     }
-    site.until_job(&finn, &site.queue(&finn, "restart", 600).await, "queued").await;
+    let waiting = site.queue(&finn, "restart", 600).await;
+    site.until_job(&finn, &waiting, "queued").await;
+    let cancel = |job: &str| site.try_cli(&finn, &format!("agent cancel-job {job}"));
+    assert!(!cancel(&job.id).0, "it is another user's");
+    assert!(cancel(waiting.as_str().unwrap()).0);
+    site.until_printed("audit --actor finn", "restart on node eu-1 was cancelled").await;
 
     let (mut own, mut other) = (own.client(address).await.unwrap(), other.client(address).await.unwrap());
     let report = JobReport { job: job.id, outcome: Outcome::Succeeded.into(), detail: String::new() };
@@ -346,4 +355,39 @@ async fn agent_gets_only_its_own_work_and_nothing_about_users() {
         own.answer(result).await.unwrap();
     };
     tokio::join!(site.call(&olga, "GET servers/survival/console", Value::Null, 502), answer);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_user_leaves_calls_of_a_node_to_the_others() {
+    let site = Site::new("minetest", 2).await;
+    let node = Enrolled::new(&site, "eu-1").await;
+    // The module runs on the other server, so the user has to be passed on with each call.
+    let address = &site.agent_addresses()[1];
+    let mut work = node.attach(address).await.unwrap();
+    let mut client = node.client(address).await.unwrap();
+    let mut answer = async |call: String| {
+        client.answer(CallResult { call, result: Some(TaskResult::default()) }).await.unwrap();
+    };
+    let adoption = async { answer(next(&mut work, |work| work.call).await.id).await };
+    let (olga, ()) = tokio::join!(site.create_server_on_node(), adoption);
+
+    let route = "GET servers/survival/console";
+    let mut flood: FuturesUnordered<_> = (0..16).map(|_| site.try_call(&olga, route, Value::Null)).collect();
+    for _ in 0..7 {
+        assert_eq!(flood.next().await.unwrap().status, 503);
+    }
+    let answers = async {
+        let mut calls = Vec::new();
+        for _ in 0..10 {
+            calls.push(next(&mut work, |work| work.call).await);
+        }
+        let users: HashSet<_> = calls.iter().map(|call| call.task.clone().unwrap().pseudonym).collect();
+        assert_eq!(users.len(), 2);
+        for call in calls {
+            answer(call.id).await;
+        }
+    };
+    let (_, rest, ()) =
+        tokio::join!(site.call(&site.admin, route, Value::Null, 200), flood.collect::<Vec<_>>(), answers);
+    assert!(rest.iter().all(|response| response.status == 200));
 }
