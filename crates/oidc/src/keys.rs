@@ -2,6 +2,7 @@
 //! document would let any reader sign tokens.
 
 use crate::error::{ProviderFault, TokenFault};
+use charter_json_guard::has_reserved_key;
 use jsonwebtoken::{
     Algorithm, DecodingKey,
     jwk::{AlgorithmParameters, EllipticCurve, Jwk, KeyAlgorithm, PublicKeyUse},
@@ -55,8 +56,11 @@ impl Keys {
     /// Parses a key set. Unsupported and unreadable keys are ignored, as the standard requires, because providers also
     /// publish other keys there.
     pub(crate) fn parse(bytes: &[u8]) -> Result<Self, ProviderFault> {
-        let read: Document =
-            serde_json::from_slice(bytes).map_err(|_| ProviderFault::Unreadable("document of keys"))?;
+        let unreadable = ProviderFault::Unreadable("document of keys");
+        if has_reserved_key(bytes) {
+            return Err(unreadable);
+        }
+        let read: Document = serde_json::from_slice(bytes).map_err(|_| unreadable)?;
         Ok(Self(read.keys.into_iter().take(KEYS_MAX).filter_map(Key::read).collect()))
     }
 
@@ -152,7 +156,8 @@ mod tests {
             {"kid": "a"}, 5, null, "x", [],
         ]));
         assert!(all.0.is_empty(), "{all:?}");
-        for bytes in [&b"{}"[..], b"[]", b"", b"{\"keys\": {}}"] {
+        let nested = json!({"keys": [{charter_json_guard::RESERVED_KEY: "[]"}]}).to_string();
+        for bytes in [&b"{}"[..], b"[]", b"", b"{\"keys\": {}}", nested.as_bytes()] {
             assert_eq!(Keys::parse(bytes).unwrap_err(), ProviderFault::Unreadable("document of keys"));
         }
     }

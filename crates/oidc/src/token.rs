@@ -5,6 +5,8 @@ use crate::{
     keys::{ALGORITHMS, Keys},
     secret::Secret,
 };
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use charter_json_guard::has_reserved_key;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header, errors::ErrorKind};
 use serde::{Deserialize, Deserializer, de::Error};
 use serde_json::{Number, Value};
@@ -66,6 +68,11 @@ struct Claims {
 /// Parses the header of a token and checks its algorithm.
 pub(crate) fn parse_header(token: &str) -> Result<TokenHeader, TokenFault> {
     if token.len() > TOKEN_BYTES_MAX || token.split('.').count() != 3 {
+        return Err(TokenFault::Malformed);
+    }
+    // The library reads the header's unknown members before any signature is checked.
+    let mut documents = token.split('.').take(2).filter_map(|part| URL_SAFE_NO_PAD.decode(part).ok());
+    if documents.any(|json| has_reserved_key(&json)) {
         return Err(TokenFault::Malformed);
     }
     // Unknown algorithms, including `none`, can't be parsed.
@@ -159,7 +166,6 @@ fn optional_timestamp<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Opti
 #[cfg(test)]
 mod tests {
     use super::*;
-    use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
     use jsonwebtoken::{EncodingKey, Header, encode};
     use serde_json::json;
 
@@ -318,6 +324,16 @@ mod tests {
         let mut several = with("aud", json!(["another", "charter"]));
         several["azp"] = json!("charter");
         assert!(validate(&pair.sign(Algorithm::ES256, &several), &pair.keys).is_ok());
+    }
+
+    #[test]
+    fn token_with_a_document_within_a_text_is_not_read() {
+        let plain = json!({"alg": "ES256"});
+        let nested = json!({"alg": "ES256", "more": {charter_json_guard::RESERVED_KEY: "[]"}});
+        for parts in [[&nested, &plain], [&plain, &nested]] {
+            let token = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".") + ".";
+            assert_eq!(parse_header(&token).err(), Some(TokenFault::Malformed));
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Turns what a plugin prints into lines of this process's log. A plugin whose output is not read would block.
 
+use charter_json_guard::has_reserved_key;
 use serde_json::{Map, Value};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt};
 use tracing::Level;
@@ -39,7 +40,8 @@ impl PluginLog {
 
 /// Reads a line of hclog's JSON, a line with a prefix such as `[WARN]`, or plain text.
 fn level_and_text(line: &str) -> (Level, String) {
-    if let Ok(entry) = serde_json::from_str::<Map<String, Value>>(line)
+    if !has_reserved_key(line.as_bytes())
+        && let Ok(entry) = serde_json::from_str::<Map<String, Value>>(line)
         && let Some(message) = entry.get("@message").and_then(Value::as_str)
     {
         let level = entry.get("@level").and_then(|level| level.as_str()?.parse().ok());
@@ -68,7 +70,9 @@ mod tests {
 
     #[test]
     fn lines_keep_their_level_and_fields() {
+        let nested = r#"{"@message":"m","a":{"$serde_json::private::RawValue":"[]"}}"#;
         for (line, level, text) in [
+            (nested, Level::INFO, nested),
             (r#"{"@level":"warn","@message":"slow","@timestamp":"t","ms":7}"#, Level::WARN, "slow ms=7"),
             ("[ERROR] no disk", Level::ERROR, "no disk"),
             ("[1] first", Level::INFO, "[1] first"),

@@ -2,6 +2,7 @@
 //! unless they contain escapes, and objects are plain lists, so that reading allocates little and hashes nothing.
 
 use crate::problem::Problem;
+use charter_json_guard::{RESERVED_KEY, has_reserved_key};
 use serde::{
     Deserializer,
     de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor},
@@ -55,6 +56,14 @@ pub(super) fn escaped(text: &str) -> String {
     text.chars().take(SHOWN_CHARS_MAX).flat_map(char::escape_debug).collect()
 }
 
+/// Refuses a body that `serde_json` would read beyond its limit of depth.
+pub(super) fn refuse_reserved_key(bytes: &[u8]) -> Result<(), Problem> {
+    if has_reserved_key(bytes) {
+        return Err(Problem::malformed(format!("no member can have the name `{RESERVED_KEY}`")));
+    }
+    Ok(())
+}
+
 /// Parses a body and refuses an object that has a key twice.
 pub(super) fn parse_unique(bytes: &[u8]) -> Result<Json<'_>, Problem> {
     parse_limited(bytes, usize::MAX)
@@ -62,6 +71,7 @@ pub(super) fn parse_unique(bytes: &[u8]) -> Result<Json<'_>, Problem> {
 
 /// Also limits the number of values, each of which takes far more memory than text.
 pub(super) fn parse_limited(bytes: &[u8], values_max: usize) -> Result<Json<'_>, Problem> {
+    refuse_reserved_key(bytes)?;
     let (syntax_error, values_left) = (RefCell::new(None), Cell::new(values_max));
     let mut reader = serde_json::Deserializer::from_slice(bytes);
     let unique = UniqueKeys { syntax_error: &syntax_error, values_left: &values_left, depth: 0 };

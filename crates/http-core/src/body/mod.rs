@@ -15,6 +15,7 @@ use axum::{
 };
 use charter_events::Hash;
 use futures_util::poll;
+use json::refuse_reserved_key;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::{
@@ -145,6 +146,8 @@ pub async fn read_bytes(request: Request) -> Result<(Bytes, Hash), Problem> {
         return Err(Problem::body_too_large(BODY_BYTES_MAX));
     }
     let (bytes, _) = collect_in_time(body, |_| true).await?;
+    // The hash and modules read these bytes without the strict reader.
+    refuse_reserved_key(&bytes)?;
     if !parts.headers.contains_key(IDEMPOTENCY_KEY) {
         return Ok((bytes, Hash::default()));
     }
@@ -300,6 +303,23 @@ mod tests {
 
         assert_eq!(joined, read(HttpBody::from("{\"a\":1}")).await.unwrap());
         assert_ne!(joined.1, read(HttpBody::from("{\"a\":2}")).await.unwrap().1);
+    }
+
+    /// Returns a document that is flat as it is written, and 12,000 levels deep for `serde_json`.
+    fn documents_within_texts() -> String {
+        let in_text = |document: String| {
+            let escaped = document.replace('\\', "\\u005c").replace('"', "\\u0022");
+            format!("{{\"{}\":\"{escaped}\"}}", charter_json_guard::RESERVED_KEY)
+        };
+        in_text((0..100).fold(String::new(), |inner, _| "[".repeat(120) + &in_text(inner)))
+    }
+
+    #[tokio::test]
+    async fn documents_within_texts_are_refused_before_they_overflow_the_stack() {
+        let body = documents_within_texts();
+        assert_eq!(parse::<Value>(body.as_bytes()).unwrap_err().code(), "malformed");
+        let request = Request::builder().header(IDEMPOTENCY_KEY, "k").body(body.into()).unwrap();
+        assert_eq!(read_bytes(request).await.unwrap_err().code(), "malformed");
     }
 
     #[test]
