@@ -10,14 +10,22 @@ use std::io::{Read, Write};
 const BLOCK_RECORDS: usize = 4_096;
 /// The size of the largest block. It also limits what a damaged length can make the decoder allocate.
 const BLOCK_BYTES_MAX: usize = (1 << 31) - 1;
+/// The same limit for blocks up to this size. The decoder takes it only as a constant, and allocates a text before it
+/// sees that the block is shorter.
+const SMALL_BLOCK_BYTES_MAX: usize = 1 << 24;
 
-fn config() -> impl bincode::config::Config {
-    bincode::config::standard().with_fixed_int_encoding().with_limit::<BLOCK_BYTES_MAX>()
+fn config<const BYTES_MAX: usize>() -> impl bincode::config::Config {
+    bincode::config::standard().with_fixed_int_encoding().with_limit::<BYTES_MAX>()
 }
 
 /// Decodes the value of a block.
 pub(super) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, SnapshotError> {
-    let (value, read) = bincode::serde::borrow_decode_from_slice(bytes, config()).map_err(codec_error)?;
+    let decoded = if bytes.len() <= SMALL_BLOCK_BYTES_MAX {
+        bincode::serde::borrow_decode_from_slice(bytes, config::<SMALL_BLOCK_BYTES_MAX>())
+    } else {
+        bincode::serde::borrow_decode_from_slice(bytes, config::<BLOCK_BYTES_MAX>())
+    };
+    let (value, read) = decoded.map_err(codec_error)?;
     if read != bytes.len() {
         return Err(codec_error("a block is longer than its value"));
     }
@@ -36,7 +44,8 @@ impl<'a> BlockWriter<'a> {
 
     pub(super) fn block(&mut self, value: &impl Serialize) -> Result<(), SnapshotError> {
         self.buffer.clear();
-        bincode::serde::encode_into_std_write(value, &mut self.buffer, config()).map_err(codec_error)?;
+        bincode::serde::encode_into_std_write(value, &mut self.buffer, config::<BLOCK_BYTES_MAX>())
+            .map_err(codec_error)?;
         if self.buffer.len() > BLOCK_BYTES_MAX {
             return Err(codec_error("a block would be larger than 2 GiB"));
         }

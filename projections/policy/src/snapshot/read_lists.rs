@@ -9,6 +9,7 @@ use super::{
 };
 use crate::{
     Policy, SnapshotError,
+    ancestry::Ancestry,
     entries::{Entries, GrantFlags, SubjectGrant},
     index::{GrantIx, ObjectIx, RoleOrKeys, SubjectIx, UserOrGroup},
     intern::{Ids, Interner},
@@ -71,6 +72,9 @@ impl Lists {
         let by_subject = || grants_by_subject(&grants, users, groups).ok_or(UNKNOWN_REFERENCE);
         let others = || {
             policy.objects = Objects::from_lists(object_ids, nodes, object_facts);
+            if !is_tree(&policy.objects) {
+                return Err(SnapshotError::Contradiction("the folders are not a tree"));
+            }
             index_objects(policy).and_then(|()| index_grants(policy, &grants, roles)).ok_or(UNKNOWN_REFERENCE)
         };
         let (mut of_subjects, ()) = in_parallel(by_subject, others)?;
@@ -121,6 +125,21 @@ fn grant(record: &GrantRecord) -> Grant {
         not_before: record.not_before.unwrap_or(Timestamp::MIN),
         expires_at: End::new(record.expires_at),
     }
+}
+
+/// Whether every object is reached from the top through folders. Queries would never leave a cycle of parents.
+fn is_tree(objects: &Objects) -> bool {
+    let mut reached = 0;
+    let mut folders = vec![ObjectIx::NONE];
+    while let Some(folder) = folders.pop() {
+        for child in objects.contents(folder) {
+            reached += 1;
+            if objects.node(child).is_some_and(Node::is_folder) {
+                folders.push(child);
+            }
+        }
+    }
+    reached == objects.nodes.iter().filter(|node| node.exists()).count()
 }
 
 /// Builds the lists of what each user owns. Returns `None` if an object's type or owner is wrong.

@@ -6,7 +6,7 @@ use charter_events::{
     CredentialTokenRevoked, Event, GroupDeleted, Pattern, PermissionsDeprecated, RoleDeleted, SessionId,
     UserDeletionScheduled, UserErased,
 };
-use charter_policy::{Page, Policy};
+use charter_policy::{Page, Policy, SnapshotError};
 use charter_testkit::{
     History, at,
     history::{owner_grant, parsed},
@@ -188,4 +188,28 @@ fn damaged_snapshot_never_makes_the_reader_panic() {
         drop(Policy::from_snapshot(&damaged));
         assert!(Policy::from_snapshot(&bytes[..position]).is_err(), "cut off at {position}");
     }
+}
+
+/// Returns a snapshot with other bytes at a distance before the first text that is `name`.
+fn changed_before(name: &str, distance: usize, bytes: &[u8]) -> Vec<u8> {
+    let mut snapshot = folded(&everything()).to_snapshot().unwrap();
+    let text = [&(name.len() as u64).to_le_bytes(), name.as_bytes()].concat();
+    let start = snapshot.windows(text.len()).position(|window| window == text).unwrap() - distance;
+    snapshot[start..start + bytes.len()].copy_from_slice(bytes);
+    snapshot
+}
+
+#[test]
+fn snapshot_whose_folders_are_no_tree_is_rejected() {
+    // The parent and one flag precede the name. The objects are `f`, `g` in it, and the server in that.
+    for parent in [0_u32, 1, 2, 1_000] {
+        let error = Policy::from_snapshot(&changed_before("f", 5, &parent.to_le_bytes())).unwrap_err();
+        assert!(matches!(error, SnapshotError::Contradiction("the folders are not a tree")), "{error}");
+    }
+}
+
+#[test]
+fn damaged_length_of_a_text_is_rejected_before_it_is_allocated() {
+    let error = Policy::from_snapshot(&changed_before("t1", 0, &(1_u64 << 30).to_le_bytes())).unwrap_err();
+    assert!(matches!(&error, SnapshotError::Codec(cause) if cause == "LimitExceeded"), "{error}");
 }
