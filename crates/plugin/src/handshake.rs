@@ -23,9 +23,11 @@ pub struct Protocol {
 
 /// Where a plugin listens, and how it proves that it is the one.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Handshake {
-    pub(crate) address: Address,
-    pub(crate) certificate: CertificateDer<'static>,
+pub struct Handshake {
+    /// Where it listens.
+    pub address: Address,
+    /// Its certificate, which has not been read yet.
+    pub certificate: CertificateDer<'static>,
 }
 
 /// Returns the line of a plugin that listens on a Unix socket.
@@ -39,7 +41,7 @@ pub(crate) fn is_handshake(line: &str) -> bool {
 }
 
 /// Reads the line. The address has to be on loopback, or in the folder that the host made for this start.
-pub(crate) fn parse(line: &[u8], expected: u32, sockets: &Path) -> Result<Handshake, PluginError> {
+pub fn parse(line: &[u8], expected: u32, sockets: &Path) -> Result<Handshake, PluginError> {
     let refused = PluginError::Handshake;
     let line = std::str::from_utf8(line).map_err(|_| refused("it is not UTF-8"))?;
     let fields: Vec<&str> = line.trim().splitn(7, '|').collect();
@@ -56,8 +58,11 @@ pub(crate) fn parse(line: &[u8], expected: u32, sockets: &Path) -> Result<Handsh
     if transport != "grpc" {
         return Err(refused("it does not offer gRPC"));
     }
+    // The parent of `FOLDER/..` is the folder too.
+    let is_in_folder =
+        Path::new(address).parent() == Some(sockets) && Path::new(address).file_name().is_some();
     let address = match (network, address.parse::<SocketAddr>()) {
-        ("unix", _) if Path::new(address).parent() == Some(sockets) => Address::Unix(address.into()),
+        ("unix", _) if is_in_folder => Address::Unix(address.into()),
         ("unix", _) => return Err(refused("its socket is not in the folder of `PLUGIN_UNIX_SOCKET_DIR`")),
         ("tcp", Ok(address)) if address.ip().is_loopback() => Address::Tcp(address),
         ("tcp", _) => return Err(refused("its address is not a port on loopback")),
@@ -74,6 +79,14 @@ mod tests {
     use super::*;
     use crate::tls::Identity;
     use charter_testkit::Rng;
+
+    #[test]
+    fn socket_has_to_be_a_file_of_the_folder() {
+        for (socket, is_accepted) in [("/s/plugin", true), ("/s/..", false), ("/s/../plugin", false)] {
+            let line = line(1, Path::new(socket), b"certificate");
+            assert_eq!(parse(line.as_bytes(), 1, Path::new("/s")).is_ok(), is_accepted, "{socket}");
+        }
+    }
 
     #[test]
     fn mutated_lines_never_lead_off_this_machine_or_panic() {

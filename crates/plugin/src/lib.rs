@@ -13,7 +13,7 @@ mod transport;
 
 pub use error::PluginError;
 pub use guest::serve_plugin;
-pub use handshake::Protocol;
+pub use handshake::{Handshake, Protocol, parse as parse_handshake};
 pub use host::{Launch, Plugin};
 pub use tls::{Identity, MutualTls, SERVER_NAME, key_from_seed};
 pub use transport::{Address, Listener, connect, connect_over, serve};
