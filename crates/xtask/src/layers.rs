@@ -35,6 +35,7 @@ const CRATES: &[CrateRule] = &[
     impure("store", "2", &["events", "tables"]),
     pure("scenarios", "2", &["events", "policy"]),
     pure("json-guard", "0", &[]),
+    pure("import-files", "2", &[]),
     pure("acl", "2", &[]),
     pure("security-descriptor", "2", &[]),
     impure("acl-windows", "3 (adapter)", &["acl", "security-descriptor"]),
@@ -146,6 +147,7 @@ const CRATES: &[CrateRule] = &[
             "http",
             "replay-tools",
             "testkit",
+            "import-files",
         ],
     ),
     impure(

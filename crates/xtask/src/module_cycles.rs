@@ -30,6 +30,7 @@ const CRATES: &[&str] = &[
     "http",
     "http-core",
     "http-server",
+    "import-files",
     "kubernetes",
     "module-sdk",
     "modules",

@@ -2,10 +2,8 @@
 
 use super::columns::{Column, CsvColumn, TableLayout};
 use crate::exit::{Outcome, ResultExt};
+use charter_import_files::escape_formula;
 use serde_json::Value;
-
-/// A cell that begins with one of these is a formula in a spreadsheet.
-const FORMULAS: [char; 6] = ['=', '+', '-', '@', '\t', '\r'];
 
 /// Formats rows below their headings.
 pub(super) fn rows(shape: &TableLayout, rows: &[Value]) -> Outcome<String> {
@@ -29,25 +27,6 @@ fn name(column: &Column) -> Option<String> {
     }
 }
 
-/// Marks what could pass for a formula as text. Another user may have named it, and a spreadsheet must not execute it.
-/// Where a spreadsheet splits at `;`, each part of a cell becomes a cell.
-fn escape_formula(cell: String) -> String {
-    cell.split_inclusive([';', '\t'])
-        .flat_map(|part| [if is_formula(part) { "'" } else { "" }, part])
-        .collect()
-}
-
-/// Removes the marks that [`escape_formula`] adds.
-pub(crate) fn unescape_formula(cell: &str) -> String {
-    cell.split_inclusive([';', '\t'])
-        .map(|part| part.strip_prefix('\'').filter(|rest| is_formula(rest)).unwrap_or(part))
-        .collect()
-}
-
-fn is_formula(text: &str) -> bool {
-    text.trim_start_matches(['\'', '"', ' ']).starts_with(FORMULAS)
-}
-
 /// Adds the byte order mark without which Excel misreads other text than ASCII. Programs that read a pipe get none.
 pub(super) fn for_stdout(text: String) -> String {
     let is_file =
@@ -61,6 +40,7 @@ mod tests {
         super::columns::{as_sent, column},
         *,
     };
+    use charter_import_files::unescape_formula;
     use serde_json::json;
 
     #[test]

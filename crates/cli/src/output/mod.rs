@@ -6,7 +6,6 @@ mod progress;
 mod table;
 
 pub(crate) use columns::{TableLayout, as_sent, column, text_of};
-pub(crate) use csv::unescape_formula;
 pub(crate) use progress::Progress;
 
 use crate::exit::{Failure, Outcome, ResultExt};

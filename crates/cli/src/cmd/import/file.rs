@@ -1,17 +1,14 @@
 //! Reads import files: CSV with headings, or a JSON list. Parsing is strict: unknown and repeated members are refused,
 //! and every invalid line is reported with its reason.
 
-use super::{ImportKind, LINES_MAX, RawLine, csv};
+use super::ImportKind;
 use crate::{
     cmd::common::read_document,
     exit::{Failure, Outcome},
 };
-use serde::{
-    Deserialize, Deserializer,
-    de::{MapAccess, Visitor},
-};
-use serde_json::{Map, Value};
-use std::{collections::HashMap, fmt, path::Path};
+use charter_import_files::{InvalidFile, LINES_MAX, RawLine, read_csv, read_json};
+use serde_json::Value;
+use std::{collections::HashMap, path::Path};
 
 /// How a file is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -40,11 +37,17 @@ pub(super) fn read_lines<K: ImportKind>(
         Failure::usage(format!("the name of `{}` does not say whether it is CSV or JSON", path.display()))
             .hint("add `--format csv` or `--format json`")
     })?;
-    let text = &read_document(path)?;
+    parse_text::<K>(&read_document(path)?, format)
+}
+
+fn parse_text<K: ImportKind>(text: &str, format: FileFormat) -> Outcome<Vec<Line<K::Line>>> {
     let members = match format {
-        FileFormat::Csv => csv::read::<K>(text)?,
-        FileFormat::Json => json(text)?,
+        FileFormat::Csv => read_csv(&K::COLUMNS, text),
+        FileFormat::Json => read_json(text),
     };
+    let members = members.map_err(|InvalidFile { message, hint }| {
+        hint.into_iter().fold(Failure::usage(message), Failure::hint)
+    })?;
     if members.len() > LINES_MAX {
         return Err(Failure::usage(format!("more than {LINES_MAX} lines in one file"))
             .hint("import it in several parts"));
@@ -58,41 +61,6 @@ fn format_by_extension(path: &Path) -> Option<FileFormat> {
         "csv" | "tsv" => Some(FileFormat::Csv),
         "json" => Some(FileFormat::Json),
         _ => None,
-    }
-}
-
-fn json(text: &str) -> Outcome<Vec<RawLine>> {
-    let all: Vec<UniqueMembers> = serde_json::from_str(text)
-        .map_err(|error| Failure::usage(format!("not a list of objects: {error}")))?;
-    Ok((1..).zip(all.into_iter().map(|members| members.0)).collect())
-}
-
-/// The members of one object, or an error if a member is repeated.
-struct UniqueMembers(Result<Map<String, Value>, String>);
-
-impl<'de> Deserialize<'de> for UniqueMembers {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(UniqueMembersVisitor)
-    }
-}
-
-struct UniqueMembersVisitor;
-
-impl<'de> Visitor<'de> for UniqueMembersVisitor {
-    type Value = UniqueMembers;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<UniqueMembers, A::Error> {
-        let (mut members, mut twice) = (Map::new(), None);
-        while let Some((name, value)) = map.next_entry::<String, Value>()? {
-            if members.insert(name.clone(), value).is_some() {
-                twice = Some(format!("`{name}` is given twice"));
-            }
-        }
-        Ok(UniqueMembers(twice.map_or(Ok(members), Err)))
     }
 }
 
@@ -125,11 +93,7 @@ mod tests {
     use super::{super::users::Users, *};
 
     fn read(text: &str, format: FileFormat) -> Outcome<Vec<Line<<Users as ImportKind>::Line>>> {
-        let members = match format {
-            FileFormat::Csv => csv::read::<Users>(text)?,
-            FileFormat::Json => json(text)?,
-        };
-        Ok(parse_lines::<Users>(members))
+        parse_text::<Users>(text, format)
     }
 
     fn faults(text: &str, format: FileFormat) -> Vec<(u64, String)> {

@@ -10,6 +10,7 @@ use crate::{
 };
 use charter_api_types::{Grant, GrantCreate};
 use charter_events::{Affects, ChildTypes, Effect, PermissionKey, Timestamp};
+use charter_import_files::Columns;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -95,20 +96,7 @@ impl Line {
 
 impl ImportKind for Grants {
     type Line = Line;
-    const WHAT: &'static str = "grants";
-    const MEMBERS: &'static [&'static str] = &[
-        "subject",
-        "role",
-        "permissions",
-        "scope",
-        "effect",
-        "not_before",
-        "expires_at",
-        "affects",
-        "child_types",
-    ];
-    const LISTS: &'static [&'static str] = &["permissions"];
-    const LISTED_COLUMNS: &'static [&'static str] = &["grant", "to", "what", "on", "reach", "until", "live"];
+    const COLUMNS: Columns = Columns::GRANTS;
 
     fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
         listed::grant(members)

@@ -7,6 +7,7 @@ use crate::{
 };
 use charter_api_types::{GroupCreate, GroupPatch};
 use charter_events::{DisplayName, Slug};
+use charter_import_files::Columns;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -34,10 +35,7 @@ pub(super) struct Line {
 
 impl ImportKind for Groups {
     type Line = Line;
-    const WHAT: &'static str = "groups";
-    const MEMBERS: &'static [&'static str] = &["slug", "name", "members"];
-    const LISTS: &'static [&'static str] = &["members"];
-    const LISTED_COLUMNS: &'static [&'static str] = &["group"];
+    const COLUMNS: Columns = Columns::GROUPS;
 
     fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
         listed::group(members)

@@ -1,8 +1,8 @@
 //! Converts users, groups and grants as lists show them, in JSON or CSV, to lines of an import. Only members that are
 //! known to be derived are dropped: an unknown one may be a mistyped `expires_at`.
 
-use super::csv::list_items;
 use crate::cmd::table_layouts::grant_in_words;
+use charter_import_files::list_items;
 use serde_json::{Map, Value};
 
 type Members = Map<String, Value>;

@@ -2,7 +2,6 @@
 //! be, so that every guard applies. Without `--update` it only adds, so the same file can be imported again.
 //! Owns which lines are sent in which order; each kind of line is handled in its own file.
 
-mod csv;
 pub(crate) mod export;
 mod file;
 mod grants;
@@ -17,16 +16,12 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     help::example,
 };
+use charter_import_files::Columns;
 use file::{FileFormat, Line};
 use report::{Entry, LineResult, Report};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::{path::PathBuf, time::Duration};
-
-const LINES_MAX: usize = 100_000;
-
-/// The number of a line, and its members or why it is invalid.
-type RawLine = (u64, Result<Map<String, Value>, String>);
 
 /// How often a line is sent while the server is too busy.
 const BUSY_TRIES_MAX: u32 = 5;
@@ -64,15 +59,8 @@ pub(crate) struct Args {
 trait ImportKind {
     /// A parsed line.
     type Line: DeserializeOwned;
-    /// The name of the kind, in the plural.
-    const WHAT: &'static str;
-    /// The members a line may have.
-    const MEMBERS: &'static [&'static str];
-    /// The members that are lists.
-    const LISTS: &'static [&'static str];
-
-    /// The further columns that `ls -o csv` prints.
-    const LISTED_COLUMNS: &'static [&'static str];
+    /// The columns that a file may have.
+    const COLUMNS: Columns;
 
     /// Converts what `ls` prints, and usual spellings, to the members of a line.
     fn normalize(members: &mut Map<String, Value>) -> Result<(), String>;
@@ -123,7 +111,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
 
 async fn import<K: ImportKind>(app: &App, args: Args, mut kind: K) -> Outcome {
     let lines = file::read_lines::<K>(&args.file, args.format)?;
-    let mut report = Report::new(K::WHAT, args.dry_run);
+    let mut report = Report::new(K::COLUMNS.what, args.dry_run);
     if lines.iter().any(|line| line.read.is_err()) {
         // If one line is invalid, nothing of the file is imported.
         for line in lines {

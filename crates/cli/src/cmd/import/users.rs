@@ -4,6 +4,7 @@ use super::{ImportContext, ImportKind, listed, report::LineResult};
 use crate::{client::route, exit::Outcome};
 use charter_api_types::{UserCreate, UserPatch, UserStatus};
 use charter_events::{DisplayName, ExternalId, Slug, UserKind, unicode::composed};
+use charter_import_files::Columns;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -31,11 +32,7 @@ pub(super) struct Line {
 
 impl ImportKind for Users {
     type Line = Line;
-    const WHAT: &'static str = "users";
-    const MEMBERS: &'static [&'static str] =
-        &["username", "kind", "display_name", "email", "login_name", "external_id", "status"];
-    const LISTS: &'static [&'static str] = &[];
-    const LISTED_COLUMNS: &'static [&'static str] = &["name", "administrator"];
+    const COLUMNS: Columns = Columns::USERS;
 
     fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
         listed::user(members)

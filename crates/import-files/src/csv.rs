@@ -1,17 +1,12 @@
 //! Reads CSV as people and spreadsheets save it: any usual separator, headings in any case, blank lines.
 
-use super::{ImportKind, LINES_MAX, RawLine};
-use crate::{
-    cmd::common::counted,
-    exit::{Failure, Outcome},
-    output::unescape_formula,
-};
+use crate::{Columns, InvalidFile, LINES_MAX, RawLine, formula::unescape_formula};
 use serde_json::{Map, Value};
 
 const CELL_BYTES_MAX: usize = 64 * 1024;
 
 /// Returns the rows with their line numbers. An empty cell is null. Lines must end with `\n`.
-pub(super) fn read<K: ImportKind>(text: &str) -> Outcome<Vec<RawLine>> {
+pub fn read_csv(kind: &Columns, text: &str) -> Result<Vec<RawLine>, InvalidFile> {
     // No heading contains a separator, so the first one in the file is the one. Excel's line `sep=;` has it too.
     let first_line = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
     let separator = first_line.bytes().find(|byte| b",;\t|".contains(byte)).unwrap_or(b',');
@@ -23,21 +18,21 @@ pub(super) fn read<K: ImportKind>(text: &str) -> Outcome<Vec<RawLine>> {
         .from_reader(text.as_bytes());
     let (mut columns, mut lines) = (None, Vec::new());
     for record in reader.records() {
-        let record = record.map_err(|error| Failure::usage(error.to_string()))?;
+        let record = record.map_err(|error| InvalidFile::new(error.to_string()))?;
         let number = line_number(text, &record);
         if record.iter().all(str::is_empty) || (number == 1 && record.get(0) == Some("sep=")) {
             continue;
         }
         match &columns {
-            None => columns = Some(headings::<K>(&record, number)?),
-            Some(columns) => lines.push((number, row::<K>(columns, &record))),
+            None => columns = Some(headings(kind, &record, number)?),
+            Some(columns) => lines.push((number, row(kind, columns, &record))),
         }
         if lines.len() > LINES_MAX {
             break;
         }
     }
     // A failed export leaves an empty file, and a nightly import must not hide that.
-    columns.map(|_| lines).ok_or_else(|| Failure::usage("the file is empty: it has no line of headings"))
+    columns.map(|_| lines).ok_or_else(|| InvalidFile::new("the file is empty: it has no line of headings"))
 }
 
 /// The position of a record is that of the blank lines before it.
@@ -47,27 +42,27 @@ fn line_number(text: &str, record: &csv::StringRecord) -> u64 {
     position.line() + rest.bytes().take_while(|byte| *byte == b'\n').count() as u64
 }
 
-fn headings<K: ImportKind>(record: &csv::StringRecord, line: u64) -> Outcome<Vec<String>> {
+fn headings(kind: &Columns, record: &csv::StringRecord, line: u64) -> Result<Vec<String>, InvalidFile> {
     let letters = |text: &str| {
         text.chars().filter(|letter| letter.is_alphanumeric()).collect::<String>().to_lowercase()
     };
     let mut columns = Vec::new();
     for heading in record {
-        let known = K::MEMBERS.iter().chain(K::LISTED_COLUMNS).find(|name| letters(name) == letters(heading));
+        let known = kind.members.iter().chain(kind.listed).find(|name| letters(name) == letters(heading));
         match known {
             None if heading.is_empty() => columns.push(String::new()),
             None => {
                 let heading: String = heading.chars().take(64).flat_map(char::escape_debug).collect();
                 let hint =
-                    format!("the first line must have the headings, out of: {}", K::MEMBERS.join(", "));
-                return Err(Failure::usage(format!(
+                    format!("the first line must have the headings, out of: {}", kind.members.join(", "));
+                return Err(InvalidFile::new(format!(
                     "line {line}: there is no column `{heading}` for {}",
-                    K::WHAT
+                    kind.what
                 ))
                 .hint(hint));
             }
             Some(name) if columns.iter().any(|other| other == name) => {
-                return Err(Failure::usage(format!("there are two columns `{name}`")));
+                return Err(InvalidFile::new(format!("there are two columns `{name}`")));
             }
             Some(name) => columns.push((*name).to_owned()),
         }
@@ -76,11 +71,12 @@ fn headings<K: ImportKind>(record: &csv::StringRecord, line: u64) -> Outcome<Vec
     Ok(columns)
 }
 
-fn row<K: ImportKind>(columns: &[String], record: &csv::StringRecord) -> Result<Map<String, Value>, String> {
+fn row(kind: &Columns, columns: &[String], record: &csv::StringRecord) -> Result<Map<String, Value>, String> {
     if record.len() < columns.len() {
+        let cells = if record.len() == 1 { "cell" } else { "cells" };
         return Err(format!(
-            "the line has {}, and there are {} headings",
-            counted(record.len(), "cell"),
+            "the line has {} {cells}, and there are {} headings",
+            record.len(),
             columns.len()
         ));
     }
@@ -99,7 +95,7 @@ fn row<K: ImportKind>(columns: &[String], record: &csv::StringRecord) -> Result<
             _ if cell.len() > CELL_BYTES_MAX => {
                 return Err(format!("{column}: longer than {CELL_BYTES_MAX} bytes"));
             }
-            _ if K::LISTS.contains(&column) => list_items(cell),
+            _ if kind.lists.contains(&column) => list_items(cell),
             _ => unescape_formula(cell).into(),
         };
         members.insert(column.to_owned(), value);
@@ -108,7 +104,7 @@ fn row<K: ImportKind>(columns: &[String], record: &csv::StringRecord) -> Result<
 }
 
 /// Splits a cell that holds a list.
-pub(super) fn list_items(cell: &str) -> Value {
+pub fn list_items(cell: &str) -> Value {
     cell.split(|c: char| c == ';' || c == ',' || c.is_whitespace())
         .filter(|item| !item.is_empty())
         .map(Value::from)
