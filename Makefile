@@ -31,6 +31,9 @@ MINUTES ?= 60
 SIZES ?= S,M
 # further arguments of the benchmark, such as BENCH="--only http"
 BENCH ?=
+# what `make fuzz` runs, and for how long; without a target it lists them
+TARGET ?=
+SECONDS ?= 600
 
 CARGO := cargo
 FLAGS := --locked $(if $(JOBS),-j$(JOBS))
@@ -68,7 +71,7 @@ CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust go-module python-actor \
   check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
-  fmt schemas dashboard pictures guests need-cargo need-cc need-postgres need-nats need-none need-sqlite
+  fuzz fmt schemas dashboard pictures guests need-cargo need-cc need-postgres need-nats need-none need-sqlite
 
 help: ## what there is
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -170,6 +173,9 @@ packages:
 compat: setup test-programs ## run the programs of earlier releases against this server
 	tests/compat/run.sh
 
+fuzz: need-cargo need-cc ## search for input that breaks a parser: TARGET=acl SECONDS=600
+	$(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) tests/fuzz/run.sh "$(TARGET)" "$(SECONDS)"
+
 # The compiler of the example actors has this version.
 oldest-rust: ## check the libraries that others depend on with Rust 1.94
 	$(SETUP) guest-compiler
@@ -209,6 +215,7 @@ check: need-cargo lint-rust ## the quick half of `test`: format, lints, layers, 
 
 lint-rust:
 	$(CARGO) fmt --all --check
+	rustfmt --edition 2024 --check tests/fuzz/main.rs
 	$(CARGO) clippy --quiet $(FLAGS) --workspace --all-targets -- -D warnings
 
 # The server is built from the committed files, so they have to be what the sources give.

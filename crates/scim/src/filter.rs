@@ -17,14 +17,14 @@ const DEPTH_LEVELS_MAX: usize = 16;
 
 /// The type of resource that a filter applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ResourceType {
+pub enum ResourceType {
     User,
     Group,
 }
 
 /// An attribute that can be filtered and sorted by.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Field {
+pub enum Field {
     Id,
     ExternalId,
     UserName,
@@ -43,7 +43,7 @@ pub(crate) enum Field {
 
 /// A multi-valued attribute with sub-attributes. In `emails[…]`, one element has to match the whole filter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ListAttribute {
+pub enum ListAttribute {
     Emails,
     Groups,
     Members,
@@ -141,7 +141,7 @@ impl ListAttribute {
 
 /// A comparison operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum CompareOp {
+pub enum CompareOp {
     Eq,
     Ne,
     Co,
@@ -155,7 +155,7 @@ pub(crate) enum CompareOp {
 
 /// The value that an attribute is compared with. Text is in lower case if the field ignores case.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Literal {
+pub enum Literal {
     Text(String),
     Bool(bool),
     Time(Timestamp),
@@ -164,7 +164,7 @@ pub(crate) enum Literal {
 
 /// A parsed filter.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Filter {
+pub enum Filter {
     And(Box<Filter>, Box<Filter>),
     Or(Box<Filter>, Box<Filter>),
     Not(Box<Filter>),
@@ -188,7 +188,7 @@ impl Filter {
     ///
     /// # Errors
     /// `invalidFilter`, with the position of the error.
-    pub(crate) fn parse(kind: ResourceType, text: &str) -> Result<Self, Problem> {
+    pub fn parse(kind: ResourceType, text: &str) -> Result<Self, Problem> {
         let mut parser = Parser::new(kind, text)?;
         let filter = parser.or(0)?;
         parser.end()?;

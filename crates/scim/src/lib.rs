@@ -7,7 +7,9 @@
 mod attribute_selection;
 pub mod discovery;
 mod error;
-mod filter;
+// Public only for the fuzz target, as is `check_patch`.
+#[doc(hidden)]
+pub mod filter;
 mod filter_eval;
 mod group;
 pub mod groups;
@@ -21,6 +23,8 @@ mod user_update;
 pub mod users;
 
 pub use error::into_scim_error;
+#[doc(hidden)]
+pub use patch::check_patch;
 
 /// The path that all SCIM routes begin with.
 const ROOT: &str = "/scim/v2";

@@ -8,7 +8,7 @@ use crate::{
     user_update::{self, PatchOp, is_extension},
 };
 use charter_http_core::problem::Problem;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 /// The schema of a patch message.
 const SCHEMA: &str = "urn:ietf:params:scim:api:messages:2.0:PatchOp";
@@ -64,6 +64,12 @@ pub(crate) fn operations(
     };
     operations.retain(|one| !repeats_id(one));
     Ok(operations)
+}
+
+/// Parses a message, and returns the filters in its paths.
+pub fn check_patch(kind: ResourceType, message: Map<String, Value>) -> Result<Vec<Filter>, Problem> {
+    let operations = operations(kind, uuid::Uuid::nil(), JsonObject::new(message)?)?;
+    Ok(operations.into_iter().filter_map(|operation| operation.filter).collect())
 }
 
 fn read_operation(kind: ResourceType, mut one: JsonObject, into: &mut Vec<Operation>) -> Result<(), Problem> {

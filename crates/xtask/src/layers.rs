@@ -177,6 +177,26 @@ const CRATES: &[CrateRule] = &[
     pure("testkit", "aside", &["events"]),
     impure("services", "aside", &[]),
     impure(
+        "fuzz",
+        "aside",
+        &[
+            "events",
+            "policy",
+            "store",
+            "acl",
+            "security-descriptor",
+            "deploys",
+            "plugin",
+            "json-guard",
+            "import-files",
+            "http-core",
+            "scim",
+            "gateway",
+            "replay-tools",
+            "testkit",
+        ],
+    ),
+    impure(
         "xtask",
         "aside",
         &["events", "tables", "commands", "store", "http", "bus-nats", "services", "testkit"],
@@ -205,7 +225,7 @@ const FOR_TESTS: &[&str] = &["testkit", "scenarios", "policy", "store-sqlite", "
 /// What the tests of a single crate may use in addition: a follower is tested with a real server.
 const FOR_TESTS_OF: &[(&str, &[&str])] = &[("follower", &["control", "http"]), ("control", &["tables"])];
 /// Crates that no other crate may depend on.
-const NEVER_BELOW: &[&str] = &["bench", "xtask", "tests"];
+const NEVER_BELOW: &[&str] = &["bench", "fuzz", "xtask", "tests"];
 /// Packages that a pure crate must not depend on.
 const NOT_IN_PURE: &[&str] =
     &["tokio", "sqlx", "axum", "async-nats", "tracing", "getrandom", "rand", "reqwest"];

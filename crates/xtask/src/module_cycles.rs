@@ -26,6 +26,7 @@ const CRATES: &[&str] = &[
     "daemon",
     "deploys",
     "engine",
+    "fuzz",
     "gateway",
     "http",
     "http-core",
