@@ -113,7 +113,7 @@ async fn write(shared: &Shared, last: &LastSnapshot) {
         offset: version,
         hash: state.head.hash,
     };
-    match SnapshotFiles::new(folder).save(Snapshot { header, body: body.into() }).await {
+    match SnapshotFiles::new(folder).newest_only().save(Snapshot { header, body: body.into() }).await {
         Ok(()) => {
             last.0.fetch_max(version.get(), Ordering::Relaxed);
             tracing::info!(%version, bytes, "snapshot written");

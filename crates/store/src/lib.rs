@@ -24,6 +24,7 @@ mod servers;
 mod snapshot;
 mod snapshot_body;
 pub mod snapshot_files;
+mod snapshot_retention;
 pub mod table_checks;
 mod tables;
 pub mod tables_sql;

@@ -26,7 +26,7 @@ pub const USER_AGENT_BYTES_MAX: usize = 256;
 pub const DELETE_ROWS_MAX: usize = 10_000;
 /// The most sessions of a user that are listed, newest first.
 pub const SESSIONS_LISTED_MAX: usize = 1_000;
-/// How many snapshots are retained; older ones are deleted.
+/// How many of the newest snapshots are always retained. A store also retains older ones, at growing distances.
 pub const SNAPSHOTS_KEPT: usize = 2;
 /// The largest body of a snapshot, in bytes.
 pub const SNAPSHOT_BYTES_MAX: u64 = 8 * 1024 * 1024 * 1024;

@@ -61,10 +61,10 @@ pub struct SkippedSnapshot {
 /// Stores snapshots.
 #[async_trait]
 pub trait SnapshotStore: Send + Sync {
-    /// Saves a snapshot and deletes all but the newest [`SNAPSHOTS_KEPT`](crate::SNAPSHOTS_KEPT). Snapshots beyond its
-    /// offset are deleted too: snapshots are saved as the log grows, so these belong to another history, for instance
-    /// from before a backup was restored. The snapshot is durable when the call returns. An interrupted call leaves
-    /// nothing that would be loaded.
+    /// Saves a snapshot. Retains the newest [`SNAPSHOTS_KEPT`](crate::SNAPSHOTS_KEPT) and older ones at growing
+    /// distances, and deletes the others. Snapshots beyond its offset are deleted too: snapshots are saved as the log
+    /// grows, so these belong to another history, for instance from before a backup was restored. The snapshot is
+    /// durable when the call returns. An interrupted call leaves nothing that would be loaded.
     ///
     /// # Errors
     /// [`StoreError::ReadOnly`], [`StoreError::Full`], [`StoreError::Unavailable`]. None of them affects the log.

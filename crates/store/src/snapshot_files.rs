@@ -22,6 +22,7 @@ use crate::{
     log::LogStore,
     snapshot::{SkippedSnapshot, Snapshot, SnapshotFilter, SnapshotHeader, SnapshotSearch, mismatch},
     snapshot_body::SnapshotBody,
+    snapshot_retention::retained,
 };
 use charter_events::{Hash, LogId, Offset};
 use sha2::{Digest, Sha256};
@@ -46,12 +47,28 @@ const BLOCK_BYTES: usize = 1024 * 1024;
 #[derive(Debug, Clone)]
 pub struct SnapshotFiles {
     dir: PathBuf,
+    /// The most snapshots that are retained.
+    retained_max: usize,
 }
 
 impl SnapshotFiles {
     /// Uses this folder, which is created when it is first needed.
     pub fn new(dir: impl Into<PathBuf>) -> Self {
-        Self { dir: dir.into() }
+        Self { dir: dir.into(), retained_max: usize::MAX }
+    }
+
+    /// Retains no older snapshots, for a program that answers no historical questions.
+    #[must_use]
+    pub fn newest_only(self) -> Self {
+        Self { retained_max: SNAPSHOTS_KEPT, ..self }
+    }
+
+    /// Returns the files with their headers, newest first, whichever log or build they belong to. Files without a
+    /// readable header are left out. This blocks.
+    pub fn headers(&self) -> Vec<(PathBuf, SnapshotHeader)> {
+        let with_header =
+            |(offset, path): (Offset, PathBuf)| header_of(&path, offset).map(|found| (path, found));
+        self.newest_first().into_iter().filter_map(with_header).collect()
     }
 
     /// Creates the folder if it is missing, and checks that files can be created in it.
@@ -156,10 +173,17 @@ impl SnapshotFiles {
 
     /// Deletes old and unfinished snapshots. A file that can't be deleted now is deleted next time.
     fn delete_old(&self, saved: Offset, own: &Path) {
-        let (beyond, kept): (Vec<_>, Vec<_>) =
+        let (beyond, others): (Vec<_>, Vec<_>) =
             self.newest_first().into_iter().partition(|(offset, _)| *offset > saved);
-        for (_, path) in beyond.into_iter().chain(kept.into_iter().skip(SNAPSHOTS_KEPT)) {
+        for (_, path) in beyond {
             let _ = fs::remove_file(path);
+        }
+        let headers: Vec<_> = others.iter().map(|(offset, path)| header_of(path, *offset)).collect();
+        let headers: Vec<_> = headers.iter().map(Option::as_ref).collect();
+        for (index, ((_, path), is_retained)) in others.iter().zip(retained(&headers)).enumerate() {
+            if !is_retained || index >= self.retained_max {
+                let _ = fs::remove_file(path);
+            }
         }
         for entry in fs::read_dir(&self.dir).into_iter().flatten().flatten() {
             let is_unfinished = entry.file_name().to_str().is_some_and(|name| name.ends_with(UNFINISHED));
@@ -190,6 +214,12 @@ fn header_bytes(snapshot: &Snapshot) -> Vec<u8> {
     bytes.extend(u64::try_from(snapshot.body.len()).unwrap_or(u64::MAX).to_be_bytes());
     bytes.extend(snapshot.body.blocks().fold(Sha256::new(), |sum, block| sum.chain_update(block)).finalize());
     bytes
+}
+
+/// Returns the header of a file, unless it can't be read or has another offset than the file's name.
+fn header_of(path: &Path, offset: Offset) -> Option<SnapshotHeader> {
+    let (header, ..) = read_header(&mut BufReader::new(File::open(path).ok()?)).ok()?;
+    (header.offset == offset).then_some(header)
 }
 
 fn load(path: &Path, log_id: LogId, filter: &SnapshotFilter) -> Result<Snapshot, String> {

@@ -25,7 +25,7 @@ pub(super) async fn newest(store: Arc<dyn Store>) {
     let log_id = store.head().await.unwrap().log_id;
     assert_eq!(store.latest(&filter()).await.unwrap().snapshot, None);
     let events = append_command(&*store, 9).await;
-    for number in [2, 5, 8] {
+    for number in [2, 3, 5, 8] {
         store.save(at(&events[number], log_id)).await.unwrap();
     }
     let search = store.latest(&filter()).await.unwrap();
@@ -33,8 +33,9 @@ pub(super) async fn newest(store: Arc<dyn Store>) {
     assert_eq!(search.skipped, []);
     let earlier = SnapshotFilter { at_most: Offset::new(8), ..filter() };
     assert_eq!(store.latest(&earlier).await.unwrap().snapshot, Some(at(&events[5], log_id)));
-    let too_early = SnapshotFilter { at_most: Offset::new(4), ..filter() };
-    assert_eq!(store.latest(&too_early).await.unwrap().snapshot, None, "the oldest was deleted");
+    let early = SnapshotFilter { at_most: Offset::new(4), ..filter() };
+    let found = store.latest(&early).await.unwrap().snapshot;
+    assert_eq!(found, Some(at(&events[2], log_id)), "of the older ones, only the oldest is retained");
     let mut again = at(&events[8], log_id);
     again.body = (0..=250).cycle().take(2_500_000).collect::<Vec<u8>>().into();
     store.save(again.clone()).await.unwrap();

@@ -10,7 +10,7 @@ mod tables;
 use crate::{
     chain,
     error::StoreError,
-    limits::{DELETE_ROWS_MAX, READ_EVENTS_MAX, READ_PAYLOAD_BYTES_MAX, SNAPSHOTS_KEPT},
+    limits::{DELETE_ROWS_MAX, READ_EVENTS_MAX, READ_PAYLOAD_BYTES_MAX},
     log::{Append, Batch, IdempotencyKey, IdempotencyRecord, LogStore, Staging},
     secrets::{
         CredentialKind, CredentialRow, InstallationSecrets, Key32, PasswordHash, SecretHash, SecretStore,
@@ -307,7 +307,9 @@ impl SnapshotStore for MemoryStore {
         contents.snapshots.retain(|s| s.header.offset < snapshot.header.offset);
         contents.snapshots.push(snapshot);
         contents.snapshots.sort_by_key(|s| std::cmp::Reverse(s.header.offset));
-        contents.snapshots.truncate(SNAPSHOTS_KEPT);
+        let headers: Vec<_> = contents.snapshots.iter().map(|snapshot| Some(&snapshot.header)).collect();
+        let mut retained = crate::snapshot_retention::retained(&headers).into_iter();
+        contents.snapshots.retain(|_| retained.next() == Some(true));
         Ok(())
     }
 

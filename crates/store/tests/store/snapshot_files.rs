@@ -45,11 +45,14 @@ impl Fixture {
 }
 
 #[tokio::test]
-async fn only_the_last_two_snapshots_remain() {
+async fn older_snapshot_remains_unless_only_the_newest_are_wanted() {
     let (fixture, snapshots) = fixture().await;
     let unfinished = fixture.dir.path().join("snapshots").join("00000000000000000009.snapshot.new");
     fs::write(&unfinished, "half").unwrap();
     fixture.files.save(snapshots[2].clone()).await.unwrap();
+    let headers: Vec<_> = fixture.files.headers().into_iter().rev().map(|(_, header)| header).collect();
+    assert_eq!(headers, snapshots.iter().map(|snapshot| snapshot.header.clone()).collect::<Vec<_>>());
+    fixture.files.clone().newest_only().save(snapshots[2].clone()).await.unwrap();
     let paths = fixture.paths();
     assert_eq!(paths.len(), SNAPSHOTS_KEPT, "{paths:?}");
     let search = fixture.files.latest(&fixture.log, &filter()).await.unwrap();
