@@ -12,6 +12,14 @@ pub(crate) struct DataDir {
     dir: PathBuf,
 }
 
+/// The locks of the one server, which are released when this is dropped.
+pub(crate) struct FolderLock {
+    /// The folder itself, which stays locked if `server.lock` is deleted.
+    _folder: Option<File>,
+    /// `server.lock`, which is the only lock that earlier builds take.
+    _file: File,
+}
+
 impl DataDir {
     pub(crate) fn new(dir: &Path) -> Self {
         Self { dir: dir.to_owned() }
@@ -47,7 +55,7 @@ impl DataDir {
 
     /// Creates the database's file (0600) if it is missing; an existing one is not changed. SQLite gives its other
     /// files the same permissions. Only the holder of the lock may call this.
-    pub(crate) fn make_database(&self, _lock: &File) -> Result<(), StoreError> {
+    pub(crate) fn make_database(&self, _lock: &FolderLock) -> Result<(), StoreError> {
         make_file(&self.database()).map_err(|e| self.io_error("the file can't be created", e))
     }
 
@@ -56,8 +64,25 @@ impl DataDir {
         make_file(&self.tables())
     }
 
-    /// Locks the folder for this server until the returned file is dropped.
-    pub(crate) fn lock(&self) -> Result<File, StoreError> {
+    /// Locks the folder for this server.
+    pub(crate) fn lock(&self) -> Result<FolderLock, StoreError> {
+        Ok(FolderLock { _folder: self.lock_folder()?, _file: self.lock_file()? })
+    }
+
+    /// Returns `None` on a file system that can't lock a folder.
+    fn lock_folder(&self) -> Result<Option<File>, StoreError> {
+        let folder = File::open(&self.dir).map_err(TryLockError::Error);
+        match folder.and_then(|folder| folder.try_lock().map(|()| folder)) {
+            Ok(folder) => Ok(Some(folder)),
+            Err(TryLockError::WouldBlock) => Err(StoreError::InUse(self.dir.display().to_string())),
+            Err(TryLockError::Error(error)) => {
+                tracing::warn!(%error, "the data folder itself can't be locked: never delete `server.lock`");
+                Ok(None)
+            }
+        }
+    }
+
+    fn lock_file(&self) -> Result<File, StoreError> {
         let path = self.dir.join("server.lock");
         let mut options = OpenOptions::new();
         // It is never truncated, because it may belong to another server.

@@ -9,7 +9,6 @@ use charter_events::Head;
 use charter_store::StoreError;
 use rusqlite::{Connection, OptionalExtension, Params};
 use std::{
-    fs::File,
     path::PathBuf,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
@@ -47,7 +46,7 @@ pub(crate) enum AfterCommit {
 
 impl Writer {
     /// Opens the connection; `lock` is released when that is closed.
-    pub(crate) async fn open(path: PathBuf, lock: File) -> Result<Self, StoreError> {
+    pub(crate) async fn open(path: PathBuf, lock: crate::data_dir::FolderLock) -> Result<Self, StoreError> {
         let log = on_blocking_thread(move || {
             let connection = Some(open::connect_writer(&path)?);
             // The previous server may have been killed between deleting data and clearing the write-ahead log.
@@ -218,7 +217,7 @@ struct LogFile {
     /// Whether the write-ahead log may still contain deleted data.
     wal_uncleared: bool,
     /// It comes last, so that it is released after the connection is closed.
-    _lock: File,
+    _lock: crate::data_dir::FolderLock,
 }
 
 impl LogFile {

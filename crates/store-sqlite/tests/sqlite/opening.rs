@@ -256,6 +256,17 @@ async fn server_without_the_folder_lock_creates_no_database() {
 }
 
 #[tokio::test]
+async fn second_server_is_refused_after_the_lock_file_was_deleted() {
+    let dir = tempfile::tempdir().unwrap();
+    let first = server(dir.path()).await;
+    fs::remove_file(dir.path().join("server.lock")).unwrap();
+    let error = SqliteStore::open(dir.path(), Access::Server).await.unwrap_err();
+    assert!(matches!(error, StoreError::InUse(_)), "{error}");
+    first.close().await;
+    append_command(&*server(dir.path()).await, 1).await;
+}
+
+#[tokio::test]
 async fn destroyed_key_left_in_the_wal_by_a_kill_is_cleared_later() {
     let (dir, after) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let store = server(dir.path()).await;
