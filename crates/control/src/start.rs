@@ -10,10 +10,10 @@ use crate::{
 };
 use charter_accounts::{Accounts, SecretText};
 use charter_commands::{Code, CreateInstallation};
-use charter_engine::{CommandError, Engine, Operations, Request, StartError};
+use charter_engine::{CommandError, Engine, OperationError, Operations, Request, StartError};
 use charter_events::{DisplayName, Offset};
 use charter_projector::Projector;
-use charter_store::Store;
+use charter_store::{Store, causes};
 use std::sync::{Arc, atomic::AtomicBool};
 use tokio::sync::Mutex;
 
@@ -53,6 +53,12 @@ async fn assemble(engine: &Engine, config: Config) -> Result<ControlPlane, Start
     let store = engine.store();
     let secrets = store.installation_secrets().await?;
     let operations = Operations::new(engine.clone());
+    match operations.fail_abandoned().await {
+        Ok(()) | Err(OperationError::Unsupported) => {}
+        Err(error) => {
+            tracing::warn!(error = %causes(&error), "operations of stopped servers can't be ended now")
+        }
+    }
     let shared = Shared {
         transparency_log: Arc::new(TransparencyLog::new(engine, &secrets)?),
         accounts: Accounts::start(engine, config.accounts.clone(), secrets.tag_key),

@@ -22,6 +22,8 @@ const RESUMABLE_KIND_PREFIX: &str = "projection.";
 const START_ATTEMPTS_MAX: usize = 5;
 /// An operation that can be lost counts as lost after this time without a report.
 const LOST_AFTER_MICROS: i64 = 120 * 1_000_000;
+/// The detail of an operation that was lost.
+const SERVER_STOPPED: &str = "its server stopped";
 
 /// Why a request about an operation failed.
 #[derive(Debug, thiserror::Error)]
@@ -188,9 +190,11 @@ pub fn truncated(text: &str) -> String {
 
 /// Whether the server that ran the operation is gone: there was no report for long, and no other server continues it.
 fn is_lost(operation: &Operation, now: Timestamp) -> bool {
-    operation.state == OperationState::Running
-        && !operation.kind.starts_with(RESUMABLE_KIND_PREFIX)
-        && operation.updated_at.saturating_add_micros(LOST_AFTER_MICROS) < now
+    can_be_lost(operation) && operation.updated_at.saturating_add_micros(LOST_AFTER_MICROS) < now
+}
+
+fn can_be_lost(operation: &Operation) -> bool {
+    operation.state == OperationState::Running && !operation.kind.starts_with(RESUMABLE_KIND_PREFIX)
 }
 
 impl Operations {
@@ -209,14 +213,34 @@ impl Operations {
             with_timeout(self.engine.inner.config.store_wait, "reading the operations", all).await?;
         for operation in &mut all {
             if is_lost(operation, self.engine.time()) {
-                let why = "its server stopped";
-                let ended = self.end(operation, OperationState::Failed, why).await?;
+                let ended = self.end(operation, OperationState::Failed, SERVER_STOPPED).await?;
                 if let Some(ended) = ended {
                     *operation = ended;
                 }
             }
         }
         Ok(all)
+    }
+
+    /// Fails the operations that were lost with their server, if no other server runs. A server calls this once, before
+    /// it starts any. Otherwise they are found to be lost only after a while without a report.
+    ///
+    /// # Errors
+    /// Those of [`Self::list`].
+    pub async fn fail_abandoned(&self) -> Result<(), OperationError> {
+        let mut abandoned = self.list().await?;
+        abandoned.retain(can_be_lost);
+        if abandoned.is_empty() {
+            return Ok(());
+        }
+        // Read after the operations, so that a server that runs one of them is listed.
+        let servers = self.engine.inner.store.active_servers(self.engine.time()).await?;
+        if servers.iter().all(|lease| lease.server == self.engine.server_id()) {
+            for operation in &abandoned {
+                self.end(operation, OperationState::Failed, SERVER_STOPPED).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns one operation.

@@ -68,6 +68,23 @@ async fn operation_of_vanished_server_fails_and_can_be_restarted() {
 }
 
 #[tokio::test]
+async fn start_fails_the_operations_of_stopped_servers_but_not_of_running_ones() {
+    let store = MemoryStore::default();
+    let first = server(&store, &[]).await;
+    let backup = first.operations().begin("backup", "log", None).await.unwrap().id();
+    let second = server(&store, &[]).await;
+    assert_eq!(second.operations().get(backup).await.unwrap().state, OperationState::Running);
+    first.shutdown().await;
+    second.shutdown().await;
+
+    let restarted = server(&store, &[]).await;
+
+    let seen = restarted.operations().get(backup).await.unwrap();
+    assert_eq!((seen.state, seen.detail.as_str()), (OperationState::Failed, "its server stopped"));
+    restarted.operations().begin("backup", "log", None).await.unwrap();
+}
+
+#[tokio::test]
 async fn long_detail_is_truncated_between_characters() {
     let control = server(&MemoryStore::default(), &[]).await;
     let work = control.operations().begin("backup", "log", None).await.unwrap();
