@@ -13,6 +13,14 @@ pub enum NotReady {
         /// The first damaged offset.
         offset: Offset,
     },
+    /// Something outside the log proves that it was longer. Commands and questions are refused.
+    #[error("the log has lost events {first} to {last}: `charter accept-loss` says what to do")]
+    EventsLost {
+        /// The first event that is known to be lost.
+        first: Offset,
+        /// The last event that is known to be lost.
+        last: Offset,
+    },
     /// The log holds an event that this build can't read. The policy ends before it.
     #[error("this version of Charter does not know the event at offset {offset}: upgrade the server")]
     UnknownEvent {
@@ -55,6 +63,7 @@ impl NotReady {
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Damaged { .. } => "log_damaged",
+            Self::EventsLost { .. } => "events_lost",
             Self::UnknownEvent { .. } => "event_unknown",
             Self::Inconsistent { .. } => "log_inconsistent",
             Self::StoreUnavailable => "store_unavailable",
@@ -70,6 +79,7 @@ impl NotReady {
     pub(crate) const fn reason(&self) -> &'static str {
         match self {
             Self::Damaged { .. } => "the log is damaged",
+            Self::EventsLost { .. } => "the log has lost events",
             Self::UnknownEvent { .. } => "the log has an event that this version of Charter does not know",
             Self::Inconsistent { .. } => "the log contradicts itself",
             Self::StoreUnavailable => "the database can't be reached",
@@ -90,6 +100,7 @@ impl NotReady {
             Self::UnknownEvent { .. }
             | Self::Inconsistent { .. }
             | Self::Damaged { .. }
+            | Self::EventsLost { .. }
             | Self::WriterEnded
             | Self::FollowerEnded => 3,
         }

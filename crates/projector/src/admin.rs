@@ -3,7 +3,8 @@
 
 use crate::{
     projector::Projector,
-    status::{ProjectionState, state_of},
+    report::state_of,
+    status::ProjectionState,
     targets::{self, BUILD, REBUILD, REPAIR, ROLLBACK, SWITCH, newest_operation, previously_active},
 };
 use charter_commands::SkipEvent;
@@ -115,7 +116,7 @@ pub enum OnBuilt {
 impl Projector {
     /// Returns what is wrong with the projections' tables, as texts for people. Decisions are not affected.
     pub fn degraded(&self) -> Vec<String> {
-        self.tables.problems(&self.config.projections)
+        self.tables.problems(&self.config.projections, self.store.are_tables_damaged())
     }
 
     /// Returns the state of every projection that this server knows.
@@ -124,9 +125,8 @@ impl Projector {
     /// [`ProjectionError::Operation`] if the store does not answer, or supports no tables.
     pub async fn projections(&self) -> Result<Vec<ProjectionState>, ProjectionError> {
         let (generations, operations) = self.generations_and_operations().await?;
-        let version = self.engine.head().offset;
         let all = self.config.projections.iter();
-        Ok(all.map(|projection| state_of(*projection, &generations, &operations, version)).collect())
+        Ok(all.map(|projection| state_of(self, *projection, &generations, &operations)).collect())
     }
 
     /// Returns the state of one projection.
@@ -136,7 +136,7 @@ impl Projector {
     pub async fn projection(&self, name: &str) -> Result<ProjectionState, ProjectionError> {
         let projection = self.known_projection(name)?;
         let (generations, operations) = self.generations_and_operations().await?;
-        Ok(state_of(projection, &generations, &operations, self.engine.head().offset))
+        Ok(state_of(self, projection, &generations, &operations))
     }
 
     /// Starts to rebuild a projection, beside its active tables.

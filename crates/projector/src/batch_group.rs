@@ -10,6 +10,7 @@ use charter_engine::{LoadError, State, page_limit, with_timeout};
 use charter_events::{Offset, StoredEvent};
 use charter_store::{
     Checkpoint, Fault, FaultKind, GenerationRef, StoreError, TableFault,
+    as_of::head_at,
     background::{self, Priority},
     causes,
 };
@@ -118,6 +119,13 @@ impl BatchGroup {
         let batch = match self.next_batch(projector, goal).await {
             Ok(batch) => batch,
             Err(RunnerError::Load(error)) if faulty_offset(&error).is_some() => {
+                // If the log has lost what this server has seen, the tables are not at fault.
+                let stored = head_at(projector.store.as_ref(), goal.head.offset);
+                if with_timeout(PAGE_TIMEOUT, "reading events for the tables", stored).await?
+                    != Some(goal.head)
+                {
+                    return Err(error.into());
+                }
                 return self.stop_all(projector, &error).await;
             }
             Err(error) => return Err(error),

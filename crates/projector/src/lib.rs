@@ -8,9 +8,11 @@
 //! - [`events_to_rows`]: from events to rows. [`batch_group`]: generations at the same event advance together.
 //! - [`runner`]: decides what to do, from the generations and operations in the store. [`scheduler`]: advances the
 //!   groups. [`history`]: the state at a generation's checkpoint, and whether that is of this log.
+//!   [`second_attempt`]: stopped generations are tried again at a start.
 //! - [`build`]: the steps of an operation. [`finish`]: its last steps. [`retry`]: what happens if it can't continue.
 //!   [`targets`]: which generation an operation is about.
-//! - [`admin`]: what administrators request. [`status`]: what is reported to them, to readiness and as metrics.
+//! - [`admin`]: what administrators request. [`status`] and [`report`]: what is reported to them, to readiness and as
+//!   metrics.
 
 mod admin;
 mod batch_group;
@@ -21,9 +23,11 @@ mod finish;
 mod history;
 mod projector;
 mod queries;
+mod report;
 mod retry;
 mod runner;
 mod scheduler;
+mod second_attempt;
 mod status;
 mod targets;
 mod task;

@@ -4,11 +4,11 @@
 use crate::{
     batch_group::{BatchGroup, GroupMember, RunnerError},
     projector::Projector,
-    status::record_metrics,
+    report::record_metrics,
     targets::{self, active, generation, newest_operation},
-    work_in_progress::{Build, Phase, Replay, StateLookup},
+    work_in_progress::{Build, Phase, Replay, SecondAttempt, StateLookup},
 };
-use charter_engine::{OperationError, State, with_timeout};
+use charter_engine::{NotReady, OperationError, State, with_timeout};
 use charter_store::{
     Checkpoint, Generation, Leadership, Operation, OperationState, StoreError, Task, background, causes,
 };
@@ -51,6 +51,8 @@ pub(crate) struct ProjectionRunner {
     pub(crate) task_slots: Arc<Semaphore>,
     /// What can't continue for now, and why.
     pub(crate) problems: BTreeMap<String, String>,
+    /// `None` until the first round as the leader.
+    pub(crate) second_attempts: Option<Vec<SecondAttempt>>,
 }
 
 impl ProjectionRunner {
@@ -67,6 +69,7 @@ impl ProjectionRunner {
             replays: Vec::new(),
             task_slots: Arc::new(Semaphore::new(BACKGROUND_TASKS_MAX)),
             problems: BTreeMap::new(),
+            second_attempts: None,
         }
     }
 
@@ -125,9 +128,9 @@ impl ProjectionRunner {
             Err(StoreError::Refused(_)) => return Ok(false),
             generations => generations?,
         };
-        let leads = projector.engine.ensure_leadership(Task::Tables, &mut self.lead).await;
+        let leads = self.ensure_leadership().await;
         projector.tables.record_generations(&self.generations);
-        record_metrics(&self.generations, &projector.config.projections, projector.engine.version(), leads);
+        record_metrics(&projector, &self.generations, leads);
         self.refreshed_at = Some(Instant::now());
         if leads {
             self.prepare().await?;
@@ -137,13 +140,29 @@ impl ProjectionRunner {
         Ok(true)
     }
 
+    /// Whether this server leads. One of several that no longer agrees with the log leaves the tables to the others.
+    async fn ensure_leadership(&mut self) -> bool {
+        let engine = &self.projector.engine;
+        let differs = matches!(
+            engine.readiness().not_ready,
+            Some(NotReady::Damaged { .. } | NotReady::EventsLost { .. })
+        );
+        if differs && engine.config().follow_every.is_some() {
+            self.lead = None;
+            return false;
+        }
+        engine.ensure_leadership(Task::Tables, &mut self.lead).await
+    }
+
     /// Handles what was found, and puts every generation that must advance into a group.
     async fn prepare(&mut self) -> Result<(), RunnerError> {
         if self.discard_other_histories().await? {
             // The next refresh shows what is left.
             return Ok(());
         }
-        let changed = self.resume_after_skipped_events().await? | self.resume_switched_operations().await?;
+        let changed = self.review_second_attempts().await?
+            | self.resume_after_skipped_events().await?
+            | self.resume_switched_operations().await?;
         if changed | self.begin_due_builds().await? {
             self.refreshed_at = None;
         }
@@ -156,6 +175,7 @@ impl ProjectionRunner {
         self.builds.clear();
         self.recent_states.clear();
         self.replays.clear();
+        self.second_attempts = None;
         self.problems.clear();
         self.projector.tables.record_problems(&self.problems);
     }
@@ -261,7 +281,9 @@ impl ProjectionRunner {
                     && self.builds.get(&operation.id).is_some_and(|build| build.phase.follows_log())
             })
         };
-        let moves = |one: &&Generation| one.fault.is_none() && (one.active || worked_on(one));
+        let moves = |one: &&Generation| {
+            (one.fault.is_none() || self.has_second_attempt(one)) && (one.active || worked_on(one))
+        };
         let to_advance = self.generations.iter().filter(moves).filter_map(|one| {
             let projection = self.projection(&one.projection)?;
             let member = GroupMember { projection, number: one.number };
@@ -302,6 +324,7 @@ impl ProjectionRunner {
     async fn join_group(&mut self, member: GroupMember, from: Checkpoint) -> Result<(), RunnerError> {
         if let Some(group) = self.groups.iter_mut().find(|l| l.accepts_members() && l.checkpoint() == from) {
             group.members.push(member);
+            self.record_joined(member);
             return Ok(());
         }
         let (name, number) = (member.projection.spec().name, member.number);
@@ -310,6 +333,7 @@ impl ProjectionRunner {
             Ok(StateLookup::Ready(state)) => {
                 self.clear_problem(&what);
                 self.groups.push(BatchGroup::new(state, vec![member]));
+                self.record_joined(member);
             }
             Ok(StateLookup::Pending) => {}
             Ok(StateLookup::OtherHistory) => self.discard_generation(name, number, from.offset).await?,

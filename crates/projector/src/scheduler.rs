@@ -2,8 +2,8 @@
 
 use crate::{
     batch_group::{BatchGroup, RunnerError},
+    report::record_metrics,
     runner::ProjectionRunner,
-    status::record_metrics,
 };
 use charter_engine::State;
 use charter_store::background;
@@ -73,12 +73,7 @@ impl ProjectionRunner {
             }
         }
         self.projector.tables.record_generations(&self.generations);
-        record_metrics(
-            &self.generations,
-            &self.projector.config.projections,
-            self.projector.engine.version(),
-            true,
-        );
+        record_metrics(&self.projector, &self.generations, true);
     }
 
     /// Merges groups that have reached the same event.

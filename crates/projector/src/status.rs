@@ -1,9 +1,9 @@
-//! Reports the state of each projection, to people, to readiness and as metrics. Every server reports it, whichever of
-//! them updates the tables.
+//! The state of each projection, and what a server last saw of the tables. Every server reports it, whichever of them
+//! updates the tables.
 
-use crate::targets::{active, generation_of, newest_operation, was_never_active};
+use crate::targets::active;
 use charter_events::{Offset, Timestamp};
-use charter_store::{Generation, Operation, OperationState, TableFault};
+use charter_store::{Generation, TableFault};
 use charter_tables::Projection;
 use std::{
     collections::BTreeMap,
@@ -14,6 +14,9 @@ use std::{
 };
 use tokio::sync::{Notify, watch};
 use uuid::Uuid;
+
+/// What is reported while the store's tables are damaged.
+const TABLES_DAMAGED: &str = "the file with the tables is damaged: restart the server, which rebuilds it";
 
 /// One generation of a projection's tables.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,7 +42,7 @@ pub struct GenerationState {
 pub enum ProjectionStatus {
     /// Its active tables follow the log.
     Following,
-    /// It stopped at an event that it can't process.
+    /// It stopped at an event that it can't process, or the file with the tables is damaged.
     Stopped,
     /// It has no active tables yet.
     NotBuilt,
@@ -120,9 +123,12 @@ impl Tables {
     }
 
     /// Returns what is wrong with the tables, as texts for people. Decisions are not affected.
-    pub(crate) fn problems(&self, projections: &[&'static dyn Projection]) -> Vec<String> {
+    pub(crate) fn problems(&self, projections: &[&'static dyn Projection], are_damaged: bool) -> Vec<String> {
         let seen = lock(&self.seen);
         let mut problems = Vec::new();
+        if are_damaged {
+            problems.push(TABLES_DAMAGED.to_owned());
+        }
         if self.runner_ended.load(Ordering::Relaxed) {
             problems.push("the tables are not updated".to_owned());
         }
@@ -142,68 +148,9 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// Returns the event that a projection stopped at: in its active generation, or if it has none, in the first one that
 /// stopped.
-fn fault_of<'a>(all: &'a [Generation], projection: &str) -> Option<&'a TableFault> {
+pub(crate) fn fault_of<'a>(all: &'a [Generation], projection: &str) -> Option<&'a TableFault> {
     match active(all, projection) {
         Some(active) => active.fault.as_ref(),
         None => all.iter().filter(|one| one.projection == projection).find_map(|one| one.fault.as_ref()),
-    }
-}
-
-/// Returns the state of a projection at a version.
-pub(crate) fn state_of(
-    projection: &'static dyn Projection,
-    all: &[Generation],
-    operations: &[Operation],
-    version: Offset,
-) -> ProjectionState {
-    let spec = projection.spec();
-    let read = active(all, spec.name);
-    let status = match read {
-        _ if fault_of(all, spec.name).is_some() => ProjectionStatus::Stopped,
-        None => ProjectionStatus::NotBuilt,
-        Some(read) if read.version != spec.version => ProjectionStatus::OtherVersion,
-        Some(_) => ProjectionStatus::Following,
-    };
-    let at = read.map_or(Offset::ZERO, |read| read.checkpoint.offset);
-    let running = |operation: &&Operation| operation.state == OperationState::Running;
-    let generations = all.iter().filter(|one| one.projection == spec.name).map(|one| GenerationState {
-        number: one.number,
-        version: one.version,
-        active: one.active,
-        is_new: was_never_active(operations, one),
-        offset: one.checkpoint.offset,
-        fault: one.fault.clone(),
-        created_at: one.created_at,
-    });
-    ProjectionState {
-        name: spec.name,
-        about: spec.about,
-        version: spec.version,
-        status,
-        behind: version.get().saturating_sub(at.get()),
-        generations: generations.collect(),
-        operation: newest_operation(operations, spec.name)
-            .filter(running)
-            .filter(|operation| generation_of(operation).is_some())
-            .map(|operation| operation.id),
-    }
-}
-
-/// Records the metrics of each projection.
-#[expect(clippy::cast_precision_loss, reason = "a gauge is a float; offsets stay far below 2^53")]
-pub(crate) fn record_metrics(
-    all: &[Generation],
-    projections: &[&'static dyn Projection],
-    version: Offset,
-    leads: bool,
-) {
-    metrics::gauge!("charter_tables_leads").set(if leads { 1.0 } else { 0.0 });
-    for name in projections.iter().map(|projection| projection.spec().name) {
-        let at = active(all, name).map_or(Offset::ZERO, |active| active.checkpoint.offset);
-        let behind = version.get().saturating_sub(at.get());
-        metrics::gauge!("charter_projection_offset", "projection" => name).set(at.get() as f64);
-        metrics::gauge!("charter_projection_lag_events", "projection" => name).set(behind as f64);
-        let stopped = if fault_of(all, name).is_some() { 1.0 } else { 0.0 };
-        metrics::gauge!("charter_projection_stopped", "projection" => name).set(stopped);
     }
 }

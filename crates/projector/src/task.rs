@@ -2,6 +2,7 @@
 
 use crate::{
     projector::Projector,
+    report::record_stopped,
     runner::{Progress, ProjectionRunner},
 };
 use charter_events::Offset;
@@ -66,6 +67,7 @@ async fn run_rounds(projector: &Arc<Projector>) {
                     tracing::warn!(error = %causes(&error), "the tables can't be updated");
                 }
                 failing = true;
+                record_stopped(projector, &runner.generations);
                 runner.request_refresh();
                 sleep(backoff.next_pause()).await;
             }

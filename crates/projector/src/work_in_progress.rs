@@ -1,5 +1,6 @@
 //! What the runner remembers between its rounds: the step of each build, and the replays that are running.
 
+use crate::batch_group::GroupMember;
 use charter_engine::{CommandError, LoadError, State};
 use charter_events::{Hash, Offset};
 use charter_store::{Checkpoint, StoreError};
@@ -70,4 +71,11 @@ pub(crate) enum StateLookup {
     Pending,
     /// The log has no such event.
     OtherHistory,
+}
+
+/// A generation that advances although it has stopped.
+pub(crate) struct SecondAttempt {
+    pub(crate) member: GroupMember,
+    /// Whether it was in a group. It leaves that if it stops again.
+    pub(crate) has_begun: bool,
 }

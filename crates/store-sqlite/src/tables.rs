@@ -20,7 +20,13 @@ use charter_tables::{Changes, Row, RowsDigest, Spec};
 use pool::{Failure, Pool};
 use rusqlite::Connection;
 use sqlx::SqlitePool;
-use std::sync::Arc;
+use std::{
+    path::Path,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
 use tokio::sync::OnceCell;
 use uuid::Uuid;
 
@@ -43,6 +49,16 @@ pub(crate) struct Tables {
     data_dir: DataDir,
     /// Set once the file is known to exist and to be usable.
     ready: OnceCell<()>,
+    is_damaged: AtomicBool,
+}
+
+/// Returns the last event that the tables in a data folder include, whichever log they were made from; `None` if there
+/// is none. It needs no log, and changes nothing. This blocks.
+///
+/// # Errors
+/// [`StoreError::Unavailable`] if the file can't be read.
+pub fn tables_checkpoint(dir: &Path) -> Result<Option<Checkpoint>, StoreError> {
+    file::furthest_checkpoint(&DataDir::new(dir)).map_err(|e| failed("reading the file with the tables", e))
 }
 
 impl Tables {
@@ -80,6 +96,7 @@ impl Tables {
             log,
             data_dir,
             ready: OnceCell::new(),
+            is_damaged: AtomicBool::new(false),
         }
     }
 
@@ -161,6 +178,7 @@ impl Tables {
             Failure::GivenUp => StoreError::unavailable(what, failure),
             Failure::Sqlite(error) => {
                 if file::is_damaged(&error) {
+                    self.is_damaged.store(true, Ordering::Relaxed);
                     let marked = std::fs::File::create(self.data_dir.tables_damaged()).is_ok();
                     tracing::error!(%error, marked, "the tables are damaged: the next start rebuilds them");
                 }
@@ -184,6 +202,10 @@ fn checkpoint_moved<E: From<StoreError>>(projection: &str) -> E {
 
 #[async_trait]
 impl TableStore for SqliteStore {
+    fn are_tables_damaged(&self) -> bool {
+        self.tables.is_damaged.load(Ordering::Relaxed)
+    }
+
     async fn generations(&self) -> Result<Vec<Generation>, StoreError> {
         generations::all(&self.tables).await
     }

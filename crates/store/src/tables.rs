@@ -179,6 +179,11 @@ pub struct Operation {
 /// A store without tables refuses each call ([`StoreError::Refused`]).
 #[async_trait]
 pub trait TableStore: Send + Sync {
+    /// Whether the file that holds the tables was found damaged. The store replaces it when it is opened again.
+    fn are_tables_damaged(&self) -> bool {
+        false
+    }
+
     /// Returns all generations, ordered by projection and number.
     ///
     /// # Errors

@@ -2,6 +2,7 @@
 
 mod concurrent_rebuild;
 mod history;
+mod lost_events;
 mod operations;
 mod poison;
 mod rebuild;
