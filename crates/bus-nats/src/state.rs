@@ -1,7 +1,7 @@
 //! Reads the state of a log's stream, for diagnostics. Changes nothing.
 
 use crate::{bus::Bus, error::BusError, stream::LogStream};
-use charter_events::{Hash, LogId};
+use charter_events::{Hash, LogId, Offset};
 use std::time::Duration;
 
 /// The contents of a log's stream.
@@ -19,6 +19,16 @@ pub struct StreamState {
 }
 
 impl Bus {
+    /// Returns the event's hash in the headers of the message at an offset; `None` if there is no such message, or if
+    /// it is not a Charter event.
+    ///
+    /// # Errors
+    /// As [`Bus::stream_state`].
+    pub async fn hash_in_stream(&self, log_id: LogId, offset: Offset) -> Result<Option<Hash>, BusError> {
+        let stream = LogStream::new(self.clone(), log_id, Duration::ZERO);
+        Ok(stream.stored_message(offset.get()).await?.and_then(|stored| stored.hash))
+    }
+
     /// Returns the contents of a log's stream, or `None` if it does not exist.
     ///
     /// # Errors

@@ -180,6 +180,9 @@ pub(crate) enum Verb {
     /// Restore a backup into an empty store
     #[command(display_order = OFFLINE)]
     Restore(cmd::restore::Args),
+    /// Show lost events, or agree to go on without them
+    #[command(display_order = OFFLINE)]
+    AcceptLoss(cmd::accept_loss::Args),
     /// Update the schema of a store
     #[command(display_order = OFFLINE)]
     Migrate(cmd::migrate::Args),
@@ -291,6 +294,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Follow(args) => cmd::follow::run(app, args).await,
         Verb::Backup(args) => cmd::backup::run(app, args).await,
         Verb::Restore(args) => cmd::restore::run(app, args).await,
+        Verb::AcceptLoss(args) => cmd::accept_loss::run(app, args).await,
         Verb::Test(args) => cmd::test::run(app, args),
         Verb::Demo(args) => cmd::demo::run(app, args).await,
         Verb::Bench(verb) => cmd::bench::run(app, verb).await,

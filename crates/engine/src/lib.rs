@@ -20,6 +20,7 @@ mod leases;
 mod listener;
 mod load;
 mod log_follower;
+mod lost_events;
 mod operations;
 mod preview;
 mod published_policy;

@@ -7,7 +7,7 @@ use charter_store::StoreError;
 use std::{
     sync::{
         Mutex, PoisonError,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -24,7 +24,7 @@ pub enum Freshness {
         /// For how long the store has been unavailable.
         seconds: u64,
     },
-    /// The store has been unavailable for so long that questions are refused (503 `unavailable`).
+    /// The store has been unavailable for too long, or has lost events. Questions are refused (503 `unavailable`).
     TooStale {
         /// For how long the store has been unavailable.
         seconds: u64,
@@ -41,6 +41,8 @@ pub(crate) struct StoreConnectivity {
     /// A follower without contact for longer than this is stale, even if no failure was seen. None if only one server
     /// can write.
     silence_max: Option<Duration>,
+    /// Whether the log has lost events that this server never had. No contact brings them back.
+    has_lost_events: AtomicBool,
 }
 
 impl StoreConnectivity {
@@ -50,7 +52,12 @@ impl StoreConnectivity {
             last_contact_millis: AtomicU64::new(0),
             failing_since: Mutex::new(None),
             silence_max,
+            has_lost_events: AtomicBool::new(false),
         }
+    }
+
+    pub(crate) fn record_lost_events(&self) {
+        self.has_lost_events.store(true, Ordering::Relaxed);
     }
 
     /// Records that this server had the whole log at this time.
@@ -86,6 +93,9 @@ impl StoreConnectivity {
 
     pub(crate) fn freshness(&self, stale_max: Duration) -> Freshness {
         match self.unavailable_for() {
+            duration if self.has_lost_events.load(Ordering::Relaxed) => {
+                Freshness::TooStale { seconds: duration.unwrap_or_default().as_secs() }
+            }
             None => Freshness::Fresh,
             Some(duration) if duration < stale_max => Freshness::Stale { seconds: duration.as_secs() },
             Some(duration) => Freshness::TooStale { seconds: duration.as_secs() },

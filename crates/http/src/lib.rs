@@ -12,6 +12,7 @@
 mod access_table;
 mod event_stream;
 mod middleware;
+mod not_ready;
 mod openapi;
 mod openmetrics;
 mod pages;
@@ -34,6 +35,7 @@ pub use charter_http_server::{
     CONNECTIONS_MAX, ServerOptions, Tls, TlsError, raise_open_files_limit, serve, serve_with,
 };
 pub use ipnet::IpNet;
+pub use not_ready::not_ready_router;
 
 use crate::{preview_router::PreviewRouter, routes::preview::PREVIEW_PATH};
 use axum::{Extension, Router};

@@ -29,6 +29,12 @@ impl DataDir {
         self.dir.join("charter.db")
     }
 
+    /// Whether the database's file has any bytes. SQLite deletes the write-ahead log of an empty file, even if it only
+    /// opens it for reading.
+    pub(crate) fn has_database(&self) -> bool {
+        self.database().metadata().is_ok_and(|file| file.is_file() && file.len() > 0)
+    }
+
     /// The file with the projection tables.
     pub(crate) fn tables(&self) -> PathBuf {
         self.dir.join("tables.db")

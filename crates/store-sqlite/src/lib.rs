@@ -22,9 +22,10 @@ mod tables;
 mod writer;
 
 use charter_store::snapshot_files::SnapshotFiles;
-pub use open::schema_version;
+pub use open::{has_events, schema_version};
 pub use schema::SCHEMA_VERSION;
 use sqlx::SqlitePool;
+pub use tables::tables_checkpoint;
 
 /// The kind of access to a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -70,7 +70,7 @@ impl SqliteStore {
         make_signing_key(&mut connection).await?;
         let readers = pool(data_dir);
         let writer = Writer::open(data_dir.database(), lock).await?;
-        sqlx::Connection::close(connection).await.map_err(|e| error::map("opening the database", e))?;
+        close(connection).await?;
         let snapshots = SnapshotFiles::new(data_dir.snapshots());
         let tables = Tables::open_server(data_dir.clone(), readers.clone()).await;
         let log_readers = LogReaders::new(data_dir.database());
@@ -86,12 +86,13 @@ impl SqliteStore {
         if !data_dir.database().is_file() {
             return Err(data_dir.not_a_store("it contains no `charter.db`"));
         }
-        let mut connection = connect_first(&reading(data_dir), data_dir).await?;
-        let found = schema::check(&mut connection, data_dir).await?;
+        let empty = || data_dir.not_a_store("it is still empty: start the server once");
+        let (mut connection, found) = inspect(data_dir).await?.ok_or_else(empty)?;
         check_version(&mut connection).await?;
         if found < schema::OLDEST_READABLE_VERSION {
-            return Err(data_dir.not_a_store("it is still empty: start the server once"));
+            return Err(empty());
         }
+        close(connection).await?;
         let snapshots = SnapshotFiles::new(data_dir.snapshots());
         let readers = pool(data_dir);
         let tables = Tables::open_reader(data_dir.clone(), readers.clone()).await;
@@ -117,11 +118,55 @@ impl SqliteStore {
 /// # Errors
 /// [`StoreError::TooNew`], [`StoreError::NotAStore`], [`StoreError::Unavailable`].
 pub async fn schema_version(dir: &Path) -> Result<i64, StoreError> {
-    let data_dir = DataDir::new(dir);
-    if !data_dir.database().is_file() {
-        return Ok(0);
+    let Some((connection, found)) = inspect(&DataDir::new(dir)).await? else { return Ok(0) };
+    close(connection).await?;
+    Ok(found)
+}
+
+/// Returns whether the store in a folder has or had events, without changing anything. One without is empty, however
+/// far its creation came.
+///
+/// # Errors
+/// As [`schema_version`].
+pub async fn has_events(dir: &Path) -> Result<bool, StoreError> {
+    const SQL: &str =
+        "SELECT EXISTS (SELECT 1 FROM events) OR EXISTS (SELECT 1 FROM log_head WHERE head <> 0)";
+    let Some((mut connection, found)) = inspect(&DataDir::new(dir)).await? else { return Ok(false) };
+    let has_events = if found < schema::OLDEST_READABLE_VERSION {
+        false
+    } else {
+        let answer = sqlx::query_scalar::<_, bool>(SQL).fetch_one(&mut connection).await;
+        answer.map_err(|e| error::map("looking for events", e))?
+    };
+    close(connection).await?;
+    Ok(has_events)
+}
+
+/// Returns a connection that reads, and the schema version; `None` if the file is missing or has no bytes.
+///
+/// A process that was killed while it created the file leaves a journal, which only a connection that writes can roll
+/// back.
+async fn inspect(data_dir: &DataDir) -> Result<Option<(SqliteConnection, i64)>, StoreError> {
+    if !data_dir.has_database() {
+        return Ok(None);
     }
-    schema::check(&mut connect_first(&reading(&data_dir), &data_dir).await?, &data_dir).await
+    match connect_and_check(&reading(data_dir), data_dir).await {
+        Err(StoreError::ReadOnly) => connect_and_check(&base(data_dir), data_dir).await.map(Some),
+        inspected => inspected.map(Some),
+    }
+}
+
+async fn connect_and_check(
+    options: &SqliteConnectOptions,
+    data_dir: &DataDir,
+) -> Result<(SqliteConnection, i64), StoreError> {
+    let mut connection = connect_first(options, data_dir).await?;
+    let found = schema::check(&mut connection, data_dir).await?;
+    Ok((connection, found))
+}
+
+async fn close(connection: SqliteConnection) -> Result<(), StoreError> {
+    sqlx::Connection::close(connection).await.map_err(|e| error::map("opening the database", e))
 }
 
 fn base(data_dir: &DataDir) -> SqliteConnectOptions {

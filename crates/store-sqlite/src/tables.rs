@@ -11,7 +11,7 @@ mod values;
 
 use crate::{SqliteStore, data_dir::DataDir, error, log_readers};
 use async_trait::async_trait;
-use charter_events::Timestamp;
+use charter_events::{Offset, Timestamp};
 use charter_store::{
     Checkpoint, Generation, GenerationRef, Operation, OperationState, Query, RowPage, StoreError, TableFault,
     TableStore, background::Priority,
@@ -68,10 +68,20 @@ impl Tables {
         let path = data_dir.tables();
         let writer = Pool::writing(move || file::connect_writer(&path));
         let tables = Self { writer: Some(writer), ..Self::new(data_dir, log) };
-        if let Err(error) = tables.ready_writer().await {
+        if !tables.may_belong_to_restored_log().await
+            && let Err(error) = tables.ready_writer().await
+        {
             tracing::warn!(error = %charter_store::causes(&error), "the file with the tables can't be used now");
         }
         tables
+    }
+
+    /// Whether the log is empty and the tables are of another one. A restore or an import may be about to bring that
+    /// back, so they are not replaced before they are needed.
+    async fn may_belong_to_restored_log(&self) -> bool {
+        let Ok(head) = crate::read::head_row(&self.log).await else { return false };
+        head.offset == Offset::ZERO
+            && matches!(file::furthest_checkpoint(&self.data_dir), Ok(Some(at)) if at.log_id != head.log_id)
     }
 
     /// Opens the tables for a tool.

@@ -19,6 +19,7 @@ mod gateways;
 #[cfg(test)]
 mod kubernetes;
 mod links_page;
+mod lost_events;
 #[cfg(test)]
 mod modules;
 mod oidc;

@@ -170,7 +170,7 @@ async fn backup_without_folder_or_permission_is_refused(installation: Installati
     assert_eq!(std::fs::read_dir(backups.path()).unwrap().count(), 0);
 }
 
-/// Restores a saved log without changing the tables: on SQLite by copying its file, on PostgreSQL from a backup.
+/// Restores a saved log and not its tables: on SQLite by copying its file, on PostgreSQL from a backup.
 fn restore_log_only(installation: &Installation, saved: &Path) {
     match installation.kind() {
         DatabaseKind::Sqlite => {
@@ -180,8 +180,15 @@ fn restore_log_only(installation: &Installation, saved: &Path) {
             }
             std::fs::copy(saved, data.join("charter.db")).unwrap();
             assert!(data.join("tables.db").exists());
+            let shown = installation.run(&["accept-loss", "-o", "json"]).unwrap();
+            let shown: serde_json::Value = serde_json::from_slice(&shown.stdout).unwrap();
+            installation.run_ok(&["accept-loss", &format!("{}-{}", shown["first"], shown["last"])]).unwrap();
         }
         DatabaseKind::Postgres => {
+            // The second server has seen the same events, and the restore does not run in its data folder.
+            let second = installation.data_folder(1);
+            std::fs::create_dir(&second).unwrap();
+            std::fs::copy(installation.data_folder(0).join("head.json"), second.join("head.json")).unwrap();
             installation.database().unwrap().sql("DROP SCHEMA log CASCADE").unwrap();
             installation.run_ok(&["migrate"]).unwrap();
             installation.run_ok(&["restore", text(saved), "--reason", "drill"]).unwrap();
@@ -223,7 +230,7 @@ async fn tables_kept_beside_restored_log_show_no_lost_rows(installation: Install
     server.stop().unwrap();
     restore_log_only(&installation, &saved);
 
-    let server = Server::start(&installation).await.unwrap();
+    let server = Server::start_nth(&installation, 1, 0).await.unwrap();
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     let found = async |text: &str| admin.get(&format!("/api/v1/groups?q={text}")).await.unwrap();
     // This holds from the start. Until the tables are rebuilt, the server returns an error.

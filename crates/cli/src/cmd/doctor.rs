@@ -4,6 +4,7 @@
 
 use super::{
     common::now,
+    loss::{Examination, examine, examine_closed},
     nats::NatsArgs,
     schema::schema_versions,
     store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
@@ -65,12 +66,21 @@ impl Findings {
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let location = args.store.location()?;
     let nats = args.nats.config("charter doctor")?;
+    // A data folder that has lost its whole log can't be opened.
+    if let StoreLocation::Folder(folder) = &location
+        && matches!(charter_store_sqlite::has_events(folder).await, Ok(false))
+        && let Some(loss) = examine_closed(&location, None).await?.loss
+    {
+        return Err(Failure::error(loss.to_string()).hint(loss.advice()));
+    }
     let opened = location.open(Access::ReadOnly).await?;
     let mut findings = Findings(Vec::new());
     let build = format!("charter {}, {} event types", env!("CARGO_PKG_VERSION"), EVENT_TYPES.len());
     findings.push("this build", Ok(build));
     check_location(&mut findings, &location).await?;
     let head = check_log(&mut findings, &opened).await?;
+    findings.push("clock", clock::examine(opened.store.as_ref()).await);
+    findings.push("lost events", lost_events(&location, &opened).await);
     if !args.no_fold {
         check_fold(app, &mut findings, &opened, &head).await;
     }
@@ -138,6 +148,17 @@ async fn check_fold(app: &App, findings: &mut Findings, opened: &OpenStore, head
             findings.push("state", Ok(format!("version {} digest {digest}", folded.policy.version())));
         }
         Err(error) => findings.push("fold", Err(error_chain(&error))),
+    }
+}
+
+async fn lost_events(location: &StoreLocation, opened: &OpenStore) -> Result<String, String> {
+    let examined = examine(location, Some(opened.store.as_ref()), None).await;
+    let Examination { loss, unread } = examined.map_err(|failure| failure.message)?;
+    let unread: String = unread.iter().flat_map(|what| ["not examined: ", what.as_str(), "; "]).collect();
+    match loss {
+        None => Ok(format!("{unread}neither `{}` nor the tables show any", location.data_folder().display())),
+        Some(loss) if loss.is_by_restore => Ok(format!("{unread}a backup was restored: {loss}")),
+        Some(loss) => Err(format!("{unread}{loss}: {}", loss.advice())),
     }
 }
 

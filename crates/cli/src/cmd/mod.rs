@@ -1,6 +1,7 @@
 //! One file for each area of the command line. Each file parses its own arguments and runs its verbs. What they share
 //! is in `common`.
 
+pub(crate) mod accept_loss;
 pub(crate) mod acl;
 pub(crate) mod agent;
 pub(crate) mod audit;
@@ -31,6 +32,7 @@ pub(crate) mod import;
 pub(crate) mod invitation;
 pub(crate) mod log;
 pub(crate) mod login;
+mod loss;
 pub(crate) mod man_pages;
 pub(crate) mod migrate;
 pub(crate) mod module;

@@ -4,6 +4,7 @@
 
 use super::{
     common::{now, parse_username},
+    loss::require_no_loss,
     schema::{OwnerArgs, bring_up_to_date},
     store::{Access, StoreArgs, StoreLocation},
 };
@@ -47,6 +48,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
     let password = if args.keep_password { None } else { Some(app.password(args.password_stdin, true)?) };
     bring_up_to_date(app, &location, &args.owner).await?;
+    require_no_loss(&location).await?;
     let opened = location.open(Access::Server).await.map_err(|failure| {
         if failure.cause == Cause::StoreInUse {
             failure.hint("stop the server first, and start it again afterwards")

@@ -4,6 +4,7 @@
 use super::{
     backup::{open_verified, read_keys_file},
     common::now,
+    loss::{Records, examine_closed, require_no_other_log},
     schema::{OwnerArgs, bring_up_to_date, schema_versions},
     store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
 };
@@ -11,6 +12,7 @@ use crate::{
     app::App,
     exit::{Exit, Failure, Outcome, error_chain},
 };
+use charter_events::LogId;
 use charter_replay_tools::{
     Progress,
     backup::{BackupError, Options, Restored, Verified, require_empty, restore},
@@ -50,15 +52,39 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         return Err(backup_failure(&BackupError::OtherKeys { keys: keys.log_id, backup }));
     }
     require_empty_store(app, &location, &args.owner).await?;
+    require_no_other_log(&location, file.1.contents.head.log_id).await?;
     let opened = location.open(Access::Server).await?;
     let done = restore_into(app, &opened, file, &options).await;
     opened.close().await;
-    print_restored(app, &done?)
+    let restored = done?;
+    let exit = print_restored(app, &restored)?;
+    if let Err(failure) = accept_loss(app, &location, restored.head.log_id).await {
+        app.out.warn(&format!("A server may wait for `charter accept-loss` here: {}.", failure.message));
+    }
+    Ok(exit)
+}
+
+/// Accepts the loss of the events after the backup, if the data folder has seen any.
+async fn accept_loss(app: &App, location: &StoreLocation, restored: LogId) -> Outcome<()> {
+    let Some(mut loss) = examine_closed(location, None).await?.loss else { return Ok(()) };
+    if loss.log_id != restored {
+        return Err(loss.failure());
+    }
+    loss.is_by_restore = true;
+    let kept = Records::new(location.data_folder()).accept(&loss, app.reason())?;
+    app.out.warn(&format!("With this restore, {loss}. The evidence is kept in `{}`.", kept.display()));
+    Ok(())
 }
 
 /// Refuses a store that contains anything, before it is opened for writing.
 async fn require_empty_store(app: &App, location: &StoreLocation, owner: &OwnerArgs) -> Outcome<()> {
     let (found, known) = schema_versions(location).await?;
+    // However far an earlier attempt came in creating it.
+    if let StoreLocation::Folder(folder) = location
+        && !charter_store_sqlite::has_events(folder).await.map_err(|error| store_failure(&error))?
+    {
+        return Ok(());
+    }
     if found == 0 {
         return bring_up_to_date(app, location, owner).await;
     }

@@ -157,6 +157,13 @@ impl StoreLocation {
         matches!(self, Self::Database { .. })
     }
 
+    /// Returns the data folder on this machine.
+    pub(crate) fn data_folder(&self) -> &Path {
+        match self {
+            Self::Folder(data) | Self::Database { data, .. } => data,
+        }
+    }
+
     /// Returns the SQLite file in the data folder of a server that uses a database. It is ignored, and may hold another
     /// history.
     pub(crate) fn unused_sqlite_file(&self) -> Option<PathBuf> {

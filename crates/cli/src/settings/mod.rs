@@ -23,7 +23,7 @@ use clap::{ArgMatches, FromArgMatches};
 use std::path::{Path, PathBuf};
 
 /// The verbs on the host that read the file, because they share options with the server.
-const VERBS: [&str; 6] = ["serve", "migrate", "doctor", "recover-admin", "backup", "restore"];
+const VERBS: [&str; 7] = ["serve", "migrate", "doctor", "recover-admin", "backup", "restore", "accept-loss"];
 
 /// Parses the command line. The file's values apply where neither a flag nor a variable is set. An invalid command line
 /// ends the program with a message; an invalid file is returned as a failure.

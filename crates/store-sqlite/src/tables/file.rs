@@ -1,14 +1,15 @@
 //! The file of tables: how it is opened and recognised, and what happens to an unusable one. All its data can be
 //! rebuilt from the log, so it never prevents a server from starting.
 
-use super::failed;
+use super::{failed, values};
 use crate::{
     data_dir::DataDir,
+    log_readers,
     open::{BUSY_SECONDS_MAX, SETTINGS},
 };
 use charter_events::LogId;
-use charter_store::StoreError;
-use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
+use charter_store::{Checkpoint, StoreError};
+use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, TransactionBehavior};
 use std::{fs, io, path::Path, time::Duration};
 
 pub(super) const OPENING: &str = "opening the file with the tables";
@@ -84,6 +85,20 @@ pub(super) fn sorting(
 /// Whether a tool can read the file.
 pub(super) fn is_usable(connection: &Connection) -> bool {
     matches!(file_content(connection), Ok(FileContent::Charter))
+}
+
+/// Returns the checkpoint that is furthest in its log; `None` if the file holds no event. The file is only read.
+pub(super) fn furthest_checkpoint(data_dir: &DataDir) -> rusqlite::Result<Option<Checkpoint>> {
+    const SQL: &str =
+        "SELECT log_id, at_offset, hash FROM generations WHERE at_offset > 0 ORDER BY at_offset DESC LIMIT 1";
+    if !data_dir.tables().is_file() {
+        return Ok(None);
+    }
+    let connection = log_readers::connect(&data_dir.tables())?;
+    match file_content(&connection)? {
+        FileContent::Charter => connection.query_row(SQL, [], values::checkpoint).optional(),
+        FileContent::Empty | FileContent::Foreign(_) => Ok(None),
+    }
 }
 
 /// Opens the connection that writes. A file that is damaged, or made from another log or by another build, is renamed.

@@ -122,6 +122,7 @@ async fn tables_file_that_is_no_database_is_replaced() {
 async fn tables_file_of_another_log_or_build_is_replaced() {
     let dir = tempfile::tempdir().unwrap();
     let store = server(dir.path()).await;
+    append_command(&*store, 1).await;
     filled(&store).await;
     store.close().await;
     run(&mut raw(dir.path()).await, "UPDATE generations SET log_id = x'00112233445566778899aabbccddeeff'")

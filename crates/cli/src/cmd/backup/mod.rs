@@ -133,6 +133,7 @@ async fn take_offline(app: &App, args: &Take) -> Outcome {
     let folder = args.folder.required_folder(&location)?;
     // Opening a store for writing would create a missing one, and there would be nothing to back up.
     location.open(Access::ReadOnly).await?.close().await;
+    super::loss::require_no_loss(&location).await?;
     let opened = location.open(Access::Server).await.map_err(|failure| {
         if failure.cause == Cause::StoreInUse {
             failure.hint("leave out `--offline`, and the server takes the backup")

@@ -6,6 +6,7 @@ use crate::{
     app::App,
     cmd::{
         common::now,
+        loss::require_no_other_log,
         schema::{OwnerArgs, bring_up_to_date},
         store::{Access, OpenStore, StoreArgs, store_failure},
     },
@@ -60,6 +61,7 @@ pub(super) async fn run_import(app: &App, args: Import) -> Outcome {
     if let Some(secrets_file) = &secrets_file {
         secrets_file.found.require_of(&log.found.head()).map_err(|error| tool_failure(&error))?;
     }
+    require_no_other_log(&location, log.found.head().log_id).await?;
     bring_up_to_date(app, &location, &args.owner).await?;
     let opened = location.open(Access::Server).await?;
     let done = import_files(app, &opened, log, secrets_file).await;

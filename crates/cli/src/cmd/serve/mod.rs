@@ -8,6 +8,7 @@ mod escalations;
 mod gateway;
 mod listening;
 mod logs;
+mod lost_events;
 mod metrics;
 mod modules;
 mod oidc;
@@ -20,9 +21,10 @@ use self::metrics::install_recorder;
 use super::{
     backup::{FolderArgs, FolderBackups},
     common::now,
+    loss::keep_head_file,
     nats::NatsArgs,
     schema::{OwnerArgs, bring_up_to_date},
-    store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
+    store::{OpenStore, StoreArgs, StoreLocation, store_failure},
 };
 use crate::{
     app::App,
@@ -31,15 +33,15 @@ use crate::{
 };
 use accounts::AccountArgs;
 use banner::Banner;
-use charter_bus_nats::NatsConfig;
 use charter_control::{Backups, Config, ControlPlane, StartError, StartProgress, StartProgressFn, Started};
-use charter_events::{DisplayName, Offset};
+use charter_events::DisplayName;
 use charter_gateway::Routes;
 use charter_http::{HttpConfig, IdentityProvider, ServerOptions, SubjectType, Tls};
 use charter_store::Lease;
 use gateway::GatewayListener;
 use listening::ListeningArgs;
 use logs::{LogFormat, start_logs};
+use lost_events::Cleared;
 use oidc::OidcArgs;
 use smtp_mailer::MailArgs;
 use std::{
@@ -177,8 +179,9 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         ));
     }
     bring_up_to_date(app, &location, &args.owner).await?;
-    let opened = location.open(Access::Server).await?;
-    let done = serve(app, &args, &location, &opened, (nats.as_ref(), tls, provider, routes)).await;
+    let opening = lost_events::open_store(app, &args, &location, nats.as_ref(), tls.as_ref());
+    let Some((opened, cleared)) = Box::pin(opening).await? else { return Ok(Exit::Done) };
+    let done = serve(app, &args, &location, &opened, cleared, (tls, provider, routes)).await;
     opened.close().await;
     if let Some(traces) = traces {
         traces.end().await;
@@ -191,16 +194,13 @@ async fn serve(
     args: &Args,
     location: &StoreLocation,
     opened: &OpenStore,
-    (nats, tls, provider, routes): (
-        Option<&NatsConfig>,
-        Option<Tls>,
-        Option<IdentityProvider>,
-        Option<Routes>,
-    ),
+    Cleared { bus, listener, shutdown }: Cleared,
+    (tls, provider, routes): (Option<Tls>, Option<IdentityProvider>, Option<Routes>),
 ) -> Outcome {
-    let head = opened.store.head().await.map_err(|error| store_failure(&error))?;
-    let bus = stream::connect(nats, head.offset == Offset::ZERO).await?;
-    let (listener, address) = args.listening.bind().await?;
+    let (listener, address) = match listener {
+        Some(bound) => bound,
+        None => args.listening.bind().await?,
+    };
     let gateway = args.gateway.listen(routes).await?;
     let metrics = install_recorder()?;
     if args.traces.address()?.is_some() {
@@ -210,6 +210,7 @@ async fn serve(
     let started = ControlPlane::start(opened.store.clone(), config(app, args, location)?).await;
     let started = started.map_err(|error| not_started(&error))?;
     let control = started.control.clone();
+    control.spawn(keep_head_file(control.clone(), location.data_folder().to_owned()));
     args.backups.warn_about_old_keys_file(location, control.log_id());
     let parts = async {
         let publishing = start_publishing(bus, &control, args.nats_max_bytes).await?;
@@ -229,7 +230,8 @@ async fn serve(
     accounts::warn_if_nobody_can_administer(app, &control);
     gateway.iter().for_each(|gateway| gateway.warn_about_routes(app, &control));
     // Set up before the banner is printed: a caller that waits for the banner may end the server immediately.
-    let shutdown = shutdown::after_signal(control.clone(), Duration::from_secs(args.shutdown_delay))?;
+    let shutdown =
+        shutdown::after_signal(control.clone(), Duration::from_secs(args.shutdown_delay), shutdown)?;
     let addresses =
         (address, tls.is_some(), modules.nodes().address(), gateway.as_ref().map(|it| it.address));
     app.out.text(&banner_text(location, &started, &others, publishing.as_ref(), addresses))?;

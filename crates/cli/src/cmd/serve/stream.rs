@@ -1,5 +1,6 @@
 //! Publishes the log while the server runs, from connecting to the bus until the last message before the end.
 
+use super::lost_events::examine_fork;
 use crate::{
     cmd::nats::{connect_now_or_later, is_configuration_error},
     exit::{Failure, Outcome, error_chain},
@@ -7,7 +8,11 @@ use crate::{
 use charter_bus_nats::{Bus, BusError, NatsConfig, Publisher};
 use charter_control::{ControlPlane, StreamFault};
 use charter_events::{LogId, Offset};
-use std::{num::NonZeroU64, time::Duration};
+use std::{
+    num::NonZeroU64,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -22,6 +27,8 @@ pub(super) struct BusConnection {
     /// The error that prevents its use now.
     error: Option<BusError>,
     log_is_new: bool,
+    /// Where lost events are recorded.
+    data_folder: PathBuf,
 }
 
 /// The running publisher.
@@ -35,13 +42,22 @@ pub(super) struct RunningPublisher {
 }
 
 /// Connects to the bus, if there is one.
-pub(super) async fn connect(config: Option<&NatsConfig>, log_is_new: bool) -> Outcome<Option<BusConnection>> {
+pub(super) async fn connect(
+    config: Option<&NatsConfig>,
+    log_is_new: bool,
+    data_folder: &Path,
+) -> Outcome<Option<BusConnection>> {
     let Some(config) = config else { return Ok(None) };
     let (bus, error) = connect_now_or_later(config, log_is_new).await?;
-    Ok(Some(BusConnection { bus, error, log_is_new }))
+    Ok(Some(BusConnection { bus, error, log_is_new, data_folder: data_folder.to_owned() }))
 }
 
 impl BusConnection {
+    /// Returns the bus, if it could be used when the server connected.
+    pub(super) fn reachable(&self) -> Option<&Bus> {
+        self.error.is_none().then_some(&self.bus)
+    }
+
     /// Checks the stream, and starts publishing.
     pub(super) async fn publish(
         self,
@@ -63,7 +79,13 @@ impl BusConnection {
         }
         let stop = CancellationToken::new();
         let (stopped, alarmed) = (stop.clone(), control.clone());
+        let examined_bus = bus.clone();
+        let data_folder = self.data_folder;
         let task = tokio::spawn(publisher.run(stopped, move |fork| {
+            if fork.is_some() {
+                let examining = examine_fork(alarmed.clone(), examined_bus.clone(), data_folder.clone());
+                alarmed.spawn(alarmed.stop_signal().clone().run_until_cancelled_owned(examining));
+            }
             alarmed.report_stream_fault(fork.map(|fork| StreamFault { offset: fork.offset }));
         }));
         let why = error.map(|error| match error {

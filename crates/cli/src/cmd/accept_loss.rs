@@ -1,0 +1,91 @@
+//! `charter accept-loss`: shows which events a log has lost, and records that the operator goes on without them.
+
+use super::{
+    loss::{Examination, Loss, Records, examine_closed},
+    nats::{NatsArgs, connect_now_or_later},
+    store::StoreArgs,
+};
+use crate::{
+    app::App,
+    exit::{Exit, Failure, Outcome, error_chain},
+};
+use serde_json::json;
+use std::path::Path;
+
+/// Which loss, and of which store.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// The lost events that you agree to go on without, such as 491-588. Without it they are only shown, with exit code
+    /// 3 if there are any
+    #[arg(value_name = "FIRST-LAST")]
+    events: Option<String>,
+    /// Where everything is kept
+    #[command(flatten)]
+    store: StoreArgs,
+    /// Where the log is published
+    #[command(flatten)]
+    nats: NatsArgs,
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    let location = args.store.location()?;
+    let mut bus = None;
+    if let Some(config) = args.nats.config("charter accept-loss")? {
+        match connect_now_or_later(&config, false).await? {
+            (connected, None) => bus = Some(connected),
+            (_, Some(error)) => app.out.warn(&format!("Not examined: the stream: {}.", error_chain(&error))),
+        }
+    }
+    let Examination { loss, unread } = examine_closed(&location, bus.as_ref()).await?;
+    for what in unread {
+        app.out.warn(&format!("Not examined: {what}."));
+    }
+    let folder = location.data_folder();
+    let records = Records::new(folder);
+    match (loss, args.events) {
+        (None, None) => print_no_loss(app, folder),
+        (None, Some(_)) => {
+            // If the events are back, a server that waits for them can start.
+            records.forget_pending()?;
+            print_no_loss(app, folder)
+        }
+        (Some(loss), None) => {
+            print_loss(app, &loss, None)?;
+            app.out.note(&format!("They may include revocations. Either {}.", loss.advice()));
+            Ok(Exit::Denied)
+        }
+        (Some(loss), Some(events)) if events == loss.range() => {
+            let kept = records.accept(&loss, app.reason())?;
+            print_loss(app, &loss, Some(&kept))?;
+            app.out.note(
+                "A server that waits for this now starts. Repeat the lost changes, the revocations first.",
+            );
+            Ok(Exit::Done)
+        }
+        (Some(loss), Some(_)) => {
+            let failure = loss.failure();
+            Err(Failure { message: format!("nothing was accepted: {}", failure.message), ..failure })
+        }
+    }
+}
+
+fn print_no_loss(app: &App, folder: &Path) -> Outcome {
+    let value = json!({"log_id": null, "first": null, "last": null, "evidence": [], "kept_in": null});
+    app.out.value(&value, || format!("Nothing shows lost events to a server in `{}`.", folder.display()))?;
+    Ok(Exit::Done)
+}
+
+fn print_loss(app: &App, loss: &Loss, kept: Option<&Path>) -> Outcome<()> {
+    let kept = kept.map(|folder| folder.display().to_string());
+    let value = json!({
+        "log_id": loss.log_id,
+        "first": loss.first,
+        "last": loss.last,
+        "evidence": loss.sources(),
+        "kept_in": kept,
+    });
+    app.out.value(&value, || match &kept {
+        None => format!("At least {loss}."),
+        Some(kept) => format!("Accepted that {loss}.\nThe evidence is kept in `{kept}`."),
+    })
+}
