@@ -9,7 +9,8 @@ use charter_events::Head;
 use charter_store::StoreError;
 use rusqlite::{Connection, OptionalExtension, Params};
 use std::{
-    path::PathBuf,
+    io,
+    path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -49,6 +50,7 @@ impl Writer {
     pub(crate) async fn open(path: PathBuf, lock: crate::data_dir::FolderLock) -> Result<Self, StoreError> {
         let log = on_blocking_thread(move || {
             let connection = Some(open::connect_writer(&path)?);
+            sync_wal(&path).map_err(|error| StoreError::unavailable("syncing the write-ahead log", error))?;
             // The previous server may have been killed between deleting data and clearing the write-ahead log.
             Ok(LogFile { connection, path, head: None, wal_uncleared: true, _lock: lock })
         });
@@ -305,6 +307,19 @@ impl LogFile {
         connection
             .query_row("PRAGMA wal_checkpoint(TRUNCATE)", (), |row| row.get(0))
             .map_err(|e| error::map_direct("clearing the write-ahead log", e))
+    }
+}
+
+/// Makes durable what the previous server wrote. If it was killed before its sync, SQLite finds that commit in the
+/// system's cache, and a repeated request would be acknowledged for it.
+fn sync_wal(database: &Path) -> io::Result<()> {
+    let mut wal = database.as_os_str().to_owned();
+    wal.push("-wal");
+    // SQLite has no lock on this file, which closing it would release.
+    match std::fs::File::options().write(true).open(wal) {
+        Ok(file) => file.sync_all(),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        Err(error) => Err(error),
     }
 }
 
