@@ -53,6 +53,7 @@ const CRATES: &[CrateRule] = &[
     impure("module-protocol", "2", &["plugin"]),
     impure("module-sdk", "aside", &["plugin", "module-protocol"]),
     impure("minetest", "aside", &["module-sdk"]),
+    impure("daemon", "2", &[]),
     impure("agent-protocol", "2", &["plugin", "module-protocol"]),
     impure("agent", "aside", &["plugin", "module-protocol", "agent-protocol", "daemon"]),
     impure("peers", "3", &["events", "control", "plugin"]),
@@ -72,7 +73,6 @@ const CRATES: &[CrateRule] = &[
     impure("api-types", "2", &["events"]),
     impure("contexts", "2", &["api-types"]),
     impure("http-server", "2", &[]),
-    impure("daemon", "2", &[]),
     impure("actors", "aside", &["deploys", "http-server", "daemon", "module-sdk"]),
     impure(
         "http-core",
