@@ -79,9 +79,10 @@ async fn scim_request_that_changes_nothing_uses_up_its_key() {
     let suspend = json!([{"op": "replace", "path": "active", "value": false}]);
     let join = json!([{"op": "add", "path": "members", "value": [{"value": user}]}]);
     let leave = json!([{"op": "remove", "path": "members"}]);
-    for (path, unchanged, opposite) in
-        [(format!("/Groups/{group}"), join, leave), (format!("/Users/{user}"), activate, suspend)]
+    for (kind, id, unchanged, opposite) in
+        [("Groups", group, join, leave), ("Users", user, activate, suspend)]
     {
+        let path = format!("/{kind}/{id}");
         let send = |operations: &Value, key: &str, version: &str| {
             let body = json!({"schemas": [PATCH], "Operations": operations}).to_string();
             let call = provider.call("PATCH", &path).header("idempotency-key", &format!("{path} {key}"));
