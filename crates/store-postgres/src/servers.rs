@@ -35,10 +35,12 @@ const POLL: &str = concat!(
     ", pg_is_in_recovery() FROM log.log_head WHERE one"
 );
 
-/// Deletes expired leases. Those that another server is renewing or deleting are skipped, so that servers don't block
-/// each other.
+/// Deletes expired leases, and those that end later than any lease can: their servers died while the clock was ahead.
+/// Those that another server is renewing or deleting are skipped, so that servers don't block each other.
 const DELETE_EXPIRED: &str = concat!(
     "DELETE FROM log.leases WHERE server IN (SELECT server FROM log.leases WHERE expires_at <= ",
+    now!(),
+    " OR expires_at - $1 > ",
     now!(),
     " FOR UPDATE SKIP LOCKED)"
 );
@@ -93,9 +95,8 @@ impl ServerStore for PostgresStore {
     ) -> Result<Vec<Lease>, StoreError> {
         self.writer()?;
         lease.check()?;
-        self.quick_reads
-            .rows("removing leases that ran out", Statement::new(DELETE_EXPIRED), pool::QUICK_READ_MAX)
-            .await?;
+        let delete = Statement::new(DELETE_EXPIRED).with(integer(LEASE_SECONDS_MAX * 1_000_000)?)?;
+        self.quick_reads.rows("removing leases that ran out", delete, pool::QUICK_READ_MAX).await?;
         let duration = duration.min(Duration::from_secs(LEASE_SECONDS_MAX));
         let statement = Statement::new(RENEW)
             .with(lease.server)?

@@ -67,7 +67,17 @@ pub(super) async fn start_ahead(site: &mut Site) -> anyhow::Result<()> {
     patiently("the clock is confirmed", async || site.run(0, &confirm).await).await?;
     wait_until_clocks_agree(site).await?;
     site.load.allow_time_ahead(false);
-    Ok(())
+    check_no_lease_remains(site).await.context(Invariant::TimeIsTrue)
+}
+
+/// A server that was killed at the wrong time must not count as running for 40 days.
+async fn check_no_lease_remains(site: &Site) -> anyhow::Result<()> {
+    patiently("only running servers are listed", async || {
+        let servers = site.api.read(0, "/api/v1/servers").await?.body;
+        ensure!(servers["items"].as_array().map(Vec::len) == Some(site.count()), "{servers}");
+        Ok(())
+    })
+    .await
 }
 
 async fn restart_with_clocks(site: &mut Site, seconds: i64) -> anyhow::Result<()> {
