@@ -69,8 +69,8 @@ DASHBOARD := npm --prefix dashboard run --silent
 CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
-  test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust go-module python-actor \
-  check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
+  test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust \
+  go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   fuzz fmt schemas dashboard pictures guests need-cargo need-cc need-postgres need-nats need-none need-sqlite
 
 help: ## what there is

@@ -25,9 +25,28 @@ pub(super) async fn stop_nats(site: &mut Site) -> anyhow::Result<()> {
     site.nats.restart()
 }
 
-pub(super) async fn delete(site: &Site, seen: &mut Seen) -> anyhow::Result<()> {
+/// NATS can create a stream from the remains of one that it is still deleting. That stream has the old numbers without
+/// their messages. The publisher reports it, and the operator deletes it once more.
+pub(super) async fn delete(site: &mut Site, seen: &mut Seen) -> anyhow::Result<()> {
+    let stream = site.stream().await?;
     seen.stream_offset = 0;
-    site.stream().await?.delete().await
+    stream.delete().await?;
+    site.commands(2).await?;
+    site.load.pause().await;
+    let mut is_deleted_again = false;
+    let rebuilt = patiently("the stream is published again", async || {
+        for admin in &site.api.admins {
+            let missing = Metrics::fetch(admin).await?.value("charter_stream_missing_events");
+            if missing > Some(0.0) && !is_deleted_again {
+                println!("the new stream lacks {missing:?} messages, and is deleted too");
+                stream.delete().await?;
+                is_deleted_again = true;
+            }
+        }
+        seen.log.read_more(&site.api.admins[0]).await?;
+        stream.check_equals_after(&seen.log, seen.log.head()).await
+    });
+    rebuilt.await.context(Invariant::CopiesEqualLog)
 }
 
 /// NATS comes back without the last messages that it has confirmed.
