@@ -708,6 +708,30 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/group.slug_changed.v1'
+  history.set_applied:
+    address: charter.{log}.history.set_applied
+    title: history.set_applied
+    description: "The other events of this command apply a set of access control lists. The set manages the grants that they issue."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/history.set_applied.v1'
+  history.undone:
+    address: charter.{log}.history.undone
+    title: history.undone
+    description: "The other events of this command reverse an earlier command."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/history.undone.v1'
   installation.created:
     address: charter.{log}.installation.created
     title: installation.created
@@ -948,6 +972,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/operations.backup_taken.v1'
+  operations.clock_corrected:
+    address: charter.{log}.operations.clock_corrected
+    title: operations.clock_corrected
+    description: "The time of decisions was ahead because a clock had been wrong, and an operator set it back. This is the only event that may be recorded at an earlier time than the one before it."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/operations.clock_corrected.v1'
   operations.projection_rebuilt:
     address: charter.{log}.operations.projection_rebuilt
     title: operations.projection_rebuilt
@@ -1557,6 +1593,22 @@ operations:
       $ref: '#/channels/group.slug_changed'
     messages:
       - $ref: '#/channels/group.slug_changed/messages/v1'
+  history.set_applied:
+    action: send
+    summary: Charter publishes each `history.set_applied`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/history.set_applied'
+    messages:
+      - $ref: '#/channels/history.set_applied/messages/v1'
+  history.undone:
+    action: send
+    summary: Charter publishes each `history.undone`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/history.undone'
+    messages:
+      - $ref: '#/channels/history.undone/messages/v1'
   installation.created:
     action: send
     summary: Charter publishes each `installation.created`.
@@ -1717,6 +1769,14 @@ operations:
       $ref: '#/channels/operations.backup_taken'
     messages:
       - $ref: '#/channels/operations.backup_taken/messages/v1'
+  operations.clock_corrected:
+    action: send
+    summary: Charter publishes each `operations.clock_corrected`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/operations.clock_corrected'
+    messages:
+      - $ref: '#/channels/operations.clock_corrected/messages/v1'
   operations.projection_rebuilt:
     action: send
     summary: Charter publishes each `operations.projection_rebuilt`.
@@ -3976,6 +4036,84 @@ components:
             charter-hash: "40281548611cdfc344e1592346bd629de15010213aa323f3a80bd85b00acae6b"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"group.slug_changed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"group":"01935f3a-7c00-7000-8020-a11ce0000020","slug":"builders-north"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"40281548611cdfc344e1592346bd629de15010213aa323f3a80bd85b00acae6b"}
+    history.set_applied.v1:
+      name: history.set_applied.v1
+      title: history.set_applied, version 1
+      summary: "The other events of this command apply a set of access control lists. The set manages the grants that they issue."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.history.set_applied.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: history.set_applied
+              schema:
+                const: 1
+              payload:
+                $ref: './history.set_applied.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.history.set_applied.v1"
+            charter-hash: "7ab7da72308649b2aa1c75db3a6098848ae02b65b5ebbbdc8b8a3e578f771aab"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"history.set_applied","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"set":"default"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"7ab7da72308649b2aa1c75db3a6098848ae02b65b5ebbbdc8b8a3e578f771aab"}
+    history.undone.v1:
+      name: history.undone.v1
+      title: history.undone, version 1
+      summary: "The other events of this command reverse an earlier command."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.history.undone.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: history.undone
+              schema:
+                const: 1
+              payload:
+                $ref: './history.undone.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.history.undone.v1"
+            charter-hash: "a6be81151ad2361e96fcd2938cd854a7d509d6febfdd7e5846c8f7cdf5f5ed30"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"history.undone","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"first":17,"last":19},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"a6be81151ad2361e96fcd2938cd854a7d509d6febfdd7e5846c8f7cdf5f5ed30"}
     installation.created.v1:
       name: installation.created.v1
       title: installation.created, version 1
@@ -4756,6 +4894,45 @@ components:
             charter-hash: "3be6986a530c72a70600ad5f3a175acd14087d82bedd8cbc53a368cebe038360"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"operations.backup_taken","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"head":4096,"hash":"1111111111111111111111111111111111111111111111111111111111111111","digest":"2222222222222222222222222222222222222222222222222222222222222222","asked_by":"01935f3a-7c00-7000-8010-a11ce0000001"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"3be6986a530c72a70600ad5f3a175acd14087d82bedd8cbc53a368cebe038360"}
+    operations.clock_corrected.v1:
+      name: operations.clock_corrected.v1
+      title: operations.clock_corrected, version 1
+      summary: "The time of decisions was ahead because a clock had been wrong, and an operator set it back. This is the only event that may be recorded at an earlier time than the one before it."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.operations.clock_corrected.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: operations.clock_corrected
+              schema:
+                const: 1
+              payload:
+                $ref: './operations.clock_corrected.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.operations.clock_corrected.v1"
+            charter-hash: "28819e8f37ecc0ddbc3c23b9cde583ce8d19838c003bffba989045ec11bf4a5b"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"operations.clock_corrected","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"from":"2026-04-10T12:00:13Z","to":"2026-03-01T12:20:00Z"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"28819e8f37ecc0ddbc3c23b9cde583ce8d19838c003bffba989045ec11bf4a5b"}
     operations.projection_rebuilt.v1:
       name: operations.projection_rebuilt.v1
       title: operations.projection_rebuilt, version 1
@@ -5335,7 +5512,7 @@ components:
           type: string
           pattern: '^charter\.[a-z_.]+\.v[1-9][0-9]*$'
         ce-time:
-          description: When the event was recorded; never before its predecessor.
+          description: When the event was recorded; never before its predecessor, unless it corrects the clock.
           type: string
           format: date-time
         ce-datacontenttype:

@@ -6,7 +6,7 @@ use charter_events::{Head, Offset, Timestamp};
 use charter_policy::Policy;
 use charter_store::{
     AsOf, Fault, FaultKind, LogStore, Pages,
-    as_of::{ResolvedVersion, resolve_version},
+    as_of::{ResolvedVersion, clock_corrections, resolve_version},
     chain::Verifier,
 };
 
@@ -31,7 +31,11 @@ pub async fn as_of(
     progress: impl FnMut(Progress) + Send,
 ) -> Result<HistoricalPolicy, ToolError> {
     let end = log.head().await?;
-    let version = resolve_version(log, &end, requested, now).await?;
+    let corrections = match requested {
+        AsOf::Time(time) if time < end.recorded_at => clock_corrections(log, &end).await?,
+        _ => Vec::new(),
+    };
+    let version = resolve_version(log, &end, &corrections, requested, now).await?;
     let policy = fold_to(log, &version.head, progress).await?;
     Ok(HistoricalPolicy { version, policy })
 }

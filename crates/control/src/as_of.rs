@@ -60,8 +60,9 @@ impl ControlPlane {
             published = inner.engine.state();
         }
         let log = inner.store.as_ref();
+        let corrections: Vec<_> = published.policy.clock_corrections().iter().map(|it| it.offset).collect();
         let ResolvedVersion { head, now } =
-            as_of::resolve_version(log, &published.head, requested, self.now()).await?;
+            as_of::resolve_version(log, &published.head, &corrections, requested, self.now()).await?;
         let state = if head.offset == published.head.offset {
             published
         } else {

@@ -120,7 +120,7 @@ pub struct StoredEvent {
     pub type_name: String,
     /// The version of the payload.
     pub schema: u16,
-    /// When the event was recorded: never before its predecessor.
+    /// When the event was recorded: never before its predecessor, unless it corrects the clock.
     pub recorded_at: Timestamp,
     /// The payload: the bytes that were hashed.
     pub payload: Vec<u8>,

@@ -19,8 +19,8 @@ pub mod users;
 
 pub use access::{Affects, ChildTypes, Content, Effect, Reach, RoleScope, Scope, Subject};
 pub use areas::{
-    agent::*, app::*, catalog::*, credential::*, escalation::*, grant::*, group::*, installation::*,
-    module::*, object::*, operations::*, role::*, user::*,
+    agent::*, app::*, catalog::*, credential::*, escalation::*, grant::*, group::*, history::*,
+    installation::*, module::*, object::*, operations::*, role::*, user::*,
 };
 pub use envelope::{CommandMeta, EventMeta, Hash, Head, Offset, StoredEvent};
 pub use identity::{Identity, InvalidIssuer, InvalidSubject, IssuedSubject, Issuer};
@@ -30,8 +30,8 @@ pub use key::{Pattern, PatternKind, PermissionKey};
 pub use names::{ActionAlias, DisplayName, ExternalId, InvalidName, Namespace, ObjectType, Slug};
 pub use registry::{
     AgentEvent, AppEvent, Area, CatalogEvent, CredentialEvent, DecodeError, EVENT_TYPES, EscalationEvent,
-    Event, EventType, GrantEvent, GroupEvent, InstallationEvent, ModuleEvent, ObjectEvent, OperationsEvent,
-    RoleEvent, UserEvent,
+    Event, EventType, GrantEvent, GroupEvent, HistoryEvent, InstallationEvent, ModuleEvent, ObjectEvent,
+    OperationsEvent, RoleEvent, UserEvent,
 };
 pub use time::{Timestamp, duration_text};
 pub use users::{Actor, NameTag, Profile, ProfileField, Sealed, SealedProfile, UserKind, Via};

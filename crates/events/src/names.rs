@@ -132,6 +132,8 @@ pub const CORE: &str = "core";
 pub const FOLDER: &str = "folder";
 /// The type of apps. An installation may have a type `app` of its own.
 pub const APP: &str = "core-app";
+/// The type of sets of access control lists.
+pub const ACL_SET: &str = "acl-set";
 /// Every type, also those registered later; used in the object types of a permission.
 pub const ANY_TYPE: &str = "any";
 

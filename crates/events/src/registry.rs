@@ -6,8 +6,8 @@
 //! is read.
 
 use crate::areas::{
-    agent::*, app::*, catalog::*, credential::*, escalation::*, grant::*, group::*, installation::*,
-    module::*, object::*, operations::*, role::*, user::*,
+    agent::*, app::*, catalog::*, credential::*, escalation::*, grant::*, group::*, history::*,
+    installation::*, module::*, object::*, operations::*, role::*, user::*,
 };
 
 /// The maximum size of a payload, in bytes.
@@ -226,6 +226,11 @@ areas! {
         ProjectionSkipped = "operations.projection_skipped" v 1 ProjectionSkipped;
         BackupTaken = "operations.backup_taken" v 1 BackupTaken;
         BackupRestored = "operations.backup_restored" v 1 BackupRestored;
+        ClockCorrected = "operations.clock_corrected" v 1 ClockCorrected;
+    }
+    History(HistoryEvent) {
+        Undone = "history.undone" v 1 HistoryUndone;
+        SetApplied = "history.set_applied" v 1 HistorySetApplied;
     }
     Module(ModuleEvent) {
         Installed = "module.installed" v 1 ModuleInstalled;

@@ -4,9 +4,10 @@
 use crate::{
     chain,
     error::{Fault, FaultKind, StoreError},
+    limits::READ_EVENTS_MAX,
     log::LogStore,
 };
-use charter_events::{Head, Offset, StoredEvent, Timestamp};
+use charter_events::{ClockCorrected, Head, Offset, StoredEvent, Timestamp};
 use std::{fmt, str::FromStr};
 
 /// The offset or time that a historical question refers to.
@@ -81,14 +82,16 @@ pub enum ResolveVersionError {
 /// Finds the version of a log whose head is `end` at an offset or a time. `now` is the current time: later times have
 /// no version yet.
 ///
-/// A time is found by bisection over the events' times, which never decrease. If the requested time is the present,
-/// events that are appended meanwhile may still belong to it; the result contains the version it refers to.
+/// A time is found by bisection over the events' times, which decrease only at the offsets in `corrections`. If the
+/// requested time is the present, events that are appended meanwhile may still belong to it; the result contains the
+/// version it refers to.
 ///
 /// # Errors
 /// [`ResolveVersionError`].
 pub async fn resolve_version(
     log: &dyn LogStore,
     end: &Head,
+    corrections: &[Offset],
     requested: AsOf,
     now: Timestamp,
 ) -> Result<ResolvedVersion, ResolveVersionError> {
@@ -102,19 +105,49 @@ pub async fn resolve_version(
         AsOf::Time(time) if time > now.max(end.recorded_at) => {
             return Err(ResolveVersionError::BeyondHead { requested, head: end.offset });
         }
-        AsOf::Time(time) => (last_event_until(log, end, time).await?, Some(time)),
+        AsOf::Time(time) => (last_event_until(log, end, corrections, time).await?, Some(time)),
     };
     let head = last_complete_command(log, end, offset).await?.ok_or_else(too_early)?;
     Ok(ResolvedVersion { head, now: time.unwrap_or(head.recorded_at) })
 }
 
+/// Returns the offsets of all corrections of the clock. It reads the whole log, so it is for callers without a policy.
+///
+/// # Errors
+/// If the log can't be read.
+pub async fn clock_corrections(log: &dyn LogStore, end: &Head) -> Result<Vec<Offset>, StoreError> {
+    let mut corrections = Vec::new();
+    let mut after = Offset::ZERO;
+    while after < end.offset {
+        let page = log.read(after, READ_EVENTS_MAX).await?;
+        let Some(last) = page.last() else { break };
+        after = last.offset;
+        let found = page.iter().filter(|event| event.type_name == ClockCorrected::TYPE);
+        corrections.extend(found.map(|event| event.offset).filter(|offset| *offset <= end.offset));
+    }
+    Ok(corrections)
+}
+
 /// The last event recorded at a time or before it; 0 if there is none.
-async fn last_event_until(log: &dyn LogStore, end: &Head, time: Timestamp) -> Result<Offset, StoreError> {
+async fn last_event_until(
+    log: &dyn LogStore,
+    end: &Head,
+    corrections: &[Offset],
+    time: Timestamp,
+) -> Result<Offset, StoreError> {
     if end.recorded_at <= time {
         return Ok(end.offset);
     }
-    // Invariant: events up to `low` are not after the time, events from `high` on are.
-    let (mut low, mut high) = (0, end.offset.get());
+    // Invariant: event `low` is not after the time, and the events from `high` on are.
+    let mut low = 0;
+    let mut high = end.offset.get();
+    for correction in corrections.iter().rev() {
+        if event_at(log, *correction).await?.recorded_at <= time {
+            low = correction.get();
+            break;
+        }
+        high = correction.get();
+    }
     while high.saturating_sub(low) > 1 {
         let middle = low.midpoint(high);
         if event_at(log, offset(middle)).await?.recorded_at <= time {

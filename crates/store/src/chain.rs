@@ -35,7 +35,8 @@ use crate::{
     limits::{COMMAND_EVENTS_MAX, TYPE_NAME_BYTES_MAX},
 };
 use charter_events::{
-    Actor, CommandId, CommandMeta, Event, EventId, Hash, Head, LogId, Offset, StoredEvent, Timestamp, Via,
+    Actor, ClockCorrected, CommandId, CommandMeta, Event, EventId, Hash, Head, LogId, Offset, StoredEvent,
+    Timestamp, Via,
     envelope::{REASON_BYTES_MAX, REQUEST_ID_BYTES_MAX},
     registry::PAYLOAD_BYTES_MAX,
 };
@@ -168,7 +169,8 @@ impl Chain {
     }
 
     /// Makes the events of one command: envelopes around the payloads, consecutive offsets, hashes. Their time is
-    /// `now`, or that of their predecessor if the clock went back. `ids` supplies the event ids.
+    /// `now`, or that of their predecessor if the clock went back. Only a correction of the clock sets it back. `ids`
+    /// supplies the event ids.
     ///
     /// # Errors
     /// [`ChainError`]; the chain is unchanged then.
@@ -191,6 +193,9 @@ impl Chain {
             let offset = head.offset.plus(1).ok_or(ChainError::OffsetsExhausted)?;
             let type_name = event.type_name();
             let payload = event.encode().map_err(|source| ChainError::Encode { type_name, source })?;
+            if let Event::ClockCorrected(correction) = event {
+                head.recorded_at = correction.to;
+            }
             let mut next = StoredEvent {
                 offset,
                 event_id: EventId::new(ids()),
@@ -239,7 +244,7 @@ pub fn verify(prev: &Head, event: &StoredEvent) -> Result<Head, Fault> {
     if hash(prev.log_id, event) != event.hash {
         return fault(FaultKind::HashMismatch);
     }
-    if event.recorded_at < prev.recorded_at {
+    if event.recorded_at < prev.recorded_at && event.type_name != ClockCorrected::TYPE {
         return fault(FaultKind::TimeGoesBack);
     }
     Ok(Head { log_id: prev.log_id, offset: event.offset, hash: event.hash, recorded_at: event.recorded_at })

@@ -151,11 +151,7 @@ impl Policy {
             },
         );
         self.digest_credentials(&mut digest);
-        for (projection, offset) in self.skipped.iter() {
-            digest.text("skipped");
-            digest.text(projection.as_str());
-            digest.number(offset.get());
-        }
+        self.digest_operations(&mut digest);
         for (name, module) in &self.modules {
             digest.text("module");
             digest.text(name.as_str());
@@ -176,6 +172,20 @@ impl Policy {
             ));
         }
         digest.0.finalize().into()
+    }
+
+    fn digest_operations(&self, digest: &mut DigestWriter) {
+        for (projection, offset) in self.skipped.iter() {
+            digest.text("skipped");
+            digest.text(projection.as_str());
+            digest.number(offset.get());
+        }
+        for correction in self.clock_corrections.iter() {
+            digest.text("clock corrected");
+            digest.number(correction.offset.get());
+            digest.number(correction.from.as_micros().cast_unsigned());
+            digest.number(correction.to.as_micros().cast_unsigned());
+        }
     }
 
     fn digest_catalog(&self, digest: &mut DigestWriter) {

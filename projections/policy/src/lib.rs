@@ -14,6 +14,7 @@ mod ancestry;
 mod applicability;
 mod caller;
 mod check;
+mod clock_corrections;
 mod credential_makers;
 mod diff;
 mod digest;
@@ -37,6 +38,7 @@ mod who_can;
 
 pub use access_control::{AccessControl, AccessError, At};
 pub use caller::Caller;
+pub use clock_corrections::ClockCorrection;
 pub use credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit};
 pub use diff::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffRow, DiffScope};
 pub use error::{FoldError, SnapshotError};

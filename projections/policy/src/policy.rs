@@ -1,6 +1,7 @@
 //! The state itself. All of it results from events, and one evaluator makes every decision from it.
 
 use crate::{
+    ClockCorrection,
     entries::Entries,
     state::{
         agents::Agent,
@@ -43,6 +44,7 @@ pub struct Policy {
     pub(crate) apps: imbl::OrdMap<ExternalId, Arc<AppDeploys>>,
     /// Events that an operator let a projection skip.
     pub(crate) skipped: Arc<BTreeSet<(Slug, Offset)>>,
+    pub(crate) clock_corrections: Arc<Vec<ClockCorrection>>,
 }
 
 impl Policy {

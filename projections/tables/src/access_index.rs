@@ -82,6 +82,7 @@ impl Projection for AccessIndex {
             | Area::Escalation(_)
             | Area::Agent(_)
             | Area::App(_)
+            | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }
     }

@@ -94,6 +94,7 @@ impl Projection for GrantSets {
             | Area::Escalation(_)
             | Area::Agent(_)
             | Area::App(_)
+            | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }
     }

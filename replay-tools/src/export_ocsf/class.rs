@@ -9,8 +9,8 @@ use super::{
 };
 use charter_events::{
     Actor, AgentEvent, AppEvent, Area, CatalogEvent, CredentialEvent, Effect, EscalationEvent, Event,
-    GrantEvent, GrantId, GrantIssued, GroupEvent, InstallationEvent, LogId, ModuleEvent, ObjectEvent,
-    OperationsEvent, PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
+    GrantEvent, GrantId, GrantIssued, GroupEvent, HistoryEvent, InstallationEvent, LogId, ModuleEvent,
+    ObjectEvent, OperationsEvent, PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
 };
 use charter_policy::Policy;
 use serde_json::{Value, json};
@@ -121,6 +121,13 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         }
         Area::Operations(OperationsEvent::BackupRestored(e)) => {
             managed(UPDATE, entity("installation", e.digest, None))
+        }
+        Area::Operations(OperationsEvent::ClockCorrected(_)) => {
+            managed(UPDATE, entity("clock", log_id, None))
+        }
+        Area::History(HistoryEvent::Undone(e)) => managed(UPDATE, entity("command", e.first, None)),
+        Area::History(HistoryEvent::SetApplied(e)) => {
+            managed(UPDATE, entity("set", &e.set, Some(e.set.as_str())))
         }
     }
 }

@@ -31,7 +31,7 @@
           type: string
           pattern: '^charter\.[a-z_.]+\.v[1-9][0-9]*$'
         ce-time:
-          description: When the event was recorded; never before its predecessor.
+          description: When the event was recorded; never before its predecessor, unless it corrects the clock.
           type: string
           format: date-time
         ce-datacontenttype:

@@ -8,6 +8,7 @@ pub mod credential;
 pub mod escalation;
 pub mod grant;
 pub mod group;
+pub mod history;
 pub mod installation;
 pub mod module;
 pub mod object;

@@ -5,6 +5,7 @@ use crate::{
     envelope::{Hash, Offset},
     ids::UserId,
     names::Slug,
+    time::Timestamp,
 };
 
 payload! {
@@ -64,4 +65,20 @@ payload! {
         /// SHA-256 of the file.
         digest: Hash,
     }
+}
+
+payload! {
+    /// The time of decisions was ahead because a clock had been wrong, and an operator set it back. This is the only
+    /// event that may be recorded at an earlier time than the one before it.
+    ClockCorrected {
+        /// The time of decisions until now. What had ended by then stays ended.
+        from: Timestamp,
+        /// The time of decisions from now on, at which this event is recorded.
+        to: Timestamp,
+    }
+}
+
+impl ClockCorrected {
+    /// The event's type, for readers that don't decode events.
+    pub const TYPE: &str = "operations.clock_corrected";
 }

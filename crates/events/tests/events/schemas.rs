@@ -159,6 +159,7 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "user",
         "credential",
         "operations",
+        "history",
         "module",
         "escalation",
         "agent",
@@ -171,6 +172,7 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "eligibility_given",
         "eligibility_withdrawn",
         "rolled_back",
+        "undone",
     ];
     let names: BTreeSet<_> = EVENT_TYPES.iter().map(|t| t.name).collect();
     assert_eq!(names.len(), EVENT_TYPES.len(), "each name is unique");

@@ -152,6 +152,7 @@ impl<'s> Reader<'s> {
             | Area::Module(_)
             | Area::Agent(_)
             | Area::App(_)
+            | Area::History(_)
             | Area::Operations(_) => Visibility::All,
         }
     }

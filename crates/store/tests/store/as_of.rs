@@ -51,7 +51,7 @@ async fn resolve(
     requested: AsOf,
     now: i64,
 ) -> Result<(u64, i64), &'static str> {
-    match resolve_version(store, end, requested, at(now)).await {
+    match resolve_version(store, end, &[], requested, at(now)).await {
         Ok(version) => {
             let event = &store.read(Offset::ZERO, 100).await.unwrap()[version.head.offset.get() as usize - 1];
             assert_eq!((version.head.hash, version.head.recorded_at), (event.hash, event.recorded_at));
@@ -116,7 +116,7 @@ async fn every_time_of_a_long_log_matches_a_linear_search() {
     }
     for second in -1..360 {
         let expected = events.iter().filter(|event| event.recorded_at <= at(second)).count() as u64;
-        let resolved = resolve_version(&store, &end, AsOf::Time(at(second)), at(1_000)).await;
+        let resolved = resolve_version(&store, &end, &[], AsOf::Time(at(second)), at(1_000)).await;
         assert_eq!(resolved.ok().map_or(0, |version| version.head.offset.get()), expected, "{second}");
     }
 }

@@ -18,11 +18,11 @@ mod role;
 mod user;
 
 use crate::{
-    FoldError, Policy,
+    ClockCorrection, FoldError, Policy,
     index::{GroupIx, KeyIx, ObjectIx, RoleIx, UserIx},
 };
 use charter_events::{
-    Area, CatalogEvent, CredentialEvent, Event, EventMeta, GrantEvent, GroupEvent, GroupId,
+    Area, CatalogEvent, ClockCorrected, CredentialEvent, Event, EventMeta, GrantEvent, GroupEvent, GroupId,
     InstallationCreated, InstallationEvent, ObjectEvent, ObjectId, OperationsEvent, PermissionKey,
     ProjectionSkipped, RoleEvent, RoleId, UserEvent, UserId,
 };
@@ -101,11 +101,13 @@ impl Fold<'_> {
             Area::Credential(CredentialEvent::SessionEnded(e)) => self.session_ended(e),
             Area::Credential(CredentialEvent::SessionsEnded(e)) => self.sessions_ended(e),
             Area::Operations(OperationsEvent::ProjectionSkipped(e)) => self.projection_skipped(e),
+            Area::Operations(OperationsEvent::ClockCorrected(e)) => self.clock_corrected(e),
             Area::Module(event) => self.module_event(event),
             Area::Agent(event) => self.agent_event(event),
             Area::App(event) => self.app_event(event),
             Area::Escalation(event) => self.escalation_event(event),
-            Area::Operations(OperationsEvent::ProjectionRebuilt(_))
+            Area::History(_)
+            | Area::Operations(OperationsEvent::ProjectionRebuilt(_))
             | Area::Operations(OperationsEvent::BackupTaken(_))
             | Area::Operations(OperationsEvent::BackupRestored(_)) => Ok(()),
         }
@@ -121,6 +123,12 @@ impl Fold<'_> {
 
     fn projection_skipped(&mut self, e: &ProjectionSkipped) -> FoldResult {
         Arc::make_mut(&mut self.policy.skipped).insert((e.projection.clone(), e.skipped));
+        Ok(())
+    }
+
+    fn clock_corrected(&mut self, e: &ClockCorrected) -> FoldResult {
+        let correction = ClockCorrection { offset: self.meta.offset, from: e.from, to: e.to };
+        Arc::make_mut(&mut self.policy.clock_corrections).push(correction);
         Ok(())
     }
 

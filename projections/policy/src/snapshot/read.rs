@@ -32,6 +32,7 @@ impl Head {
             escalations: self.escalations,
             modules: self.modules.into_iter().collect(),
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),
+            clock_corrections: std::sync::Arc::new(self.clock_corrections),
             ..Policy::default()
         };
         keys(&mut policy, self.keys)?;

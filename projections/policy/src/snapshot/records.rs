@@ -30,6 +30,7 @@ pub(super) struct Head {
     pub(super) tokens: Vec<TokenRecord>,
     pub(super) ended_sessions: Vec<(u128, UserIx, Timestamp)>,
     pub(super) skipped: Vec<(Slug, Offset)>,
+    pub(super) clock_corrections: Vec<crate::ClockCorrection>,
     pub(super) modules: Vec<(Namespace, crate::InstalledModule)>,
     pub(super) escalations: crate::state::escalations::Escalations,
     pub(super) agents: Vec<crate::Agent>,

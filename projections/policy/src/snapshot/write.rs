@@ -23,6 +23,7 @@ impl Head {
         Self {
             version: policy.version,
             skipped: policy.skipped.iter().cloned().collect(),
+            clock_corrections: policy.clock_corrections.to_vec(),
             recorded_at: policy.recorded_at,
             installation: policy.installation.clone(),
             agents: policy.agents().cloned().collect(),

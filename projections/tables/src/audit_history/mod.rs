@@ -69,6 +69,7 @@ fn entry_of<'a>(entry: Entry<'a>, event: &Event) -> Result<Entry<'a>, ApplyError
         Area::User(event) => user_entry(entry, event)?,
         Area::Credential(event) => credential_entry(entry, event)?,
         Area::Operations(event) => operations_entry(entry, event),
+        Area::History(event) => entry.history_event(event),
         Area::Module(event) => entry.module_event(event),
         Area::Escalation(event) => entry.escalation_event(event),
         Area::Agent(event) => entry.agent_event(event),
@@ -170,5 +171,6 @@ fn operations_entry<'a>(entry: Entry<'a>, event: OperationsEvent<'_>) -> Entry<'
         OperationsEvent::ProjectionSkipped(e) => entry.projection_skipped(e),
         OperationsEvent::BackupTaken(e) => entry.backup_taken(e),
         OperationsEvent::BackupRestored(e) => entry.backup_restored(e),
+        OperationsEvent::ClockCorrected(e) => entry.clock_corrected(e),
     }
 }

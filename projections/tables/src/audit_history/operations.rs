@@ -1,7 +1,10 @@
-//! Audit entries for what operators do.
+//! Audit entries for what operators do, and for what a command is for.
 
 use super::entry::Entry;
-use charter_events::{BackupRestored, BackupTaken, Hash, Offset, ProjectionRebuilt, ProjectionSkipped};
+use charter_events::{
+    BackupRestored, BackupTaken, ClockCorrected, Hash, HistoryEvent, Offset, ProjectionRebuilt,
+    ProjectionSkipped,
+};
 
 impl Entry<'_> {
     pub(super) fn projection_rebuilt(self, e: &ProjectionRebuilt) -> Self {
@@ -24,6 +27,17 @@ impl Entry<'_> {
 
     pub(super) fn backup_restored(self, e: &BackupRestored) -> Self {
         self.backup(e.head, e.hash, e.digest)
+    }
+
+    pub(super) fn clock_corrected(self, e: &ClockCorrected) -> Self {
+        self.old_value("time", e.from.to_string()).new_value("time", e.to.to_string())
+    }
+
+    pub(super) fn history_event(self, event: HistoryEvent<'_>) -> Self {
+        match event {
+            HistoryEvent::Undone(e) => self.new_value("first", e.first.get()).new_value("last", e.last.get()),
+            HistoryEvent::SetApplied(e) => self.new_value("set", e.set.as_str()),
+        }
     }
 
     fn projection(self, name: &str) -> Self {

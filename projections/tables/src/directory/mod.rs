@@ -88,6 +88,7 @@ impl Projection for Directory {
             | Area::Escalation(_)
             | Area::Agent(_)
             | Area::App(_)
+            | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }
     }

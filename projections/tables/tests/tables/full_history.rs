@@ -28,7 +28,9 @@ fn add_examples(history: History) -> History {
     EVENT_TYPES
         .iter()
         .filter(|kind| {
-            ["module.", "agent.", "escalation.", "app."].iter().any(|area| kind.name.starts_with(area))
+            ["operations.clock_", "history.", "module.", "agent.", "escalation.", "app."]
+                .iter()
+                .any(|area| kind.name.starts_with(area))
         })
         .fold(history, |history, kind| {
             let path =

@@ -1,0 +1,23 @@
+//! Records of what a command is for. Each is the first event of its command, and changes no permission.
+
+use super::payload;
+use crate::{envelope::Offset, names::ExternalId};
+
+payload! {
+    /// The other events of this command reverse an earlier command.
+    HistoryUndone {
+        /// The first event of the earlier command.
+        first: Offset,
+        /// Its last event.
+        last: Offset,
+    }
+}
+
+payload! {
+    /// The other events of this command apply a set of access control lists. The set manages the grants that they
+    /// issue.
+    HistorySetApplied {
+        /// The name of the set.
+        set: ExternalId,
+    }
+}
