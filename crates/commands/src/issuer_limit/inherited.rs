@@ -98,9 +98,14 @@ pub(super) fn tokens_left_behind(
     let mut tokens = BTreeSet::new();
     for Replaced { user, credential } in events.iter().filter_map(|event| replaced(policy, event)) {
         let makers: Vec<UserId> = untrusted_makers(policy, user, credential, now).collect();
+        // A maker of the identity who has also known the password has the stricter limit on the same token.
+        let is_left_behind = |limit: MakerLimit| match credential {
+            AccountCredential::Identity => limit >= MakerLimit::Administration,
+            _ => limit == MakerLimit::Administration,
+        };
         let inherited = policy
             .credential_makers(user)
-            .filter(|it| it.limit == MakerLimit::Administration && makers.contains(&it.maker));
+            .filter(|it| is_left_behind(it.limit) && makers.contains(&it.maker));
         let secrets = inherited.filter_map(|it| it.secret());
         let of_user = secrets.filter(|secret| *secret != CredentialMadeByOther::Password);
         tokens.extend(of_user.map(|secret| EndedCredential { user, secret }));
