@@ -34,6 +34,16 @@ pub struct AuditEntry {
     /// The reason that was sent with the command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// The set of access control lists that the command applied.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub set: Option<String>,
+    /// The first event of the command that this one undid.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u64>)]
+    pub undoes: Option<Offset>,
+    /// With `set` or `undoes`: the caller's own words, which `reason` has after naming those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub given_reason: Option<String>,
     /// The affected user, such as the subject of a grant, a group member or an owner.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<UserRef>,

@@ -128,6 +128,11 @@ pub struct GrantBatch {
     #[serde(default)]
     #[schema(max_items = 1000)]
     pub unchanged: Vec<ObjectVersion>,
+    /// The set of access control lists that this batch applies. It then manages the grants that are issued. The caller
+    /// needs `core.acl.apply` platform-wide, or on the object `acl-set:<name>`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, example = "default")]
+    pub set: Option<charter_events::ExternalId>,
 }
 
 /// Turns the inheritance of an object on or off.

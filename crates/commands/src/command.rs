@@ -134,6 +134,7 @@ commands! {
     "operations.record_backup" RecordBackup;
     "operations.record_restore" RecordRestore;
     "operations.skip_event" SkipEvent;
+    "operations.correct_clock" CorrectClock;
     "history.undo" Undo;
     "several" CommandBatch;
 }

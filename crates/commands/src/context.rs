@@ -1,6 +1,6 @@
 //! The input of a decision besides the policy, and its result.
 
-use crate::{Limits, guard::Guard, refusal::Refusal};
+use crate::{Limits, Purpose, RecordedReason, guard::Guard, refusal::Refusal};
 use charter_events::{Event, Offset, Timestamp};
 use charter_policy::Caller;
 use uuid::Uuid;
@@ -31,6 +31,8 @@ pub struct Context<'a> {
     /// The version of the target that the caller last saw (`If-Match`). Only commands on roles, groups and objects
     /// check it.
     pub if_match: Option<Offset>,
+    /// What the command is recorded to be for.
+    pub purpose: Option<Purpose<'a>>,
     /// Disabled guards. Tests use them to prove that a test covers each guard; the product has no such switch.
     #[cfg(feature = "mutants")]
     pub disabled_guards: crate::Guards,
@@ -45,6 +47,7 @@ impl<'a> Context<'a> {
             ids,
             limits,
             if_match: None,
+            purpose: None,
             #[cfg(feature = "mutants")]
             disabled_guards: crate::Guards::NONE,
         }
@@ -57,6 +60,13 @@ impl<'a> Context<'a> {
         self
     }
 
+    /// Names the reason that will be recorded with the command.
+    #[must_use]
+    pub fn recorded_reason(mut self, reason: Option<&'a str>) -> Self {
+        self.purpose = reason.and_then(|reason| RecordedReason::parse(reason).purpose);
+        self
+    }
+
     /// Creates the context for the next command of a batch. `If-Match` applies to no command of a batch.
     pub(crate) fn for_next_command(&mut self) -> Context<'_> {
         Context {
@@ -65,6 +75,7 @@ impl<'a> Context<'a> {
             ids: &mut *self.ids,
             limits: self.limits,
             if_match: None,
+            purpose: None,
             #[cfg(feature = "mutants")]
             disabled_guards: self.disabled_guards,
         }

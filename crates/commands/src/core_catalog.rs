@@ -12,7 +12,7 @@ use std::str::FromStr;
 
 /// The revision of this catalog. Raise it by one with every change below, so that an older build never overwrites a
 /// newer catalog.
-pub const REVISION: u32 = 4;
+pub const REVISION: u32 = 5;
 
 /// The scopes besides the platform where a key can be granted directly.
 #[derive(Clone, Copy)]
@@ -25,10 +25,15 @@ enum On {
     Folder,
     /// The key can be granted on apps, and so on folders.
     App,
+    /// The key can be granted on sets of access control lists, and so on folders.
+    AclSet,
 }
 
 #[rustfmt::skip]
 const PERMISSIONS: &[(&str, On, &str)] = &[
+    ("core.acl.apply", On::AclSet, "Apply sets of access control lists"),
+    ("core.acl.manage", On::AclSet, "Create, rename and delete the objects of sets"),
+    ("core.acl.read", On::AclSet, "See the objects of sets"),
     ("core.agent.enroll", On::Platform, "Enroll agents"),
     ("core.agent.read", On::Platform, "See agents"),
     ("core.agent.revoke", On::Platform, "Revoke agents' credentials"),
@@ -38,6 +43,7 @@ const PERMISSIONS: &[(&str, On, &str)] = &[
     ("core.app.read", On::App, "See apps, their versions and their nodes"),
     ("core.audit.read", On::Any, "Read the recorded history"),
     ("core.backup.create", On::Platform, "Take backups"),
+    ("core.clock.confirm", On::Platform, "Confirm that the clock is right"),
     ("core.decision.read", On::Any, "Check what other users may do"),
     ("core.escalation.approve", On::Any, "Approve escalations"),
     ("core.escalation.configure", On::Any, "Set who may escalate to what"),
@@ -110,6 +116,7 @@ pub fn permissions() -> Result<Vec<PermissionDefinition>, Refusal> {
                 On::Any => vec![parse_constant(charter_events::names::ANY_TYPE)?],
                 On::Folder => vec![ObjectType::folder()],
                 On::App => vec![parse_constant(charter_events::names::APP)?],
+                On::AclSet => vec![parse_constant(charter_events::names::ACL_SET)?],
             };
             Ok(PermissionDefinition {
                 key: parse_constant(key)?,
@@ -127,6 +134,17 @@ pub(crate) fn app_type() -> Result<ObjectTypeDefinition, Refusal> {
         read: parse_constant("core.app.read")?,
         create: parse_constant("core.app.create")?,
         manage: parse_constant("core.app.manage")?,
+        aliases: Vec::new(),
+    })
+}
+
+/// Returns the type of sets of access control lists. The first such object of an installation registers it.
+pub(crate) fn acl_set_type() -> Result<ObjectTypeDefinition, Refusal> {
+    Ok(ObjectTypeDefinition {
+        name: parse_constant(charter_events::names::ACL_SET)?,
+        read: parse_constant("core.acl.read")?,
+        create: parse_constant("core.acl.manage")?,
+        manage: parse_constant("core.acl.manage")?,
         aliases: Vec::new(),
     })
 }

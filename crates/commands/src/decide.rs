@@ -4,6 +4,7 @@ use crate::{
     Command, CommandEvents, Context, Guard,
     agents::end_work_of_revoked_tokens,
     escalations::end_dependent_escalations,
+    history::require_purpose,
     issuer_limit::end_exceeding_credentials,
     last_administrator::require_lasting_administrator,
     refusal::{Code, Refusal},
@@ -20,10 +21,14 @@ use charter_policy::Policy;
 /// Returns a [`Refusal`] with a stable code. The file of each command lists its codes.
 pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
     require_active_caller(policy, ctx)?;
+    let stated_purpose = require_purpose(policy, command, ctx)?;
     let mut decided = command.decide(policy, ctx)?;
     end_dependent_escalations(policy, &mut decided.events, ctx)?;
     decided.ended_credentials = end_exceeding_credentials(policy, &mut decided.events, ctx)?;
     end_work_of_revoked_tokens(policy, &mut decided.events, ctx)?;
+    if let Some(event) = stated_purpose.filter(|_| !decided.events.is_empty()) {
+        decided.events.insert(0, event);
+    }
     require_within_limits(&decided.events, ctx)?;
     require_lasting_administrator(policy, &decided.events, ctx)?;
     Ok(decided)

@@ -41,6 +41,8 @@ pub struct Limits {
     pub uninstall_step_events: usize,
     /// The longest escalation, whatever its eligibility says.
     pub escalation_seconds: u32,
+    /// Whether an undo and the apply of a set begin with an event that says so. Earlier builds stop at those.
+    pub writes_history_events: bool,
 }
 
 impl Default for Limits {
@@ -64,6 +66,7 @@ impl Default for Limits {
             expired_grants: 10_000,
             uninstall_step_events: 2_000,
             escalation_seconds: 86_400,
+            writes_history_events: false,
         }
     }
 }

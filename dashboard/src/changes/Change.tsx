@@ -31,8 +31,6 @@ export interface ChangeProps<Response, Required extends string> {
   preview?: "live" | "on-submit" | "none";
   /** Whether the log's reason is left out, because there is no event or a field has the reason. */
   withoutReason?: boolean;
-  /** Makes the reason for the log, if that is more than the user types. */
-  reason?: (values: Values<Required>) => string;
   /** The name that the user types to confirm what can't be undone. */
   confirmName?: string;
   /** The object that the change is about, for callers who only know its permissions. */
@@ -74,7 +72,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
       const result = await cache.query(previewQuery(request));
       if (relevant(result.changes).length > 0) return;
     }
-    const reason = props.reason?.(form.values as Values<Required>) ?? form.values.log_reason;
+    const reason = form.values.log_reason;
     const receipt = await save.mutateAsync({ request, reason });
     const shownOnce = props.secret?.(receipt.response);
     if (shownOnce) setSecret(shownOnce);

@@ -83,7 +83,7 @@ pub(crate) fn require_few_derived(policy: &Policy, ctx: &Context<'_>, scope: Sco
     Ok(())
 }
 
-pub(super) fn early_end(it: &Escalation, ctx: &Context<'_>, reason: String) -> Event {
+pub(crate) fn early_end(it: &Escalation, ctx: &Context<'_>, reason: String) -> Event {
     let (escalation, by) = (it.id, ctx.caller.user());
     match it.activation {
         Some(_) => EscalationRevoked { escalation, by, reason }.into(),

@@ -8,7 +8,7 @@ mod record;
 mod request;
 
 pub use act::{ActOnEscalation, EscalationAction};
-pub(crate) use consequences::{end_dependent_escalations, require_few_derived};
+pub(crate) use consequences::{early_end, end_dependent_escalations, require_few_derived};
 pub use eligibility::{GiveEligibility, WithdrawEligibility};
 pub use record::{ExpireEscalations, RecordNotified};
 pub use request::{EscalationPlan, EscalationTarget, RequestEscalation, effective_rules};

@@ -8,7 +8,7 @@ use charter_events::{
     SealedProfile, SeededRole, Slug, Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
 };
 use charter_policy::{ContentView, GrantView, Policy};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// A value before and after a command.
@@ -128,6 +128,13 @@ pub(super) enum Undoability {
     Impossible(NotUndoableReason),
 }
 
+/// The subject and the scope of a grant. A grant that replaces another one has the same.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct GrantPlace {
+    pub(super) subject: Subject,
+    pub(super) scope: Scope,
+}
+
 /// The resources that a command created and ended, as far as its other events depend on them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct CommandEffects {
@@ -138,7 +145,7 @@ pub(super) struct CommandEffects {
     /// The objects that the command transferred.
     transferred: BTreeSet<ObjectId>,
     /// The grants that the command issued.
-    pub(super) issued: BTreeSet<GrantId>,
+    pub(super) issued: BTreeMap<GrantId, GrantPlace>,
     /// Whether the command may have widened a user's access.
     widens_access: bool,
     revokes_escalation: bool,
@@ -157,7 +164,11 @@ impl CommandEffects {
                 Event::RoleDeleted(deleted) => drop(effects.deleted.insert(deleted.role.as_uuid())),
                 Event::GroupDeleted(deleted) => drop(effects.deleted.insert(deleted.group.as_uuid())),
                 Event::ObjectTransferred(moved) => drop(effects.transferred.insert(moved.object)),
-                Event::GrantIssued(issued) => drop(effects.issued.insert(issued.grant)),
+                Event::GrantIssued(issued) => {
+                    effects
+                        .issued
+                        .insert(issued.grant, GrantPlace { subject: issued.subject, scope: issued.scope });
+                }
                 _ => {}
             }
         }
@@ -236,6 +247,7 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Module(charter_events::ModuleEvent::Acted(_)) | Area::Operations(_) => {
             Undoability::Impossible(NotUndoableReason::Record)
         }
+        Area::History(_) => Undoability::WithAnother,
         Area::Module(_) => Undoability::Impossible(NotUndoableReason::Module),
         Area::Agent(_) => Undoability::Impossible(NotUndoableReason::Agent),
         Area::App(_) => Undoability::Impossible(NotUndoableReason::App),

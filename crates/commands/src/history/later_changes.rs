@@ -95,6 +95,7 @@ impl UndoTarget {
             | Area::Escalation(_)
             | Area::Agent(_)
             | Area::App(_)
+            | Area::History(_)
             | Area::Operations(_) => return None,
         })
     }
@@ -153,7 +154,8 @@ impl LaterChanges {
             (Inverse::DeletionScheduled { erase_at, .. }, Event::UserDeletionScheduled(e)) => {
                 e.erase_at != *erase_at
             }
-            (Inverse::RoleDeleted { .. }, Event::RoleCreated(_))
+            (Inverse::GrantRemoved { .. }, Event::GrantRevoked(_))
+            | (Inverse::RoleDeleted { .. }, Event::RoleCreated(_))
             | (Inverse::GroupDeleted { .. }, Event::GroupCreated(_))
             | (Inverse::MemberAdded { .. }, Event::GroupMemberRemoved(_))
             | (Inverse::MemberRemoved { .. }, Event::GroupMemberAdded(_))

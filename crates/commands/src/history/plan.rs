@@ -158,7 +158,7 @@ impl UndoContext<'_> {
     /// Whether the undone command was the last to change the resource, and only grants of this command depend on it.
     fn is_unused<'g>(&self, changed_at: Offset, mut grants: impl Iterator<Item = GrantView<'g>>) -> bool {
         (self.first..=self.last).contains(&changed_at)
-            && grants.all(|grant| self.effects.issued.contains(&grant.id))
+            && grants.all(|grant| self.effects.issued.contains_key(&grant.id))
     }
 
     fn plan_role_deletion(&self, role: RoleId) -> Result<StepPlan, StepPlan> {

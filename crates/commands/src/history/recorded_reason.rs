@@ -1,22 +1,59 @@
-//! The reason that is recorded with an undo. It begins with the offset of the undone command, because followers of
-//! earlier builds would stop at an event with a member for it.
+//! The beginning of a recorded reason that says what its command is for: an undo, or the apply of a set. Followers of
+//! earlier builds would stop at an event with a member for that. Only this file writes and reads these forms, and
+//! `purpose.rs` checks each use of them.
 
 use crate::refusal::{Code, Refusal};
 use charter_events::{Offset, envelope::REASON_BYTES_MAX};
 
-/// Names the command that an undo reverses, by its first event.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Undoes(pub Offset);
+const UNDO_MARK: &str = "undoes";
+const APPLY_MARK: &str = "acl set";
 
-impl Undoes {
+/// What a command is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Purpose<'a> {
+    /// It reverses the command that begins with this event.
+    Undo(Offset),
+    /// It applies the set of this name.
+    ApplySet(&'a str),
+}
+
+/// A recorded reason, in its two parts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RecordedReason<'a> {
+    /// What the command is for.
+    pub purpose: Option<Purpose<'a>>,
+    /// The caller's own words.
+    pub given: Option<&'a str>,
+}
+
+impl<'a> RecordedReason<'a> {
+    /// Splits a reason as it is recorded.
+    pub fn parse(recorded: &'a str) -> Self {
+        let (beginning, given) = match recorded.split_once(": ") {
+            Some((beginning, given)) => (beginning, Some(given)),
+            None => (recorded, None),
+        };
+        let after = |mark: &str| beginning.strip_prefix(mark)?.strip_prefix(' ');
+        let undone = after(UNDO_MARK).and_then(|offset| Offset::new(offset.parse().ok()?));
+        match undone.map(Purpose::Undo).or(after(APPLY_MARK).map(Purpose::ApplySet)) {
+            Some(purpose) => Self { purpose: Some(purpose), given },
+            None => Self { purpose: None, given: Some(recorded) },
+        }
+    }
+}
+
+impl Purpose<'_> {
     /// Returns the reason to record.
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] if the caller's reason does not fit. It is never truncated.
     pub fn to_reason(self, given: Option<&str>) -> Result<String, Refusal> {
-        let Self(first) = self;
-        let Some(why) = given else { return Ok(format!("undoes {first}")) };
-        let prefix = format!("undoes {first}: ");
+        let beginning = match self {
+            Self::Undo(first) => format!("{UNDO_MARK} {first}"),
+            Self::ApplySet(set) => format!("{APPLY_MARK} {set}"),
+        };
+        let Some(why) = given else { return Ok(beginning) };
+        let prefix = format!("{beginning}: ");
         let bytes_left = REASON_BYTES_MAX.saturating_sub(prefix.len());
         if why.len() > bytes_left {
             let detail = format!(
@@ -26,11 +63,25 @@ impl Undoes {
         }
         Ok(prefix + why)
     }
+}
 
-    /// Whether a reason looks like one that an undo records. Readers of the log rely on those.
+/// Names the command that an undo reverses, by its first event.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Undoes(pub Offset);
+
+impl Undoes {
+    /// Returns the reason to record.
+    ///
+    /// # Errors
+    /// As [`Purpose::to_reason`].
+    pub fn to_reason(self, given: Option<&str>) -> Result<String, Refusal> {
+        Purpose::Undo(self.0).to_reason(given)
+    }
+
+    /// Whether a reason looks to a person like one that an undo records.
     pub fn is_claimed_by(reason: &str) -> bool {
         let rest =
-            reason.split_once(char::is_whitespace).filter(|(word, _)| word.eq_ignore_ascii_case("undoes"));
+            reason.split_once(char::is_whitespace).filter(|(word, _)| word.eq_ignore_ascii_case(UNDO_MARK));
         rest.is_some_and(|(_, rest)| rest.trim_start().starts_with(|next: char| next.is_ascii_digit()))
     }
 }

@@ -118,12 +118,21 @@ impl Undo {
             return;
         }
         self.last_observed = offset;
-        let Some(target) = UndoTarget::changed_by(event) else { return };
+        let Some(target) = UndoTarget::changed_by(event).or_else(|| self.place_of_revoked(event)) else {
+            return;
+        };
         for index in self.by_target.get(&target).into_iter().flatten() {
             if let Some(UndoableEvent { inverse, later, .. }) = self.inverses.get_mut(*index) {
                 later.record(inverse, event);
             }
         }
+    }
+
+    /// Revoking a grant of the undone command is a decision against those that it replaced, too.
+    fn place_of_revoked(&self, event: &Event) -> Option<UndoTarget> {
+        let Event::GrantRevoked(revoked) = event else { return None };
+        let place = self.effects.issued.get(&revoked.grant)?;
+        Some(UndoTarget::Grants(place.subject, place.scope))
     }
 
     /// Returns the offset of the last observed event.

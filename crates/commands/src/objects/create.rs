@@ -9,12 +9,16 @@ use super::{owner_grant, require_depth, require_external_id, require_may_create_
 use crate::{
     CommandEvents, Context,
     apps::require_may_claim,
+    authorize::require_global,
     command::Decide,
+    core_catalog::acl_set_type,
     delegation::require_held,
+    last_administrator::apply_events,
     refusal::{Code, Refusal},
 };
 use charter_events::{
-    Affects, DisplayName, Event, ExternalId, ObjectCreated, ObjectId, ObjectType, PermissionKey, Reach, Scope,
+    Affects, DisplayName, Event, ExternalId, Namespace, ObjectCreated, ObjectId, ObjectType,
+    ObjectTypesRegistered, PermissionKey, Reach, Scope, names::ACL_SET,
 };
 use charter_policy::{Policy, RequiredDuration};
 
@@ -33,6 +37,9 @@ pub struct CreateObject {
 
 impl Decide for CreateObject {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        if self.object_type.as_str() == ACL_SET && policy.object_type(ACL_SET).is_none() {
+            return self.decide_first_set(policy, ctx);
+        }
         let decided = self.decide_unclaimed(policy, ctx)?;
         require_may_claim(policy, ctx, &self.object_type, self.external_id.as_ref())?;
         Ok(decided)
@@ -40,6 +47,18 @@ impl Decide for CreateObject {
 }
 
 impl CreateObject {
+    /// The type is registered with the first set, so an installation without one never offers it.
+    fn decide_first_set(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        require_global(policy, ctx, "core.acl.manage")?;
+        let types = vec![acl_set_type()?];
+        let registration: Event = ObjectTypesRegistered { namespace: Namespace::core(), types }.into();
+        let mut staged = policy.clone();
+        apply_events(&mut staged, std::slice::from_ref(&registration), ctx)?;
+        let mut decided = self.decide_unclaimed(&staged, ctx)?;
+        decided.events.insert(0, registration);
+        Ok(decided)
+    }
+
     /// Decides everything but whether the caller may take over an app of this name.
     pub(crate) fn decide_unclaimed(
         &self,

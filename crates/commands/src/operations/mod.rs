@@ -1,7 +1,9 @@
 //! Records of what operators do. Each command has its own file.
 
+mod correct_clock;
 mod record;
 mod skip_event;
 
+pub use correct_clock::{CLOCK_TOLERANCE_MICROS, CorrectClock};
 pub use record::{RecordBackup, RecordRebuild, RecordRestore};
 pub use skip_event::SkipEvent;

@@ -2,8 +2,10 @@
 
 use crate::views::{self, GrantFilter, filters};
 use charter_api_types as dto;
-use charter_commands::{Command, CommandBatch, IssueGrant, RevokeGrant, SetInheritance, TransferObject};
-use charter_control::{Precondition, Request};
+use charter_commands::{
+    Command, CommandBatch, IssueGrant, Purpose, RevokeGrant, SetInheritance, TransferObject,
+};
+use charter_control::{CommandError, Precondition, Request};
 use charter_events::{Content, GrantId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
@@ -118,7 +120,12 @@ pub(crate) async fn batch(
     let revocations = batch.revoke.iter().map(|grant| RevokeGrant { grant: *grant }.into());
     let commands = issues.iter().cloned().map(Command::from).chain(revocations);
     let command = CommandBatch::of(commands.chain(object_changes(&request, &batch)?));
-    let submitted = Request::new(request.caller.clone(), command.into(), request.meta(hash).await?);
+    let mut meta = request.meta(hash).await?;
+    if let Some(set) = &batch.set {
+        let reason = Purpose::ApplySet(set.as_str()).to_reason(meta.reason.as_deref());
+        meta.reason = Some(reason.map_err(CommandError::Refused)?);
+    }
+    let submitted = Request::new(request.caller.clone(), command.into(), meta);
     let receipt = request.app.control.submit(Request { precondition, ..submitted }).await?;
     let after = request.after_version(receipt.last).await?;
     let mut issued: Vec<_> = issues

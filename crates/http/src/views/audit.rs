@@ -2,6 +2,7 @@
 
 use super::{UserNames, external_id};
 use charter_api_types as dto;
+use charter_commands::{Purpose, RecordedReason};
 use charter_events::{CommandId, GrantId, GroupId, ObjectId, Offset, RoleId, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_tables::{AUDIT_HISTORY, Row, Value};
@@ -80,6 +81,8 @@ fn entry(
     let historical_name = |kind: &str| historical_names.get(kind).and_then(Json::as_str).map(str::to_owned);
     let side =
         |column: &str| cells.json(column).map(|side| with_user_names(request, side, names, may_read_all));
+    let recorded = cells.text("reason").map(RecordedReason::parse).filter(|reason| reason.purpose.is_some());
+    let purpose = recorded.and_then(|reason| reason.purpose);
     Some(dto::AuditEntry {
         offset: Offset::new(u64::try_from(cells.int("event_offset")?).ok()?)?,
         command_id: CommandId::new(cells.id("command_id")?),
@@ -94,6 +97,9 @@ fn entry(
         via: cells.text("via")?.to_owned(),
         request_id: cells.text("request_id").map(str::to_owned),
         reason: cells.text("reason").map(str::to_owned),
+        set: if let Some(Purpose::ApplySet(set)) = purpose { Some(set.to_owned()) } else { None },
+        undoes: if let Some(Purpose::Undo(first)) = purpose { Some(first) } else { None },
+        given_reason: recorded.and_then(|reason| reason.given).map(str::to_owned),
         user: cells.id("user_id").map(|id| names.user(UserId::new(id))),
         group: cells.id("group_id").map(|id| {
             let now = request.policy.group(GroupId::new(id));

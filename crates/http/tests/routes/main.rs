@@ -56,6 +56,7 @@ mod scim;
 mod search;
 mod secret_kinds;
 mod servers;
+mod sets;
 mod setup;
 mod sources;
 mod support;

@@ -17,7 +17,7 @@ import { t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { AuditList, HistoryHeading } from "./Audit";
 import { applyRequest, checkPlan } from "./planCheck";
-import { APPLY_MARK, applyOf, type Plan, readPlan, reasonOf } from "./plans";
+import { APPLIES, type Plan, readPlan } from "./plans";
 
 const PLAN_BYTES_MAX = 16 * 1024 * 1024;
 const ACTIONS = { add: t("Add"), remove: t("Remove"), adopt: t("Manage from now on"), set: t("Change") };
@@ -95,7 +95,6 @@ function ApplyPlan() {
         const plan = checkedFor(file)?.plan;
         return plan && applyRequest(plan);
       }}
-      reason={({ file, log_reason }) => reasonOf(planIn(file).set, log_reason)}
     />
   );
 }
@@ -122,7 +121,7 @@ function OneSet({ events }: { events: AuditEntry[] }) {
             { head: t("When"), cell: (entry) => exactTime(entry.recorded_at) },
             { head: t("Made by"), cell: (entry) => entry.actor.user && userName(entry.actor.user) },
             { head: t("Changes"), cell: (entry) => entry.command_index + 1 },
-            { head: t("Reason"), cell: (entry) => applyOf(entry.reason)?.reason },
+            { head: t("Reason"), cell: (entry) => entry.given_reason },
             {
               head: t("Actions"),
               actions: true,
@@ -143,7 +142,7 @@ function OneSet({ events }: { events: AuditEntry[] }) {
 
 export function Sets() {
   const [{ set }, setAddress] = useAddress();
-  const query = useAll((cursor) => get("/audit", { query: { q: APPLY_MARK, cursor, limit: 500 } }));
+  const query = useAll((cursor) => get("/audit", { query: { q: APPLIES, cursor, limit: 500 } }));
   return (
     <>
       <HistoryHeading title={t("Access in files")}>
@@ -153,7 +152,7 @@ export function Sets() {
       </HistoryHeading>
       <Loaded query={query}>
         {(events) => {
-          const names = [...new Set(events.flatMap((entry) => applyOf(entry.reason)?.set ?? []))].toSorted();
+          const names = [...new Set(events.flatMap((entry) => entry.set ?? []))].toSorted();
           const chosen = names.find((name) => name === set) ?? names[0];
           if (chosen === undefined) return <Note>{t("No plan has been applied yet.")}</Note>;
           return (
@@ -168,7 +167,7 @@ export function Sets() {
                   </select>
                 </label>
               </div>
-              <OneSet events={events.filter((entry) => applyOf(entry.reason)?.set === chosen)} />
+              <OneSet events={events.filter((entry) => entry.set === chosen)} />
             </>
           );
         }}

@@ -6,12 +6,12 @@ import { parseReference, subjectReference } from "../../api/references";
 import { type ApiRequest, get, post, preview } from "../../api/requests";
 import type { CharterObject, Grant, GrantCreate, UserRef } from "../../api/types";
 import { t } from "../../i18n/texts";
-import { APPLY_MARK, applyOf, type Plan } from "./plans";
+import { APPLIES, type Plan } from "./plans";
 
 type Change = Plan["changes"][number];
 type Page<Item> = { items: Item[]; next?: string | null };
 
-export const applyRequest = (plan: Plan) => post("/grants/batch", { body: plan.steps });
+export const applyRequest = (plan: Plan) => post("/grants/batch", { body: { ...plan.steps, set: plan.set } });
 
 const notAsShown = () => new Error(t("This file does not show what its steps would do."));
 const isStale = () => new Error(t("The set or its users have changed since this plan. Make a new one."));
@@ -131,9 +131,9 @@ function outline(changes: Change[]): string {
 
 async function wasAppliedSince(plan: Plan, signal: AbortSignal): Promise<boolean> {
   const since = plan.last_apply ?? Math.max(0, ...(plan.steps.unchanged ?? []).map((seen) => seen.changed_at));
-  const query = { q: `${APPLY_MARK} ${plan.set}`, from: String(Math.max(since, 1)), limit: 500 };
+  const query = { q: `${APPLIES} ${plan.set}`, from: String(Math.max(since, 1)), limit: 500 };
   const events = await readAll((cursor) => get("/audit", { query: { ...query, cursor } }), signal);
-  const later = events.filter((entry) => entry.offset > since && applyOf(entry.reason)?.set === plan.set);
+  const later = events.filter((entry) => entry.offset > since && entry.set === plan.set);
   // Without `last_apply`, only a grant that the plan did not see is known to be newer than it.
   return later.some((entry) => plan.last_apply !== undefined || entry.type === "grant.issued");
 }

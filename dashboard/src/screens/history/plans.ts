@@ -2,7 +2,8 @@
 
 import type { Schema } from "../../api/types";
 
-export const APPLY_MARK = "acl set";
+/** A search of the history that finds all applies, and perhaps more. */
+export const APPLIES = "acl set";
 const SET_NAME = "[a-z0-9-]{1,40}";
 
 export interface Plan {
@@ -44,13 +45,4 @@ export function readPlan(text: string): Plan | undefined {
     isListOf(plan.lockouts, []) &&
     ["number", "undefined"].includes(typeof plan.last_apply);
   return isPlan ? (plan as unknown as Plan) : undefined;
-}
-
-export function reasonOf(set: string, given: string | undefined): string {
-  return given ? `${APPLY_MARK} ${set}: ${given}` : `${APPLY_MARK} ${set}`;
-}
-
-export function applyOf(recorded: string | null | undefined): { set: string; reason?: string } | undefined {
-  const [, set, reason] = new RegExp(`^${APPLY_MARK} (${SET_NAME})(?:: (.*))?$`, "s").exec(recorded ?? "") ?? [];
-  return set === undefined ? undefined : { set, reason };
 }

@@ -112,6 +112,9 @@ pub(crate) struct Args {
     #[arg(long, env = "CHARTER_STALE_DECISIONS", value_name = "SECONDS", default_value_t = 10)]
     #[arg(value_parser = clap::value_parser!(u64).range(0..=86_400))]
     stale_decisions: u64,
+    /// Begin each undo and each apply of a set with an event that says so. Earlier followers stop at those
+    #[arg(long, env = "CHARTER_HISTORY_EVENTS")]
+    history_events: bool,
     /// For how many seconds a server continues to answer after SIGTERM while it reports that it is not ready, so that
     /// load balancers can take it out first
     #[arg(long, env = "CHARTER_SHUTDOWN_DELAY", value_name = "SECONDS", default_value_t = 0)]
@@ -281,6 +284,7 @@ async fn answer(
 fn config(app: &App, args: &Args, location: &StoreLocation) -> Outcome<Config> {
     let mut config = Config { installation_name: args.installation_name.clone(), ..Config::default() };
     config.engine.limits.escalation_seconds = args.escalations.escalation_max;
+    config.engine.limits.writes_history_events = args.history_events;
     config.engine.progress = Some(progress(app));
     config.engine.follow_every = location.is_shared().then_some(FOLLOW_EVERY);
     config.engine.stale_decisions = Duration::from_secs(args.stale_decisions);

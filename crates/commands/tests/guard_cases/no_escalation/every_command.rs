@@ -287,6 +287,13 @@ impl CommandGenerator {
             "operations.record_restore" => {
                 RecordRestore { restored: BackupRestored { head, hash, digest } }.into()
             }
+            "operations.correct_clock" => {
+                let seconds_back = i64::try_from(self.rng.between(0, 120)).unwrap_or(0);
+                charter_commands::CorrectClock {
+                    to: self.world.now.saturating_add_micros(-seconds_back * 1_000_000),
+                }
+                .into()
+            }
             "operations.skip_event" => {
                 let number = self.rng.between(1, usize::try_from(head.get()).unwrap_or(1));
                 let offset = Offset::new(number as u64).unwrap_or(head);

@@ -7,7 +7,7 @@ use crate::{
 };
 use charter_acl::{Error, Location};
 use charter_api_types::{CurrentUser, Grant, Group, ObjectRow, ObjectVersion, User, UserRef};
-use charter_events::{GrantId, ObjectId};
+use charter_events::ObjectId;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -64,10 +64,6 @@ impl Api {
     /// Only an administrator is sure to see all that lies below a folder: the server hides the rest without a trace.
     pub(super) async fn sees_everything(&self) -> Result<bool, Error> {
         Ok(self.find::<CurrentUser>(&["user", "me"]).await?.is_some_and(|caller| caller.administrator))
-    }
-
-    pub(super) async fn has_grant(&self, id: GrantId) -> Result<bool, Error> {
-        Ok(self.find::<Grant>(&["grants", &id.to_string()]).await?.is_some())
     }
 
     /// Finds an object by any name that the command line takes.

@@ -1,4 +1,4 @@
-//! What the log says about sets. An apply records `acl set NAME` as its reason, and the grants that it issues are the
+//! What the log says about sets. The server records the set of each apply, and the grants that an apply issues are the
 //! set's managed entries. So there is no state beside the log, and every user who plans sees the same.
 
 use super::api::{Api, ROWS_MAX, from_json, name_of, to_error};
@@ -8,24 +8,14 @@ use charter_events::{GrantId, Offset};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-const APPLY_MARK: &str = "acl set";
-const UNDO_MARK: &str = "undoes";
+/// Searches that find all applies and all undos, and perhaps more.
+const SEARCHES: [&str; 2] = ["acl set", "undoes"];
 /// The most events of all applies, and the most of all undos.
 const EVENTS_MAX: usize = 500_000;
 const ISSUED: &str = "grant.issued";
 const REVOKED: &str = "grant.revoked";
 pub(super) const INHERITANCE: &str = "object.inheritance_changed";
 pub(super) const TRANSFERRED: &str = "object.transferred";
-
-pub(super) fn reason_of(set: &str, given: Option<&str>) -> String {
-    given.map_or_else(|| format!("{APPLY_MARK} {set}"), |reason| format!("{APPLY_MARK} {set}: {reason}"))
-}
-
-/// Splits `MARK WORD: reason`.
-fn marked<'a>(entry: &'a AuditEntry, mark: &str) -> Option<(&'a str, Option<&'a str>)> {
-    let rest = entry.reason.as_deref()?.strip_prefix(mark)?.strip_prefix(' ')?;
-    Some(rest.split_once(": ").map_or((rest, None), |(word, reason)| (word, Some(reason))))
-}
 
 fn first_offset(entry: &AuditEntry) -> u64 {
     entry.offset.get().saturating_sub(entry.command_index.into())
@@ -59,8 +49,8 @@ pub(super) struct Ledger {
 impl Ledger {
     pub(super) async fn read(api: &Api) -> Result<Self, Error> {
         let mut events = BTreeMap::new();
-        for mark in [APPLY_MARK, UNDO_MARK] {
-            let found = api.all::<AuditEntry>("/audit", &[("q", mark.to_owned())], EVENTS_MAX).await;
+        for search in SEARCHES {
+            let found = api.all::<AuditEntry>("/audit", &[("q", search.to_owned())], EVENTS_MAX).await;
             let found = found.map_err(|error| match error {
                 Error::Denied(cause) => {
                     Error::Denied(format!("{cause}: the log says which entries a set manages"))
@@ -71,8 +61,8 @@ impl Ledger {
         }
         let mut ledger = Self { commands: BTreeMap::new(), grants: BTreeMap::new() };
         for event in events.into_values() {
-            let applied = marked(&event, APPLY_MARK).map(|(set, _)| set.to_owned());
-            let undone = marked(&event, UNDO_MARK).and_then(|(offset, _)| offset.parse().ok());
+            let applied = event.set.clone();
+            let undone = event.undoes.map(Offset::get);
             if let Some(grant) = event.grant.filter(|_| event.type_name == ISSUED) {
                 let set = match undone {
                     Some(undone) => ledger.set_restored_by(api, &event, undone).await?,
@@ -148,19 +138,6 @@ impl Ledger {
         command.events.iter().any(|event| event.offset == offset).then_some((offset, paths))
     }
 
-    /// Returns the grants that a command issued in the place of others, which its undo would issue again.
-    pub(super) fn successors(&self, offset: Offset) -> Vec<GrantId> {
-        let command = self.commands.range(..=offset.get()).next_back();
-        let events = command.map_or(&[][..], |(_, command)| &command.events);
-        let of_type = |name| events.iter().filter(move |event| event.type_name == name);
-        let place = |event: &AuditEntry| (subject_of(event), event.object.as_ref().map(|object| object.id));
-        let replaced: BTreeSet<_> = of_type(REVOKED).map(place).collect();
-        of_type(ISSUED)
-            .filter(|event| replaced.contains(&place(event)))
-            .filter_map(|event| event.grant)
-            .collect()
-    }
-
     /// Returns the set whose apply last changed an object's inheritance or owner, if it still has entries there.
     pub(super) fn set_behind(&self, event_type: &str, path: &str) -> Option<&str> {
         let changes_it = |event: &&AuditEntry| {
@@ -168,7 +145,7 @@ impl Ledger {
                 && event.object.as_ref().is_some_and(|object| object.reference.as_deref() == Some(path))
         };
         let last = self.commands.values().rev().find_map(|command| command.events.iter().find(changes_it))?;
-        marked(last, APPLY_MARK).map(|(set, _)| set).filter(|set| self.objects_of(set).contains(path))
+        last.set.as_deref().filter(|set| self.objects_of(set).contains(path))
     }
 
     pub(super) fn history(&self, set: &str) -> Vec<Record> {
@@ -178,8 +155,7 @@ impl Ledger {
 
     fn record(&self, command: &Command) -> Option<Record> {
         let last = command.events.last()?;
-        let undo = marked(last, UNDO_MARK);
-        let undone = undo.and_then(|(first, _)| self.commands.get(&first.parse().ok()?)?.events.last());
+        let undone = last.undoes.and_then(|first| self.commands.get(&first.get())?.events.last());
         let kinds =
             [(ISSUED, "issued"), (REVOKED, "revoked"), (INHERITANCE, "inheritance"), (TRANSFERRED, "owner")];
         let counts = kinds.into_iter().filter_map(|(kind, word)| {
@@ -192,7 +168,7 @@ impl Ledger {
             id: last.offset.to_string(),
             at: last.recorded_at.to_string(),
             by: actor_of(last),
-            reason: undo.or_else(|| marked(last, APPLY_MARK))?.1.map(str::to_owned),
+            reason: last.given_reason.clone(),
             summary: parts.join(", "),
         })
     }
@@ -215,7 +191,7 @@ impl Ledger {
             let mut here = Vec::new();
             for event in found.rows {
                 let event: AuditEntry = from_json(event)?;
-                let is_by_set = marked(&event, APPLY_MARK).is_some_and(|(name, _)| name == set);
+                let is_by_set = event.set.as_deref() == Some(set);
                 let subject = subject_of(&event).unwrap_or_default();
                 let is_cause = match event.grant {
                     None => open.remove(event.type_name.as_str()) && !is_by_set,

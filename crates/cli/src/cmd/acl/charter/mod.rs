@@ -130,17 +130,18 @@ impl Target for Charter {
     }
 
     async fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> Result<Applied, Error> {
-        let batch = batch_of(plan)?;
         let set = Set::parse_name(&plan.set).map_err(Error::Failed)?;
+        let set = set.parse().map_err(|error| Error::Failed(format!("`{set}` can't name a set: {error}")))?;
+        let batch = GrantBatch { set: Some(set), ..batch_of(plan)? };
         let states = self.read_unmoved(&batch).await?;
         self.require_newest(plan, &states).await?;
         self.require_shown(plan, &batch, &states).await?;
         // Members of groups, roles and the folders above may have changed too.
-        let now = effects::of(&self.api, BATCH_ROUTE, &plan.steps).await?;
+        let now = effects::of(&self.api, BATCH_ROUTE, &api::to_json(&batch)?).await?;
         if let Some(difference) = now.difference_to(plan) {
             return Err(Error::Moved(difference));
         }
-        let client = self.api.client.clone().with_reason(Some(ledger::reason_of(&set, reason)));
+        let client = self.api.client.clone().with_reason(reason.map(str::to_owned));
         let response = client.post(BATCH_ROUTE, &batch).await.map_err(api::to_error)?;
         let id =
             response.policy_version.ok_or_else(|| Error::Failed("the server named no version".to_owned()))?;
@@ -156,14 +157,6 @@ impl Target for Charter {
                 "no apply has the id `{id}`: `charter acl history` lists the applies of a set"
             ))
         })?;
-        for grant in ledger.successors(offset) {
-            if !self.api.has_grant(grant).await? {
-                return Err(Error::Refused(format!(
-                    "the grant {grant} of this apply was revoked later, and an undo would bring back the one before it: \
-                     change the files and apply them instead"
-                )));
-            }
-        }
         let request = UndoRequest { offset };
         let lockouts = effects::lockouts(&self.api, "/history/undo", &api::to_json(&request)?).await?;
         if let Some(lockout) = lockouts.into_iter().next() {

@@ -156,7 +156,8 @@ impl Planner<'_> {
     }
 
     fn compare_entries(&mut self, item: &Item<'_>) -> Result<(), Error> {
-        let (ledger, set) = (self.ledger, self.plan.set.clone());
+        let ledger = self.ledger;
+        let set = self.plan.set.clone();
         let grants: Vec<_> = item
             .state
             .grants

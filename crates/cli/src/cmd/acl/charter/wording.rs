@@ -25,7 +25,8 @@ pub(super) fn require_same(
     for change in shown {
         let (rest, rights) = split(change);
         let Some(group) = groups.get_mut(&rest) else {
-            let (what, path) = (change.what.escape_debug(), change.path.escape_debug());
+            let what = change.what.escape_debug();
+            let path = change.path.escape_debug();
             return Err(Error::not_as_shown(format!("no step has `{what}` on {path}")));
         };
         group.shown.get_or_insert_default().extend(rights);
