@@ -13,6 +13,7 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["screens revoke by `grants/batch`, whose inverse is an owner's undo", /^DELETE \/api\/v1\/grants\//],
   ["the screen offers it for a stopped projection, and no request can make an event that stops one", /\/skip$/],
   ["components are built and deployed by jobs, with the command line", /^POST \/api\/v1\/apps\/.*\/deploy$/],
+  ["an operator confirms a clock on its host, with the command line", /^POST \/api\/v1\/clock\//],
   ["the servers collect old versions by themselves", /^POST \/api\/v1\/apps\/.*\/collect$/],
   ["it changes nothing, and only nodes ask it", /^POST \/api\/v1\/apps\/check$/],
   ["no screen lists jobs", /^POST \/api\/v1\/jobs\//],

@@ -5,6 +5,7 @@
 //! reads back is verified with the product's own hash chain and policy.
 
 mod caller;
+mod clock;
 mod fleet;
 mod installation;
 mod link;
@@ -17,6 +18,7 @@ mod stream;
 mod tools;
 
 pub use caller::{Caller, Response};
+pub use clock::SettableClock;
 pub use fleet::Fleet;
 pub use installation::{DatabaseKind, Installation, binary, companion};
 pub use link::{CommitFault, Link, LinkMode};

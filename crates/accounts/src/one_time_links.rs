@@ -12,7 +12,7 @@ use crate::{
     secret::{OneTimeLink, SECRET_CHARS, SecretText, hash_of, new_secret},
 };
 use charter_commands::link_exceeds_issuer;
-use charter_engine::{ClientKey, CommandError, NewCredential, Precondition};
+use charter_engine::{ClientKey, CommandError, NewCredential, Precondition, has_expired};
 use charter_events::{NameTag, Offset, Profile, Sealed, Timestamp, UserId};
 use charter_policy::{Caller, Policy, UserView};
 use charter_store::{CredentialKind, CredentialRow, LinkDelivery, SecretHash, SecretWrite, StoreError};
@@ -208,7 +208,7 @@ impl Accounts {
         let (policy, now) = (self.engine.policy(), self.engine.now());
         let user = policy.user(user);
         let is_valid = |row: &CredentialRow| {
-            row.expires_at.is_none_or(|end| end > now)
+            !has_expired(&policy, row, now)
                 && !link_exceeds_issuer(&policy, row.user, was_shown(row), now)
                 && user.is_some_and(|user| {
                     user.sessions_ended_at.is_none_or(|ended| ended <= row.created_at_version)
@@ -266,7 +266,7 @@ impl Accounts {
         let policy = self.engine.wait_for_version(row.created_at_version).await.map_err(|_| not_reached)?;
         let user = policy.user(row.user).ok_or(IdentityError::InvalidLink)?;
         let (now, shown) = (self.engine.now(), was_shown(&row));
-        let is_invalid = row.expires_at.is_some_and(|end| end <= now)
+        let is_invalid = has_expired(&policy, &row, now)
             || user.sessions_ended_at.is_some_and(|ended| ended > row.created_at_version)
             || link_exceeds_issuer(&policy, row.user, shown, now)
             || !is_usable(&policy, &user);

@@ -2,7 +2,7 @@
 
 use crate::{accounts::Accounts, authenticate::Authenticated, error::IdentityError};
 use charter_commands::{EndSession, EndSessions};
-use charter_engine::{Credential, Receipt, Request, RequestMeta};
+use charter_engine::{Credential, Receipt, Request, RequestMeta, has_expired};
 use charter_events::{SessionId, Timestamp, UserId};
 use charter_policy::Caller;
 use charter_store::{CredentialKind, CredentialRef, CredentialRow, SecretWrite, SignInOrigin, StoreError};
@@ -31,7 +31,7 @@ impl Accounts {
         let rows = self.store.sessions_of(user).await?;
         let (policy, now) = (self.engine.policy(), self.engine.now());
         let is_active = |row: &&CredentialRow| {
-            row.expires_at.is_none_or(|end| now < end)
+            !has_expired(&policy, row, now)
                 && !self.is_idle(row, row.last_used, now)
                 && !policy.session_is_ended(SessionId::new(row.id), user, row.created_at_version)
         };

@@ -22,3 +22,21 @@ pub struct Server {
     #[schema(value_type = String, format = DateTime)]
     pub expires_at: Timestamp,
 }
+
+/// The clock of a server, beside the time at which it decides.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ClockState {
+    /// What the clock shows: the database's on PostgreSQL, otherwise the host's.
+    #[schema(value_type = String, format = DateTime)]
+    pub clock: Timestamp,
+    /// The time of decisions.
+    #[schema(value_type = String, format = DateTime)]
+    pub decisions: Timestamp,
+    /// Why the two differ: `jumped_ahead`, `jumped_back` or `log_ahead`. Absent if they don't.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fault: Option<String>,
+    /// No server saw the time pass since then, so erasures wait. Absent if they don't.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub erasures_wait_since: Option<Timestamp>,
+}

@@ -170,6 +170,9 @@ pub(crate) enum Verb {
     /// List the running servers of this installation
     #[command(display_order = SERVER)]
     Servers,
+    /// Show the server's clock, or confirm that it is right
+    #[command(display_order = SERVER)]
+    Clock(cmd::clock::Args),
     /// Show or rebuild the tables behind lists and searches
     #[command(subcommand, display_order = SERVER)]
     Projections(cmd::projections::Verb),
@@ -251,6 +254,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Config(verb) => cmd::config::run(app, verb),
         Verb::Setup(args) => cmd::setup::run(app, args).await,
         Verb::Migrate(args) => cmd::migrate::run(app, args).await,
+        Verb::Clock(args) => cmd::clock::run(app, args).await,
         Verb::Servers => cmd::servers::run(app).await,
         Verb::Projections(verb) => cmd::projections::run(app, verb).await,
         Verb::Replay(verb) => cmd::replay::run(app, verb).await,

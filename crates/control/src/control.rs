@@ -3,7 +3,7 @@
 use crate::{config::Config, replays::HistoricalPolicies, transparency_log::TransparencyLog};
 use charter_accounts::{Accounts, SecretText};
 use charter_engine::{BlockingPool, Engine, Operations};
-use charter_events::Offset;
+use charter_events::{Offset, Timestamp};
 use charter_projector::Projector;
 use charter_store::{Leadership, Store};
 use std::{
@@ -56,6 +56,8 @@ pub(crate) struct Shared {
     pub(crate) cursor_key: [u8; 32],
     /// Whether core's catalog must still be upgraded to this build's. A server of an older build could not read that.
     pub(crate) catalog_due: AtomicBool,
+    /// When the gap began because of which erasures wait for the operator.
+    pub(crate) erasures_wait_since: std::sync::Mutex<Option<Timestamp>>,
     /// Leadership of housekeeping, if held.
     pub(crate) housekeeping_lead: Mutex<Option<Box<dyn Leadership>>>,
     /// How many erasures this server had seen when it last renewed the key file. None at the start, because a user may

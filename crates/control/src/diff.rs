@@ -38,7 +38,7 @@ impl ControlPlane {
     /// whatever is appended meanwhile.
     pub fn current(&self) -> HistoricalPolicy {
         let state = self.state();
-        let now = self.time().max(state.head.recorded_at);
+        let now = self.now().max(state.head.recorded_at);
         HistoricalPolicy { policy: Arc::clone(&state.policy), now, head: state.head }
     }
 

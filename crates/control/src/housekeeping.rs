@@ -5,6 +5,7 @@
 use crate::{
     backup,
     control::{ControlPlane, Shared},
+    erasures,
 };
 use charter_commands::{Command, EraseUser, ExpireEscalations, ExpireGrants, UpsertCoreCatalog};
 use charter_engine::{CommandError, Request};
@@ -46,14 +47,24 @@ impl ControlPlane {
         if let Err(error) = bring_catalog_up_to_date(self).await {
             tracing::warn!(error = %causes(&error), "the core catalog can't be updated now");
         }
-        if is_leader(inner).await {
+        let is_leader = is_leader(inner).await;
+        if is_leader {
             self.expire_grants().await;
             if self.policy().unfinished_escalations().any(|it| it.ends_at <= self.now()) {
                 // A failure is logged, and the next round tries again.
                 drop(self.submit_as_system(ExpireEscalations {}.into(), Vec::new()).await);
             }
-            if delete_old_rows {
-                self.erase_users().await;
+        }
+        // A server whose erasures wait looks in each round, because the clock may be confirmed at another one.
+        if delete_old_rows || self.erasures_wait_since().is_some() {
+            match erasures::erasable_until(self, is_leader).await {
+                Ok(until) if is_leader => self.erase_users(until).await,
+                Ok(_) => {}
+                Err(error) => {
+                    tracing::warn!(error = %causes(&error), "erasures have to wait for the database")
+                }
+            }
+            if is_leader && delete_old_rows {
                 self.delete_old_rows().await;
             }
         }
@@ -73,11 +84,10 @@ impl ControlPlane {
         }
     }
 
-    async fn erase_users(&self) {
-        // An erasure can't be undone, so it waits until both clocks show that it is due.
-        let (policy, now) = (self.policy(), self.now().min(self.config().clock.now()));
+    async fn erase_users(&self, until: Timestamp) {
+        let policy = self.policy();
         let due = |user: &charter_policy::UserView<'_>| {
-            user.status == UserStatus::AwaitingDeletion && user.erase_at.is_some_and(|at| at <= now)
+            user.status == UserStatus::AwaitingDeletion && user.erase_at.is_some_and(|at| at <= until)
         };
         let users: Vec<UserId> = policy.users().filter(due).map(|user| user.id).collect();
         let mut overdue = users.len();

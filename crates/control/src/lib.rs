@@ -9,9 +9,11 @@ mod as_of;
 mod backup;
 mod backup_port;
 mod backup_result;
+mod clock;
 mod config;
 mod control;
 mod diff;
+pub mod erasures;
 mod housekeeping;
 #[cfg(any(test, feature = "failpoints"))]
 pub mod interleaving;
@@ -39,14 +41,15 @@ pub use charter_accounts::{
     SignInError, SignInLimits, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder, UserQuery, is_id,
     is_in_directory, is_invitation_secret, name_tag,
 };
+pub use charter_commands::CLOCK_TOLERANCE_MICROS;
 #[cfg(any(test, feature = "failpoints"))]
 pub use charter_engine::failpoints;
 pub use charter_engine::{
-    ClientKey, Clock, CommandError, Credential, CredentialCheck, Engine, EngineConfig, Folded, Freshness,
-    LoadError, NotReady, OperationCancelled, OperationError, OperationHandle, Operations, PermitPool,
-    Permits, Precondition, Preview, PreviewSlot, Readiness, Receipt, Request, RequestMeta, ServerInfo,
-    StartError, StartProgress, StartProgressFn, StreamFault, SystemClock, TRACES, VersionNotReached,
-    client_network, fold_log, operation_state,
+    ClientKey, Clock, ClockFault, ClockStatus, CommandError, Credential, CredentialCheck, Engine,
+    EngineConfig, Folded, Freshness, JUMP_MICROS_MAX, LoadError, NotReady, OperationCancelled,
+    OperationError, OperationHandle, Operations, PermitPool, Permits, Precondition, Preview, PreviewSlot,
+    Readiness, Receipt, Request, RequestMeta, ServerInfo, StartError, StartProgress, StartProgressFn,
+    StreamFault, SystemClock, TRACES, VersionNotReached, client_network, fold_log, operation_state,
 };
 pub use charter_policy::CODE_VERSION;
 pub use charter_projector::{

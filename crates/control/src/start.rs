@@ -67,6 +67,7 @@ async fn assemble(engine: &Engine, config: Config) -> Result<ControlPlane, Start
         diffs: diff::pool(),
         cursor_key: *secrets.cursor_key.expose(),
         catalog_due: AtomicBool::new(true),
+        erasures_wait_since: std::sync::Mutex::default(),
         housekeeping_lead: Mutex::default(),
         key_file_erasures: Mutex::default(),
         engine: engine.clone(),

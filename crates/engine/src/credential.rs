@@ -40,10 +40,17 @@ pub struct ValidCredential {
     pub expires_at: Option<Timestamp>,
 }
 
+/// Whether the time of a stored credential is over, also by a correction of the clock.
+pub fn has_expired(policy: &Policy, row: &CredentialRow, now: Timestamp) -> bool {
+    row.expires_at.is_some_and(|end| {
+        end <= now || policy.has_ended_by_correction(row.created_at_version, row.created_at, end)
+    })
+}
+
 /// Checks a stored credential. Returns none if it has ended, or its user is not active.
 pub fn validate_credential(policy: &Policy, row: &CredentialRow, now: Timestamp) -> Option<ValidCredential> {
     let has_ended = |end: Option<Timestamp>| end.is_some_and(|end| end <= now);
-    if has_ended(row.expires_at) || !policy.user(row.user).is_some_and(|user| user.is_active()) {
+    if has_expired(policy, row, now) || !policy.user(row.user).is_some_and(|user| user.is_active()) {
         return None;
     }
     let (credential, permissions, expires_at) = match row.kind {

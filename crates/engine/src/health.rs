@@ -42,8 +42,8 @@ pub enum NotReady {
     /// The follower's task has panicked.
     #[error("the log follower has failed: restart the server")]
     FollowerEnded,
-    /// The store's clock has jumped ahead of this server's. Commands are refused until the clocks agree. A restart
-    /// accepts the store's time.
+    /// The store's clock has jumped ahead of this server's. Commands are refused until the clocks agree, or an
+    /// operator confirms the store's.
     #[error("the clocks of the database and this server differ")]
     ClockDiffers,
     /// The server is shutting down.

@@ -6,6 +6,7 @@
 
 mod boot_time;
 mod clock;
+mod clock_watch;
 mod command_queue;
 mod config;
 mod credential;
@@ -32,9 +33,9 @@ mod store_connectivity;
 mod verify;
 mod writer;
 
-pub use clock::{Clock, SystemClock};
+pub use clock::{Clock, ClockFault, ClockStatus, JUMP_MICROS_MAX, SystemClock};
 pub use config::{EngineConfig, ServerInfo, StartProgress, StartProgressFn};
-pub use credential::{Credential, CredentialCheck, ValidCredential, validate_credential};
+pub use credential::{Credential, CredentialCheck, ValidCredential, has_expired, validate_credential};
 pub use engine::Engine;
 pub use error::{CommandError, StartError};
 pub use fair_share::{

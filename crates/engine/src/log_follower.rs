@@ -8,6 +8,7 @@
 
 use crate::{
     boot_time::BootInstant,
+    clock::LogTime,
     follower_signals::FollowerSignals,
     health::NotReady,
     load::{LoadError, folding_if_behind, page_limit},
@@ -150,15 +151,9 @@ async fn follow(inner: &Shared) -> Result<(), LoadError> {
     let polled =
         with_timeout(inner.config.store_wait, "reading the head of the log", inner.store.poll()).await?;
     if let Some(store_time) = polled.now {
-        inner.store_clock.record_measurement(
-            polled_at,
-            BootInstant::now(),
-            store_time,
-            inner.config.clock.now(),
-        );
+        inner.clock.read_store(polled_at, store_time, LogTime::of(&state.policy));
     }
     let head = polled.head;
-    inner.store_clock.record_skew(inner.config.clock.now(), inner.time(), head.recorded_at);
     // What the writer has published meanwhile need not be folded again.
     let newest = inner.published.load();
     let state = if newest.head.offset <= head.offset { newest } else { state };

@@ -1,7 +1,7 @@
 //! The state that the tasks of the engine share.
 
 use crate::{
-    clock::StoreClock,
+    clock::{LogTime, SteeredClock},
     command_queue::Queue,
     config::EngineConfig,
     fair_share::BlockingPool,
@@ -14,6 +14,7 @@ use crate::{
     store_connectivity::StoreConnectivity,
 };
 use charter_events::{Head, Timestamp};
+use charter_policy::Policy;
 use charter_store::Store;
 use std::sync::{Arc, atomic::AtomicU64};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -24,7 +25,7 @@ pub(crate) struct Shared {
     pub(crate) published: Published,
     pub(crate) health: Health,
     pub(crate) connectivity: StoreConnectivity,
-    pub(crate) store_clock: StoreClock,
+    pub(crate) clock: SteeredClock,
     pub(crate) log_follower: FollowerSignals,
     pub(crate) servers: Servers,
     pub(crate) queue: Queue,
@@ -41,13 +42,18 @@ impl Shared {
     /// Returns the time of the store's clock, which all servers share. If the store has none, the time of this server's
     /// own.
     pub(crate) fn time(&self) -> Timestamp {
-        self.store_clock.now().unwrap_or_else(|| self.config.clock.now())
+        self.clock.time()
     }
 
     /// Returns the current time, or that of the last event if it is later. So a clock that goes backwards revives
     /// nothing that has expired.
     pub(crate) fn now(&self) -> Timestamp {
-        self.time().max(self.published.load().head.recorded_at)
+        self.now_of(&self.published.load().policy)
+    }
+
+    /// Returns the time of decisions on a policy that may be newer than the published one.
+    pub(crate) fn now_of(&self, policy: &Policy) -> Timestamp {
+        self.clock.now(LogTime::of(policy))
     }
 
     /// Returns why this server is not ready. A server without contact to the store for too long is not ready, even if
@@ -57,7 +63,7 @@ impl Shared {
             None | Some(NotReady::StreamForked { .. }) if self.connectivity.unavailable_for().is_some() => {
                 Some(NotReady::StoreUnavailable)
             }
-            None | Some(NotReady::StreamForked { .. }) if self.store_clock.is_suspect() => {
+            None | Some(NotReady::StreamForked { .. }) if self.clock.has_store_jumped_ahead() => {
                 Some(NotReady::ClockDiffers)
             }
             reason => reason,
@@ -67,7 +73,7 @@ impl Shared {
     /// Returns why commands are refused: a fault of the log, or a clock that may be wrong. A wrong timestamp would stay
     /// in the log for ever.
     pub(crate) fn write_blocker(&self) -> Option<NotReady> {
-        let clock_differs = || self.store_clock.is_suspect().then_some(NotReady::ClockDiffers);
+        let clock_differs = || self.clock.has_store_jumped_ahead().then_some(NotReady::ClockDiffers);
         self.health.write_blocker().or_else(clock_differs)
     }
 

@@ -2,7 +2,8 @@
 
 use crate::{
     boot_time::BootInstant,
-    clock::StoreClock,
+    clock::{LogTime, SteeredClock},
+    clock_watch,
     command_queue::{Jobs, Queue},
     config::EngineConfig,
     engine::Engine,
@@ -20,7 +21,7 @@ use crate::{
     store_connectivity::StoreConnectivity,
     verify, writer,
 };
-use charter_events::{Offset, Timestamp};
+use charter_events::Offset;
 use charter_store::{Store, causes};
 use std::sync::{Arc, atomic::AtomicU64};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -42,12 +43,15 @@ impl Engine {
         config: EngineConfig,
     ) -> Result<(Self, Option<Offset>), StartError> {
         writer::register_counters();
-        let clock = StoreClock::new();
         let sent = BootInstant::now();
-        if let Some(store_time) = store.poll().await?.now {
-            clock.record_measurement(sent, BootInstant::now(), store_time, config.clock.now());
+        let polled = store.poll().await?;
+        let clock = SteeredClock::new(Arc::clone(&config.clock), polled.now.is_some(), sent);
+        let log = LogTime { recorded_at: polled.head.recorded_at, correction: Offset::ZERO };
+        match polled.now {
+            Some(store_time) => clock.read_store(sent, store_time, log),
+            None => clock.read_host(log),
         }
-        let servers = Servers::new(&config, time(&clock, &config));
+        let servers = Servers::new(&config, clock.time());
         let read = match read_with_lease(store.as_ref(), &config, &clock, &servers).await {
             Ok(read) => read,
             Err(error) => {
@@ -56,11 +60,16 @@ impl Engine {
             }
         };
         let from_snapshot = read.from_snapshot;
+        for correction in read.policy.clock_corrections().iter().filter(|it| it.offset <= polled.head.offset)
+        {
+            clock.skip_correction(correction.offset);
+        }
         let (inner, jobs) = assemble(store, config, clock, servers, read);
         inner.tasks.spawn(writer::run(Arc::clone(&inner), jobs));
         inner.tasks.spawn(log_follower::run(Arc::clone(&inner)));
         inner.tasks.spawn(log_follower::listen(Arc::clone(&inner)));
         inner.tasks.spawn(log_follower::announce(Arc::clone(&inner)));
+        inner.tasks.spawn(clock_watch::run(Arc::clone(&inner)));
         inner.tasks.spawn(renew_lease(Arc::clone(&inner)));
         Ok((Self { inner }, from_snapshot))
     }
@@ -72,23 +81,19 @@ impl Engine {
     }
 }
 
-fn time(clock: &StoreClock, config: &EngineConfig) -> Timestamp {
-    clock.now().unwrap_or_else(|| config.clock.now())
-}
-
 /// Reads the log, and renews the lease of this server meanwhile, however long it takes. So from before the first event
 /// on, no other server appends what this one can't read.
 async fn read_with_lease(
     store: &dyn Store,
     config: &EngineConfig,
-    clock: &StoreClock,
+    clock: &SteeredClock,
     servers: &Servers,
 ) -> Result<Folded, StartError> {
-    servers.renew(store, config, time(clock, config), Offset::ZERO).await?;
+    servers.renew(store, config, clock.time(), Offset::ZERO).await?;
     let renew_lease = async {
         loop {
             tokio::time::sleep(config.lease_renew_every).await;
-            if let Err(error) = servers.renew(store, config, time(clock, config), Offset::ZERO).await {
+            if let Err(error) = servers.renew(store, config, clock.time(), Offset::ZERO).await {
                 tracing::warn!(error = %causes(&error), "this server's lease can't be renewed");
             }
         }
@@ -103,7 +108,7 @@ async fn read_with_lease(
 fn assemble(
     store: Arc<dyn Store>,
     config: EngineConfig,
-    store_clock: StoreClock,
+    clock: SteeredClock,
     servers: Servers,
     folded: Folded,
 ) -> (Arc<Shared>, Jobs) {
@@ -112,7 +117,7 @@ fn assemble(
         published: Published::new(folded.policy, folded.head),
         health: Health::default(),
         connectivity: StoreConnectivity::new(config.follow_every.map(|every| every + config.store_wait)),
-        store_clock,
+        clock,
         log_follower: FollowerSignals::new(),
         servers,
         queue,

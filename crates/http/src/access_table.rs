@@ -290,6 +290,8 @@ access_table! {
     read   GET    "/api/v1/log/proof", Key("core.audit.read"), ["offset"], transparency_log::proof;
     read   GET    "/api/v1/log/tile/{*tile}", Key("core.audit.read"), [], transparency_log::tile;
     read   GET    "/api/v1/servers", Key("core.projection.read"), [], health::servers;
+    read   GET    "/api/v1/clock", Key("core.projection.read"), [], clock::get;
+    write  POST   "/api/v1/clock/confirm", Key("core.clock.confirm"), [], clock::confirm;
 
     read   GET    "/api/v1/projections", Key("core.projection.read"), [], projections::list;
     read   POST   "/api/v1/projections/{name}/rebuild", Key("core.projection.rebuild"), [], projections::rebuild;

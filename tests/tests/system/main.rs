@@ -4,6 +4,7 @@ mod account_security;
 #[cfg(test)]
 mod actors;
 mod authzen;
+mod clocks;
 mod configuration;
 #[cfg(test)]
 mod deploy_cli;

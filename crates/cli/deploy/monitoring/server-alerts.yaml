@@ -20,6 +20,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} can't reach the database"
+      - alert: CharterClockFault
+        expr: charter_clock_fault > 0 or charter_erasures_waiting > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not trust its clock: see `charter clock`"
       - alert: CharterErasuresOverdue
         expr: max(charter_erasures_overdue) > 0
         for: 1h

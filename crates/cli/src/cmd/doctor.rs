@@ -21,6 +21,7 @@ use charter_store::verify::check_ends;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
+mod clock;
 mod stream;
 
 /// The number of events before the head that are verified.
@@ -146,6 +147,9 @@ async fn check_fold(app: &App, findings: &mut Findings, opened: &OpenStore, head
             findings.push("fold", Ok(describe_policy(&folded.policy, from)));
             let digest = hex::encode(folded.policy.digest());
             findings.push("state", Ok(format!("version {} digest {digest}", folded.policy.version())));
+            if let Some(cause) = clock::waiting_erasures(opened.store.as_ref(), &folded.policy).await {
+                findings.push("erasures", Err(cause));
+            }
         }
         Err(error) => findings.push("fold", Err(error_chain(&error))),
     }

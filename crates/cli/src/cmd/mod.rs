@@ -9,6 +9,7 @@ pub(crate) mod backup;
 pub(crate) mod bench;
 pub(crate) mod catalog;
 pub(crate) mod changes;
+pub(crate) mod clock;
 mod common;
 pub(crate) mod completions;
 pub(crate) mod config;

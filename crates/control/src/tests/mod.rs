@@ -2,6 +2,7 @@
 
 mod account_security;
 mod as_of;
+mod clock;
 mod consistency;
 mod credentials_made_by_others;
 mod failures;

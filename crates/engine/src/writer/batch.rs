@@ -3,7 +3,7 @@
 //!
 //! Nothing here is visible before it is durable. A refused command leaves no trace, and does not affect the others.
 
-use super::obsolete_secrets::obsolete_secrets;
+use super::{obsolete_secrets::obsolete_secrets, timed_access::require_timeable};
 use crate::{
     TRACES,
     command_queue::{Job, Work},
@@ -66,7 +66,7 @@ impl StagedBatch {
             is_policy_spoiled: false,
             head_before: state.head.offset,
             chain: Chain::new(state.head),
-            now: inner.time().max(state.head.recorded_at),
+            now: inner.now_of(&state.policy),
             batch: Batch::default(),
             replies: Vec::new(),
             spans: Vec::new(),
@@ -196,6 +196,7 @@ impl StagedBatch {
             }
             let decided = decide_at(inner, &self.policy, &request, self.now)?;
             inner.servers.require_readable_by_all(&decided.events)?;
+            require_timeable(inner, &decided.events)?;
             let react = |listener: Arc<dyn Listener>| {
                 listener.decided(&self.policy, &request.caller, &decided.events, self.now)
             };
@@ -257,6 +258,8 @@ impl StagedBatch {
             })?;
         }
         self.is_policy_spoiled = false;
+        // A correction of the clock sets the time back for the rest of the batch too.
+        self.now = chain.head().recorded_at;
         self.chain = chain;
         Ok(events)
     }
@@ -424,8 +427,9 @@ pub(super) fn decide_at(
     now: Timestamp,
 ) -> Result<CommandEvents, Refusal> {
     let mut ids = Uuid::now_v7;
-    let mut context =
-        Context::new(&request.caller, now, &mut ids, &inner.config.limits).if_match(request.meta.if_match);
+    let mut context = Context::new(&request.caller, now, &mut ids, &inner.config.limits)
+        .if_match(request.meta.if_match)
+        .recorded_reason(request.meta.reason.as_deref());
     #[cfg(feature = "failpoints")]
     {
         context.disabled_guards = inner.config.disabled_guards;

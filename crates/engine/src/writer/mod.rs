@@ -19,6 +19,7 @@ mod batch;
 mod follow;
 mod obsolete_secrets;
 mod task;
+mod timed_access;
 
 use crate::{
     TRACES,
@@ -159,7 +160,7 @@ pub(crate) async fn earlier_receipt(
 
 /// Decides a request on a policy, without writing anything.
 pub(crate) fn dry_run(inner: &Shared, policy: &Policy, request: &Request) -> Result<CommandEvents, Refusal> {
-    let now = inner.time().max(policy.recorded_at());
+    let now = inner.now_of(policy);
     decide_at(inner, policy, request, now)
 }
 

@@ -32,7 +32,8 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
     let readiness = request.app.control.readiness();
     match readiness.not_ready {
         None => {
-            let degraded = request.app.control.projector().degraded();
+            let mut degraded = request.app.control.projector().degraded();
+            degraded.extend(request.app.control.clock_warnings());
             Ok(ApiResponse::ok(readiness.version, dto::Health { status: "ready".to_owned(), degraded }))
         }
         Some(reason) => Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason.code(), reason.to_string())),

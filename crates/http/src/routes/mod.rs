@@ -6,6 +6,7 @@ pub(crate) mod audit;
 pub(crate) mod agents;
 pub(crate) mod apps;
 pub(crate) mod backups;
+pub(crate) mod clock;
 pub(crate) mod decisions;
 pub(crate) mod deploys;
 pub(crate) mod diff;

@@ -61,6 +61,7 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
     let cases = [
         ("CharterServerDown", UP, "1x70", "1x9 0x60"),
         ("CharterStoreUnavailable", "charter_store_unavailable_seconds", "0x70", "0+60x70"),
+        ("CharterClockFault", "charter_clock_fault", "0x70", "1x70"),
         ("CharterErasuresOverdue", "charter_erasures_overdue", "0x60 1x10", "1x70"),
         ("CharterProjectionStopped", "charter_projection_stopped", "0x70", "1x70"),
         ("CharterProjectionDiffers", "charter_projection_differences_total", "1x70", "_x60 1x10"),

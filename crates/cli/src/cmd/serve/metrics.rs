@@ -40,6 +40,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_append_seconds", Seconds, "Duration of a transaction, from the lock to the commit"),
     ("charter_backups_total", Counter, "Backups that succeeded or failed"),
     ("charter_clock_behind_log_seconds", Gauge, "Seconds that this machine's clock is behind the log"),
+    ("charter_clock_fault", Gauge, "Whether the time of decisions does not follow the clock"),
     (
         "charter_clock_skew_seconds",
         Gauge,
@@ -47,6 +48,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ),
     ("charter_commands_total", Counter, "Commands by outcome: accepted, repeated, refused or unavailable"),
     ("charter_erasures_overdue", Gauge, "Accounts that are due for deletion and could not be deleted"),
+    ("charter_erasures_waiting", Gauge, "Whether erasures wait until an operator confirms the clock"),
     ("charter_follow_lag_events", Gauge, "Events of the log that this server has not applied yet"),
     ("charter_gateway_requests_total", Counter, "Answers to gateways, by result"),
     ("charter_housekeeping_leads", Gauge, "1 if this server records expired grants and deletes accounts"),
