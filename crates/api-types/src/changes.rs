@@ -143,6 +143,10 @@ pub struct PreviewResponse {
     /// Whether `events` and `changes` hold everything that the caller may read. `false` means that there are more than
     /// fit into a response, or that there was more to compare than a preview may.
     pub complete: bool,
+    /// Whether the changes of other users are left out, because they would reveal the members of a group. That happens
+    /// if the command issues a grant to a group, and the caller lacks `core.group.read`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub others_hidden: bool,
     /// What users would gain later, beyond `changes`. Absent if there is nothing, and with `own_permission`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]

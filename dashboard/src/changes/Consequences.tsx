@@ -128,7 +128,7 @@ function laterTimes(result: Schema<"PreviewResponse"> | undefined): string[] {
       not_before ? t("The new grant begins on {time}.", { time: fullTime(not_before) }) : [],
       expires_at
         ? t("The new grant ends on {time}.", { time: fullTime(expires_at) })
-        : result?.changes.length
+        : result?.changes.length || result?.others_hidden
           ? []
           : t("The new grant has no end."),
     ].flat();
@@ -150,7 +150,8 @@ export function Consequences(props: {
   return (
     <div className="consequences" aria-live="polite" aria-busy={isChecking}>
       {isChecking && <p className="quiet">{t("Checking who gains and who loses…")}</p>}
-      {result && changes.length === 0 && (
+      {result?.others_hidden && <p>{t("You may not see the members of groups.")}</p>}
+      {result && !result.others_hidden && changes.length === 0 && (
         <p>
           {seesAll
             ? t("No one gains or loses access right now.")
@@ -162,7 +163,7 @@ export function Consequences(props: {
           <strong className="marked">{t("You lose access yourself.")}</strong>
         </p>
       )}
-      {changes.length > 0 && (
+      {changes.length > 0 && !result?.others_hidden && (
         <>
           <Side title={t("Who loses")} changes={lost} object={object} />
           <Side title={t("Who gains")} changes={gained} object={object} />

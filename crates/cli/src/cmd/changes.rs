@@ -88,6 +88,9 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
     let mut preview: PreviewResponse =
         serde_json::from_value(preview.clone()).context("understand the server's response")?;
     preview.changes.retain(|change| !change.does_not_apply);
+    if preview.others_hidden {
+        app.out.warn("Other users are left out: to see the members of a group, you need `core.group.read`.");
+    }
     for event in &preview.events {
         app.out.line(&format!("{} {}", event.type_name, event.payload))?;
     }
@@ -107,6 +110,7 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
     let events = counted(preview.event_count, "event");
     app.out.note(&match (preview.event_count, preview.changes.len()) {
         (0, _) => "This would change nothing.".to_owned(),
+        (_, 0) if preview.others_hidden => format!("This would append {events}. Your own access would stay."),
         (_, 0) if has_other_effects => {
             format!("This would append {events}. No user's access would change at once.")
         }

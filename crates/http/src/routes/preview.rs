@@ -14,7 +14,7 @@ use axum::{
 };
 use charter_api_types as dto;
 use charter_control::{Preview, PreviewSlot};
-use charter_events::Event;
+use charter_events::{Event, Scope, Subject};
 use charter_http_core::{
     body::Body,
     cookies::{PAGE_HEADER, SEC_FETCH_SITE},
@@ -75,6 +75,7 @@ pub(crate) async fn preview(
                 event_count: 0,
                 changes: Vec::new(),
                 complete: true,
+                others_hidden: false,
                 later: None,
                 eligibilities: None,
             };
@@ -138,12 +139,14 @@ async fn to_preview_response(
     let sides = states.map(|(policy, now)| request.with_policy(policy, now));
     let [before_request, after_request] = sides;
     let sides = Arc::new(BeforeAndAfter { before: before_request, after: after_request });
+    let DecodedEvents { all, visible: events } = decode_events(&sides, preview).await?;
+    let others_hidden = would_reveal_members(request, &all);
+    let filter = DiffFilter { user: filter.user.or(others_hidden.then_some(request.user)), ..filter };
     let is_about_caller = filter.user.is_some();
     let reader = Arc::clone(&sides);
     let readable = move |row: &DiffRow| reader.may_read(row);
     let found =
         request.app.control.diff_where(request.share, before, after, filter, rows_max, readable).await?;
-    let DecodedEvents { all, visible: events } = decode_events(&sides, preview).await?;
     let later = if is_about_caller { None } else { later_gains(&sides, &all, &found.rows, rows_max).await? };
     let version = preview.before.version();
     let answer = dto::PreviewResponse {
@@ -154,10 +157,18 @@ async fn to_preview_response(
         events: events.events,
         event_count: events.count as u64,
         changes: to_access_changes(request, &sides, &found.rows).await,
+        others_hidden,
         later,
         eligibilities: sides.eligibility_changes(&all).await,
     };
     Ok(ApiResponse::ok(version, answer))
+}
+
+/// An owner can share with any group. A real grant then shows them its members too, but it leaves a trace.
+fn would_reveal_members(request: &AuthenticatedRequest, events: &[Event]) -> bool {
+    let is_grant_to_group =
+        |event: &Event| matches!(event, Event::GrantIssued(e) if matches!(e.subject, Subject::Group(_)));
+    events.iter().any(is_grant_to_group) && !request.has_core_permission("core.group.read", Scope::Global)
 }
 
 /// The events of a preview.

@@ -490,7 +490,8 @@ async fn preview_of_large_change_is_truncated_and_has_the_count() {
     assert_eq!(visible["complete"], true);
 }
 
-/// The end-to-end tests preview what needs a module's process, the next test removals and agents, and `apps` deploys.
+/// The end-to-end tests preview what needs a module's process or a wrong clock, the next test removals and agents, and
+/// `apps` deploys.
 fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
     TESTED_ELSEWHERE.contains(&row.path)
         || row.path.starts_with("/api/v1/agents")
@@ -548,4 +549,30 @@ async fn preview_of_an_escalation_agrees_with_its_effect() {
         )
         .await;
     }
+}
+
+#[tokio::test]
+async fn owner_does_not_learn_the_members_of_a_group() {
+    let api = Api::populated().await;
+    let owner = api.user("olga").await;
+    api.user_without_token("bob").await;
+    api.admin("POST", "/groups", json!({"slug": "board", "name": "Board"})).await.ok(201);
+    api.admin("PUT", "/groups/board/members/bob", Value::Null).await.ok(204);
+    api.grant(
+        "user:olga",
+        &["core.grant.manage", "core.decision.read", "minecraft.server.read"],
+        "server:s2",
+    )
+    .await;
+    let share =
+        json!({"subject": "group:board", "permissions": ["minecraft.server.read"], "scope": "server:s2"});
+    let request = json!({"method": "POST", "path": "/api/v1/grants", "body": share});
+
+    let hidden = api.by(&owner, "POST", "/commands/preview", request.clone()).await.ok(200);
+    assert_eq!((&hidden.body["others_hidden"], &hidden.body["changes"]), (&json!(true), &json!([])));
+
+    api.grant("user:olga", &["core.group.read"], "global").await;
+    let shown = api.by(&owner, "POST", "/commands/preview", request).await.ok(200);
+    assert_eq!(shown.body["others_hidden"], Value::Null);
+    assert_eq!(shown.body["changes"][0]["user"]["username"], "bob");
 }
