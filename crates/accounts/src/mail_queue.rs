@@ -177,7 +177,7 @@ impl MailQueue {
         let sending = Arc::clone(self);
         self.engine.spawn(async move {
             // Held until the e-mail is sent or given up.
-            let (slot, _in_flight) = (slot, in_flight);
+            let _in_flight = in_flight;
             let outcome = tokio::select! {
                 outcome = sending.send_with_retries(&slot, mailer.as_ref(), &email) => outcome,
                 () = sending.shutdown_deadline() => Err(MailError::Failed(None)),

@@ -36,7 +36,8 @@ pub(crate) async fn body(
         }
     }
     let payload: Value = serde_json::from_slice(&stored.payload)?;
-    let (offset, actor) = (stored.offset, &stored.command.actor);
+    let offset = stored.offset;
+    let actor = &stored.command.actor;
     let data = json!({"offset": offset, "actor": actor, "payload": payload, "escalation": about});
     Ok(json!({"type": stored.type_name, "timestamp": stored.recorded_at, "data": data}).to_string())
 }

@@ -45,7 +45,8 @@ pub(crate) async fn route(
 
 /// The routes are a map of the applications and of what protects them, so not every user may read them.
 fn require_visible(request: &AuthenticatedRequest, access: &Access) -> Result<(), Problem> {
-    let (control, policy) = (&request.app.control, &request.policy);
+    let control = &request.app.control;
+    let policy = &request.policy;
     let scope = scope_of(control, policy, access).unwrap_or(Scope::Global);
     if is_allowed(control, policy, &request.caller, access)
         || request.has_core_permission(READ_DECISIONS, scope)
