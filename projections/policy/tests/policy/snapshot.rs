@@ -191,6 +191,7 @@ fn damaged_snapshot_never_makes_the_reader_panic() {
 }
 
 /// Returns a snapshot with other bytes at a distance before the first text that is `name`.
+#[expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a helper of tests")]
 fn changed_before(name: &str, distance: usize, bytes: &[u8]) -> Vec<u8> {
     let mut snapshot = folded(&everything()).to_snapshot().unwrap();
     let text = [&(name.len() as u64).to_le_bytes(), name.as_bytes()].concat();
