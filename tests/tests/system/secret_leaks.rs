@@ -189,11 +189,11 @@ async fn send_to_every_part(
     for query in ["token", "limit", "q", "cursor", "as_of"] {
         requests.push(start(&format!("{ids}?{query}={}", percent_encoded(secret))));
     }
-    for header in
-        ["if-match", "idempotency-key", "policy-version-min", "last-event-id", "x-forwarded-for", "cookie"]
-    {
+    for header in ["if-match", "policy-version-min", "last-event-id", "x-forwarded-for", "cookie"] {
         requests.push(start(&ids).header(header, secret));
     }
+    // An accepted request keeps its key, as it keeps its reason. This reason has it refused.
+    requests.push(start(&ids).header("idempotency-key", secret).header("x-reason", "undoes 1"));
     let anonymous = Caller::new(caller.url(), None);
     for authorization in [format!("Bearer {secret}x"), format!("Basic {secret}"), secret.to_owned()] {
         requests.push(anonymous.request(method.clone(), &ids).header("authorization", authorization));
