@@ -34,7 +34,8 @@ impl<'de> Visitor<'de> for UniqueMembersVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<UniqueMembers, A::Error> {
-        let (mut members, mut twice) = (Map::new(), None);
+        let mut members = Map::new();
+        let mut twice = None;
         while let Some((name, value)) = map.next_entry::<String, Value>()? {
             if members.insert(name.clone(), value).is_some() {
                 twice = Some(format!("`{name}` is given twice"));
