@@ -73,8 +73,9 @@ impl AcceptedCommand<'_> {
                     continue;
                 }
                 let unheld = gained & !actor.held(old_target);
+                let held = |target: Target| actor.held(target);
                 if let Some(column) =
-                    Columns::set(unheld).find(|column| !self.may_give(&actor, &after, target, *column))
+                    Columns::set(unheld).find(|column| !self.covers_gain(held, &after, target, *column))
                 {
                     let key = columns.key(column);
                     return Some(format!("{} gains {key} on {target:?} from {time}", user.id));
@@ -142,12 +143,18 @@ impl AcceptedCommand<'_> {
         self.events.iter().any(|event| matches!(event, Event::ObjectCreated(e) if e.object == id))
     }
 
-    /// Whether the actor held the key on the target, or on the hypothetical content of a folder between it and the
-    /// scope that now decides.
-    fn may_give(&self, actor: &Actor<'_>, after: &AnswerMatrix<'_>, target: Target, column: usize) -> bool {
+    /// Whether the key is held on the target, or on the hypothetical content of a folder between it and the scope that
+    /// now decides. By the decision model, a deny further down does not count against a holder.
+    pub(crate) fn covers_gain(
+        &self,
+        held: impl Fn(Target) -> KeySet,
+        after: &AnswerMatrix<'_>,
+        target: Target,
+        column: usize,
+    ) -> bool {
         let bit = 1 << column;
         if after.administrator_keys() & bit != 0 {
-            return actor.held(Target::Global) & bit != 0;
+            return held(Target::Global) & bit != 0;
         }
         let scopes = self.before.scopes_above(self.target_before(target));
         let on_chain = |scope: &Scope| scopes.iter().any(|(above, _)| above == scope);
@@ -156,7 +163,7 @@ impl AcceptedCommand<'_> {
         // The actor must hold the key there.
         let limit = self.changed_objects().find(on_chain).or_else(|| decides.filter(on_chain));
         let until = scopes.iter().position(|(above, _)| Some(*above) == limit).map_or(1, |at| at + 1);
-        scopes.iter().take(until).any(|(_, seen)| actor.held(*seen) & bit != 0)
+        scopes.iter().take(until).any(|(_, seen)| held(*seen) & bit != 0)
     }
 
     fn changed_objects(&self) -> impl Iterator<Item = Scope> {

@@ -222,7 +222,9 @@ fn gain_through(secret: &Secret, act: &AcceptedCommand<'_>, columns: &mut Column
         act.after.all_targets().into_iter().find_map(|target| {
             let gained =
                 after.at(target) & !before.at(act.target_before(target)) & !new_keys & !of_person.at(target);
-            let key = columns.key(Columns::set(gained).next().filter(|_| !act.is_new_object(target))?);
+            let held = |target: Target| of_person.at(target);
+            let unheld = Columns::set(gained).find(|column| !act.covers_gain(held, &after, target, *column));
+            let key = columns.key(unheld.filter(|_| !act.is_new_object(target))?);
             Some(format!("{person} gains {key} on {target:?} from {time} through {account}'s {kind:?}"))
         })
     })
