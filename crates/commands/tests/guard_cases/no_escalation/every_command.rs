@@ -218,8 +218,8 @@ impl CommandGenerator {
             "user.suspend" => SuspendUser { user }.into(),
             "user.reactivate" => ReactivateUser { user: self.user_with_status(UserStatus::Suspended) }.into(),
             "user.schedule_deletion" => {
-                let time = *self.rng.pick(&[SOON, TOMORROW, "2026-04-01T00:00:00Z"]);
-                ScheduleDeletion { user, erase_at: at(time) }.into()
+                let times = [self.world.now.plus_seconds(1_800), at(SOON), at("2026-04-01T00:00:00Z")];
+                ScheduleDeletion { user, erase_at: *self.rng.pick(&times) }.into()
             }
             "user.cancel_deletion" => {
                 CancelDeletion { user: self.user_with_status(UserStatus::AwaitingDeletion) }.into()

@@ -11,6 +11,7 @@ mod feature_commands;
 mod feature_oracle;
 mod gain_oracle;
 mod knowledge;
+mod next_steps;
 mod report;
 mod turns;
 
@@ -60,10 +61,6 @@ impl Statistics {
     }
 }
 
-/// Commands of the server that need a state which thousands of worlds may not reach. The search shows that users are
-/// refused them, and nothing about their effects.
-const RARELY_POSSIBLE: &[&str] = &["agent.record_superseded_use", "user.erase"];
-
 /// 100,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
@@ -95,9 +92,9 @@ fn random_commands_never_escalate_permissions() {
     let count = |name: &str| all.by_command.get(name).copied().unwrap_or_default();
     let rare: Vec<_> = Command::NAMES.iter().filter(|name| count(name).sent < 200).collect();
     assert!(rare.is_empty(), "commands that occurred too rarely: {rare:?}");
-    let is_expected = |name: &&&str| !SENT_BY_OPERATOR.contains(name) && !RARELY_POSSIBLE.contains(name);
-    let never = Command::NAMES.iter().filter(is_expected).filter(|name| count(name).accepted == 0);
-    assert_eq!(never.collect::<Vec<_>>(), Vec::<&&str>::new(), "commands that were never accepted");
+    let is_expected = |name: &&&str| !SENT_BY_OPERATOR.contains(name);
+    let seldom = Command::NAMES.iter().filter(is_expected).filter(|name| count(name).accepted < 3);
+    assert_eq!(seldom.collect::<Vec<_>>(), Vec::<&&str>::new(), "commands that were hardly ever accepted");
 }
 
 /// Runs the worlds of these seeds. Returns the first violation with the events that lead to it.

@@ -38,7 +38,7 @@ pub(super) struct Turn {
 }
 
 impl Turn {
-    fn of(caller: Caller, command: Command) -> Self {
+    pub(super) fn of(caller: Caller, command: Command) -> Self {
         Self { person: caller.user(), secret: None, caller, command }
     }
 }
@@ -82,6 +82,7 @@ impl CommandGenerator {
             40..47 => return Turn::of(Caller::of(user("root")), self.administrator_command(log)),
             47..54 => self.help_desk_command(),
             54..64 => return self.escalation_turn(actor),
+            64..69 => return self.next_step(log),
             _ => self.any_command(actor, log),
         };
         Turn::of(self.caller(actor, &command), command)

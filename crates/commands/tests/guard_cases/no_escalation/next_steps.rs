@@ -1,0 +1,76 @@
+//! Some commands need a state that takes several others, such as an erasure or the use of a replaced certificate.
+//! Uniform turns would hardly reach it, so a part of the turns continues whatever has begun.
+
+use super::{every_command::SENT_BY_SYSTEM, turns::Turn};
+use crate::{fixture::user, random_commands::CommandGenerator, undo::LoggedCommand};
+use charter_commands::RenewToken;
+use charter_policy::{Caller, UserStatus};
+
+/// The commands of the administrator with which such a sequence begins.
+const FIRST_STEPS: [&str; 7] = [
+    "agent.issue_bootstrap_token",
+    "agent.queue_job",
+    "agent.request_rotation",
+    "catalog.remove_namespace",
+    "user.invite",
+    "user.schedule_deletion",
+    "user.suspend",
+];
+
+impl CommandGenerator {
+    pub(super) fn next_step(&mut self, log: &[LoggedCommand]) -> Turn {
+        if let Some(renewal) = self.token_renewal().filter(|_| self.rng.percent(10)) {
+            return renewal;
+        }
+        let mut names = self.possible_user_steps();
+        names.extend(self.possible_node_steps());
+        let is_uninstalling = self.world.policy.modules().any(|(_, it)| it.uninstall.is_under_way());
+        if is_uninstalling {
+            names.extend(["module.report", "module.continue_uninstall"]);
+        }
+        let later_step = self.rng.any(&names).filter(|_| self.rng.percent(60));
+        let name = later_step.unwrap_or_else(|| *self.rng.pick(&FIRST_STEPS));
+        let command = self.command_named(name, user("root"), log);
+        let is_for_server = SENT_BY_SYSTEM.contains(&name);
+        Turn::of(if is_for_server { Caller::System } else { Caller::of(user("root")) }, command)
+    }
+
+    fn token_renewal(&mut self) -> Option<Turn> {
+        let policy = &self.world.policy;
+        let tokens: Vec<_> = policy.users().flat_map(|account| policy.tokens_of(account.id)).collect();
+        let token = tokens.get(self.rng.below(tokens.len()))?;
+        let caller = Caller::User { id: token.user, ceiling: token.mask.cloned(), token: Some(token.id) };
+        Some(Turn::of(caller, RenewToken.into()))
+    }
+
+    fn possible_user_steps(&self) -> Vec<&'static str> {
+        let mut names = Vec::new();
+        for account in self.world.policy.users() {
+            let is_due = account.erase_at.is_some_and(|time| time <= self.world.now);
+            match account.status {
+                UserStatus::Invited => names.extend(["user.renew_invitation", "user.withdraw_invitation"]),
+                UserStatus::AwaitingDeletion if is_due => names.extend(["user.erase"; 4]),
+                UserStatus::AwaitingDeletion => names.push("user.cancel_deletion"),
+                UserStatus::Suspended if account.id != user("z") => names.push("user.reactivate"),
+                _ => {}
+            }
+        }
+        names
+    }
+
+    fn possible_node_steps(&self) -> Vec<&'static str> {
+        let mut names = Vec::new();
+        for agent in self.world.policy.agents() {
+            match &agent.credential {
+                None => names.push("agent.enroll"),
+                Some(held) if held.rotation_requested => names.extend(["agent.report"; 4]),
+                Some(held) if held.superseded.is_some() => names.extend(["agent.record_superseded_use"; 4]),
+                Some(_) => {}
+            }
+            if agent.open_jobs().next().is_some() {
+                names.extend(["agent.cancel_job", "agent.end_queued_jobs", "agent.report"]);
+            }
+        }
+        names
+    }
+}
