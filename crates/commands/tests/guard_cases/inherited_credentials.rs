@@ -146,6 +146,16 @@ cases! {
         assert!(w.policy.token(planted).is_none());
     }
 
+    fn token_ends_with_the_identity_also_if_its_maker_had_set_the_password() {
+        let mut w = help_desk();
+        w.given(|h| h.user(NEW));
+        w.ok("a", link(NEW, Some("of a")));
+        w.ok("a", reset(NEW));
+        let planted = plant_token(&mut w);
+        w.ok("root", link(NEW, Some("of carol")));
+        assert!(w.policy.token(planted).is_none());
+    }
+
     fn identity_of_an_invitation_or_for_all_of_core_needs_confirmation() {
         let mut w = help_desk();
         w.ok("a", InviteUser { user: user(NEW), kind: UserKind::Person, profile: ids::profile(NEW) });
