@@ -164,6 +164,13 @@ guards! {
     WorkEndsWithToken,
 }
 
+#[cfg(feature = "mutants")]
+thread_local! {
+    /// How many events this thread has applied to copies of a policy. Tests bound a command's work by it, without a
+    /// clock.
+    pub static STAGED_EVENTS: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
+}
+
 /// A set of disabled guards.
 #[cfg(feature = "mutants")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -44,6 +44,8 @@ fn policy_after(policy: &Policy, events: &[Event], ctx: &Context<'_>) -> Result<
 pub(crate) fn apply_events(staged: &mut Policy, events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
     let invalid_state = |why: String| Refusal::new(Code::InvalidState, why);
     let actor = ctx.caller.attribution(staged);
+    #[cfg(feature = "mutants")]
+    crate::guard::STAGED_EVENTS.set(crate::guard::STAGED_EVENTS.get() + events.len());
     for event in events {
         let offset = staged.version().plus(1).ok_or_else(|| invalid_state("the log is full".to_owned()))?;
         let meta = EventMeta { offset, recorded_at: ctx.now.max(staged.recorded_at()), actor: actor.clone() };

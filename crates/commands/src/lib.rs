@@ -46,7 +46,7 @@ pub use grants::*;
 pub use groups::*;
 pub use guard::Guard;
 #[cfg(feature = "mutants")]
-pub use guard::Guards;
+pub use guard::{Guards, STAGED_EVENTS};
 pub use history::*;
 pub use installation::*;
 pub use issuer_limit::link_exceeds_issuer;

@@ -232,3 +232,26 @@ cases! {
         assert!(w.can("d", START, Scope::Global));
     }
 }
+
+#[test]
+fn suspension_costs_no_more_than_what_it_takes_back() {
+    let mut w = world(unattended());
+    let expires_at = Some(w.now.plus_seconds(600));
+    for number in 0..15 {
+        let name = format!("own{number}");
+        w.given(|h| h.folder(&name, None));
+        let scope = Scope::Object(ids::object("folder", &name));
+        w.ok("root", GiveEligibility { scope, ..give("fixer", unattended()) });
+        let target =
+            EscalationTarget::Role { role: ids::role("fixer"), scope: Some(scope), break_glass: false };
+        w.request(RequestEscalation { target, ..ask(600) });
+        for friend in ["b", "c", "d", "x"] {
+            w.ok("a", IssueGrant { scope, ..pass_on(Subject::User(user(friend)), "fixer", expires_at) });
+        }
+    }
+    let before = STAGED_EVENTS.get();
+    let events = w.ok("root", SuspendUser { user: user("a") }).events.len();
+    let staged = STAGED_EVENTS.get() - before;
+    assert!(events > 15 * 5, "{events}");
+    assert!(staged <= 5 * events, "{staged} events were tried for {events}");
+}
