@@ -253,5 +253,5 @@ fn suspension_costs_no_more_than_what_it_takes_back() {
     let events = w.ok("root", SuspendUser { user: user("a") }).events.len();
     let staged = STAGED_EVENTS.get() - before;
     assert!(events > 15 * 5, "{events}");
-    assert!(staged <= 5 * events, "{staged} events were tried for {events}");
+    assert!((events..=5 * events).contains(&staged), "{staged} events were tried for {events}");
 }

@@ -43,6 +43,7 @@ impl CommandGenerator {
         Some(Turn::of(caller, RenewToken.into()))
     }
 
+    /// A step that few worlds reach is listed several times, so that it is chosen more often.
     fn possible_user_steps(&self) -> Vec<&'static str> {
         let mut names = Vec::new();
         for account in self.world.policy.users() {
@@ -51,6 +52,7 @@ impl CommandGenerator {
                 UserStatus::Invited => names.extend(["user.renew_invitation", "user.withdraw_invitation"]),
                 UserStatus::AwaitingDeletion if is_due => names.extend(["user.erase"; 4]),
                 UserStatus::AwaitingDeletion => names.push("user.cancel_deletion"),
+                // `z` is a suspended administrator, and the search needs `root` to stay the only active one.
                 UserStatus::Suspended if account.id != user("z") => names.push("user.reactivate"),
                 _ => {}
             }
