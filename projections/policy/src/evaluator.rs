@@ -49,7 +49,7 @@ impl<'p> Principal<'p> {
 
     /// Whether a subject is the user or a group of theirs.
     #[inline]
-    fn includes(&self, subject: SubjectIx) -> bool {
+    pub(crate) fn includes(&self, subject: SubjectIx) -> bool {
         match subject.unpack() {
             UserOrGroup::User(user) => user == self.user,
             UserOrGroup::Group(group) => self.groups.binary_search(&group).is_ok(),

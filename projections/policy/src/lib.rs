@@ -33,6 +33,7 @@ mod query_types;
 mod snapshot;
 mod state;
 mod subject_filter;
+mod summary;
 mod views;
 mod who_can;
 
@@ -52,6 +53,10 @@ pub use state::agents::{Agent, AgentCredential, CertificateFault, Job, JobState,
 pub use state::apps::{AppDeploys, LastSwitch, StartedDeploy};
 pub use state::escalations::{Escalation, EscalationNote, EscalationState};
 pub use state::modules::{InstalledModule, ModuleConnection, UninstallStage};
+pub use summary::{
+    Cause, CauseKind, Completeness, ExceptionView, Extent, GroupOfLine, LineKind, LineView, PlaceView,
+    Summary, SummaryOptions, Totals,
+};
 pub use views::{
     ContentView, GrantView, GroupView, ObjectTypeView, ObjectView, PermissionView, RoleView, TokenView,
     UserStatus, UserView,

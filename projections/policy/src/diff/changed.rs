@@ -9,7 +9,7 @@ use crate::{
 use std::collections::BTreeMap;
 
 /// A row of the catalog that differs.
-pub(super) enum ChangedKey {
+pub(crate) enum ChangedKey {
     /// The key was registered or removed.
     Registration(KeyIx),
     /// These roles gained or lost the key, by a wildcard or literally.
@@ -18,10 +18,10 @@ pub(super) enum ChangedKey {
 
 /// An object whose scope chain differs.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct ChangedObject {
-    pub(super) object: ObjectIx,
+pub(crate) struct ChangedObject {
+    pub(crate) object: ObjectIx,
     /// Whether it exists in only one of the states.
-    pub(super) created_or_deleted: bool,
+    pub(crate) created_or_deleted: bool,
 }
 
 impl<'p> PolicyPair<'p> {
@@ -58,7 +58,7 @@ impl<'p> PolicyPair<'p> {
     }
 
     /// Returns the rows of the catalog that differ, for keys that are registered in either state.
-    pub(super) fn changed_keys(self) -> Vec<ChangedKey> {
+    pub(crate) fn changed_keys(self) -> Vec<ChangedKey> {
         let nothing = KeyRow::default();
         let (before, after) = (&self.before.policy.catalog.rows, &self.after.policy.catalog.rows);
         let mut changed = Vec::new();
@@ -81,7 +81,7 @@ impl<'p> PolicyPair<'p> {
     }
 
     /// Returns objects that were created, deleted or moved, or whose inheritance changed.
-    pub(super) fn changed_objects(self) -> impl Iterator<Item = ChangedObject> {
+    pub(crate) fn changed_objects(self) -> impl Iterator<Item = ChangedObject> {
         let (before, after) = (&self.before.policy.objects.nodes, &self.after.policy.objects.nodes);
         let links = |node: &Node| (node.parent, node.inherits);
         before.unshared_indexes(after).map(|at| ObjectIx(at as u32)).filter_map(move |object| {
@@ -94,7 +94,7 @@ impl<'p> PolicyPair<'p> {
 }
 
 /// Returns the keys that each role gained or lost, and the keys that were registered or removed.
-pub(super) fn by_role(changed: Vec<ChangedKey>) -> (BTreeMap<RoleIx, Vec<KeyIx>>, Vec<KeyIx>) {
+pub(crate) fn by_role(changed: Vec<ChangedKey>) -> (BTreeMap<RoleIx, Vec<KeyIx>>, Vec<KeyIx>) {
     let (mut of_roles, mut registrations) = (BTreeMap::<RoleIx, Vec<KeyIx>>::new(), Vec::new());
     for key in changed {
         match key {

@@ -16,6 +16,8 @@ use candidates::CandidateSearch;
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
 use rows::DiffRows;
 
+pub(crate) use changed::by_role;
+
 /// Which decisions are compared. A filter that is absent does not restrict them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DiffFilter {
@@ -139,7 +141,7 @@ impl Policy {
             after: PolicyAt { policy: after, now: at_after },
         };
         let Some(filter) = states.resolve(filter) else { return Diff::default() };
-        let mut budget = Budget { spent: 0, max: bounds.steps_max };
+        let mut budget = Budget::new(bounds.steps_max);
         let mut diff = Diff::default();
         let found = CandidateSearch::new(states, filter, &mut budget).run();
         let ended = found.and_then(|candidates| {
@@ -173,6 +175,15 @@ pub(crate) enum Side {
     After,
 }
 
+impl Side {
+    pub(crate) const fn other(self) -> Self {
+        match self {
+            Self::Before => Self::After,
+            Self::After => Self::Before,
+        }
+    }
+}
+
 /// The filter in dense indexes. The scope [`ObjectIx::NONE`] is the global one.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ResolvedFilter {
@@ -203,7 +214,7 @@ impl<'p> PolicyPair<'p> {
     }
 
     /// Resolves the ids of a filter. Returns `None` if one of them never existed: then nothing about it changed.
-    fn resolve(self, filter: &DiffFilter) -> Option<ResolvedFilter> {
+    pub(crate) fn resolve(self, filter: &DiffFilter) -> Option<ResolvedFilter> {
         let known = self.later();
         let user = filter.user.map(|id| known.user_ix(id).ok_or(())).transpose().ok()?;
         let scope = match filter.scope {
@@ -230,6 +241,14 @@ pub(crate) struct Budget {
 }
 
 impl Budget {
+    pub(crate) const fn new(max: u64) -> Self {
+        Self { spent: 0, max }
+    }
+
+    pub(crate) const fn spent(&self) -> u64 {
+        self.spent
+    }
+
     /// Counts steps. Returns an error if they exceed the limit.
     pub(crate) fn spend(&mut self, steps: usize) -> Result<(), DiffBound> {
         self.spent = self.spent.saturating_add(steps as u64);

@@ -91,6 +91,11 @@ impl Hasher for KeyHasher {
     }
 
     #[inline]
+    fn write_u32(&mut self, number: u32) {
+        self.mix(u64::from(number));
+    }
+
+    #[inline]
     fn finish(&self) -> u64 {
         self.0
     }

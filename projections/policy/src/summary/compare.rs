@@ -1,0 +1,199 @@
+//! Compares the decisions of one user at one scope, once for each class of keys that the same grants match.
+
+use super::{
+    causes::{CauseIx, ChangedDecision},
+    key_set::{KeySet, split},
+    states::States,
+    timeline::{Difference, Extent, Level, Timeline},
+};
+use crate::{
+    DiffBound,
+    diff::{Budget, PolicyPair, Side},
+    entries::{Entries, Entry},
+    evaluator::{Evaluation, Evaluator, Principal, Target, subjects_of},
+    index::{KeyIx, ObjectIx, RoleOrKeys, UserIx},
+};
+use charter_events::{Reach, Timestamp};
+use std::collections::BTreeSet;
+
+/// A scope at which decisions are compared.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Site {
+    pub(super) object: ObjectIx,
+    pub(super) is_folder: bool,
+    /// Whether the objects below it are of no interest.
+    pub(super) is_alone: bool,
+}
+
+/// How the decisions for a class of keys differ.
+pub(super) struct Outcome {
+    pub(super) keys: KeySet,
+    pub(super) timeline: Timeline,
+    pub(super) causes: Vec<CauseIx>,
+    /// Whether the user is an administrator in only one state. Then even unchanged denies and seals further down make a
+    /// difference.
+    pub(super) administers_once: bool,
+}
+
+pub(super) struct Comparison<'s, 'p> {
+    states: &'s States<'p>,
+    user: UserIx,
+    site: Site,
+    /// The classes of keys.
+    parts: Vec<KeySet>,
+    /// When grants that matter begin or end, after the time of the comparison.
+    later_times: BTreeSet<Timestamp>,
+    /// Whether a grant that matters reaches only some of what is below its scope.
+    has_limited_reach: bool,
+    has_administrator_grant: bool,
+    steps: u64,
+}
+
+impl<'s, 'p> Comparison<'s, 'p> {
+    /// Compares the keys of `parts`. No outcome has keys of two of them.
+    pub(super) fn run(
+        states: &'s States<'p>,
+        user: UserIx,
+        site: Site,
+        parts: Vec<KeySet>,
+        budget: &mut Budget,
+    ) -> Result<Vec<Outcome>, DiffBound> {
+        let mut comparison = Self {
+            states,
+            user,
+            site,
+            parts,
+            later_times: BTreeSet::new(),
+            has_limited_reach: false,
+            has_administrator_grant: false,
+            steps: 0,
+        };
+        split(&mut comparison.parts, &states.lasting_keys);
+        PolicyPair::BOTH.into_iter().for_each(|side| comparison.note_grants(side));
+        let mut outcomes = Vec::new();
+        for keys in std::mem::take(&mut comparison.parts) {
+            outcomes.extend(comparison.outcome(keys, budget)?);
+        }
+        Ok(outcomes)
+    }
+
+    fn note_grants(&mut self, side: Side) {
+        let Some(principal) = self.states.principal(side, self.user) else { return };
+        let policy = self.states.policy(side);
+        for entry in addressed_to(&policy.administrators, principal) {
+            self.has_administrator_grant = true;
+            if let RoleOrKeys::Role(role) = entry.content.unpack() {
+                split(&mut self.parts, &self.states.wildcard_keys_of(side, role));
+            }
+            self.note_entry(side, entry);
+        }
+        for scope in self.target(side, 0).into_iter().flat_map(|target| policy.scope_chain(target)) {
+            self.steps += 1;
+            addressed_to(scope.entries, principal).for_each(|entry| self.note_entry(side, entry));
+        }
+    }
+
+    fn note_entry(&mut self, side: Side, entry: Entry) {
+        self.steps += 1 + self.parts.len() as u64 / 8;
+        let keys = self.states.keys_of(side, entry.content);
+        if !self.parts.iter().any(|part| part.overlaps(&keys)) {
+            return;
+        }
+        split(&mut self.parts, &keys);
+        self.has_limited_reach |= entry.flags.reach() != Reach::ALL;
+        if self.states.looks_ahead
+            && entry.flags.is_timed()
+            && let Some(grant) = self.states.grant(side, entry.grant)
+        {
+            let now = self.states.pair.get(side).now;
+            let boundaries = std::iter::once(grant.not_before).chain(grant.expires_at.time());
+            self.later_times.extend(boundaries.filter(|time| *time > now));
+        }
+    }
+
+    fn outcome(&mut self, keys: KeySet, budget: &mut Budget) -> Result<Option<Outcome>, DiffBound> {
+        let Some(key) = keys.iter().next() else { return Ok(None) };
+        let mut outcome =
+            Outcome { keys, timeline: Timeline::default(), causes: Vec::new(), administers_once: false };
+        let mut time = None;
+        loop {
+            let difference = self.difference(key, time, &mut outcome);
+            outcome.timeline.push(time, difference);
+            budget.spend(usize::try_from(std::mem::take(&mut self.steps)).unwrap_or(usize::MAX))?;
+            let after = time.map_or(Timestamp::MIN, |time: Timestamp| time.saturating_add_micros(1));
+            match self.later_times.range(after..).next() {
+                Some(next) if time != Some(*next) => time = Some(*next),
+                _ => return Ok(Some(outcome)),
+            }
+        }
+    }
+
+    /// Evaluates a key in both states, at a later time or else at the time of each.
+    fn difference(&mut self, key: KeyIx, time: Option<Timestamp>, outcome: &mut Outcome) -> Difference {
+        let mut difference = Difference::default();
+        if self.has_administrator_grant {
+            let [before, after] = PolicyPair::BOTH.map(|side| self.administers(side, key, time));
+            outcome.administers_once |= before != after;
+            if before && after && !self.states.every_place {
+                return difference;
+            }
+        }
+        let itself = [Level { below: 0, is_folder: self.site.is_folder }];
+        let is_uneven = self.has_limited_reach && self.site.is_folder && !self.site.is_alone;
+        for level in if is_uneven { &Level::OF_FOLDER[..] } else { &itself[..] } {
+            let [before, after] = PolicyPair::BOTH.map(|side| self.evaluate(side, key, time, *level));
+            if before.allowed() == after.allowed() {
+                continue;
+            }
+            let places = if is_uneven || self.site.is_alone { level.extent() } else { Extent::ALL };
+            let extent = if after.allowed() { &mut difference.gained } else { &mut difference.lost };
+            *extent = extent.with(places);
+            let object = self.site.object;
+            let decision = ChangedDecision { user: self.user, key, object, before: &before, after: &after };
+            decision.add_causes(self.states, &mut outcome.causes);
+        }
+        difference
+    }
+
+    fn administers(&self, side: Side, key: KeyIx, time: Option<Timestamp>) -> bool {
+        let principal = self.states.principal(side, self.user);
+        let requested = self.states.policy(side).registered_permission_by_ix(key);
+        let question = principal.zip(requested);
+        question.is_some_and(|(principal, requested)| {
+            self.evaluator(side, time).is_administrator(principal, requested)
+        })
+    }
+
+    fn evaluate(&mut self, side: Side, key: KeyIx, time: Option<Timestamp>, level: Level) -> Evaluation {
+        let principal = self.states.principal(side, self.user);
+        let requested = self.states.policy(side).registered_permission_by_ix(key);
+        let target =
+            self.target(side, level.below).map(|target| Target { is_folder: level.is_folder, ..target });
+        let (Some(principal), Some(requested), Some(target)) = (principal, requested, target) else {
+            return Evaluation::default();
+        };
+        let mut evaluator = self.evaluator(side, time);
+        let evaluation = evaluator.evaluate(principal, requested, target);
+        self.steps += 1 + evaluator.visited / 8;
+        evaluation
+    }
+
+    fn evaluator(&self, side: Side, time: Option<Timestamp>) -> Evaluator<'p> {
+        let state = self.states.pair.get(side);
+        Evaluator::new(state.policy, time.unwrap_or(state.now))
+    }
+
+    fn target(&self, side: Side, levels_below: usize) -> Option<Target> {
+        let Some(object) = self.site.object.to_option() else { return Some(Target::GLOBAL) };
+        Some(Target { levels_below, ..self.states.policy(side).target_of_object(object)? })
+    }
+}
+
+/// Returns the entries for a user and their groups.
+fn addressed_to<'e>(entries: &'e Entries, principal: Principal<'e>) -> impl Iterator<Item = Entry> + 'e {
+    let short_list = entries.as_short_list();
+    let read =
+        short_list.into_iter().flatten().copied().filter(move |entry| principal.includes(entry.subject));
+    let subjects = subjects_of(principal).take_while(move |_| short_list.is_none());
+    read.chain(subjects.flat_map(|subject| entries.addressed_to(subject)))
+}

@@ -1,0 +1,177 @@
+//! Goes down the tree, to each source and through all that lies below a difference.
+
+mod candidates;
+mod record;
+
+use super::{
+    classes::{self, ChainSubjects},
+    compare::Site,
+    findings::{Finding, Inheritances},
+    sources::{self, Sources},
+    states::{IndexMap, States},
+    tree::Tree,
+};
+use crate::{
+    DiffBound,
+    diff::{Budget, PolicyPair},
+    entries::Entries,
+    index::ObjectIx,
+};
+use record::ScopeRecord;
+use std::collections::BTreeSet;
+
+/// What a walk is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Lines,
+    /// Only the users of the findings are exact. Exceptions, which are most of the work, are not looked for.
+    Numbers,
+}
+
+pub(super) struct Walked {
+    pub(super) findings: Vec<Finding>,
+    /// Whether the steps were enough.
+    pub(super) is_complete: bool,
+}
+
+type Visited = Result<(), DiffBound>;
+
+pub(super) struct Walk<'s, 'p> {
+    states: &'s States<'p>,
+    tree: &'s Tree<'s, 'p>,
+    purpose: Purpose,
+    budget: &'s mut Budget,
+    sources: Sources,
+    /// For each folder, the children on the way to a source.
+    ways: IndexMap<ObjectIx, BTreeSet<ObjectIx>>,
+    chain: ChainSubjects,
+    inheritances: Inheritances,
+    findings: Vec<Finding>,
+    /// The findings above with users for whom no covered object is known yet.
+    unproven: Vec<usize>,
+}
+
+impl<'p> Walk<'_, 'p> {
+    pub(super) fn run(states: &States<'p>, purpose: Purpose, budget: &mut Budget) -> Walked {
+        let tree = Tree::new(states);
+        let Ok(sources) = sources::find(states, &tree, budget) else {
+            return Walked { findings: Vec::new(), is_complete: false };
+        };
+        let mut walk = Walk {
+            states,
+            tree: &tree,
+            purpose,
+            budget,
+            ways: tree.ways_to(sources.keys().copied()),
+            sources,
+            chain: ChainSubjects::default(),
+            inheritances: Inheritances::default(),
+            findings: Vec::new(),
+            unproven: Vec::new(),
+        };
+        let visited = match states.filter.scope {
+            Some(scope) => walk.visit_alone(scope),
+            None => walk.visit(Site { object: ObjectIx::NONE, is_folder: true, is_alone: false }, 0),
+        };
+        Walked { findings: walk.findings, is_complete: visited.is_ok() }
+    }
+
+    /// Compares one scope, for all sources on it and above it.
+    fn visit_alone(&mut self, scope: ObjectIx) -> Visited {
+        let mut above = Vec::new();
+        for object in self.tree.path(scope) {
+            above.extend(self.sources.remove(&object).unwrap_or_default());
+            self.entries_at(object).into_iter().for_each(|entries| self.chain.enter(entries));
+        }
+        self.sources.insert(scope, above);
+        let is_folder = self.states.node(scope).is_some_and(|node| node.is_folder());
+        self.visit(Site { object: scope, is_folder, is_alone: true }, 0)
+    }
+
+    /// The depth of folders is limited, and so is that of this recursion.
+    fn visit(&mut self, site: Site, depth: usize) -> Visited {
+        self.budget.spend(1)?;
+        let found = self.candidates(site.object)?;
+        let has_contents = site.is_folder && !site.is_alone;
+        if found.candidates.is_empty() && !has_contents {
+            return self.prove(site, depth);
+        }
+
+        let mark = self.inheritances.mark();
+        let unproven_above = self.unproven.len();
+        let entries = self.entries_at(site.object);
+        self.budget.spend(entries.iter().map(|entries| entries.len()).sum::<usize>() / 4)?;
+        entries.iter().for_each(|entries| self.chain.enter(entries));
+
+        let from_above = |user| self.inheritances.number_of(user);
+        let classes =
+            classes::of_candidates(self.states, &self.chain, found.candidates, &found.key_sets, from_above);
+        let mut record = ScopeRecord::new(site, depth, self.findings.len());
+        for class in &classes {
+            self.compare_class(class, &mut record)?;
+        }
+        self.prove(site, depth)?;
+        self.unproven.extend(record.unproven_findings(&self.findings));
+        if has_contents {
+            self.visit_children(site.object, depth + 1)?;
+        }
+
+        entries.iter().for_each(|entries| self.chain.leave(entries));
+        self.unproven.truncate(unproven_above);
+        self.inheritances.restore(mark);
+        Ok(())
+    }
+
+    fn visit_children(&mut self, folder: ObjectIx, depth: usize) -> Visited {
+        let children = match self.inheritances.watching {
+            0 => self.ways.remove(&folder).unwrap_or_default().into_iter().collect(),
+            _ => self.tree.children(folder),
+        };
+        for object in children {
+            let is_folder = self.states.node(object).is_some_and(|node| node.is_folder());
+            self.visit(Site { object, is_folder, is_alone: false }, depth)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the entries that a scope adds to the chains of both states. One that was moved has other folders above
+    /// it in the first state than in the tree.
+    fn entries_at(&self, object: ObjectIx) -> Vec<&'p Entries> {
+        let scopes_max = if self.tree.displaced.contains(&object) { usize::MAX } else { 1 };
+        let mut entries = Vec::new();
+        for side in PolicyPair::BOTH {
+            let policy = self.states.policy(side);
+            match object.to_option() {
+                None => entries.push(&policy.global),
+                Some(object) => {
+                    let chain =
+                        policy.target_of_object(object).into_iter().flat_map(|it| policy.scope_chain(it));
+                    entries.extend(chain.take(scopes_max).map(|scope| scope.entries));
+                }
+            }
+        }
+        entries
+    }
+
+    /// Notes the users for whom this object shows that a finding from above covers anything.
+    fn prove(&mut self, site: Site, depth: usize) -> Visited {
+        if self.unproven.is_empty() {
+            return Ok(());
+        }
+        let keys = self.states.keys_at(site.object);
+        for index in &self.unproven {
+            let Some(finding) = self.findings.get_mut(*index) else { continue };
+            for unproven in &mut finding.unproven {
+                if !unproven.span.extent.covers(depth - finding.depth, site.is_folder) {
+                    continue;
+                }
+                self.budget.spend(unproven.users.len())?;
+                unproven.users.retain(|user| {
+                    let mut held = self.inheritances.of(*user).into_iter().flat_map(|it| &it.held);
+                    !held.any(|held| held.finding == *index && held.keys.overlaps(&keys))
+                });
+            }
+        }
+        Ok(())
+    }
+}
