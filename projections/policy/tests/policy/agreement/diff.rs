@@ -17,15 +17,15 @@ const UNBOUNDED: DiffBounds = DiffBounds { rows_max: usize::MAX, steps_max: u64:
 const HOUR: i64 = 3_600_000_000;
 
 /// A history that is cut in two, and the times at which the two states are evaluated.
-struct SplitHistory {
-    history: History,
+pub(super) struct SplitHistory {
+    pub(super) history: History,
     events: Vec<(EventMeta, Event)>,
-    cut: usize,
-    at: [Timestamp; 2],
+    pub(super) cut: usize,
+    pub(super) at: [Timestamp; 2],
 }
 
 impl SplitHistory {
-    fn of(seed: u64, crowded: bool) -> Self {
+    pub(super) fn of(seed: u64, crowded: bool) -> Self {
         let history = if crowded { History::crowded(seed) } else { History::of(seed) };
         let mut rng = Rng::part(seed, 31, 0);
         let events = history.events();
@@ -39,7 +39,7 @@ impl SplitHistory {
     }
 
     /// Returns both states. The second is a clone of the first with the later events applied.
-    fn policies(&self) -> [Policy; 2] {
+    pub(super) fn policies(&self) -> [Policy; 2] {
         let (events, later) = self.events.split_at(self.cut);
         let before = folded(events).unwrap();
         let mut after = before.clone();
@@ -49,7 +49,7 @@ impl SplitHistory {
         [before, after]
     }
 
-    fn worlds(&self) -> [World; 2] {
+    pub(super) fn worlds(&self) -> [World; 2] {
         let world = |events: &[(EventMeta, Event)]| World::of(events.iter().map(|(_, event)| event));
         [world(self.events.split_at(self.cut).0), world(&self.events)]
     }
@@ -251,7 +251,7 @@ fn diffs_of_5000_commands_add_up_to_the_whole_diff() {
     }
 }
 
-fn small() -> TestHistory {
+pub(super) fn small() -> TestHistory {
     TestHistory::new()
         .object_type("core", "folder")
         .object_type("m", "server")

@@ -11,3 +11,4 @@ mod cost;
 mod diff;
 mod fixture;
 mod model;
+mod summary;
