@@ -9,6 +9,8 @@ use std::sync::Arc;
 
 /// The most steps that one comparison takes: about a second of one processor.
 pub const DIFF_STEPS_MAX: u64 = 10_000_000;
+/// The most steps for the lines of one summary: a few seconds of one processor.
+pub const SUMMARY_STEPS_MAX: u64 = 15_000_000;
 /// How many comparisons run at the same time.
 const CONCURRENT_DIFFS_MAX: usize = 2;
 /// How many comparisons wait in the queue.
@@ -74,6 +76,18 @@ impl ControlPlane {
     ) -> Result<Diff, DiffError> {
         let bounds = DiffBounds { rows_max, steps_max: DIFF_STEPS_MAX };
         let compare = move || before.0.diff_where(before.1, &after.0, after.1, &filter, bounds, &keep);
+        self.run_comparison(client, compare).await
+    }
+
+    /// Runs any comparison of states, such as [`Policy::summarize`], on one of the threads for them.
+    ///
+    /// # Errors
+    /// [`DiffError`].
+    pub async fn run_comparison<T: Send + 'static>(
+        &self,
+        client: ClientKey,
+        compare: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, DiffError> {
         let compared = self.inner.diffs.run(client, self.config().version_wait, compare).await;
         compared.map_err(|error| match error {
             BlockingError::Busy => DiffError::Busy,

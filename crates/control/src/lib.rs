@@ -59,7 +59,7 @@ pub use charter_projector::{
 pub use charter_store::{SignInMethod, SignInOrigin};
 pub use config::Config;
 pub use control::{ControlPlane, Started};
-pub use diff::{DIFF_STEPS_MAX, DiffError, PolicyAt};
+pub use diff::{DIFF_STEPS_MAX, DiffError, PolicyAt, SUMMARY_STEPS_MAX};
 pub use replays::AsOfError;
 pub use transparency_log::{SignedCheckpoint, TransparencyLog, TreeError};
 pub use undo::{UndoError, UndoneCommand};
