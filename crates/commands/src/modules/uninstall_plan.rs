@@ -1,8 +1,11 @@
 //! What the uninstallation of a module deletes and changes.
 
-use crate::catalog::namespace_removal;
-use charter_events::{Event, GrantId, Namespace, ObjectId, Offset, Pattern, RoleId, Scope};
-use charter_policy::Policy;
+use crate::{
+    Context, DeleteObject, Limits, Refusal, catalog::namespace_removal, command::Decide,
+    last_administrator::apply_events,
+};
+use charter_events::{Event, GrantId, Namespace, ObjectId, Offset, Pattern, RoleId, Scope, Timestamp};
+use charter_policy::{Caller, Policy};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What the uninstallation of a module deletes and changes.
@@ -35,6 +38,24 @@ impl UninstallPlan {
             }
         }
         plan
+    }
+
+    /// Returns the policy that the uninstallation would leave.
+    ///
+    /// # Errors
+    /// The refusal at which the uninstallation would stop.
+    pub fn outcome(policy: &Policy, module: &Namespace, now: Timestamp) -> Result<Policy, Refusal> {
+        let limits = Limits::default();
+        let mut no_ids = uuid::Uuid::nil;
+        let mut ctx = Context::new(&Caller::System, now, &mut no_ids, &limits);
+        let mut after = policy.clone();
+        for object in objects_of(policy, module) {
+            let events = DeleteObject { object }.decide(&after, &mut ctx)?.events;
+            apply_events(&mut after, &events, &ctx)?;
+        }
+        let events = namespace_removal(&after, module);
+        apply_events(&mut after, &events, &ctx)?;
+        Ok(after)
     }
 
     /// Returns the last offset at which one of its objects, grants or roles was created or changed.
