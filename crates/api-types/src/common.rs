@@ -109,6 +109,10 @@ pub struct ObjectRef {
     pub external_id: String,
     /// The display name.
     pub name: String,
+    /// The names of the folders above the object, from the top. Null stands for one or more folders that the caller
+    /// can't see. Absent at the top level, and in the scope of a decision.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub path: Vec<Option<String>>,
 }
 
 /// The subject of a grant: a user or a group. Exactly one of the members is present.

@@ -77,6 +77,9 @@ pub struct Eligibility {
     /// The name of the object for people. Absent for the platform, and if the object is deleted or hidden.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scope_display_name: Option<String>,
+    /// The folders above that object, as in the `path` of an object.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub scope_path: Vec<Option<String>>,
     /// Its conditions, with the ceiling that counts.
     pub rules: EscalationRules,
     /// The user who gave it, if it no longer counts for them: it needs no approval, and they have lost its role.
@@ -178,6 +181,9 @@ pub struct Escalation {
     /// The name of the object for people. Absent for the platform, and if the object is deleted or hidden.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scope_display_name: Option<String>,
+    /// The folders above that object, as in the `path` of an object.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub scope_path: Vec<Option<String>>,
     /// The permissions and wildcards that the role has now, so that an approver knows what they give. After the
     /// end, this and the display names need the permissions to read the role and the object.
     #[serde(default)]

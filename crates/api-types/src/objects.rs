@@ -24,6 +24,10 @@ pub struct ObjectRow {
     /// The folder that contains the object. Null if the object is at the top level, or if the caller can't see the
     /// folder.
     pub parent: Option<ObjectRef>,
+    /// The names of the folders above the object, from the top. Null stands for one or more folders that the caller
+    /// can't see. Absent at the top level.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub path: Vec<Option<String>>,
     /// The owner of the object.
     pub owner: Option<UserRef>,
     /// Whether the object takes the grants of the folders above it.

@@ -1,6 +1,6 @@
 //! Converts decisions of the policy to API responses.
 
-use super::resources::{UserNames, group_ref, scope_ref, scope_ref_if};
+use super::resources::{UserNames, group_ref, scope_of_decision, scope_ref};
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
 use charter_events::{PermissionKey, Scope};
@@ -54,7 +54,7 @@ pub(super) fn decision_if(
             Verdict::Deny => dto::Verdict::Deny,
         },
         reason_code: decision_reason(decision.because),
-        scope: decision.scope.map(|scope| scope_ref_if(request, scope, may_see)),
+        scope: decision.scope.map(|scope| scope_of_decision(request, scope, may_see)),
         subject: decision.subject.map(to_subject_kind),
         grants: decision.grants.to_vec(),
         policy_version: decision.version,

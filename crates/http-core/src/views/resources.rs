@@ -134,14 +134,30 @@ pub fn permission(view: &PermissionView<'_>) -> dto::Permission {
     }
 }
 
-/// Names an object in another resource.
-pub fn object_ref(view: &ObjectView<'_>) -> dto::ObjectRef {
+/// Names an object in another resource, with the folders above it.
+pub fn object_ref(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> dto::ObjectRef {
+    dto::ObjectRef { path: object_path(request, view), ..object_ref_without_path(view) }
+}
+
+fn object_ref_without_path(view: &ObjectView<'_>) -> dto::ObjectRef {
     dto::ObjectRef {
         id: view.id,
         object_type: view.object_type.clone(),
         external_id: external_id(view),
         name: view.name.to_string(),
+        path: Vec::new(),
     }
+}
+
+/// Returns the names of the folders above an object, from the top. Hidden folders in a row are one `None`, so that the
+/// caller does not learn their number.
+pub fn object_path(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> Vec<Option<String>> {
+    let folders = request.policy.ancestors(view.id).filter_map(|id| request.policy.object(id));
+    let mut path: Vec<_> =
+        folders.map(|folder| request.can_see(&folder).then(|| folder.name.to_string())).collect();
+    path.dedup_by(|one, other| one.is_none() && other.is_none());
+    path.reverse();
+    path
 }
 
 /// Returns the external id of an object or, without one, its id.
@@ -162,7 +178,8 @@ pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &Use
         object_type: view.object_type.clone(),
         external_id: external_id(view),
         name: view.name.to_string(),
-        parent: parent.as_ref().map(object_ref),
+        parent: parent.as_ref().map(|parent| object_ref(request, parent)),
+        path: object_path(request, view),
         parent_hidden: view.parent.is_some() && parent.is_none(),
         owner: view.owner.map(|owner| names.user(owner)),
         inherits: view.inherits,
@@ -184,12 +201,30 @@ pub fn scope_ref(request: &AuthenticatedRequest, scope: Scope) -> dto::ScopeRef 
 }
 
 /// Converts a scope. With `may_see`, its object is shown even if the caller may not know it otherwise.
-pub(super) fn scope_ref_if(request: &AuthenticatedRequest, scope: Scope, may_see: bool) -> dto::ScopeRef {
+fn scope_ref_if(request: &AuthenticatedRequest, scope: Scope, may_see: bool) -> dto::ScopeRef {
+    scope_ref_by(request, scope, may_see, |object| object_ref(request, object))
+}
+
+/// Like [`scope_ref_if`], without the path: that would take several more checks for each check.
+pub(super) fn scope_of_decision(
+    request: &AuthenticatedRequest,
+    scope: Scope,
+    may_see: bool,
+) -> dto::ScopeRef {
+    scope_ref_by(request, scope, may_see, object_ref_without_path)
+}
+
+fn scope_ref_by(
+    request: &AuthenticatedRequest,
+    scope: Scope,
+    may_see: bool,
+    name: impl FnOnce(&ObjectView<'_>) -> dto::ObjectRef,
+) -> dto::ScopeRef {
     match scope {
         Scope::Global => dto::ScopeRef::Global,
         Scope::Object(id) => {
             match request.policy.object(id).filter(|object| may_see || request.can_see(object)) {
-                Some(object) => dto::ScopeRef::Object { object: object_ref(&object) },
+                Some(object) => dto::ScopeRef::Object { object: name(&object) },
                 None => dto::ScopeRef::Hidden,
             }
         }

@@ -90,7 +90,7 @@ pub(crate) async fn explain(
     let names = UserNames::of(&request, known_user).await;
     let object = match scope {
         Scope::Global => None,
-        Scope::Object(id) => request.policy.object(id).map(|view| views::object_ref(&view)),
+        Scope::Object(id) => request.policy.object(id).map(|view| views::object_ref(&request, &view)),
     };
     let asks_with_limited_token = request.caller.token_permissions().is_some() && subject.is_caller;
     let token_allows = asks_with_limited_token.then(|| request.caller.token_allows(&question.permission));
@@ -194,7 +194,7 @@ pub(crate) async fn allowed_objects(
             .permission(question.permission.as_str())
             .is_some_and(|known| !known.applies_to_type(&of)),
         all,
-        objects: views.iter().map(views::object_ref).collect(),
+        objects: views.iter().map(|view| views::object_ref(&request, view)).collect(),
         next,
         policy_version: request.policy.version(),
     };

@@ -101,7 +101,7 @@ pub(crate) async fn preview_uninstall(request: AuthenticatedRequest) -> ApiResul
     let objects = plan
         .objects
         .iter()
-        .filter_map(|id| Some(views::object_ref(&policy.object(*id)?)))
+        .filter_map(|id| Some(views::object_ref(&request, &policy.object(*id)?)))
         .take(LISTED_MAX)
         .collect();
     let roles = plan

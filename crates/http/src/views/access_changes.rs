@@ -19,8 +19,9 @@ impl BeforeAndAfter {
             DiffScope::Everywhere => dto::ChangeScope::Everywhere,
             DiffScope::At(Scope::Global) => dto::ChangeScope::Global,
             DiffScope::At(Scope::Object(id)) => {
-                let view = self.before.policy.object(id).or_else(|| self.after.policy.object(id))?;
-                dto::ChangeScope::Object { object: object_ref(&view) }
+                let mut sides = [&self.before, &self.after].into_iter();
+                let object = sides.find_map(|side| Some(object_ref(side, &side.policy.object(id)?)))?;
+                dto::ChangeScope::Object { object }
             }
         };
         Some(dto::AccessChange {

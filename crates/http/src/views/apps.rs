@@ -40,7 +40,10 @@ pub(crate) fn summary(request: &AuthenticatedRequest, name: &str) -> dto::AppSum
     let last = policy.app(name).and_then(|deploys| deploys.last.as_ref());
     dto::AppSummary {
         name: name.to_owned(),
-        object: policy.app_object(name).and_then(|id| policy.object(id)).map(|object| object_ref(&object)),
+        object: policy
+            .app_object(name)
+            .and_then(|id| policy.object(id))
+            .map(|object| object_ref(request, &object)),
         version: last.map(|last| last.version.clone()),
         sequence: last.map_or(0, |last| last.sequence),
         switched_at: last.map(|last| last.recorded_at),

@@ -4,7 +4,7 @@ use charter_api_types as dto;
 use charter_events::{Eligibility, EscalationRules, Scope};
 use charter_http_core::{
     request_context::AuthenticatedRequest,
-    views::{UserNames, as_user, subject_ref},
+    views::{UserNames, as_user, object_path, subject_ref},
 };
 use charter_policy::{Escalation, EscalationNote, ObjectView, Policy};
 
@@ -49,6 +49,7 @@ pub(crate) async fn eligibilities(
                 scope: policy.scope_name(it.scope),
                 role_display_name: policy.role(it.role).map(|role| role.name.to_string()),
                 scope_display_name: object_of(policy, it.scope).map(|object| object.name.to_string()),
+                scope_path: scope_path(request, it.scope),
                 rules: dto::EscalationRules { max_seconds, ..rules(policy, &it.rules) },
                 ended_for: ended_for(it).map(|user| names.user(user)),
             }
@@ -92,6 +93,7 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
             scope: it.scope_name.clone(),
             role_display_name: role(it).map(|role| role.name.to_string()),
             scope_display_name: scope_name(it),
+            scope_path: scope_name(it).map_or_else(Vec::new, |_| scope_path(request, it.request.scope)),
             role_permissions: role(it)
                 .map_or_else(Vec::new, |role| role.permissions.iter().map(ToString::to_string).collect()),
             state: it.state(request.now).as_str().to_owned(),
@@ -113,6 +115,10 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
             review: it.review.as_ref().map(note),
         })
         .collect()
+}
+
+fn scope_path(request: &AuthenticatedRequest, scope: Scope) -> Vec<Option<String>> {
+    object_of(&request.policy, scope).map_or_else(Vec::new, |object| object_path(request, &object))
 }
 
 fn object_of(policy: &Policy, scope: Scope) -> Option<ObjectView<'_>> {

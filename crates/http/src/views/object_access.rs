@@ -36,7 +36,7 @@ pub(crate) async fn object_access(
     };
     let mut access = dto::ObjectAccess {
         eligibilities,
-        object: object_ref(object),
+        object: object_ref(request, object),
         inherits: object.inherits,
         own: Vec::new(),
         inherited: Vec::new(),

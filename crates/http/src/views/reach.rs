@@ -13,7 +13,7 @@ pub(crate) fn evaluated_scopes(request: &AuthenticatedRequest, scope: Scope) -> 
     let Some(object) = request.policy.object(id) else { return Vec::new() };
     let above = scope_chain(request, &object).into_iter().skip(1).map(|(_, scope)| scope_ref(request, scope));
     let mut scopes: Vec<_> =
-        [dto::ScopeRef::Object { object: object_ref(&object) }].into_iter().chain(above).collect();
+        [dto::ScopeRef::Object { object: object_ref(request, &object) }].into_iter().chain(above).collect();
     scopes.dedup();
     scopes
 }

@@ -143,12 +143,18 @@ pub(super) fn find_object(policy: &Policy, text: &str) -> Outcome<Scope> {
 /// Names a scope, as the first of these policies that contains it calls it.
 pub(super) fn scope_ref(states: &[&Policy], scope: Scope) -> ScopeRef {
     let Scope::Object(id) = scope else { return ScopeRef::Global };
-    let Some(view) = states.iter().find_map(|state| state.object(id)) else { return ScopeRef::Hidden };
+    let Some((state, view)) = states.iter().find_map(|state| Some((state, state.object(id)?))) else {
+        return ScopeRef::Hidden;
+    };
+    let folders = state.ancestors(id).filter_map(|folder| state.object(folder));
+    let mut path: Vec<_> = folders.map(|folder| Some(folder.name.to_string())).collect();
+    path.reverse();
     let object = ObjectRef {
         id: view.id,
         object_type: view.object_type.clone(),
         external_id: view.external_id.map_or_else(|| view.id.to_string(), ToString::to_string),
         name: view.name.to_string(),
+        path,
     };
     ScopeRef::Object { object }
 }
