@@ -108,3 +108,16 @@ pub struct InheritanceRequest {
     /// Whether the object takes the grants of the folders above it.
     pub inherits: bool,
 }
+
+/// One page of objects.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ObjectList {
+    /// The items of this page.
+    pub items: Vec<ObjectRow>,
+    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+    /// The number of objects on all pages, with `words` or `sort=folders_first`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<u64>,
+}

@@ -240,7 +240,7 @@ access_table! {
     write  DELETE "/api/v1/groups/{id}/members/{user}", SignedIn, [], groups::remove_member;
 
     read   GET    "/api/v1/objects", SignedIn,
-           ["limit", "cursor", "q", "sort", "type", "parent", "owner", "as_of"], objects::list;
+           ["limit", "cursor", "q", "sort", "type", "parent", "owner", "words", "as_of"], objects::list;
     write  POST   "/api/v1/objects", SignedIn, [], objects::create;
     read   GET    "/api/v1/objects/{type}/{id}", READS, ["as_of"], objects::get;
     change PATCH  "/api/v1/objects/{type}/{id}", MANAGES, [], objects::patch;

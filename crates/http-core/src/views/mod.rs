@@ -3,6 +3,7 @@
 mod decisions;
 mod evaluate;
 mod lists;
+mod object_search;
 mod resources;
 
 pub use decisions::{
@@ -12,4 +13,5 @@ pub use evaluate::{
     Questions, decision_without_token, effective, question_object, question_subject, require_in_catalog,
 };
 pub use lists::{GrantFilter, allowed_objects, grants as list_grants, objects, objects_in};
+pub use object_search::{FoundObjects, ObjectSearch};
 pub use resources::*;

@@ -71,7 +71,8 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     (
         "sort",
         "/objects",
-        "The order: `name`, `type`, `created` or `changed`. A `-` before it reverses the order",
+        "The order: `name`, `type`, `created` or `changed`. A `-` before it reverses the order. `folders_first` sorts \
+         folders and then other objects by name, and also works with `as_of`",
     ),
     ("sort", "", "The order: `name`, `slug`, `created` or `changed`. A `-` before it reverses the order"),
     ("sortBy", "", "The attribute to sort by. Without it, the oldest resource comes first"),
@@ -101,6 +102,12 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("user", "/eligibilities", "Only those that this user can escalate by"),
     ("user", "/escalations", "Only those that this user requested"),
     ("user", "", "Only permissions of this user: id, username or external id"),
+    (
+        "words",
+        "",
+        "Only objects with each of these words in their name, their external id or the name of a folder above them, \
+         and at least one in their own. The best fit comes first. It also works with `as_of`",
+    ),
 ];
 
 fn schema(name: &str, path: &str) -> Schema {

@@ -18,16 +18,23 @@ use charter_http_core::{
 ///
 /// `type`, `parent` and `owner` limit the list. A type, folder or user that does not exist is refused with 404. Callers
 /// who may not know which users exist get an empty list for an unknown owner instead. Without `q` and `sort`, the
-/// oldest object comes first.
+/// oldest object comes first. With `words` or `sort=folders_first`, the response has `total`. More
+/// than 20,000 objects are too many for `folders_first`: then the oldest comes first, and there is no `total`.
 #[utoipa::path(get, path = "/api/v1/objects", operation_id = "list_objects", tag = "objects",
     responses((status = 200, description = "One page of objects, each with the caller's permissions on it",
-               body = dto::List<dto::ObjectRow>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::ObjectRow>> {
+               body = dto::ObjectList)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::ObjectList> {
     let page = request.page_from_query()?;
     let object_type = views::filters::object_type(&request, "type")?;
     let type_name = object_type.as_ref().map(ObjectType::as_str);
     require_token_reads_objects(&request)?;
+    let mut total = None;
     let (views, next) = match request.params.text("parent") {
+        _ if views::object_words::is_requested(&request) => {
+            let found = views::object_words::find(&request, object_type.clone(), page).await?;
+            total = found.total;
+            (found.ids.into_iter().filter_map(|id| request.policy.object(id)).collect(), found.next)
+        }
         _ if views::search::is_requested(&request, &["owner"]) => {
             views::search::objects(&request, &page).await?
         }
@@ -36,7 +43,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     };
     let names = UserNames::of(&request, views.iter().filter_map(|view| view.owner)).await;
     let items = views.iter().map(|view| views::object(&request, view, &names)).collect();
-    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
+    Ok(ApiResponse::ok(request.policy.version(), dto::ObjectList { items, next, total }))
 }
 
 /// Creates an object.

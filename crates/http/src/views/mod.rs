@@ -9,6 +9,7 @@ pub(crate) mod escalations;
 pub(crate) mod filters;
 mod later_gains;
 mod object_access;
+pub(crate) mod object_words;
 mod operations;
 mod preview_events;
 mod reach;

@@ -42,6 +42,7 @@ mod groups;
 mod invitations;
 mod modules;
 mod multi_item_requests;
+mod object_paths;
 mod objects;
 mod old_names;
 mod openapi;

@@ -1,0 +1,129 @@
+//! Finds objects by words of their names and paths, and sorts them with folders first. The tables know neither the
+//! names above an object nor the past, so this reads the policy.
+
+use super::lists::scan;
+use crate::request_context::{AuthenticatedRequest, PageRequest};
+use charter_events::{ObjectId, ObjectType, Scope, UserId, unicode::search_key};
+use charter_policy::{ObjectView, Position};
+use std::collections::{BTreeMap, HashMap};
+
+/// The most objects that are sorted without words. Each page sorts all of them again.
+const SORTED_OBJECTS_MAX: usize = 20_000;
+
+/// Selects objects among those that the caller may read.
+#[derive(Debug, Default)]
+pub struct ObjectSearch {
+    /// Search keys. Each has to be in the object's name or external id, or in the name of a folder above it that the
+    /// caller can see, and at least one in the object's own.
+    pub words: Vec<String>,
+    /// Selects the objects of this type.
+    pub object_type: Option<ObjectType>,
+    /// Selects the objects directly in this scope. `Global` is the top level.
+    pub parent: Option<Scope>,
+    /// Selects the objects of this owner.
+    pub owner: Option<UserId>,
+}
+
+/// One page of a search.
+#[derive(Debug, Default)]
+pub struct FoundObjects {
+    /// The objects of the page.
+    pub ids: Vec<ObjectId>,
+    /// The cursor of the next page.
+    pub next: Option<String>,
+    /// The number of objects on all pages, unless there were too many to sort.
+    pub total: Option<u64>,
+}
+
+/// The search keys of the folders that were looked at. A folder that the caller can't see has an empty one.
+type FolderKeys = HashMap<ObjectId, String>;
+
+impl ObjectSearch {
+    /// Returns one page. Without `parent` this looks at every object, so call it on a blocking thread.
+    pub fn page(&self, request: &AuthenticatedRequest, page: &PageRequest) -> FoundObjects {
+        if self.words.is_empty() && self.candidates(request, None).nth(SORTED_OBJECTS_MAX).is_some() {
+            let fits = |view: &ObjectView<'_>| self.selects(view) && may_read(request, view);
+            let (views, next) =
+                scan(page, self.candidates(request, page.after()), |view| view.position, fits);
+            return FoundObjects { ids: views.iter().map(|view| view.id).collect(), next, total: None };
+        }
+        let mut folders = FolderKeys::new();
+        let mut first = BTreeMap::new();
+        let mut total = 0;
+        for view in self.candidates(request, None).filter(|view| self.selects(view)) {
+            let name = search_key(view.name.as_str());
+            if !self.has_words(request, &view, &name, &mut folders) || !may_read(request, &view) {
+                continue;
+            }
+            total += 1;
+            let key = self.sort_key(&view, &name);
+            if key > page.start.key {
+                first.insert(key, view.id);
+            }
+            // One more than a page shows that there is a next one.
+            if first.len() > page.limit.saturating_add(1) {
+                first.pop_last();
+            }
+        }
+        let (rows, next) = page.take_page_by_key(first.into_iter(), |(key, _)| key.clone());
+        FoundObjects { ids: rows.into_iter().map(|(_, id)| id).collect(), next, total: Some(total) }
+    }
+
+    fn candidates<'a>(
+        &self,
+        request: &'a AuthenticatedRequest,
+        after: Option<Position>,
+    ) -> Box<dyn Iterator<Item = ObjectView<'a>> + 'a> {
+        match self.parent {
+            None => Box::new(request.policy.objects_after(after)),
+            Some(Scope::Global) => Box::new(request.policy.children_after(None, after)),
+            Some(Scope::Object(folder)) => Box::new(request.policy.children_after(Some(folder), after)),
+        }
+    }
+
+    fn selects(&self, view: &ObjectView<'_>) -> bool {
+        self.object_type.as_ref().is_none_or(|object_type| object_type == view.object_type)
+            && self.owner.is_none_or(|owner| view.owner == Some(owner))
+    }
+
+    fn has_words(
+        &self,
+        request: &AuthenticatedRequest,
+        view: &ObjectView<'_>,
+        name: &str,
+        folders: &mut FolderKeys,
+    ) -> bool {
+        if self.words.is_empty() {
+            return true;
+        }
+        let external_id = view.external_id.map(|id| search_key(id.as_str())).unwrap_or_default();
+        let is_own = |word: &str| name.contains(word) || external_id.contains(word);
+        let mut is_above = |word: &str| {
+            request.policy.ancestors(view.id).any(|id| {
+                let visible = || request.policy.object(id).filter(|folder| request.can_see(folder));
+                let key = || visible().map(|folder| search_key(folder.name.as_str())).unwrap_or_default();
+                folders.entry(id).or_insert_with(key).contains(word)
+            })
+        };
+        self.words.iter().any(|word| is_own(word))
+            && self.words.iter().all(|word| is_own(word) || is_above(word))
+    }
+
+    /// Orders by how well the name fits the words, then folders first, by name, and by id.
+    fn sort_key(&self, view: &ObjectView<'_>, name: &str) -> String {
+        let is_word = |part: &str| self.words.iter().any(|word| word == part);
+        let fit = if self.words.is_empty() || name.split_whitespace().all(is_word) {
+            0
+        } else if self.words.iter().any(|word| name.contains(word.as_str())) {
+            1
+        } else {
+            2
+        };
+        format!("{fit}{}{name}\n{}", u8::from(!view.is_folder), view.id)
+    }
+}
+
+fn may_read(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> bool {
+    let object_type = request.policy.object_type(view.object_type.as_str());
+    object_type.is_some_and(|of| request.has_permission(&of.definition.read, Scope::Object(view.id)))
+}

@@ -1,0 +1,98 @@
+//! Objects of the same name: their paths, the search by words, and the order with folders first.
+
+use crate::support::Api;
+use serde_json::{Value, json};
+
+/// Two regions with the same names in them: `<region> / Production / Lobbies / Lobby 1 and Lobby 2`.
+async fn two_regions() -> Api {
+    let api = Api::new().await;
+    api.admin("PUT", "/catalog/minecraft", crate::support::catalog()).await.ok(200);
+    for (region, name) in [("eu", "Europe"), ("na", "North America")] {
+        for (object_type, id, name, parent) in [
+            ("folder", "", name, None),
+            ("folder", "-p", "Production", Some("")),
+            ("server", "-a", "Arena", Some("-p")),
+            ("folder", "-l", "Lobbies", Some("-p")),
+            ("server", "-2", "Lobby 2", Some("-l")),
+            ("server", "-1", "Lobby 1", Some("-l")),
+        ] {
+            let object = json!({"type": object_type, "external_id": format!("{region}{id}"), "name": name,
+                                "parent": parent.map(|parent| format!("folder:{region}{parent}"))});
+            api.admin("POST", "/objects", object).await.ok(201);
+        }
+    }
+    api
+}
+
+async fn found(api: &Api, secret: &str, query: &str) -> Vec<String> {
+    let reply = api.by(secret, "GET", &format!("/objects?{query}"), Value::Null).await.ok(200);
+    let ids = reply.texts("items", "external_id");
+    assert_eq!(reply.body["total"], ids.len(), "{query}");
+    ids
+}
+
+#[tokio::test]
+async fn path_names_only_the_folders_that_the_caller_sees() {
+    let api = two_regions().await;
+    let bob = api.user("bob").await;
+    let grant = api.grant("user:bob", &["minecraft.server.read"], "server:eu-1").await;
+    let whole = json!(["Europe", "Production", "Lobbies"]);
+    assert_eq!(api.admin("GET", "/objects/server/eu-1", Value::Null).await.ok(200).body["path"], whole);
+    let grant = api.admin("GET", &format!("/grants/{grant}"), Value::Null).await.ok(200);
+    assert_eq!(grant.body["scope"]["object"]["path"], whole);
+    assert_eq!(api.admin("GET", "/objects/folder/eu", Value::Null).await.ok(200).body.get("path"), None);
+
+    let seen = api.by(&bob, "GET", "/objects/server/eu-1", Value::Null).await.ok(200);
+    assert_eq!(seen.body["path"], json!([null]));
+    assert_eq!(found(&api, &bob, "words=lobby").await, ["eu-1"]);
+    assert!(found(&api, &bob, "words=production%20lobby").await.is_empty());
+
+    api.grant("user:bob", &["core.folder.read"], "folder:eu-l").await;
+    let seen = api.by(&bob, "GET", "/objects/server/eu-1", Value::Null).await.ok(200);
+    assert_eq!(seen.body["path"], json!([null, "Lobbies"]));
+}
+
+#[tokio::test]
+async fn words_are_searched_in_names_and_paths_also_in_the_past() {
+    let api = two_regions().await;
+    assert_eq!(found(&api, &api.admin, "words=EUROPE%20lobby").await, ["eu-1", "eu-2"]);
+    assert_eq!(found(&api, &api.admin, "words=europe").await, ["eu"]);
+    assert_eq!(found(&api, &api.admin, "words=america%20%2F%20production").await, ["na-p"]);
+    assert_eq!(found(&api, &api.admin, "words=lobb&type=folder").await.len(), 2);
+
+    let before = api.head();
+    api.admin("DELETE", "/objects/server/eu-2", Value::Null).await.ok(204);
+    assert_eq!(
+        found(&api, &api.admin, &format!("words=europe%20lobby&as_of={before}")).await,
+        ["eu-1", "eu-2"]
+    );
+
+    let first = api.admin("GET", "/objects?words=lobby&limit=2", Value::Null).await.ok(200);
+    assert_eq!(
+        (first.texts("items", "name"), &first.body["total"]),
+        (vec!["Lobby 1".to_owned(); 2], &json!(3))
+    );
+    let next = format!("/objects?words=lobby&limit=2&cursor={}", first.body["next"].as_str().unwrap());
+    let second = api.admin("GET", &next, Value::Null).await.ok(200);
+    assert_eq!(
+        (second.texts("items", "external_id"), second.body.get("next")),
+        (vec!["na-2".to_owned()], None)
+    );
+
+    let many = format!("words={}", "a%20".repeat(21));
+    for refused in ["words=%20", "words=a&q=a", "words=a&sort=name", many.as_str()] {
+        assert_eq!(
+            api.admin("GET", &format!("/objects?{refused}"), Value::Null).await.status,
+            400,
+            "{refused}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn folders_come_first_and_then_names() {
+    let api = two_regions().await;
+    assert_eq!(found(&api, &api.admin, "sort=folders_first&parent=folder:eu-p").await, ["eu-l", "eu-a"]);
+    assert_eq!(found(&api, &api.admin, "sort=folders_first&parent=folder:eu-l").await, ["eu-1", "eu-2"]);
+    assert_eq!(found(&api, &api.admin, "sort=folders_first&parent=none").await, ["eu", "na"]);
+}
