@@ -205,3 +205,16 @@ pub struct CredentialResetRequest {
     /// The new password. All sessions of the user end.
     pub password: Secret,
 }
+
+/// One page of users.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct UserList {
+    /// The items of this page.
+    pub items: Vec<User>,
+    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+    /// The number of users on all pages, with a search, a filter or an order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<u64>,
+}

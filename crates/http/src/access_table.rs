@@ -141,7 +141,7 @@ access_table! {
     write  POST   "/api/v1/user/me/identity/confirm", SignedIn, [], me::confirm_identity;
 
     read   GET    "/api/v1/users", Key("core.user.read"),
-           ["limit", "cursor", "q", "sort", "kind", "status", "as_of"], users::list;
+           ["limit", "cursor", "q", "sort", "kind", "status", "group", "administrator", "as_of"], users::list;
     write  POST   "/api/v1/users", Key("core.user.create"), [], users::create;
     read   GET    "/api/v1/users/{id}", Key("core.user.read"), ["as_of"], users::get;
     write  PATCH  "/api/v1/users/{id}", Key("core.user.edit"), [], users::patch;

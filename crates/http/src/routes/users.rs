@@ -17,14 +17,19 @@ use charter_http_core::{
 
 /// Lists all users.
 ///
-/// Without `q` and `sort`, the oldest account comes first.
+/// Without `q` and `sort`, the oldest account comes first. With a search, a filter or an order, the response has
+/// `total`. The filter `group` needs `core.group.read`.
 #[utoipa::path(get, path = "/api/v1/users", operation_id = "list_users", tag = "users",
-    responses((status = 200, description = "One page of users", body = dto::List<dto::User>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::User>> {
+    responses((status = 200, description = "One page of users", body = dto::UserList)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserList> {
     request.require("core.user.read", Scope::Global)?;
     let page = request.page_from_query()?;
-    let (views, next) = if views::search::is_requested(&request, &["kind", "status"]) {
-        views::search::users(&request, &page).await?
+    let filters = ["kind", "status", "group", "administrator"];
+    let mut total = None;
+    let (views, next) = if views::search::is_requested(&request, &filters) {
+        let found = views::search::users(&request, &page).await?;
+        total = Some(found.total);
+        (found.views, found.next)
     } else {
         page.take_page(request.policy.users_after(page.after()), |user| user.position)
     };
@@ -35,7 +40,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     } else {
         views.iter().map(views::user_without_profile).collect()
     };
-    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
+    Ok(ApiResponse::ok(request.policy.version(), dto::UserList { items, next, total }))
 }
 
 /// Creates a user.

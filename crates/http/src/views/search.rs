@@ -3,7 +3,7 @@
 
 use super::filters;
 use charter_control::{UserOrder, UserQuery};
-use charter_events::{ObjectId, UserId, UserKind, unicode::search_key};
+use charter_events::{ObjectId, Scope, UserId, UserKind, unicode::search_key};
 use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
@@ -272,11 +272,19 @@ fn cursor_row(page: &PageRequest) -> Result<Option<Row>, Problem> {
 
 const USER_ORDERS: [&str; 3] = ["name", "created", "changed"];
 
-/// Searches users. Returns one page, and the cursor of the next.
+/// One page of a search for users.
+pub(crate) struct FoundUsers<'a> {
+    pub(crate) views: Vec<UserView<'a>>,
+    pub(crate) next: Option<String>,
+    /// The number of users on all pages.
+    pub(crate) total: u64,
+}
+
+/// Searches users.
 pub(crate) async fn users<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
-) -> Result<(Vec<UserView<'a>>, Option<String>), Problem> {
+) -> Result<FoundUsers<'a>, Problem> {
     require_current(request)?;
     let search = text(request)?;
     let (name, descending) = sort(request, &USER_ORDERS)?.unwrap_or((default_order(search.is_some()), false));
@@ -290,7 +298,8 @@ pub(crate) async fn users<'a>(
         _ => UserKind::Person,
     });
     let query = UserQuery { search: search.as_deref(), kind, status: status(request)?, order, descending };
-    let all = request.app.control.accounts().find_users(&request.policy, query).await?;
+    let mut all = request.app.control.accounts().find_users(&request.policy, query).await?;
+    keep_members_and_administrators(request, &mut all)?;
     let from = page_start(request, page, &all)?;
     let rows = all.get(from..).unwrap_or_default();
     let page_rows = rows.get(..page.limit).unwrap_or(rows);
@@ -298,7 +307,23 @@ pub(crate) async fn users<'a>(
         // The key contains no name, because a cursor is part of URLs, which are logged.
         page.next_cursor_by_key(&format!("{last}{}", from + page_rows.len()))
     });
-    Ok((views(&request.policy, page_rows), next))
+    Ok(FoundUsers { views: views(&request.policy, page_rows), next, total: all.len() as u64 })
+}
+
+/// Applies the filters `group` and `administrator`.
+fn keep_members_and_administrators(
+    request: &AuthenticatedRequest,
+    users: &mut Vec<UserId>,
+) -> Result<(), Problem> {
+    if let Some(name) = request.params.text("group") {
+        request.require("core.group.read", Scope::Global)?;
+        let group = filters::group(request, "group", name)?;
+        users.retain(|user| group.is_some_and(|group| request.policy.is_member(group, *user)));
+    }
+    if let Some(wanted) = request.params.one_of("administrator", &["true", "false"])? {
+        users.retain(|user| request.policy.is_administrator(*user, request.now) == (wanted == "true"));
+    }
+    Ok(())
 }
 
 fn views<'a>(policy: &'a Policy, users: &[UserId]) -> Vec<UserView<'a>> {

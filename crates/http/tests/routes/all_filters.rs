@@ -5,7 +5,7 @@ use charter_http::ACCESS_TABLE;
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 28] = [
+const MISSPELT: [(&str, &str, &str, u16); 30] = [
     ("/eligibilities", "user", "alicia", 404),
     ("/escalations", "user", "alicia", 404),
     ("/escalations", "state", "activ", 400),
@@ -22,6 +22,8 @@ const MISSPELT: [(&str, &str, &str, u16); 28] = [
     ("/permissions", "object_type", "servr", 404),
     ("/permissions", "scope", "objekt", 400),
     ("/roles", "scope", "globl", 400),
+    ("/users", "group", "opps", 404),
+    ("/users", "administrator", "yes", 400),
     ("/users", "kind", "robot", 400),
     ("/users", "status", "asleep", 400),
     ("/audit", "actor", "alicia", 404),
