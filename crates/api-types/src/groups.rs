@@ -52,3 +52,18 @@ pub struct GroupPatch {
     #[schema(value_type = Option<String>, max_length = 128)]
     pub name: Option<DisplayName>,
 }
+
+/// Users who join and leave a group together. Each is an id, or a username or external id for callers who may read
+/// users. Both lists together have 1 to 1,000 users.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MembersChange {
+    /// The users who become members.
+    #[serde(default)]
+    #[schema(max_items = 1000, example = json!(["alice"]))]
+    pub add: Vec<String>,
+    /// The users who are no members afterwards.
+    #[serde(default)]
+    #[schema(max_items = 1000)]
+    pub remove: Vec<String>,
+}

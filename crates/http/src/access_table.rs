@@ -236,6 +236,7 @@ access_table! {
     change DELETE "/api/v1/groups/{id}", Key("core.group.delete"), [], groups::delete;
     read   GET    "/api/v1/groups/{id}/members", Key("core.group.read"),
            ["limit", "cursor", "as_of"], groups::members;
+    write  POST   "/api/v1/groups/{id}/members", Key("core.group.manage"), [], groups::change_members;
     write  PUT    "/api/v1/groups/{id}/members/{user}", Key("core.group.manage"), [], groups::add_member;
     write  DELETE "/api/v1/groups/{id}/members/{user}", SignedIn, [], groups::remove_member;
 

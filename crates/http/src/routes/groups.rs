@@ -4,7 +4,8 @@ use super::roles::slug_as_name;
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
 use charter_commands::{
-    AddMember, ChangeGroupSlug, Command, CreateGroup, DeleteGroup, RemoveMember, RenameGroup,
+    AddMember, BATCH_COMMANDS_MAX, ChangeGroupSlug, Command, CommandBatch, CreateGroup, DeleteGroup,
+    RemoveMember, RenameGroup,
 };
 use charter_control::{Receipt, is_id};
 use charter_events::{GroupId, Scope, UserId};
@@ -153,13 +154,56 @@ pub(crate) async fn remove_member(request: AuthenticatedRequest, body: NoBody) -
     Ok(ApiResponse::no_content(receipt.last))
 }
 
-/// Returns the user of the path, if they exist. Callers who may not read users can name others only by id. By name,
-/// they could find out which users exist.
+/// Adds and removes several members.
+///
+/// All of the changes are made, or none.
+#[utoipa::path(post, path = "/api/v1/groups/{id}/members", operation_id = "change_members", tag = "groups",
+    params(("id" = String, Path, description = "The group's id or slug")),
+    request_body = dto::MembersChange,
+    responses((status = 204, description = "The members were changed")))]
+pub(crate) async fn change_members(
+    request: AuthenticatedRequest,
+    body: Body<dto::MembersChange>,
+) -> ApiResult<()> {
+    let group = path_group(&request, "core.group.manage")?.id;
+    let dto::MembersChange { add, remove } = &body.value;
+    if add.len().saturating_add(remove.len()) > BATCH_COMMANDS_MAX {
+        let detail = format!("must have at most {BATCH_COMMANDS_MAX} users, together with `remove`");
+        return Err(Problem::invalid_member("limit_exceeded", "add", detail));
+    }
+    let mut commands: Vec<Command> = Vec::new();
+    for text in add {
+        commands.push(AddMember { group, user: listed_member(&request, text, "add")? }.into());
+    }
+    for text in remove {
+        commands.push(RemoveMember { group, user: listed_member(&request, text, "remove")? }.into());
+    }
+    let receipt = request.submit(CommandBatch::of(commands), body.hash).await?;
+    Ok(ApiResponse::no_content(receipt.last))
+}
+
+/// Returns a user of a list. A caller who may not read users learns of an unknown id only from the command.
+fn listed_member(request: &AuthenticatedRequest, text: &str, field: &str) -> Result<UserId, Problem> {
+    match named_member(request, text, field)? {
+        Some(user) => Ok(user),
+        None if request.has_core_permission("core.user.read", Scope::Global) => {
+            Err(Problem::no_such("user", text).with_field(field))
+        }
+        // A refusal names the user's id, so it has to be the same for one that exists.
+        None => Ok(text.parse().unwrap_or(UserId::UNKNOWN)),
+    }
+}
+
+fn path_member(request: &AuthenticatedRequest) -> Result<Option<UserId>, Problem> {
+    named_member(request, request.path_param("user"), "user")
+}
+
+/// Returns the user, if they exist. Callers who may not read users can name others only by id. By name, they could find
+/// out which users exist.
 ///
 /// # Errors
 /// 403 for every name that is neither an id nor the caller's own, whether or not it exists.
-fn path_member(request: &AuthenticatedRequest) -> Result<Option<UserId>, Problem> {
-    let text = request.path_param("user");
+fn named_member(request: &AuthenticatedRequest, text: &str, field: &str) -> Result<Option<UserId>, Problem> {
     let found = request.find_user(text);
     if found == Some(request.user)
         || is_id(text)
@@ -169,7 +213,7 @@ fn path_member(request: &AuthenticatedRequest) -> Result<Option<UserId>, Problem
     }
     Err(Problem::forbidden("core.user.read")
         .with_purpose("to name a user other than by id")
-        .with_field("user"))
+        .with_field(field))
 }
 
 /// Returns the group of the path. Without the permission the result is 403, whether or not the group exists.

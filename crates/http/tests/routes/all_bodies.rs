@@ -46,6 +46,7 @@ fn bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("PATCH", "/roles/starter", json!({})),
         ("POST", "/groups", json!({"slug": "x"})),
         ("PATCH", "/groups/ops", json!({})),
+        ("POST", "/groups/ops/members", json!({})),
         ("POST", "/objects", json!({"type": "server", "name": "x"})),
         ("PATCH", "/objects/server/s1", json!({})),
         ("POST", "/objects/server/s1/transfer", json!({"owner": "bob"})),

@@ -68,3 +68,49 @@ async fn tag_that_a_proxy_made_weak_still_names_the_version() {
         call.raw("application/json", json!({"name": name}).to_string().as_bytes()).send().await.ok(status);
     }
 }
+
+#[tokio::test]
+async fn several_members_change_together_or_not_at_all() {
+    let api = Api::new().await;
+    for name in ["bob", "carol", "dave"] {
+        api.user_without_token(name).await;
+    }
+    api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
+    let change = |body| api.admin("POST", "/groups/ops/members", body);
+    let listed = async |query: &str| {
+        let reply = api.admin("GET", &format!("/users?sort=name&{query}"), Value::Null).await.ok(200);
+        assert_eq!(reply.body["total"], reply.ids("items").len());
+        reply.texts("items", "username")
+    };
+    let head = api.head();
+    let unknown = change(json!({"add": ["bob", "ghost"]})).await.refused(404, "not_found");
+    assert!(unknown.text.contains("`ghost`"), "{}", unknown.text);
+    assert_eq!(change(json!({"add": vec!["bob"; 1001]})).await.code(), "limit_exceeded");
+    assert_eq!(change(json!({})).await.code(), "empty");
+    api.unchanged_since(head);
+
+    change(json!({"add": ["ada", "bob", "carol"]})).await.ok(204);
+    change(json!({"add": ["dave"], "remove": ["bob", "carol"]})).await.ok(204);
+    assert_eq!(listed("group=ops").await, ["ada", "dave"]);
+    assert_eq!(listed("group=ops&administrator=false").await, ["dave"]);
+    assert_eq!(listed("administrator=true").await, ["ada"]);
+    api.admin("POST", "/history/undo", json!({"offset": api.head()})).await.ok(200);
+    assert_eq!(listed("group=ops").await, ["ada", "bob", "carol"]);
+}
+
+#[tokio::test]
+async fn members_reveal_no_more_than_the_caller_may_read() {
+    let api = Api::new().await;
+    let reader = api.user("reader").await;
+    let manager = api.user("manager").await;
+    api.grant("user:reader", &["core.user.read"], "global").await;
+    api.grant("user:manager", &["core.group.manage"], "global").await;
+    api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
+    api.by(&reader, "GET", "/users?group=ops", Value::Null).await.refused(403, "forbidden");
+    for name in ["reader", "ghost"] {
+        api.by(&manager, "POST", "/groups/ops/members", json!({"add": [name]}))
+            .await
+            .refused(403, "forbidden");
+    }
+    api.by(&manager, "POST", "/groups/ops/members", json!({"add": [api.id_of("reader")]})).await.ok(204);
+}

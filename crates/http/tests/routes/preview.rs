@@ -184,6 +184,7 @@ fn changes() -> Vec<(&'static str, &'static str, &'static str, Value)> {
         ("POST", "/objects/server/s3/transfer", "/objects/{type}/{id}/transfer", json!({"owner": "robot"})),
         ("DELETE", "/objects/server/s3", "/objects/{type}/{id}", Value::Null),
         ("DELETE", "/groups/crew/members/alice", "/groups/{id}/members/{user}", Value::Null),
+        ("POST", "/groups/crew/members", "/groups/{id}/members", json!({"add": ["alice"]})),
         ("DELETE", "/groups/crew", "/groups/{id}", Value::Null),
         ("DELETE", "/roles/ops", "/roles/{id}", Value::Null),
     ]

@@ -526,6 +526,7 @@ impl RouteFixture {
             }
             ("POST", "/agents") => json!({"name": format!("new{n}")}),
             ("POST", "/roles") => json!({"slug": format!("new{n}"), "scope": "both"}),
+            ("POST", "/groups/{id}/members") => json!({"remove": [format!("u{n}")]}),
             ("POST", "/groups") => json!({"slug": format!("new{n}")}),
             ("PATCH", "/roles/{id}" | "/groups/{id}" | "/objects/{type}/{id}") => json!({"name": "Other"}),
             ("POST", "/objects") => json!({"type": "server", "name": "New"}),
