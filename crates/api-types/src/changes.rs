@@ -1,6 +1,7 @@
 //! Changes of access between two versions, and previews of commands.
 
 use crate::{
+    AccessSummary,
     common::{ObjectRef, UserRef},
     questions::Decision,
 };
@@ -73,13 +74,17 @@ pub struct DiffVersion {
 }
 
 /// All permissions that users gained or lost between two versions.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct DiffResponse {
     /// The earlier version.
     pub from: DiffVersion,
     /// The later version.
     pub to: DiffVersion,
-    /// The changes, ordered by the users' creation, then by scope, then by permission key.
+    /// Who gained and who lost. Earlier releases don't send it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub summary: Option<AccessSummary>,
+    /// The single changes, ordered by the users' creation, then by scope, then by permission key. Empty with `rows=0`.
     pub changes: Vec<AccessChange>,
 }
 
@@ -99,11 +104,23 @@ pub struct PreviewRequest {
     /// The header `If-Match` of the request. Without it, `*` is used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub if_match: Option<String>,
-    /// The most `changes` of the response: 1 to 10,000. The default is 1,000.
+    /// The most `changes` of the response, up to 10,000. The default is 1,000. With 0, only the summary says who gains
+    /// and loses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(minimum = 1, maximum = 10000)]
+    #[schema(maximum = 10000)]
     pub rows: Option<u32>,
-    /// Limits `changes` to this permission of the caller. That shows whether they would lock themselves out.
+    /// The most lines of the summary, up to 500. The default is 50.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 500)]
+    pub lines: Option<u32>,
+    /// The value of the summary's `next` from the previous page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lines_from: Option<u32>,
+    /// The most items of each list in a line. The default is 20. `lines` times `names` is at most 10,000.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 1000)]
+    pub names: Option<u32>,
+    /// Limits `summary` and `changes` to this permission of the caller. That shows whether they would lock themselves out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub own_permission: Option<PermissionKey>,
@@ -138,6 +155,13 @@ pub struct PreviewResponse {
     pub events: Vec<PreviewEvent>,
     /// The number of all events that the caller may see, including those beyond the first 1,000.
     pub event_count: u64,
+    /// Who would gain and who would lose, also later. Earlier releases don't send it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub summary: Option<AccessSummary>,
+    /// What may not work as the caller expects: the warnings that the command would give, and more.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// The permissions that users would gain or lose, at most `rows`, as far as the caller may read them.
     pub changes: Vec<AccessChange>,
     /// Whether `events` and `changes` hold everything that the caller may read. `false` means that there are more than

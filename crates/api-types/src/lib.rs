@@ -25,6 +25,7 @@ mod schema;
 mod scim;
 mod servers;
 mod session;
+mod summary;
 mod undo;
 mod users;
 
@@ -50,5 +51,6 @@ pub use schema::*;
 pub use scim::*;
 pub use servers::*;
 pub use session::*;
+pub use summary::*;
 pub use undo::*;
 pub use users::*;

@@ -104,6 +104,10 @@ pub struct UninstallPreview {
     pub role_count: usize,
     /// Those roles.
     pub roles: Vec<ReducedRole>,
+    /// Who loses access, with the first 50 lines. Earlier releases don't send it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub summary: Option<crate::AccessSummary>,
 }
 
 /// A role that loses permissions. It stays, even if it becomes empty.

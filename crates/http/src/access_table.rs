@@ -280,7 +280,8 @@ access_table! {
 
     read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview;
     read   GET    "/api/v1/history/diff", Key("core.audit.read"),
-           ["from", "to", "user", "object", "permission", "every_place", "rows"], diff::diff;
+           ["from", "to", "user", "object", "permission", "every_place", "rows", "lines", "lines_from", "names"],
+           diff::diff;
 
     read   GET    "/api/v1/audit", Key("core.audit.read"),
            ["limit", "cursor", "actor", "subject", "object", "type", "from", "to", "q"], audit::list;

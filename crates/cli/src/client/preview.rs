@@ -36,7 +36,7 @@ impl Client {
     }
 
     /// Sends a request, or previews it if it is a change. The response that was read before is its precondition.
-    pub(super) async fn send_or_preview(
+    pub(crate) async fn send_or_preview(
         &self,
         method: Method,
         path: &str,

@@ -2,26 +2,27 @@
 
 use super::{
     common::{counted, parse_first_version, parse_last_version, user_name},
-    eligible_access,
+    eligible_access, summary_text,
     table_layouts::CHANGE,
 };
 use crate::{
     app::App,
     client::Client,
     cmd::object_names::resolve_optional,
-    exit::{Exit, Outcome, ResultExt},
+    exit::{Exit, Failure, Outcome, ResultExt},
     help::example,
-    output::{Format, as_table},
+    output::Format,
 };
-use charter_api_types::{AccessChange, Change, ChangeScope, DiffResponse, PreviewResponse};
+use charter_api_types::{
+    AccessChange, AccessSummary, Change, ChangeScope, DiffResponse, PreviewResponse, SummaryLineKind,
+};
 use charter_events::PermissionKey;
 use charter_store::AsOf;
 use reqwest::Method;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
 
-/// Up to this number, the permissions of a row are named. More are counted by namespace.
-const NAMED_MAX: usize = 8;
+/// The most lines that the server sends at once.
+pub(crate) const LINES_OF_PAGE: u32 = 500;
 
 /// What to compare.
 #[derive(Debug, clap::Args)]
@@ -45,38 +46,57 @@ pub(crate) struct Args {
     /// List a change for an administrator on each object instead of once
     #[arg(long)]
     every_place: bool,
-    /// Fail if there are more changes than this
-    #[arg(long, default_value_t = 1000, value_name = "ROWS")]
-    rows: usize,
+    /// Fail if there are more single changes than this. Only JSON and YAML list them, and 0 leaves them out [default:
+    /// 1000 there]
+    #[arg(long, value_name = "ROWS")]
+    rows: Option<usize>,
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
-    let mut query = vec![("from", args.from.to_string()), ("rows", args.rows.to_string())];
+    let is_text = matches!(app.out.format(), Format::Table | Format::Name);
+    let mut query = vec![("from", args.from.to_string()), ("lines", LINES_OF_PAGE.to_string())];
     let client = app.client()?;
-    query.extend(args.to.map(|to| ("to", to.to_string())));
     if let Some(user) = args.user {
         query.push(("user", user_name(&client, &user).await?));
     }
     query.extend(resolve_optional(&client, args.object).await?.map(|object| ("object", object)));
     query.extend(args.permission.map(|key| ("permission", key.to_string())));
     query.extend(args.every_place.then(|| ("every_place", "true".to_owned())));
-    let answer = client.get("/history/diff", &query).await?;
-    if !matches!(app.out.format(), Format::Table | Format::Name) {
+    let mut first_query = query.clone();
+    first_query.extend(args.to.map(|to| ("to", to.to_string())));
+    first_query.extend(args.rows.or(is_text.then_some(0)).map(|rows| ("rows", rows.to_string())));
+    let answer = client.get("/history/diff", &first_query).await?;
+    if !is_text {
         app.out.value(&answer.body, String::new)?;
         return Ok(Exit::Done);
     }
-    let mut diff: DiffResponse = answer.parse()?;
-    diff.changes.retain(|change| !change.does_not_apply);
-    show(app, &diff.changes)?;
+    let DiffResponse { from, to, summary, .. } = answer.parse()?;
+    let mut summary = required(summary)?;
+    // The present moves on between the pages.
+    query.push(("to", args.to.map_or_else(|| to.at.to_string(), |to| to.to_string())));
+    query.push(("rows", "0".to_owned()));
+    while let Some(next) = summary.next {
+        let query = [query.clone(), vec![("lines_from", next.to_string())]].concat();
+        let page = required(client.get("/history/diff", &query).await?.parse::<DiffResponse>()?.summary)?;
+        summary.lines.extend(page.lines);
+        summary.next = page.next;
+    }
+    app.out.line(&summary_text::whole(&summary).join(
+        "
+",
+    ))?;
     app.out.note(&format!(
-        "{} between version {} ({}) and version {} ({}).",
-        counted(diff.changes.len(), "change"),
-        diff.from.policy_version,
-        diff.from.at,
-        diff.to.policy_version,
-        diff.to.at
+        "Compared version {} ({}) with version {} ({}).",
+        from.policy_version, from.at, to.policy_version, to.at
     ));
     Ok(Exit::Done)
+}
+
+/// Returns the summary of a response. A server of an earlier release sends none.
+pub(crate) fn required(summary: Option<AccessSummary>) -> Outcome<AccessSummary> {
+    summary.ok_or_else(|| {
+        Failure::error("the server is too old to say who gains and loses").hint("upgrade it first")
+    })
 }
 
 /// Prints what a change would do.
@@ -85,43 +105,49 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
         app.out.value(preview, String::new)?;
         return Ok(Exit::Done);
     }
-    let mut preview: PreviewResponse =
+    let preview: PreviewResponse =
         serde_json::from_value(preview.clone()).context("understand the server's response")?;
-    preview.changes.retain(|change| !change.does_not_apply);
     if preview.others_hidden {
-        app.out.warn("Other users are left out: to see the members of a group, you need `core.group.read`.");
+        app.out.warn("Other users are not named: to see the members of a group, you need `core.group.read`.");
+    }
+    if (preview.events.len() as u64) < preview.event_count {
+        app.out.warn(&format!("Only the first {} events are listed.", preview.events.len()));
     }
     for event in &preview.events {
         app.out.line(&format!("{} {}", event.type_name, event.payload))?;
     }
-    if !preview.changes.is_empty() {
-        app.out.line("")?;
-        show(app, &preview.changes)?;
-    }
-    for later in preview.later.iter().flat_map(|later| &later.items) {
-        let changes: Vec<_> = later.changes.iter().filter(|change| !change.does_not_apply).cloned().collect();
-        app.out.line(&format!("\nFrom {}:", later.from))?;
-        show(app, &changes)?;
+    if preview.event_count > 0 {
+        app.out.line(&format!(
+            "
+{}",
+            access_text(&preview)
+        ))?;
     }
     if let Some(changes) = &preview.eligibilities {
         eligible_access::print_changes(app, changes)?;
     }
-    let has_other_effects = preview.later.is_some() || preview.eligibilities.is_some();
-    let events = counted(preview.event_count, "event");
-    app.out.note(&match (preview.event_count, preview.changes.len()) {
-        (0, _) => "This would change nothing.".to_owned(),
-        (_, 0) if preview.others_hidden => format!("This would append {events}. Your own access would stay."),
-        (_, 0) if has_other_effects => {
-            format!("This would append {events}. No user's access would change at once.")
-        }
-        (_, 0) => format!("This would append {events}. No user's access would change."),
-        (_, changes) => format!("This would append {events}, with {} of access.", counted(changes, "change")),
-    });
-    if !preview.complete || preview.later.as_ref().is_some_and(|later| !later.complete) {
-        app.out.warn("The preview is incomplete: there are more events or changes.");
+    for warning in &preview.warnings {
+        app.out.warn(&format!("warning: {warning}"));
     }
+    app.out.note(&match preview.event_count {
+        0 => "This would change nothing.".to_owned(),
+        count => format!("This would append {}.", counted(count, "event")),
+    });
     app.out.warn(&format!("Nothing was changed: this is a preview at version {}.", preview.policy_version));
     Ok(Exit::Done)
+}
+
+/// Says who would gain and lose by a previewed change.
+pub(crate) fn access_text(preview: &PreviewResponse) -> String {
+    match &preview.summary {
+        Some(summary) => summary_text::whole(summary).join(
+            "
+",
+        ),
+        None => {
+            "The server is too old to say who gains and loses. `-o json` has the single changes.".to_owned()
+        }
+    }
 }
 
 /// Prints changes of access. Permissions with the same user, scope and reason share one row.
@@ -131,7 +157,7 @@ pub(crate) fn show(app: &App, changes: &[AccessChange]) -> Outcome<()> {
 }
 
 fn lines(changes: &[AccessChange]) -> Vec<Value> {
-    let mut lines: Vec<(Value, Vec<&PermissionKey>)> = Vec::new();
+    let mut lines: Vec<(Value, Vec<PermissionKey>)> = Vec::new();
     for change in changes {
         let decision = match change.change {
             Change::Gained => &change.after,
@@ -149,30 +175,17 @@ fn lines(changes: &[AccessChange]) -> Vec<Value> {
             "because": decision.reason_code,
         });
         match lines.iter_mut().find(|(seen, _)| *seen == line) {
-            Some((_, keys)) => keys.push(&change.permission),
-            None => lines.push((line, vec![&change.permission])),
+            Some((_, keys)) => keys.push(change.permission.clone()),
+            None => lines.push((line, vec![change.permission.clone()])),
         }
     }
     let rows = lines.into_iter().map(|(mut line, keys)| {
         if let Some(members) = line.as_object_mut() {
-            members.insert("permissions".to_owned(), summarize_keys(&keys).into());
+            members.insert("permissions".to_owned(), summary_text::permissions(&keys).into());
         }
         line
     });
     rows.collect()
-}
-
-/// Names the permissions, or counts them by namespace if there are many.
-fn summarize_keys(keys: &[&PermissionKey]) -> String {
-    if keys.len() <= NAMED_MAX {
-        return keys.iter().map(|key| key.as_str()).collect::<Vec<_>>().join(", ");
-    }
-    let mut counts = BTreeMap::<&str, usize>::new();
-    for key in keys {
-        *counts.entry(key.namespace()).or_default() += 1;
-    }
-    let counts: Vec<String> = counts.into_iter().map(|(name, count)| format!("{count} of {name}")).collect();
-    counts.join(", ")
 }
 
 /// Says who gains access by a deletion, because a deny ends with it.
@@ -189,12 +202,23 @@ pub(crate) async fn warn_of_gains(app: &App, client: &Client, path: &str) -> Out
         }
         Err(failure) => return Err(failure),
     };
-    let mut changes = preview.parse::<PreviewResponse>()?.changes;
-    changes.retain(|change| change.change == Change::Gained && !change.does_not_apply);
-    if !changes.is_empty() {
-        app.out.warn(&format!(
-            "warning: a deny ends, so users gain access:\n{}",
-            as_table(&CHANGE, &lines(&changes)).trim_end()
+    let Some(summary) = preview.parse::<PreviewResponse>()?.summary else {
+        app.out.warn("warning: it is not known whether a deny ends: the server is too old to say");
+        return Ok(());
+    };
+    if !summary.exact {
+        app.out.warn("warning: not everything was compared, so users may gain access because a deny ends");
+    }
+    if summary.gaining > 0 {
+        let users = counted(summary.gaining, "user");
+        let access = summary.lines.iter().filter(|line| line.kind == SummaryLineKind::Access);
+        let gains = access.filter(|line| line.change == Change::Gained).flat_map(summary_text::line);
+        let text: Vec<String> = std::iter::once(format!("warning: a deny ends, which gives {users} access"))
+            .chain(gains)
+            .collect();
+        app.out.warn(&text.join(
+            "
+",
         ));
     }
     Ok(())

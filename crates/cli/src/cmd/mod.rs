@@ -55,6 +55,7 @@ pub(crate) mod setup;
 pub(crate) mod sharing;
 mod signals;
 mod store;
+mod summary_text;
 mod table_layouts;
 pub(crate) mod test;
 pub(crate) mod token;

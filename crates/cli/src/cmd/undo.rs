@@ -1,11 +1,11 @@
 //! `charter undo`: reverses a command by the commands that lead back, after showing what that would do.
 
-use super::common::ConfirmArgs;
+use super::{changes::access_text, common::ConfirmArgs};
 use crate::{
     app::App,
     exit::{Exit, Outcome, ResultExt},
 };
-use charter_api_types::{AccessChange, Change, ChangeScope, PreviewResponse, UndoRequest, UndoResponse};
+use charter_api_types::{PreviewResponse, UndoRequest, UndoResponse};
 use charter_events::Offset;
 use reqwest::Method;
 use serde_json::to_value;
@@ -39,9 +39,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
     let body = to_value(&request).context("write JSON")?;
     let preview = client.preview(Method::POST, "/history/undo", None, Some(&body)).await?;
-    let mut preview: PreviewResponse = preview.parse()?;
-    preview.changes.retain(|change| !change.does_not_apply);
-    app.out.warn(&preview_text(&preview));
+    app.out.warn(&preview_text(&preview.parse()?));
     let what = format!("undo the change that event {} belongs to", args.offset);
     app.confirm(args.confirm.yes, &what, &args.offset.to_string())?;
     let answer = client.post("/history/undo", &request).await?;
@@ -73,16 +71,14 @@ pub(crate) fn preview_text(preview: &PreviewResponse) -> String {
         more => format!("  {kind}, {more} times"),
     });
     append_lines(&mut text, lines);
-    if preview.changes.is_empty() {
-        text.push_str("No access that you can see would change.");
-    } else {
-        text.push_str("These permissions would change:\n");
-        append_lines(&mut text, preview.changes.iter().map(change_line));
-    }
-    if !preview.complete {
-        text.push_str("\nThe list is incomplete: there is more.");
-    }
-    text.trim_end().to_owned()
+    let unlisted = preview.event_count.saturating_sub(preview.events.len() as u64);
+    text.extend((unlisted > 0).then(|| {
+        format!(
+            "  … and {unlisted} more events
+"
+        )
+    }));
+    text + &access_text(preview)
 }
 
 /// Appends the first lines, and how many are left out.
@@ -98,54 +94,29 @@ fn append_lines(text: &mut String, lines: impl ExactSizeIterator<Item = String>)
     }
 }
 
-fn change_line(change: &AccessChange) -> String {
-    let sign = match change.change {
-        Change::Gained => '+',
-        Change::Lost => '-',
-    };
-    let id = change.user.id.to_string();
-    let who = change.user.username.as_deref().unwrap_or(&id);
-    let place = match &change.scope {
-        ChangeScope::Everywhere => "everywhere".to_owned(),
-        ChangeScope::Global => "platform-wide".to_owned(),
-        ChangeScope::Object { object } => format!("on {}:{}", object.object_type, object.external_id),
-    };
-    format!("  {sign} {who} {} {place}", change.permission)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use serde_json::json;
 
-    fn preview(events: &[&str], changes: usize) -> PreviewResponse {
+    fn preview(events: &[&str], event_count: usize) -> PreviewResponse {
         let event = |name: &&str| json!({"type": name, "schema": 1, "payload": {}});
-        let decision = json!({
-            "allowed": false, "verdict": "deny", "because": "not_set", "grants": [], "policy_version": 9,
-            "at": "2026-03-01T12:00:00Z",
-        });
-        let change = json!({
-            "user": {"id": "01935f3a-7c00-7000-8001-a11ce0000001", "username": "bob"}, "permission": "a.b.c",
-            "place": {"kind": "global"}, "change": "gained", "before": decision, "after": decision,
-        });
         serde_json::from_value(json!({
-            "policy_version": 9, "at": "2026-03-01T12:00:00Z", "complete": changes < 50,
-            "event_count": events.len(),
-            "events": events.iter().map(event).collect::<Vec<_>>(), "changes": vec![change; changes],
+            "policy_version": 9, "at": "2026-03-01T12:00:00Z", "complete": true, "event_count": event_count,
+            "events": events.iter().map(event).collect::<Vec<_>>(), "changes": [],
+            "summary": charter_api_types::AccessSummary::default(),
         }))
         .unwrap()
     }
 
     #[test]
     fn preview_counts_repeated_events_and_limits_lines() {
-        let text = preview_text(&preview(&["group.created", "group.member_added", "group.member_added"], 1));
+        let text = preview_text(&preview(&["group.created", "group.member_added", "group.member_added"], 3));
         let expected = "This would append:\n  group.created\n  group.member_added, 2 times\n\
-                        These permissions would change:\n  + bob a.b.c platform-wide";
+                        No user gains or loses access.";
         assert_eq!(text, expected);
-        let text = preview_text(&preview(&["grant.issued"], 60));
-        assert!(text.contains("… and 40 more") && text.ends_with("The list is incomplete: there is more."));
-        let text = preview_text(&preview(&["role.renamed"], 0));
-        assert!(text.ends_with("No access that you can see would change."), "{text}");
+        let text = preview_text(&preview(&["grant.issued", "grant.revoked"].repeat(30), 65));
+        assert!(text.contains("… and 40 more\n  … and 5 more events"), "{text}");
     }
 
     #[test]

@@ -21,15 +21,15 @@ fn preview_shows_effects_and_changes_nothing() {
     let shown = ada.run("grant allow bob -p minecraft.server.restart --on server:s1 --preview").done();
     assert!(shown.stdout.starts_with("grant.issued {"), "{}", shown.stdout);
     assert!(
-        shown.stdout.contains("bob   gained  server:s1  grant    minecraft.server.restart"),
+        shown.stdout.contains("1 user gains access.\n+ bob gains minecraft.server.restart on server:s1\n"),
         "{}",
         shown.stdout
     );
-    assert!(shown.stderr.contains("This would append 1 event, with 1 change of access."), "{}", shown.stderr);
+    assert!(shown.stderr.contains("This would append 1 event."), "{}", shown.stderr);
     assert!(shown.stderr.contains("Nothing was changed: this is a preview at version "), "{}", shown.stderr);
     // An administrator is one line, however many permissions there are. No confirmation is needed.
     let shown = ada.run("--preview grant allow bob --role administrator").done();
-    assert!(shown.stdout.contains("bob   gained  everywhere  administrator"), "{}", shown.stdout);
+    assert!(shown.stdout.contains("+ bob gains the role administrator everywhere"), "{}", shown.stdout);
     let json = ada.run("--preview object rm server:s1 -o json").done().json();
     assert_eq!(json["complete"], true);
     assert_eq!(json["events"][1]["type"], "object.deleted");
@@ -52,10 +52,11 @@ fn diff_lists_gained_and_lost_permissions() {
     let shown = ada.run(&format!("diff --from {start} --to {given}")).done();
     assert_eq!(
         shown.stdout,
-        "USER  CHANGE  WHERE      BECAUSE  WHAT\n\
-         bob   gained  server:s1  grant    minecraft.server.read, minecraft.server.restart\n"
+        "1 user gains access.\n\
+         + bob gains minecraft.server.read, minecraft.server.restart on server:s1\n    \
+         through an allow for user:bob on server:s1 (it begins)\n"
     );
-    assert!(shown.stderr.starts_with(&format!("2 changes between version {start} (")), "{}", shown.stderr);
+    assert!(shown.stderr.starts_with(&format!("Compared version {start} (")), "{}", shown.stderr);
     let lost =
         ada.run(&format!("diff --from {given} --permission minecraft.server.read -o json")).done().json();
     assert_eq!(lost["changes"][0]["change"], "lost");

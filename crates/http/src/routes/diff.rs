@@ -1,6 +1,8 @@
 //! Compares the access of users at two versions of the policy.
 
-use crate::views::{BeforeAndAfter, UserNames, require_in_catalog};
+use crate::views::{
+    BeforeAndAfter, SummaryPage, SummaryRequest, UserNames, access_summary, require_in_catalog,
+};
 use charter_api_types as dto;
 use charter_control::HistoricalPolicy;
 use charter_events::{PermissionKey, Scope};
@@ -12,6 +14,7 @@ use charter_http_core::{
 };
 use charter_policy::{AccessControl, DiffBound, DiffFilter, DiffRow};
 use charter_store::as_of::{AsOf, InvalidAsOf};
+use std::sync::Arc;
 
 /// The most rows of a comparison.
 pub(crate) const DIFF_ROWS_MAX: usize = 10_000;
@@ -20,10 +23,12 @@ const DIFF_ROWS_DEFAULT: usize = 1_000;
 
 /// Compares the access of users at two versions.
 ///
-/// The response lists every permission that a user gained or lost. `from` and `to` are offsets or RFC 3339 times;
-/// without `to`, the current version is used. `user`, `object` and `permission` limit the comparison. `object` is
-/// `<type>:<id or external id>`, or `global` for platform-wide permissions. If there are too many changes, the request
-/// is refused with 422 `diff_too_large`.
+/// `summary` says who gained and who lost, at any size. `from` and `to` are offsets or RFC 3339 times; without `to`,
+/// the current version is used. `user`, `object` and `permission` limit the comparison. `object` is
+/// `<type>:<id or external id>`, or `global` for platform-wide permissions.
+///
+/// `changes` lists each permission of each user on each object. If there are more than `rows`, the request is refused
+/// with 422 `diff_too_large`. With `rows=0`, they are not computed.
 ///
 /// If a user became an administrator for a permission, or is no longer one, this is a single change with the scope
 /// `everywhere`. With `every_place=true`, there is one change for each scope instead.
@@ -32,9 +37,12 @@ const DIFF_ROWS_DEFAULT: usize = 1_000;
 pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffResponse> {
     request.require(READ_HISTORY, Scope::Global)?;
     let rows_max = request.params.number::<usize>("rows")?.unwrap_or(DIFF_ROWS_DEFAULT);
-    if !(1..=DIFF_ROWS_MAX).contains(&rows_max) {
-        return Err(Problem::invalid_parameter("rows", format!("must be 1 to {DIFF_ROWS_MAX}")));
+    if rows_max > DIFF_ROWS_MAX {
+        return Err(Problem::invalid_parameter("rows", format!("must be 0 to {DIFF_ROWS_MAX}")));
     }
+    let number = |name: &str| request.params.number::<u32>(name);
+    let page = SummaryPage::new(number("lines_from")?, number("lines")?, number("names")?)
+        .map_err(|invalid| Problem::invalid_parameter(invalid.name, invalid.detail))?;
     let (from, to) = (historical_policy(&request, "from").await?, historical_policy(&request, "to").await?);
     let from =
         from.ok_or_else(|| Problem::invalid_parameter("from", "must be an offset or an RFC 3339 time"))?;
@@ -45,23 +53,27 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffRe
         at: version.now,
         hash: version.head.hash,
     });
-    let sides = BeforeAndAfter {
+    let sides = Arc::new(BeforeAndAfter {
         before: request.with_historical_policy(from.clone()),
         after: request.with_historical_policy(to.clone()),
-    };
+    });
     let filter = filter(&sides, &request)?;
-    let found = request
-        .app
-        .control
-        .diff(request.share, (from.policy, from.now), (to.policy, to.now), filter, rows_max)
-        .await?;
-    if let Some(bound) = found.ended_by {
-        return Err(too_large(&request, bound, rows_max));
+    let mut changes = Vec::new();
+    if rows_max > 0 {
+        let control = &request.app.control;
+        let before = (from.policy, from.now);
+        let found =
+            control.diff(request.share, before, (to.policy, to.now), filter.clone(), rows_max).await?;
+        if let Some(bound) = found.ended_by {
+            return Err(too_large(&request, bound, rows_max));
+        }
+        changes = to_access_changes(&request, &sides, &found.rows).await;
     }
+    let wanted = SummaryRequest { filter, looks_ahead: false, hides_others: false, page };
+    let summary = Some(access_summary(&sides, wanted).await?);
     require_still_allowed(&request).await?;
-    let changes = to_access_changes(&request, &sides, &found.rows).await;
     let [from, to] = versions;
-    Ok(ApiResponse::ok(request.policy.version(), dto::DiffResponse { from, to, changes }))
+    Ok(ApiResponse::ok(request.policy.version(), dto::DiffResponse { from, to, summary, changes }))
 }
 
 /// Checks the permission and the credential again. A comparison can take long, and either may have been revoked.
@@ -128,14 +140,18 @@ fn too_large(request: &AuthenticatedRequest, bound: DiffBound, rows_max: usize) 
     let narrow = match narrower.as_slice() {
         [] => "compare versions that are closer together".to_owned(),
         names => {
-            format!("limit it with {}, or compare versions that are closer together", names.join(", "))
+            format!("limit it with {}, compare versions that are closer together", names.join(", "))
         }
     };
     let what = match bound {
         DiffBound::Rows => format!("there are more than {rows_max} changes"),
         DiffBound::Steps => "there is more to compare than one request may".to_owned(),
     };
-    Problem::invalid_member("diff_too_large", "", format!("{what}: {narrow}"))
+    Problem::invalid_member(
+        "diff_too_large",
+        "",
+        format!("{what}: {narrow}, or set `rows` to 0 for the summary alone"),
+    )
 }
 
 /// Converts the rows of a comparison, with the names of the users.

@@ -11,8 +11,8 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_policy::{ModuleConnection, UninstallStage};
-use std::collections::BTreeSet;
+use charter_policy::{DiffFilter, ModuleConnection, UninstallStage};
+use std::{collections::BTreeSet, sync::Arc};
 
 const LISTED_MAX: usize = 1_000;
 
@@ -123,8 +123,25 @@ pub(crate) async fn preview_uninstall(request: AuthenticatedRequest) -> ApiResul
         reduced_grants: grants(&request, &plan.reduced_grants).await,
         role_count: plan.roles.len(),
         roles,
+        summary: Some(summary_of_uninstall(&request, name).await?),
     };
     Ok(ApiResponse::ok(policy.version(), preview))
+}
+
+async fn summary_of_uninstall(
+    request: &AuthenticatedRequest,
+    module: Namespace,
+) -> Result<dto::AccessSummary, Problem> {
+    let policy = Arc::clone(&request.policy);
+    let now = request.now;
+    let outcome = move || UninstallPlan::outcome(&policy, &module, now);
+    let after = request.app.control.run_comparison(request.share, outcome).await??;
+    let sides =
+        views::BeforeAndAfter { before: request.clone(), after: request.with_policy(Arc::new(after), now) };
+    let page = views::SummaryPage::default();
+    let wanted =
+        views::SummaryRequest { filter: DiffFilter::default(), looks_ahead: true, hides_others: false, page };
+    views::access_summary(&Arc::new(sides), wanted).await
 }
 
 /// Begins the uninstallation of a module.

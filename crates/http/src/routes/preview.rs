@@ -3,7 +3,10 @@
 use super::diff::{DIFF_ROWS_MAX, to_access_changes};
 use crate::{
     preview_router::PreviewRouter,
-    views::{BeforeAndAfter, VisibleEvents, decode_all, later_gains},
+    views::{
+        BeforeAndAfter, SummaryPage, SummaryRequest, VisibleEvents, access_summary, decode_all, later_gains,
+        warnings,
+    },
 };
 use axum::{
     Extension,
@@ -39,9 +42,10 @@ const PREVIEW_EVENTS_MAX: usize = 1_000;
 /// command would be refused, the preview is refused in the same way. A request that is not a command is refused with
 /// 422 `not_a_command`.
 ///
-/// What the caller may not read is left out and not counted. This applies to grants, memberships and tokens that would
-/// end, and to the access of other users. Names of users are never shown: `profile` is `[sealed]`. With more than 1,000
-/// events, or more changes than `rows`, `complete` is `false`.
+/// `summary` counts all users who would gain or lose, and names those whose access the caller may read. Elsewhere, what
+/// the caller may not read is left out and not counted. This applies to grants, memberships and tokens that would end,
+/// and to `changes`. In events, `profile` is `[sealed]`. With more than 1,000 events, or more changes than `rows`,
+/// `complete` is `false`.
 #[utoipa::path(post, path = "/api/v1/commands/preview", operation_id = "preview", tag = "what-if",
     request_body = dto::PreviewRequest,
     responses((status = 200, description = "The effects of the command", body = dto::PreviewResponse)))]
@@ -53,19 +57,24 @@ pub(crate) async fn preview(
     // Only the outer router has this extension. A preview of a preview is refused earlier.
     let Some(Extension(commands)) = commands else { return Err(Problem::internal()) };
     let rows_max = body.value.rows.map_or(PREVIEW_CHANGES_DEFAULT, |rows| rows as usize);
-    if !(1..=DIFF_ROWS_MAX).contains(&rows_max) {
+    if rows_max > DIFF_ROWS_MAX {
         return Err(Problem::invalid_member(
             "invalid_value",
             "rows",
-            format!("must be 1 to {DIFF_ROWS_MAX}"),
+            format!("must be 0 to {DIFF_ROWS_MAX}"),
         ));
     }
+    let page = SummaryPage::new(body.value.lines_from, body.value.lines, body.value.names)
+        .map_err(|invalid| Problem::invalid_member("invalid_value", invalid.name, invalid.detail))?;
     let key = body.value.own_permission.clone();
     let filter = DiffFilter { user: key.is_some().then_some(request.user), key, ..DiffFilter::default() };
     let slot = PreviewSlot::default();
     let response = commands.call(build_request(&request, body.value, &slot)?).await;
     match slot.get() {
-        Some(preview) => Ok(to_preview_response(&request, preview, filter, rows_max).await?.into_response()),
+        Some(preview) => {
+            let wanted = Wanted { filter, rows_max, page };
+            Ok(to_preview_response(&request, preview, wanted).await?.into_response())
+        }
         None if response.status().is_success() => {
             let nothing = dto::PreviewResponse {
                 policy_version: request.policy.version(),
@@ -73,6 +82,8 @@ pub(crate) async fn preview(
                 created: None,
                 events: Vec::new(),
                 event_count: 0,
+                summary: Some(dto::AccessSummary::default()),
+                warnings: Vec::new(),
                 changes: Vec::new(),
                 complete: true,
                 others_hidden: false,
@@ -127,41 +138,89 @@ fn build_request(
     builder.body(body).map_err(|_| invalid("if_match", "must be one `ETag` of this API, in quotes, or `*`"))
 }
 
+/// What a request asks to be told about access.
+struct Wanted {
+    filter: DiffFilter,
+    rows_max: usize,
+    page: SummaryPage,
+}
+
 /// Converts a preview to the response, as far as the caller may read it.
 async fn to_preview_response(
     request: &AuthenticatedRequest,
     preview: &Preview,
-    filter: DiffFilter,
-    rows_max: usize,
+    wanted: Wanted,
 ) -> ApiResult<dto::PreviewResponse> {
-    let states = [&preview.before, &preview.after].map(|policy| (Arc::clone(policy), preview.now));
-    let [before, after] = states.clone();
-    let sides = states.map(|(policy, now)| request.with_policy(policy, now));
-    let [before_request, after_request] = sides;
-    let sides = Arc::new(BeforeAndAfter { before: before_request, after: after_request });
+    let sides = Arc::new(BeforeAndAfter {
+        before: request.with_policy(Arc::clone(&preview.before), preview.now),
+        after: request.with_policy(Arc::clone(&preview.after), preview.now),
+    });
     let DecodedEvents { all, visible: events } = decode_events(&sides, preview).await?;
     let others_hidden = would_reveal_members(request, &all);
-    let filter = DiffFilter { user: filter.user.or(others_hidden.then_some(request.user)), ..filter };
-    let is_about_caller = filter.user.is_some();
-    let reader = Arc::clone(&sides);
-    let readable = move |row: &DiffRow| reader.may_read(row);
-    let found =
-        request.app.control.diff_where(request.share, before, after, filter, rows_max, readable).await?;
-    let later = if is_about_caller { None } else { later_gains(&sides, &all, &found.rows, rows_max).await? };
+    let own_filter = DiffFilter { user: Some(request.user), ..wanted.filter.clone() };
+    // With a second subject, the numbers would tell whether it is in the group.
+    let leaves_others_out = others_hidden && wanted.filter.user.is_none() && !has_one_subject(&sides, &all);
+    let filter = if leaves_others_out { own_filter.clone() } else { wanted.filter.clone() };
+    let of_summary =
+        SummaryRequest { filter, looks_ahead: true, hides_others: others_hidden, page: wanted.page };
+    let mut summary = access_summary(&sides, of_summary).await?;
+    summary.exact &= !leaves_others_out;
+    summary.complete &= !leaves_others_out;
+
     let version = preview.before.version();
-    let answer = dto::PreviewResponse {
+    let mut answer = dto::PreviewResponse {
         policy_version: version,
         at: preview.now,
         created: preview.created,
-        complete: found.ended_by.is_none() && events.events.len() == events.count,
+        complete: events.events.len() == events.count,
         events: events.events,
         event_count: events.count as u64,
-        changes: to_access_changes(request, &sides, &found.rows).await,
+        summary: Some(summary),
+        warnings: warnings::for_preview(&sides.after, &all).await,
+        changes: Vec::new(),
         others_hidden,
-        later,
+        later: None,
         eligibilities: sides.eligibility_changes(&all).await,
     };
+    if wanted.rows_max > 0 {
+        let filter = if others_hidden { own_filter } else { wanted.filter };
+        add_rows(&mut answer, &sides, &all, filter, wanted.rows_max).await?;
+    }
     Ok(ApiResponse::ok(version, answer))
+}
+
+/// Adds the single changes, which clients read before there were summaries.
+async fn add_rows(
+    answer: &mut dto::PreviewResponse,
+    sides: &Arc<BeforeAndAfter>,
+    events: &[Event],
+    filter: DiffFilter,
+    rows_max: usize,
+) -> Result<(), Problem> {
+    let request = &sides.before;
+    let [before, after] = [&sides.before, &sides.after].map(|side| (Arc::clone(&side.policy), side.now));
+    let is_about_caller = filter.user.is_some();
+    let reader = Arc::clone(sides);
+    let readable = move |row: &DiffRow| reader.may_read(row);
+    let found =
+        request.app.control.diff_where(request.share, before, after, filter, rows_max, readable).await?;
+    answer.complete &= found.ended_by.is_none();
+    answer.changes = to_access_changes(request, sides, &found.rows).await;
+    if !is_about_caller {
+        answer.later = later_gains(sides, events, &found.rows, rows_max).await?;
+    }
+    Ok(())
+}
+
+/// Whether the events only issue and revoke grants of one subject.
+fn has_one_subject(sides: &BeforeAndAfter, events: &[Event]) -> bool {
+    let subject_of = |event: &Event| match event {
+        Event::GrantIssued(e) => Some(e.subject),
+        Event::GrantRevoked(e) => sides.before.policy.grant(e.grant).map(|grant| grant.subject),
+        _ => None,
+    };
+    let first = events.first().and_then(subject_of);
+    first.is_some() && events.iter().all(|event| subject_of(event) == first)
 }
 
 /// An owner can share with any group. A real grant then shows them its members too, but it leaves a trace.

@@ -4,7 +4,7 @@ use super::{UserNames, decision, object_ref};
 use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::request_context::AuthenticatedRequest;
-use charter_policy::{DiffChange, DiffRow, DiffScope, ObjectView};
+use charter_policy::{DiffChange, DiffRow, DiffScope};
 
 /// A request on the policies before and after a change.
 pub(crate) struct BeforeAndAfter {
@@ -38,32 +38,30 @@ impl BeforeAndAfter {
         })
     }
 
-    /// Returns whether the caller may read the decisions of a row. For another user, they need the permission in each
-    /// policy that has the object, because a moved object can inherit from a folder the caller may not see. For the
-    /// caller themselves one policy is enough, so that they see what they lose.
+    /// Returns whether the caller may read the decisions of a row. For their own, it is enough to see the object in one
+    /// policy, so that they see what they lose.
     pub(crate) fn may_read(&self, row: &DiffRow) -> bool {
         let scope = match row.scope {
             DiffScope::Everywhere => Scope::Global,
             DiffScope::At(scope) => scope,
         };
-        let sides = [&self.before, &self.after];
-        let is_caller = row.user == self.before.user;
-        let may_read_decisions =
-            |side: &AuthenticatedRequest| side.has_core_permission("core.decision.read", scope);
-        match scope {
-            Scope::Global => is_caller || sides.into_iter().all(may_read_decisions),
-            Scope::Object(id) => {
-                let existing: Vec<_> =
-                    sides.into_iter().filter_map(|side| Some((side, side.policy.object(id)?))).collect();
-                let can_see = |(side, view): &(&AuthenticatedRequest, ObjectView<'_>)| side.can_see(view);
-                match is_caller {
-                    true => existing.iter().any(can_see),
-                    false => {
-                        !existing.is_empty()
-                            && existing.iter().all(|one| can_see(one) && may_read_decisions(one.0))
-                    }
-                }
-            }
+        if row.user != self.before.user {
+            return self.may_read_others(scope);
         }
+        let Scope::Object(id) = scope else { return true };
+        let sees =
+            |side: &AuthenticatedRequest| side.policy.object(id).is_some_and(|view| side.can_see(&view));
+        sees(&self.before) || sees(&self.after)
+    }
+
+    /// Returns whether the caller may read the decisions of other users. They need the permission in each policy that
+    /// has the object, because a moved object can inherit from a folder the caller may not see.
+    pub(super) fn may_read_others(&self, scope: Scope) -> bool {
+        let has_scope = |side: &&AuthenticatedRequest| match scope {
+            Scope::Global => true,
+            Scope::Object(id) => side.policy.object(id).is_some(),
+        };
+        let mut sides = [&self.before, &self.after].into_iter().filter(has_scope).peekable();
+        sides.peek().is_some() && sides.all(|side| side.has_core_permission("core.decision.read", scope))
     }
 }

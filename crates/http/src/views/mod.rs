@@ -1,6 +1,7 @@
 //! The views that only the native API has, beside those that all protocols share.
 
 mod access_changes;
+mod access_summary;
 pub(crate) mod apps;
 mod audit;
 pub(crate) mod eligible_access;
@@ -19,6 +20,7 @@ pub(crate) mod warnings;
 mod why_not_set;
 
 pub(crate) use access_changes::BeforeAndAfter;
+pub(crate) use access_summary::{SummaryPage, SummaryRequest, access_summary};
 pub(crate) use audit::entries as audit_entries;
 pub(crate) use charter_http_core::views::*;
 pub(crate) use later_gains::later_gains;

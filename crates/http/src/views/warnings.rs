@@ -6,7 +6,7 @@ use super::{
     reach::{grants_reaching, matches_key},
 };
 use charter_events::{
-    Effect, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId, unicode::transliterated,
+    Effect, Event, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId, unicode::transliterated,
 };
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{ContentView, DecisionReason, GrantView, GroupView, Policy};
@@ -15,6 +15,8 @@ use charter_policy::{ContentView, DecisionReason, GrantView, GroupView, Policy};
 const MEMBERS_CHECKED_MAX: usize = 1_000;
 /// The most warnings of one kind.
 const LISTED_MAX: usize = 5;
+/// The most grants of one preview that are checked.
+const PREVIEWED_GRANTS_MAX: usize = 20;
 
 /// Warns about the wildcards of a role that match nothing.
 pub(crate) fn for_role(request: &AuthenticatedRequest, items: &[Pattern]) -> Vec<String> {
@@ -45,6 +47,39 @@ pub(crate) async fn for_grant(
         warnings.extend(deny_without_effect(request, grant, &keys).await);
     }
     warnings
+}
+
+/// Warns about the events of a preview. `after` has the policy that they lead to.
+pub(crate) async fn for_preview(after: &AuthenticatedRequest, events: &[Event]) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let mut grants = Vec::new();
+    for event in events {
+        match event {
+            Event::GrantIssued(e) => {
+                grants.extend(after.policy.grant(e.grant).filter(|it| !it.is_owner_grant))
+            }
+            Event::RoleCreated(e) => warnings.extend(for_role(after, &e.permissions)),
+            Event::RolePermissionsChanged(e) => warnings.extend(for_role(after, &e.added)),
+            _ => {}
+        }
+    }
+    if grants.len() > PREVIEWED_GRANTS_MAX {
+        warnings
+            .insert(0, format!("only the first {PREVIEWED_GRANTS_MAX} new grants were checked for warnings"));
+    }
+    for grant in grants.iter().take(PREVIEWED_GRANTS_MAX) {
+        warnings.extend(wildcard_beats_denies(&after.policy, grant));
+        warnings.extend(for_grant(after, grant, "").await);
+    }
+    warnings
+}
+
+fn wildcard_beats_denies(policy: &Policy, grant: &GrantView<'_>) -> Option<String> {
+    let (ContentView::Role(role), Scope::Global) = (&grant.content, grant.scope) else { return None };
+    let wildcard = policy.role(*role)?.permissions.iter().find(|item| item.is_wildcard())?;
+    Some(format!(
+        "granted platform-wide, `{wildcard}` beats every deny, and reaches objects that don't inherit"
+    ))
 }
 
 /// Returns the permissions of a grant that apply to its scope, in order. Only a wildcard needs the whole catalog.

@@ -39,8 +39,23 @@ const MISSPELT: [(&str, &str, &str, u16); 30] = [
 ];
 
 /// Parameters that name nothing.
-const OTHER_PARAMETERS: [&str; 13] = [
-    "limit", "cursor", "q", "sort", "as_of", "shape", "from", "to", "rows", "after", "digest", "offset",
+const OTHER_PARAMETERS: &[&str] = &[
+    "lines",
+    "lines_from",
+    "names",
+    "words",
+    "limit",
+    "cursor",
+    "q",
+    "sort",
+    "as_of",
+    "shape",
+    "from",
+    "to",
+    "rows",
+    "after",
+    "digest",
+    "offset",
     "request",
 ];
 

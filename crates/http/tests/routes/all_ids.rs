@@ -170,7 +170,7 @@ const NAMING_PARAMETERS: [(&str, &str, &str); 8] = [
     ("actor", "olga", "ghost"),
 ];
 /// Query parameters that name no resource, or one that every permitted caller knows.
-const OTHER_PARAMETERS: [&str; 38] = [
+const OTHER_PARAMETERS: &[&str] = &[
     "limit",
     "cursor",
     "q",
@@ -188,6 +188,9 @@ const OTHER_PARAMETERS: [&str; 38] = [
     "expires_before",
     "every_place",
     "rows",
+    "lines",
+    "lines_from",
+    "names",
     "after",
     "digest",
     "offset",

@@ -159,7 +159,7 @@ async fn invalid_version_name_or_limit_is_refused() {
         ("from=0".to_owned(), 422, "before_first_event", "from"),
         ("from=1999-01-01T00:00:00Z".to_owned(), 422, "before_first_event", "from"),
         (format!("from={start}&to=999999"), 422, "beyond_head", "to"),
-        (format!("from={start}&rows=0"), 400, "invalid_parameter", "rows"),
+        (format!("from={start}&names=0"), 400, "invalid_parameter", "names"),
         (format!("from={start}&rows=10001"), 400, "invalid_parameter", "rows"),
         (format!("from={start}&user=nobody"), 404, "not_found", "user"),
         (format!("from={start}&object=server:none"), 404, "not_found", "object"),

@@ -60,6 +60,7 @@ mod servers;
 mod sets;
 mod setup;
 mod sources;
+mod summary;
 mod support;
 mod token_permissions;
 mod transparency_log;

@@ -4,6 +4,7 @@ use super::{
     BATCH_ROUTE,
     api::{Api, from_json, name_of, to_error},
 };
+use crate::cmd::changes::LINES_OF_PAGE;
 use charter_acl::{ACCESS_ROWS_MAX, AccessChange, Error, Lockout, Plan, Warning, WarningKind};
 use charter_api_types::{Change, ChangeScope, CurrentUser, ObjectRow, PreviewRequest, PreviewResponse};
 use serde_json::Value;
@@ -33,7 +34,9 @@ async fn preview(
         body: Some(body.clone()),
         if_match: None,
         rows: u32::try_from(ACCESS_ROWS_MAX).ok(),
+        lines: Some(if own_permission.is_some() { 0 } else { LINES_OF_PAGE }),
         own_permission: own_permission.map(|key| from_json(key.into())).transpose()?,
+        ..PreviewRequest::default()
     };
     from_json(api.client.post_query("/commands/preview", &[], &request).await.map_err(to_error)?.body)
 }

@@ -1,0 +1,241 @@
+//! Says the summary of a difference in words: who gains and loses what, where, when, and through which grants.
+
+use super::common::counted;
+use charter_api_types::{
+    AccessSummary, Change, CountedUsers, Grant, ScopeRef, SummaryCause, SummaryCauseKind, SummaryException,
+    SummaryExtent, SummaryLine, SummaryLineKind, SummaryPlace, UserRef,
+};
+use charter_events::{Effect, PermissionKey};
+use std::collections::BTreeMap;
+
+/// Up to this number, the items of a list are named.
+const NAMED_MAX: usize = 8;
+/// Exceptions and causes are long, so fewer of them are.
+const DETAILS_MAX: usize = 3;
+
+/// Returns the limits that were reached, the numbers, and the lines.
+pub(crate) fn whole(summary: &AccessSummary) -> Vec<String> {
+    let mut text = vec![headline(summary)];
+    text.extend(summary.lines.iter().flat_map(line));
+    let left_out = summary.line_count.saturating_sub(summary.lines.len() as u64);
+    text.extend((left_out > 0).then(|| format!("… and {} more", counted(left_out, "line"))));
+    text
+}
+
+/// Says first what is not known or not shown, and then the numbers.
+pub(crate) fn headline(summary: &AccessSummary) -> String {
+    let mut sentences = Vec::new();
+    if !summary.exact {
+        sentences.push("Not everything was compared: more users may gain or lose.".to_owned());
+    } else if !summary.complete {
+        sentences.push(
+            "The numbers are exact, but there was too much to say in lines: some are missing.".to_owned(),
+        );
+    }
+    if summary.hidden_lines > 0 {
+        let lines = counted(summary.hidden_lines, "line");
+        sentences.push(format!("You may not see the objects of {lines}."));
+    }
+    let numbers: Vec<String> = [(summary.losing, "lose"), (summary.gaining, "gain")]
+        .into_iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, verb)| format!("{} {}", counted(count, "user"), conjugated(verb, count)))
+        .collect();
+    match (numbers.is_empty(), summary.exact) {
+        (true, true) => sentences.push("No user gains or loses access.".to_owned()),
+        (true, false) => {}
+        (false, true) => sentences.push(format!("{} access.", numbers.join(" and "))),
+        (false, false) => sentences.push(format!("At least {} access.", numbers.join(" and "))),
+    }
+    sentences.join(" ")
+}
+
+fn conjugated(verb: &str, count: u64) -> String {
+    if count == 1 { format!("{verb}s") } else { verb.to_owned() }
+}
+
+/// Returns a sentence, and indented below it the exceptions and the causes.
+pub(crate) fn line(line: &SummaryLine) -> Vec<String> {
+    let sign = if line.change == Change::Gained { '+' } else { '-' };
+    let verb = match (line.kind, line.change) {
+        (SummaryLineKind::Eligibility, Change::Gained) => "may ask for".to_owned(),
+        (SummaryLineKind::Eligibility, Change::Lost) => "may no longer ask for".to_owned(),
+        (_, Change::Gained) => conjugated("gain", line.users.count),
+        (_, Change::Lost) => conjugated("lose", line.users.count),
+    };
+    let what = match &line.role {
+        Some(role) => format!("the role {}", role.slug),
+        None => permissions(&line.permissions),
+    };
+    let places = line.places.iter().map(|it| place(it, line.extent));
+    let places = listed(places, line.place_count, NAMED_MAX, ", ");
+    let mut sentence = format!("{sign} {} {verb} {what} {}", who(line), on(&places));
+    sentence.extend(line.from.map(|time| format!(" from {time}")));
+    sentence.extend(line.until.map(|time| format!(" until {time}")));
+    if line.kind == SummaryLineKind::AccessOnceAccepted {
+        sentence.push_str(", once they accept their invitation");
+    }
+
+    let mut text = vec![sentence];
+    text.extend(
+        line.invited.iter().map(|it| format!("    also {}, once they accept their invitation", users(it))),
+    );
+    let exception_count = line.places.iter().map(|place| place.exception_count).sum();
+    if exception_count > 0 {
+        let exceptions = line.places.iter().flat_map(|place| &place.exceptions).map(exception);
+        text.push(format!("    except {}", listed(exceptions, exception_count, DETAILS_MAX, "; ")));
+    }
+    if !line.causes.is_empty() {
+        let causes = line.causes.iter().map(cause);
+        text.push(format!("    through {}", listed(causes, line.cause_count, DETAILS_MAX, "; ")));
+    }
+    text
+}
+
+const EVERYWHERE: &str = "everywhere";
+const PLATFORM_WIDE: &str = "platform-wide";
+
+fn on(places: &str) -> String {
+    if [EVERYWHERE, PLATFORM_WIDE].contains(&places) { places.to_owned() } else { format!("on {places}") }
+}
+
+/// Names the first items, and counts the others of `count`.
+fn listed(items: impl Iterator<Item = String>, count: u64, named_max: usize, separator: &str) -> String {
+    let named: Vec<String> = items.take(named_max).collect();
+    match count.saturating_sub(named.len() as u64) {
+        0 => named.join(separator),
+        more => format!("{} and {more} more", named.join(separator)),
+    }
+}
+
+fn who(line: &SummaryLine) -> String {
+    let Some(of_group) = &line.group else { return users(&line.users) };
+    let count = counted(line.users.count, "user");
+    match of_group.except.count {
+        0 => format!("{count} (group:{})", of_group.group.slug),
+        more => {
+            let except = listed(of_group.except.named.iter().map(username), more, DETAILS_MAX, ", ");
+            format!("{count} (group:{} except {except})", of_group.group.slug)
+        }
+    }
+}
+
+fn users(users: &CountedUsers) -> String {
+    if users.named.is_empty() {
+        return format!("{} whom you may not see", counted(users.count, "user"));
+    }
+    listed(users.named.iter().map(username), users.count, NAMED_MAX, ", ")
+}
+
+fn username(user: &UserRef) -> String {
+    user.username.clone().unwrap_or_else(|| user.id.to_string())
+}
+
+/// Names the permissions, or counts them by namespace if there are many.
+pub(crate) fn permissions(keys: &[PermissionKey]) -> String {
+    if keys.len() <= NAMED_MAX {
+        return keys.iter().map(PermissionKey::as_str).collect::<Vec<_>>().join(", ");
+    }
+    let mut counts = BTreeMap::<&str, usize>::new();
+    for key in keys {
+        *counts.entry(key.namespace()).or_default() += 1;
+    }
+    if let [name] = counts.keys().collect::<Vec<_>>().as_slice() {
+        return format!("{} permissions of {name}", keys.len());
+    }
+    let counts: Vec<String> = counts.into_iter().map(|(name, count)| format!("{count} of {name}")).collect();
+    format!("{} permissions ({})", keys.len(), counts.join(", "))
+}
+
+fn scope(scope: &ScopeRef) -> String {
+    match scope {
+        ScopeRef::Global => PLATFORM_WIDE.to_owned(),
+        ScopeRef::Object { object } => format!("{}:{}", object.object_type, object.external_id),
+        ScopeRef::Hidden => "an object that you may not see".to_owned(),
+    }
+}
+
+fn place(place: &SummaryPlace, extent: SummaryExtent) -> String {
+    let name = scope(&place.scope);
+    let is_folder = matches!(&place.scope, ScopeRef::Object { object } if object.object_type.is_folder());
+    match contents(extent, place.object_count) {
+        Some(_) if place.scope == ScopeRef::Global => EVERYWHERE.to_owned(),
+        Some(contents) if is_folder && extent.itself => format!("{name} and {contents} in it"),
+        Some(contents) if is_folder => format!("{contents} in {name}"),
+        None if is_folder => format!("{name} itself"),
+        _ => name,
+    }
+}
+
+/// Returns what an extent covers below a folder; `None` if nothing.
+fn contents(extent: SummaryExtent, object_count: Option<u64>) -> Option<String> {
+    let kinds = |folders: bool, objects: bool| match (folders, objects) {
+        (true, true) => Some("all"),
+        (true, false) => Some("the folders"),
+        (false, true) => Some("all but folders"),
+        (false, false) => None,
+    };
+    let children = kinds(extent.child_folders, extent.child_objects);
+    let deeper = kinds(extent.deeper_folders, extent.deeper_objects);
+    let is_all =
+        extent.child_folders && extent.child_objects && extent.deeper_folders && extent.deeper_objects;
+    match (children, deeper, object_count) {
+        (_, _, Some(count)) if is_all && count > 0 => Some(format!("the {}", counted(count, "object"))),
+        (Some(children), Some(deeper), _) if children == deeper => Some(children.to_owned()),
+        (Some(children), Some(deeper), _) => Some(format!("{children} directly and {deeper} further down")),
+        (Some(children), None, _) => Some(format!("{children} directly")),
+        (None, Some(deeper), _) => Some(format!("{deeper} further down")),
+        (None, None, _) => None,
+    }
+}
+
+fn exception(exception: &SummaryException) -> String {
+    let mut parts = Vec::from_iter(exception.permissions.as_deref().map(permissions));
+    parts.extend(exception.users.as_ref().map(|some| format!("for {}", users(some))));
+    parts.push(on(&scope(&exception.scope)));
+    parts.join(" ")
+}
+
+fn cause(cause: &SummaryCause) -> String {
+    let why = match (cause.kind, cause.decides_after) {
+        (SummaryCauseKind::Account, true) => "the account becomes active",
+        (SummaryCauseKind::Account, false) => "the account is no longer active",
+        (SummaryCauseKind::Membership, true) => "joining the group",
+        (SummaryCauseKind::Membership, false) => "leaving the group",
+        (SummaryCauseKind::Grant, true) => "it begins",
+        (SummaryCauseKind::Grant, false) => "it ends",
+        (SummaryCauseKind::Role, _) => "the role changes",
+        (SummaryCauseKind::Placement, true) => "now inherited",
+        (SummaryCauseKind::Placement, false) => "no longer inherited",
+        (SummaryCauseKind::Object, true) => "the object is new",
+        (SummaryCauseKind::Object, false) => "the object is deleted",
+        (SummaryCauseKind::Catalog, true) => "the permission is new",
+        (SummaryCauseKind::Catalog, false) => "the permission is removed",
+    };
+    format!("{} ({why})", grant(&cause.grant))
+}
+
+fn grant(grant: &Grant) -> String {
+    let what = match (&grant.role, grant.effect) {
+        (_, Effect::Deny) => "a deny".to_owned(),
+        (Some(role), Effect::Allow) => format!("the role {}", role.slug),
+        (None, Effect::Allow) => "an allow".to_owned(),
+    };
+    let user = grant.subject.user.as_ref().map(|user| format!("user:{}", username(user)));
+    let group = grant.subject.group.as_ref().map(|group| format!("group:{}", group.slug));
+    format!("{what} for {} {}", user.or(group).unwrap_or_default(), on(&scope(&grant.scope)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn limit_is_said_first_and_never_reads_as_no_user() {
+        let cut = AccessSummary { exact: false, complete: false, ..AccessSummary::default() };
+        assert_eq!(headline(&cut), "Not everything was compared: more users may gain or lose.");
+        let some = AccessSummary { losing: 1, gaining: 271, hidden_lines: 2, ..cut };
+        assert!(headline(&some).ends_with("of 2 lines. At least 1 user loses and 271 users gain access."));
+        assert_eq!(headline(&AccessSummary::default()), "No user gains or loses access.");
+    }
+}

@@ -1,0 +1,43 @@
+//! The summary of a difference in a response. Its numbers are for every caller, and its names for those who may read
+//! them.
+
+mod describe;
+mod page;
+mod select;
+
+pub(crate) use page::SummaryPage;
+
+use super::BeforeAndAfter;
+use charter_api_types as dto;
+use charter_control::SUMMARY_STEPS_MAX;
+use charter_http_core::problem::Problem;
+use charter_policy::{DiffFilter, SummaryOptions};
+use select::Selector;
+use std::sync::Arc;
+
+/// What a summary is asked for.
+pub(crate) struct SummaryRequest {
+    pub(crate) filter: DiffFilter,
+    /// Whether it is that of a preview, and so also has what changes later.
+    pub(crate) looks_ahead: bool,
+    /// Whether other users are only counted, whatever the caller may read.
+    pub(crate) hides_others: bool,
+    pub(crate) page: SummaryPage,
+}
+
+/// Compares the two states on a blocking thread, and returns one page.
+pub(crate) async fn access_summary(
+    sides: &Arc<BeforeAndAfter>,
+    wanted: SummaryRequest,
+) -> Result<dto::AccessSummary, Problem> {
+    let SummaryRequest { filter, looks_ahead, hides_others, page } = wanted;
+    let options = SummaryOptions { filter, looks_ahead, applicable_only: true, steps_max: SUMMARY_STEPS_MAX };
+    let states = Arc::clone(sides);
+    let select = move || {
+        let BeforeAndAfter { before, after } = &*states;
+        let summary = before.policy.summarize(before.now, &after.policy, after.now, &options);
+        Selector::new(&states, page, hides_others).select(&summary)
+    };
+    let selected = sides.before.app.control.run_comparison(sides.before.share, select).await?;
+    Ok(describe::with_names(sides, selected).await)
+}

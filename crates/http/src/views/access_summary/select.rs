@@ -1,0 +1,239 @@
+//! Takes from a summary one page of what the caller may see. Users have no names yet.
+
+use super::page::SummaryPage;
+use crate::views::{BeforeAndAfter, can_see_grant, eligible_access, group_ref, scope_ref};
+use charter_api_types as dto;
+use charter_events::{EligibilityId, ObjectId, PermissionKey, Scope, UserId};
+use charter_http_core::request_context::AuthenticatedRequest;
+use charter_policy::{
+    Cause, Completeness, DiffChange, ExceptionView, Extent, LineKind, LineView, PlaceView, Policy, Summary,
+};
+use std::collections::HashMap;
+
+/// The most users that one exception names.
+const NAMES_OF_EXCEPTION_MAX: usize = 20;
+
+pub(super) struct Selected {
+    /// Its lines lack their causes.
+    pub(super) summary: dto::AccessSummary,
+    /// The causes of each line.
+    pub(super) causes: Vec<Vec<Cause>>,
+}
+
+pub(super) struct Selector<'a> {
+    sides: &'a BeforeAndAfter,
+    page: SummaryPage,
+    hides_others: bool,
+    object_counts: HashMap<ObjectId, u64>,
+}
+
+impl<'a> Selector<'a> {
+    pub(super) fn new(sides: &'a BeforeAndAfter, page: SummaryPage, hides_others: bool) -> Self {
+        Self { sides, page, hides_others, object_counts: HashMap::new() }
+    }
+
+    pub(super) fn select(mut self, summary: &Summary<'_>) -> Selected {
+        let has_visible_place =
+            |line: &LineView<'_>| line.places().any(|place| self.seen_by(place.scope()).is_some());
+        let visible: Vec<LineView<'_>> = summary.lines().filter(has_visible_place).collect();
+        let of_page = visible.iter().skip(self.page.first_line).take(self.page.lines_max);
+        let end = self.page.first_line.saturating_add(self.page.lines_max);
+        let is_own_loss = |line: LineView<'_>| {
+            line.kind() == LineKind::Access
+                && line.change() == DiffChange::Lost
+                && line.has_user(self.caller())
+        };
+        let caller_loses = summary.lines().any(is_own_loss);
+        Selected {
+            causes: of_page.clone().map(|line| self.visible_causes(line)).collect(),
+            summary: dto::AccessSummary {
+                exact: summary.completeness != Completeness::Partial,
+                complete: summary.completeness == Completeness::Whole,
+                gaining: summary.totals.gaining as u64,
+                losing: summary.totals.losing as u64,
+                caller_loses,
+                hidden_lines: (summary.lines().len() - visible.len()) as u64,
+                line_count: visible.len() as u64,
+                lines: of_page.map(|line| self.line(line)).collect(),
+                next: (end < visible.len()).then_some(end as u64),
+            },
+        }
+    }
+
+    fn caller(&self) -> UserId {
+        self.sides.before.user
+    }
+
+    /// Returns a state in which the caller may know of a scope, the later one if they may in both.
+    fn seen_by(&self, scope: Scope) -> Option<&'a AuthenticatedRequest> {
+        let Scope::Object(id) = scope else { return Some(&self.sides.after) };
+        let sees =
+            |side: &&AuthenticatedRequest| side.policy.object(id).is_some_and(|object| side.can_see(&object));
+        [&self.sides.after, &self.sides.before].into_iter().find(sees)
+    }
+
+    fn scope(&self, scope: Scope) -> dto::ScopeRef {
+        self.seen_by(scope).map_or(dto::ScopeRef::Hidden, |side| scope_ref(side, scope))
+    }
+
+    fn may_name_others(&self, scope: Scope) -> bool {
+        !self.hides_others && self.sides.may_read_others(scope)
+    }
+
+    fn line(&mut self, line: &LineView<'_>) -> dto::SummaryLine {
+        let visible: Vec<PlaceView<'_>> =
+            line.places().filter(|it| self.seen_by(it.scope()).is_some()).collect();
+        let eligibility = match line.kind() {
+            LineKind::Eligibility(id) => Some(id),
+            LineKind::Access | LineKind::AccessOnceAccepted => None,
+        };
+        let visible_eligibility = eligibility.filter(|id| self.can_see_eligibility(*id));
+        let may_name =
+            eligibility == visible_eligibility && visible.iter().all(|it| self.may_name_others(it.scope()));
+        let mut exceptions_left = self.page.names_max;
+        let listed = visible.iter().take(self.page.names_max);
+        let places = listed.map(|place| self.place(line, place, may_name, &mut exceptions_left)).collect();
+        let role = line.role().and_then(|id| line.allowing_policy().role(id));
+        dto::SummaryLine {
+            kind: match line.kind() {
+                LineKind::Access => dto::SummaryLineKind::Access,
+                LineKind::AccessOnceAccepted => dto::SummaryLineKind::AccessOnceAccepted,
+                LineKind::Eligibility(_) => dto::SummaryLineKind::Eligibility,
+            },
+            change: match line.change() {
+                DiffChange::Gained => dto::Change::Gained,
+                DiffChange::Lost => dto::Change::Lost,
+            },
+            users: self.users(line.users(), may_name, self.page.names_max),
+            invited: (line.invited().len() > 0)
+                .then(|| self.users(line.invited(), may_name, self.page.names_max)),
+            group: may_name.then(|| self.group(line)).flatten(),
+            permissions: line.permissions().into_iter().cloned().collect(),
+            role: role.map(|it| dto::RoleRef {
+                id: it.id,
+                slug: it.slug.to_string(),
+                name: it.name.to_string(),
+            }),
+            extent: extent(line.extent()),
+            place_count: line.places().len() as u64,
+            places,
+            from: line.from(),
+            until: line.until(),
+            cause_count: line.causes().len() as u64,
+            causes: Vec::new(),
+            eligibility: visible_eligibility,
+        }
+    }
+
+    fn can_see_eligibility(&self, id: EligibilityId) -> bool {
+        let sees = |side: &AuthenticatedRequest| {
+            side.policy.eligibility(id).is_some_and(|it| eligible_access::can_see(side, it))
+        };
+        sees(&self.sides.after) || sees(&self.sides.before)
+    }
+
+    /// The caller may always know of themselves.
+    fn users(
+        &self,
+        all: impl ExactSizeIterator<Item = UserId>,
+        may_name: bool,
+        max: usize,
+    ) -> dto::CountedUsers {
+        let count = all.len() as u64;
+        let named = all.filter(|user| may_name || *user == self.caller()).take(max);
+        let named = named.map(|id| dto::UserRef { id, username: None, display_name: None }).collect();
+        dto::CountedUsers { count, named }
+    }
+
+    fn group(&self, line: &LineView<'_>) -> Option<dto::SummaryGroup> {
+        let found = line
+            .group()
+            .filter(|_| self.sides.before.has_core_permission("core.group.read", Scope::Global))?;
+        Some(dto::SummaryGroup {
+            group: group_ref(&line.allowing_policy().group(found.group)?),
+            except: self.users(found.except.into_iter(), true, self.page.names_max),
+        })
+    }
+
+    fn place(
+        &mut self,
+        line: &LineView<'_>,
+        place: &PlaceView<'_>,
+        may_name: bool,
+        exceptions_left: &mut usize,
+    ) -> dto::SummaryPlace {
+        let listed = place.exceptions().take(*exceptions_left);
+        let exceptions: Vec<_> = listed.map(|exception| self.exception(line, &exception, may_name)).collect();
+        *exceptions_left -= exceptions.len();
+        let folder = match place.scope() {
+            Scope::Object(id) if self.sides.may_read_others(place.scope()) => Some(id),
+            Scope::Object(_) | Scope::Global => None,
+        };
+        dto::SummaryPlace {
+            scope: self.scope(place.scope()),
+            object_count: folder.and_then(|id| self.object_count(id)),
+            exception_count: place.exceptions().len() as u64,
+            exceptions,
+        }
+    }
+
+    fn exception(
+        &self,
+        line: &LineView<'_>,
+        exception: &ExceptionView<'_>,
+        may_name: bool,
+    ) -> dto::SummaryException {
+        let scope = Scope::Object(exception.object());
+        let may_name = may_name && self.may_name_others(scope);
+        let is_for_some = exception.users().len() < line.users().len();
+        let permissions = exception.permissions();
+        let policy = self.policy_with(exception.object());
+        let still_holds =
+            |key: &&PermissionKey| !permissions.contains(key) && policy.permission_applies(key, scope);
+        let has_some_keys = self.seen_by(scope).is_some() && line.permissions().iter().any(still_holds);
+        let names_max = self.page.names_max.min(NAMES_OF_EXCEPTION_MAX);
+        dto::SummaryException {
+            scope: self.scope(scope),
+            users: is_for_some.then(|| self.users(exception.users(), may_name, names_max)),
+            permissions: has_some_keys.then(|| permissions.into_iter().cloned().collect()),
+        }
+    }
+
+    fn policy_with(&self, object: ObjectId) -> &'a Policy {
+        let after = &self.sides.after.policy;
+        if after.object(object).is_some() { after } else { &self.sides.before.policy }
+    }
+
+    /// Returns `None` for an object that is no folder.
+    fn object_count(&mut self, folder: ObjectId) -> Option<u64> {
+        let policy = self.policy_with(folder);
+        policy.object(folder).filter(|object| object.is_folder)?;
+        let count = || policy.subtree(folder).filter(|object| *object != folder).count() as u64;
+        Some(*self.object_counts.entry(folder).or_insert_with(count))
+    }
+
+    fn visible_causes(&self, line: &LineView<'_>) -> Vec<Cause> {
+        let is_visible = |cause: &Cause| {
+            let side = self.sides.deciding(cause);
+            side.policy.grant(cause.grant).is_some_and(|grant| can_see_grant(side, &grant))
+        };
+        line.causes().filter(is_visible).take(self.page.names_max).collect()
+    }
+}
+
+impl BeforeAndAfter {
+    /// Returns the state in which the grant of a cause decides.
+    pub(super) const fn deciding(&self, cause: &Cause) -> &AuthenticatedRequest {
+        if cause.decides_after { &self.after } else { &self.before }
+    }
+}
+
+const fn extent(extent: Extent) -> dto::SummaryExtent {
+    dto::SummaryExtent {
+        itself: extent.covers(0, true),
+        child_folders: extent.covers(1, true),
+        child_objects: extent.covers(1, false),
+        deeper_folders: extent.covers(2, true),
+        deeper_objects: extent.covers(2, false),
+    }
+}
