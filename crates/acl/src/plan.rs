@@ -19,7 +19,10 @@ pub struct Plan {
     pub last_apply: Option<u64>,
     /// The changes, parents first. The list is empty exactly if applying the plan would do nothing.
     pub changes: Vec<Change>,
-    /// Who gains and who loses access.
+    /// Who gains and who loses access, in the words of a target that can sum it up, at any size.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub summary: Vec<String>,
+    /// Who gains and who loses access, for each user and path.
     pub access: Vec<AccessChange>,
     /// How many rows `access` leaves out.
     pub access_omitted: usize,

@@ -112,7 +112,7 @@ impl FileArgs {
 /// What a target is to do. Files are read before any target is contacted.
 enum Task<'a> {
     Plan(Set, &'a FileArgs, Option<&'a PathBuf>),
-    Apply { plan: Plan, allow_lockout: bool },
+    Apply { plan: Box<Plan>, allow_lockout: bool },
     Drift(Set, &'a FileArgs),
     Pull(&'a str, Notation),
     History(&'a str),
@@ -125,7 +125,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         Verb::Fmt { files, check } => return files::format(app, files, args.mapping.as_deref(), *check),
         Verb::Plan { files, out } => Task::Plan(read(files)?, files, out.as_ref()),
         Verb::Apply { plan, allow_lockout } => {
-            Task::Apply { plan: files::read_plan(plan)?, allow_lockout: *allow_lockout }
+            Task::Apply { plan: Box::new(files::read_plan(plan)?), allow_lockout: *allow_lockout }
         }
         Verb::Drift(files) => Task::Drift(read(files)?, files),
         Verb::Pull { path, yaml } => Task::Pull(path, if *yaml { Notation::Yaml } else { Notation::Puppet }),

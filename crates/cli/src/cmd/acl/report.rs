@@ -52,9 +52,10 @@ pub(super) fn plan(app: &App, plan: &Plan, saved: Option<&Path>) -> Outcome<()> 
 }
 
 pub(super) fn drift(app: &App, plan: &Plan, causes: &[Cause]) -> Outcome<()> {
-    let Plan { changes, access, access_omitted, warnings, .. } = plan;
+    let Plan { changes, summary, access, access_omitted, warnings, .. } = plan;
     let value = json!({
-        "changes": changes, "causes": causes, "access": access, "access_omitted": access_omitted, "warnings": warnings,
+        "changes": changes, "causes": causes, "summary": summary, "access": access, "access_omitted": access_omitted,
+        "warnings": warnings,
     });
     app.out.value(&value, || text(app, plan, Some(causes)))?;
     warn(app, plan);
@@ -100,7 +101,7 @@ fn text(app: &App, plan: &Plan, causes: Option<&[Cause]>) -> String {
         }
     }
     lines.push(String::new());
-    lines.extend(access_lines(app, plan));
+    lines.extend(if plan.summary.is_empty() { access_lines(app, plan) } else { plan.summary.clone() });
     lines.join("\n")
 }
 

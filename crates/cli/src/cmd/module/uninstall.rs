@@ -78,6 +78,7 @@ fn preview_text(preview: &UninstallPreview, response: &ApiResponse) -> String {
             text.extend((count > rows.len()).then(|| format!("    … and {} more\n", count - rows.len())));
         }
     }
+    text.extend(preview.summary.iter().flat_map(crate::cmd::summary_text::whole).map(|line| line + "\n"));
     text
 }
 

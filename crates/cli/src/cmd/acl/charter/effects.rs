@@ -4,7 +4,7 @@ use super::{
     BATCH_ROUTE,
     api::{Api, from_json, name_of, to_error},
 };
-use crate::cmd::changes::LINES_OF_PAGE;
+use crate::cmd::{changes::LINES_OF_PAGE, summary_text};
 use charter_acl::{ACCESS_ROWS_MAX, AccessChange, Error, Lockout, Plan, Warning, WarningKind};
 use charter_api_types::{Change, ChangeScope, CurrentUser, ObjectRow, PreviewRequest, PreviewResponse};
 use serde_json::Value;
@@ -14,6 +14,7 @@ const READ_DECISIONS: &str = "core.decision.read";
 const MANAGE_GRANTS: &str = "core.grant.manage";
 
 pub(super) struct Effects {
+    summary: Vec<String>,
     access: Vec<AccessChange>,
     lockouts: Vec<Lockout>,
     /// Whether the server listed all changes that the caller may see.
@@ -67,7 +68,14 @@ async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects
     }
     let access =
         rows.into_iter().map(|((user, path), (gains, loses))| AccessChange { user, path, gains, loses });
-    Ok(Effects { access: access.collect(), lockouts: Vec::new(), is_complete: found.complete, loses_sight })
+    let summary = found.summary.iter().flat_map(summary_text::whole).collect();
+    Ok(Effects {
+        summary,
+        access: access.collect(),
+        lockouts: Vec::new(),
+        is_complete: found.complete,
+        loses_sight,
+    })
 }
 
 /// Says in a plan why it does not list who gains and loses.
@@ -101,7 +109,8 @@ pub(super) async fn add_to(
     let may_hide =
         changed.iter().any(|object| object.object_type.is_folder()) && !api.sees_everything().await?;
     let causes = [
-        (!found.is_complete).then(|| "is incomplete: it has more rows than the server previews".to_owned()),
+        (!found.is_complete)
+            .then(|| "is cut in the member `access` of the JSON: read `summary` there".to_owned()),
         (found.loses_sight || changed.iter().any(is_blind)).then(|| {
             format!(
                 "is incomplete: you see other users only where you have `{READ_DECISIONS}` before and after"
@@ -113,7 +122,7 @@ pub(super) async fn add_to(
     ];
     let causes = causes.into_iter().flatten();
     plan.warnings.extend(causes.map(|cause| warning(format!("the list of who gains and loses {cause}"))));
-    Ok(Plan { access: found.access, lockouts: found.lockouts, ..plan })
+    Ok(Plan { summary: found.summary, access: found.access, lockouts: found.lockouts, ..plan })
 }
 
 /// Returns where the caller would lose the permission to change grants. It has its own preview, so that a long list of
@@ -140,6 +149,10 @@ impl Effects {
         let first = first.or(self.access.get(plan.access.len())).or(plan.access.get(self.access.len()));
         if let Some(AccessChange { user, path, .. }) = first {
             return Some(format!("what {user} gains or loses on {path} is no longer what the plan shows"));
+        }
+        // A plan of an earlier release has no summary.
+        if !plan.summary.is_empty() && self.summary != plan.summary {
+            return Some("who gains and loses is no longer what the plan shows".to_owned());
         }
         let new = self.lockouts.iter().find(|lockout| !plan.lockouts.contains(lockout))?;
         Some(format!("the plan would now lock {} out of {}", new.user, new.path))
