@@ -75,6 +75,8 @@ enum Part {
     Tables,
     /// The start of a server
     Start,
+    /// Who gains and loses by a change, at each size and in the company of the demo
+    Summaries,
     /// Checks, lists and commands in one process, beside Cedar and Casbin
     Process,
 }
@@ -106,7 +108,7 @@ impl Cli {
             _ if self.logs_alone => &[Part::Replay, Part::Tables],
             _ if !self.only.is_empty() => &self.only,
             Size::Xs | Size::S | Size::M => Part::value_variants(),
-            Size::L => &[Part::Start, Part::Process],
+            Size::L => &[Part::Start, Part::Summaries, Part::Process],
             Size::Xl => &[Part::Start],
         }
     }
@@ -148,6 +150,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Replay => replay::run(&mut report, world)?,
                 Part::Tables => tables::run(&mut report, world)?,
                 Part::Start => served::start::run(&mut report, world)?,
+                Part::Summaries => served::summaries::run(&mut report, world)?,
                 Part::Process => {
                     let (folder, name) = (&world.folder, &world.name);
                     commands.push((name, size::run(&mut report, folder, name, world.size, options.seed)?));
@@ -155,6 +158,9 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
             }
         }
         world.clear()?;
+    }
+    if let Some(world) = worlds.iter().find(|world| cli.parts(world.size).contains(&Part::Summaries)) {
+        served::summaries::run_on_company(&mut report, world)?;
     }
     growth(&mut report, &commands);
     let path = options.folder.join("report.md");

@@ -32,7 +32,23 @@ pub(super) struct Server {
 impl Server {
     /// Starts a server on a copy of the world's installation, with further options.
     pub(super) fn start(world: &World<'_>, options: &[&str]) -> anyhow::Result<Self> {
-        let data = world.copy_of(&world.once("installation", |folder| install(world, folder))?)?;
+        let with_log = |folder: &Path| {
+            copy_folder(&world.log()?, folder)?;
+            install(folder, &[])
+        };
+        Self::on(world.copy_of(&world.once("installation", with_log)?)?, options)
+    }
+
+    /// Starts a server with the company of `charter demo --company`.
+    pub(super) fn with_company(world: &World<'_>) -> anyhow::Result<Self> {
+        let data = world.private_folder()?;
+        // The first start creates the store.
+        serve(data.path(), &[])?.stop()?;
+        install(data.path(), &["demo --company"])?;
+        Self::on(data, &[])
+    }
+
+    fn on(data: TempDir, options: &[&str]) -> anyhow::Result<Self> {
         let token = |name: &str| std::fs::read_to_string(data.path().join(name));
         let server = Self {
             process: serve(data.path(), options)?,
@@ -89,9 +105,8 @@ fn charter(data: &Path) -> anyhow::Result<Command> {
     Ok(command)
 }
 
-/// Turns the log into an installation, with the commands that an operator would use.
-fn install(world: &World<'_>, folder: &Path) -> anyhow::Result<()> {
-    copy_folder(&world.log()?, folder)?;
+/// Turns a log into an installation, with the commands that an operator would use. `commands` follow the sign-in.
+fn install(folder: &Path, commands: &[&str]) -> anyhow::Result<()> {
     let password = uuid::Uuid::new_v4().to_string();
     let run = |port: u16, arguments: &str| {
         let mut command = charter(folder)?;
@@ -105,6 +120,9 @@ fn install(world: &World<'_>, folder: &Path) -> anyhow::Result<()> {
     let process = serve(folder, &[])?;
     let port = process.port;
     run(port, "login bench")?;
+    for command in commands {
+        run(port, command)?;
+    }
     run(port, "user create application --kind service")?;
     run(port, "role create deciding --scope global --permission core.decision.read")?;
     run(port, "grant allow application --role deciding")?;
