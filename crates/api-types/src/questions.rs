@@ -166,6 +166,10 @@ pub struct Explanation {
     #[serde(default, rename = "without_token", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub decision_without_token: Option<Decision>,
+    /// What comes close to deciding. Present with `details=true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub details: Option<crate::ExplanationDetails>,
 }
 
 /// A search for the users who have a permission on a scope.
@@ -214,6 +218,13 @@ pub struct UserAccess {
     /// Present if a wildcard in a platform-wide role gives the permission to a user who is not an administrator.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub by_wildcard: bool,
+    /// With `details=true`: the time at which the deciding grants end, unless others then decide the same.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub until: Option<Timestamp>,
+    /// Present with `until` if an escalation decides.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub by_escalation: bool,
 }
 
 /// One page of the users who have a permission.
@@ -225,6 +236,10 @@ pub struct WhoCanResponse {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub eligibilities: Option<crate::EligibleAccess>,
+    /// The total, and the users that the list leaves out. Only on the first page, with `details=true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub details: Option<crate::WhoCanDetails>,
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
@@ -328,6 +343,14 @@ pub struct EffectivePermission {
     /// same, but that means nothing.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub does_not_apply: bool,
+    /// With `details=true`: the description, if the caller has the permission, sees an object that it applies to, or
+    /// may read the catalog.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
+    /// With `details=true`, if callers ask about themselves: the id of an eligibility by which they would get the
+    /// permission.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub eligibility: Option<uuid::Uuid>,
 }
 
 /// All permissions of the catalog, each with its state for one user on one scope.

@@ -262,10 +262,10 @@ access_table! {
 
     read   POST   "/api/v1/check", SignedIn, ["as_of"], decisions::check;
     read   POST   "/api/v1/check/batch", SignedIn, ["as_of"], decisions::check_batch;
-    read   POST   "/api/v1/explain", SignedIn, ["as_of"], decisions::explain;
-    read   POST   "/api/v1/effective", SignedIn, ["as_of"], decisions::effective;
+    read   POST   "/api/v1/explain", SignedIn, ["details", "as_of"], decisions::explain;
+    read   POST   "/api/v1/effective", SignedIn, ["details", "as_of"], decisions::effective;
     read   POST   "/api/v1/allowed-objects", SignedIn, ["as_of"], decisions::allowed_objects;
-    read   POST   "/api/v1/who-can", Key("core.decision.read"), ["as_of"], decisions::who_can;
+    read   POST   "/api/v1/who-can", Key("core.decision.read"), ["details", "as_of"], decisions::who_can;
     read   GET    "/api/v1/gateway/route", SignedIn, ["request"], gateway::route;
     read   POST   "/api/v1/gateway/sign-in", SignedIn, [], gateway::sign_in;
 

@@ -77,6 +77,8 @@ pub fn effective_permission(
         scope: entry.decision.scope.map(|scope| scope_ref(request, scope)),
         subject: entry.decision.subject.map(to_subject_kind),
         grants: entry.decision.grants.to_vec(),
+        description: None,
+        eligibility: None,
     }
 }
 
@@ -103,6 +105,8 @@ pub fn allowed_user(
             .collect(),
         scope: user.how.scope.map(|scope| scope_ref(request, scope)),
         grants: user.how.grants.to_vec(),
+        until: None,
+        by_escalation: false,
     }
 }
 

@@ -10,7 +10,8 @@ pub use decisions::{
     allowed_user, decision, decision_reason, effective_permission, permission_state, summary,
 };
 pub use evaluate::{
-    Questions, decision_without_token, effective, question_object, question_subject, require_in_catalog,
+    QuestionSubject, Questions, decision_without_token, effective, question_object, question_subject,
+    require_in_catalog,
 };
 pub use lists::{GrantFilter, allowed_objects, grants as list_grants, objects, objects_in};
 pub use object_search::{FoundObjects, ObjectSearch};

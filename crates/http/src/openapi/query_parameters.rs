@@ -27,6 +27,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("code", "", "The authorization code from the identity provider"),
     ("count", "", "The most resources on a page, up to 500. The default is 100"),
     ("cursor", "", "The value of `next` from the previous page"),
+    ("details", "", "Whether to return the members that take more work than the decision"),
     ("digest", "", "Whether to return a digest of the policy"),
     ("error", "", "The error code of the identity provider, if the sign-in failed"),
     ("every_place", "", "Whether a change that applies everywhere is listed once for each scope"),
@@ -135,7 +136,7 @@ fn schema(name: &str, path: &str) -> Schema {
         "status" => one_of(&["active", "invited", "suspended", "awaiting_deletion", "erased"]),
         "administrator" => one_of(&["true", "false"]),
         "sortOrder" => one_of(&["ascending", "descending"]),
-        "every_place" | "digest" => one_of(&["true", "false"]),
+        "inherited" | "every_place" | "details" | "digest" => one_of(&["true", "false"]),
         "scope" if !path.ends_with("/grants") => one_of(&["global", "object"]),
         _ => text(),
     }

@@ -1,6 +1,8 @@
 //! Permission checks and searches. All of them use the same evaluation of the policy.
 
-use crate::views::{self, Questions, UserNames, eligible_access, subject_access};
+use crate::views::{
+    self, Questions, UserNames, eligible_access, question_details, subject_access, who_can_details,
+};
 use charter_api_types as dto;
 use charter_events::{ObjectType, Scope, Subject};
 use charter_http_core::{
@@ -64,7 +66,7 @@ pub(crate) async fn check_batch(
 /// Checks a permission and explains the decision.
 ///
 /// The response has the names and the grants behind the decision, the grants that lost, and the scopes in the order of
-/// their evaluation.
+/// their evaluation. With `details=true` it also has the grants that are not yet or no longer active.
 #[utoipa::path(post, path = "/api/v1/explain", operation_id = "explain", tag = "questions",
     request_body = dto::CheckRequest,
     responses((status = 200, description = "The decision with its explanation", body = dto::Explanation)))]
@@ -114,7 +116,13 @@ pub(crate) async fn explain(
         .map_or_else(Vec::new, |user| subject_access::active_grants(&request, Subject::User(user), scope));
     let overruled: Vec<_> =
         subject_access::overruled(&request, &candidates, &question.permission, deciding).cloned().collect();
+    let details = if question_details::are_wanted(&request)? {
+        Some(question_details::of_explanation(&request, subject, &question.permission, scope, &result).await)
+    } else {
+        None
+    };
     let explanation = dto::Explanation {
+        details,
         scopes: views::evaluated_scopes(&request, scope),
         overruled: views::grants(&request, &overruled).await,
         user: known_user.map(|id| names.user(id)),
@@ -132,7 +140,8 @@ pub(crate) async fn explain(
 
 /// Returns the state of every permission for a user on a scope.
 ///
-/// Each permission of the catalog is allowed, denied, or not set.
+/// Each permission of the catalog is allowed, denied, or not set. With `details=true` it has its description, and
+/// callers learn which permissions they can ask for.
 #[utoipa::path(post, path = "/api/v1/effective", operation_id = "effective", tag = "questions",
     request_body = dto::EffectiveRequest,
     responses((status = 200, description = "All permissions of the catalog with their state",
@@ -149,7 +158,7 @@ pub(crate) async fn effective(
     let object = question.object.as_deref().unwrap_or_default();
     let (subject, entries) = views::effective(&request, question.user.as_deref(), scope)
         .map_err(|problem| problem.naming("object", "object", object))?;
-    let answer = dto::EffectiveResponse {
+    let mut answer = dto::EffectiveResponse {
         user: subject.user.filter(|_| subject.may_see_accounts),
         permissions: entries
             .iter()
@@ -158,6 +167,9 @@ pub(crate) async fn effective(
         policy_version: request.policy.version(),
         at: request.now,
     };
+    if question_details::are_wanted(&request)? {
+        question_details::add_to_permissions(&request, subject, scope, &mut answer.permissions);
+    }
     Ok(ApiResponse::ok(request.policy.version(), answer))
 }
 
@@ -203,7 +215,8 @@ pub(crate) async fn allowed_objects(
 
 /// Searches for the users who have a permission on a scope.
 ///
-/// The result does not depend on the permissions of the caller's token.
+/// The result does not depend on the permissions of the caller's token. With `details=true` it also says when access
+/// ends, who is denied, and who has the permission only inside a folder.
 #[utoipa::path(post, path = "/api/v1/who-can", operation_id = "who_can", tag = "questions",
     request_body = dto::WhoCanRequest,
     responses((status = 200, description = "One page of users", body = dto::WhoCanResponse)))]
@@ -226,14 +239,24 @@ pub(crate) async fn who_can(
         None => eligible_access::on_scope(&request, scope, Some(&question.permission), None).await,
         Some(_) => None,
     };
+    let wants_details = question_details::are_wanted(&request)?;
+    let details = if wants_details && question.cursor.is_none() {
+        Some(who_can_details::details(&request, &question.permission, scope).await)
+    } else {
+        None
+    };
+    let to_response = |user| {
+        if wants_details {
+            who_can_details::timed_user(&request, &question.permission, scope, user, &names)
+        } else {
+            views::allowed_user(&request, &question.permission, user, &names)
+        }
+    };
     let answer = dto::WhoCanResponse {
+        details,
         eligibilities,
         does_not_apply: !request.policy.permission_applies(&question.permission, scope),
-        users: found
-            .users
-            .iter()
-            .map(|user| views::allowed_user(&request, &question.permission, user, &names))
-            .collect(),
+        users: found.users.iter().map(to_response).collect(),
         next: found.next.map(|last| page.next_cursor(last)),
         policy_version: request.policy.version(),
     };

@@ -4,7 +4,7 @@ use super::{
     can_see_grant, external_id,
     reach::{grants_reaching, matches_key},
 };
-use charter_events::{PermissionKey, Scope, Subject, UserId};
+use charter_events::{GrantId, PermissionKey, Scope, Subject, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::ObjectView;
 
@@ -15,9 +15,10 @@ pub(crate) fn why_not_set(
     key: &PermissionKey,
     scope: Scope,
 ) -> impl Iterator<Item = String> {
+    let later = user.and_then(|user| later_grant(request, user, key, scope));
     inheritance_off(request, user, key, scope)
         .into_iter()
-        .chain(user.and_then(|user| later_grant(request, user, key, scope)))
+        .chain(later.map(|(start, grant)| format!("grant {grant} allows it from {start}")))
 }
 
 fn inheritance_off(
@@ -26,12 +27,7 @@ fn inheritance_off(
     key: &PermissionKey,
     scope: Scope,
 ) -> Option<String> {
-    let (policy, Scope::Object(id)) = (&request.policy, scope) else { return None };
-    let object = [id]
-        .into_iter()
-        .chain(policy.ancestors(id))
-        .filter_map(|id| policy.object(id))
-        .find(|object| !object.inherits)?;
+    let object = first_not_inheriting(request, scope)?;
     let name = |object: &ObjectView<'_>| {
         request.can_see(object).then(|| format!("`{}:{}`", object.object_type, external_id(object)))
     };
@@ -39,29 +35,46 @@ fn inheritance_off(
         "{} does not inherit",
         name(&object).unwrap_or_else(|| "a folder that you can't see".to_owned())
     );
-    let allowed_above = || {
-        let above = object.parent.map_or(Scope::Global, Scope::Object);
-        let user = user.filter(|user| {
-            *user == request.user || request.has_core_permission("core.decision.read", above)
-        })?;
-        let place = match object.parent {
-            Some(parent) => format!("on {}", name(&policy.object(parent)?)?),
-            None => "platform-wide".to_owned(),
+    let with_place = || {
+        let place = match allowed_above(request, user?, key, scope)? {
+            Scope::Object(parent) => format!("on {}", name(&request.policy.object(parent)?)?),
+            Scope::Global => "platform-wide".to_owned(),
         };
-        policy
-            .check(user, key, above, request.now)
-            .allowed()
-            .then(|| format!("{text}, and the user is allowed {place}"))
+        Some(format!("{text}, and the user is allowed {place}"))
     };
-    Some(allowed_above().unwrap_or(text))
+    Some(with_place().unwrap_or(text))
 }
 
-fn later_grant(
+fn first_not_inheriting(request: &AuthenticatedRequest, scope: Scope) -> Option<ObjectView<'_>> {
+    let Scope::Object(id) = scope else { return None };
+    let policy = &request.policy;
+    [id].into_iter()
+        .chain(policy.ancestors(id))
+        .filter_map(|id| policy.object(id))
+        .find(|object| !object.inherits)
+}
+
+/// Returns the scope above the object whose inheritance is off, if the user is allowed there and the caller may know.
+pub(super) fn allowed_above(
     request: &AuthenticatedRequest,
     user: UserId,
     key: &PermissionKey,
     scope: Scope,
-) -> Option<String> {
+) -> Option<Scope> {
+    let parent = first_not_inheriting(request, scope)?.parent;
+    let above = parent.map_or(Scope::Global, Scope::Object);
+    let may_ask = user == request.user || request.has_core_permission("core.decision.read", above);
+    let can_see = parent.is_none_or(|id| request.policy.object(id).is_some_and(|it| request.can_see(&it)));
+    (may_ask && can_see && request.policy.check(user, key, above, request.now).allowed()).then_some(above)
+}
+
+/// Returns the first grant that has not begun and that the caller may know, if the user is allowed once it begins.
+pub(super) fn later_grant(
+    request: &AuthenticatedRequest,
+    user: UserId,
+    key: &PermissionKey,
+    scope: Scope,
+) -> Option<(Timestamp, GrantId)> {
     let grants = grants_reaching(request, Subject::User(user), scope);
     let known = grants.iter().filter(|grant| {
         matches_key(request, grant, key, false) && (user == request.user || can_see_grant(request, grant))
@@ -69,9 +82,5 @@ fn later_grant(
     let (start, grant) = known
         .filter_map(|grant| Some((grant.not_before.filter(|start| *start > request.now)?, grant.id)))
         .min()?;
-    request
-        .policy
-        .check(user, key, scope, start)
-        .allowed()
-        .then(|| format!("grant {grant} allows it from {start}"))
+    request.policy.check(user, key, scope, start).allowed().then_some((start, grant))
 }

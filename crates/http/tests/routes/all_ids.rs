@@ -192,6 +192,7 @@ const OTHER_PARAMETERS: &[&str] = &[
     "lines_from",
     "names",
     "after",
+    "details",
     "digest",
     "offset",
     "filter",

@@ -15,10 +15,10 @@ use std::{
 
 /// The system clock, ahead by a number of microseconds.
 #[derive(Default)]
-struct OffsetClock(AtomicI64);
+pub(crate) struct OffsetClock(AtomicI64);
 
 impl OffsetClock {
-    fn advance(&self, by: Duration) {
+    pub(crate) fn advance(&self, by: Duration) {
         self.0.fetch_add(by.as_micros() as i64, Ordering::SeqCst);
     }
 }

@@ -50,6 +50,7 @@ mod pages;
 mod preview;
 mod projections;
 mod protocol_bodies;
+mod question_details;
 mod recreated_resources;
 mod roles;
 mod route_fixture;
