@@ -71,6 +71,10 @@ pub struct AuditEntry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub new: Option<serde_json::Value>,
+    /// Whether an undo of its command is worth offering: the change can be reversed, is still in effect, and the caller
+    /// has the permission for its kind. Guards and later changes can still refuse it, as its preview shows.
+    #[serde(default)]
+    pub undoable: bool,
 }
 
 /// Who made a change.
@@ -98,6 +102,10 @@ pub struct AuditResource {
     /// resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
+    /// For an object that exists: the current names of the folders above it, from the top. Null stands for one or more
+    /// folders that the caller can't see.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub path: Vec<Option<String>>,
     /// The display name when the event was recorded, if it was another one.
     #[serde(default, rename = "name_then", skip_serializing_if = "Option::is_none")]
     pub historical_name: Option<String>,

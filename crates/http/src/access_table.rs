@@ -284,7 +284,7 @@ access_table! {
            diff::diff;
 
     read   GET    "/api/v1/audit", Key("core.audit.read"),
-           ["limit", "cursor", "actor", "subject", "object", "type", "from", "to", "q"], audit::list;
+           ["limit", "cursor", "actor", "subject", "object", "type", "from", "to", "q", "inherited"], audit::list;
     read   GET    "/api/v1/events", Key("core.audit.read"), ["after", "limit"], history::events;
     write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
     read   GET    "/api/v1/log", Key("core.audit.read"), ["digest"], history::log;

@@ -29,6 +29,9 @@ pub(crate) struct Args {
     /// Only changes of this object (`type:id`) and of its grants
     #[arg(long, value_name = "OBJECT")]
     object: Option<String>,
+    /// Also the changes on the object's folders, groups and roles that reached it
+    #[arg(long, requires = "object")]
+    inherited: bool,
     /// Only changes of this type, such as `grant.issued`, or of an area, such as `grant`
     #[arg(long = "type", value_name = "TYPE")]
     kind: Option<String>,
@@ -38,7 +41,7 @@ pub(crate) struct Args {
     /// End at an offset, a date (its end in UTC), a time, or some time ago
     #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
     to: Option<AsOf>,
-    /// Only changes with this text in their type, reason, permissions, or the names of roles, groups and objects
+    /// Only changes with this text in their type, reason, permissions, or the names of users, roles, groups and objects
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
     /// How much of the list
@@ -62,6 +65,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         ("actor", actor),
         ("subject", subject),
         ("object", resolve_optional(&client, args.object).await?),
+        ("inherited", args.inherited.then(|| "true".to_owned())),
         ("type", args.kind),
         ("from", args.from.map(|from| from.to_string())),
         ("to", args.to.map(|to| to.to_string())),

@@ -1,9 +1,15 @@
 //! The audit history: readable entries for all changes, newest first.
 
-use crate::views::{self, filters};
+use crate::views::{
+    self,
+    audit_rows::{Selection, area_filters, int},
+    filters,
+    inherited_history::InheritedHistory,
+    undo_offers,
+};
 use charter_api_types as dto;
-use charter_control::AsOfError;
-use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Scope, UserId, unicode::search_key};
+use charter_control::{AsOfError, NameSearchError};
+use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Profile, Scope, UserId, unicode::search_key};
 use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
@@ -12,14 +18,16 @@ use charter_http_core::{
 };
 use charter_policy::Position;
 use charter_store::{
-    Filter, Query,
+    Filter,
     as_of::{AsOf, InvalidAsOf},
 };
-use charter_tables::{AUDIT_HISTORY, Value};
+use charter_tables::{Row, Value};
 use uuid::Uuid;
 
-/// The index of the table of entries in its projection.
-const ENTRIES: usize = 0;
+/// How many rows are read at once if only some of them reached an object.
+const CANDIDATE_ROWS: usize = 1_000;
+/// How often that is done for one page. Then the page ends, and its cursor continues the search.
+const CANDIDATE_READS_MAX: usize = 20;
 /// The longest search text, in characters.
 const SEARCH_CHARS_MAX: usize = 200;
 /// An id that nothing has. A filter by an unknown name uses it if the caller may not know which users exist: the result
@@ -30,12 +38,17 @@ const UNKNOWN_ID: Uuid = Uuid::nil();
 ///
 /// Each entry has the actor, the affected resources, the time, the reason, and the values before and after.
 ///
-/// `core.audit.read` is needed platform-wide. With `object`, it is enough to have it on that object, except for `q`,
-/// which also finds the names of hidden folders.
+/// `core.audit.read` is needed platform-wide. With `object`, it is enough to have it on that object, except for `q` and
+/// `inherited`, which also find hidden folders.
 ///
-/// `actor` also finds what the system did at a user's request. `q` searches types, permission keys, reasons, and the
-/// names of roles, groups and objects, but not the names of users, which are encrypted. `from` and `to` are included. A
-/// `from` in the future is refused with `beyond_head`, and one after `to` with `invalid_range`.
+/// `actor` also finds what the system did at a user's request. `q` searches types, permission keys, reasons, the names
+/// of roles, groups and objects, and the current usernames and display names of the actor and the affected user. With
+/// more than 200,000 users, it finds a user only by their whole username. `from` and `to` are included. A `from` in the
+/// future is refused with `beyond_head`, and one after `to` with `invalid_range`.
+///
+/// `inherited` adds the changes that reached the object while they applied to it: of grants and escalations on its
+/// folders and the platform, of the members and roles of its grants, and moves and inheritance of its folders. A page
+/// can then be short or empty, and still have a `next`.
 ///
 /// Entries show current names, or the last names of deleted resources. Erased users have no name. A deleted group or
 /// object can be named by its id in `subject` and `object`.
@@ -44,58 +57,101 @@ const UNKNOWN_ID: Uuid = Uuid::nil();
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AuditEntry>> {
     let page = request.page_from_query()?;
     let (object, may_read_all) = object_filter(&request)?;
-    let mut filters: Vec<Filter> = object.into_iter().collect();
+    let inherited = inherited_history(&request, object).await?;
+    let own = object.filter(|_| inherited.is_none());
+    let mut filters: Vec<Filter> = own.iter().map(|id| Filter::Is("object_id", Value::Uuid(*id))).collect();
     filters.extend(actor_filter(&request)?);
     filters.extend(subject_filter(&request)?);
     filters.extend(type_filter(&request)?);
     filters.extend(range_filters(&request).await?);
-    filters.extend(text_filter(&request, may_read_all)?);
-    let listed =
-        request.app.control.projector().list_rows(&query(filters, &page), request.policy.version()).await?;
-    let mut rows = listed.rows;
-    let more = rows.len() > page.limit;
-    rows.truncate(page.limit);
-    let items = views::audit_entries(&request, &rows, may_read_all).await;
-    let next = items.last().filter(|_| more).map(|last| page.next_cursor(Position::new(last.offset.get())));
+    let selection = Selection::of(filters).and_any_of(&text_filters(&request, may_read_all).await?);
+    let found = match inherited {
+        Some(history) => read_inherited(&request, &page, &history.narrow(selection), &history).await?,
+        None => read_page(&request, &page, &selection).await?,
+    };
+    let mut items = views::audit_entries(&request, &found.rows, may_read_all).await;
+    undo_offers::mark(&request, &mut items);
+    let next = found.continues_before.map(|offset| page.next_cursor(Position::new(offset)));
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
 }
 
-fn query(filters: Vec<Filter>, page: &PageRequest) -> Query {
-    let after = page.after().map(|last| vec![int(last.get())]);
-    Query {
-        spec: &AUDIT_HISTORY,
-        table: ENTRIES,
-        filters,
-        order_by: None,
-        descending: true,
-        after,
-        limit: page.limit.saturating_add(1),
+/// The rows of one page.
+struct Found {
+    rows: Vec<Row>,
+    /// The offset before which the next page begins, if there may be one.
+    continues_before: Option<u64>,
+}
+
+impl Found {
+    fn first_of(mut rows: Vec<(u64, Row)>, limit: usize) -> Self {
+        let has_more = rows.len() > limit;
+        rows.truncate(limit);
+        let continues_before = rows.last().filter(|_| has_more).map(|(offset, _)| *offset);
+        Self { rows: rows.into_iter().map(|(_, row)| row).collect(), continues_before }
     }
 }
 
-fn int(number: u64) -> Value {
-    Value::Int(i64::try_from(number).unwrap_or(i64::MAX))
+async fn read_page(
+    request: &AuthenticatedRequest,
+    page: &PageRequest,
+    selection: &Selection,
+) -> Result<Found, Problem> {
+    let rows = selection.read(request, page.after().map(Position::get), page.limit.saturating_add(1)).await?;
+    Ok(Found::first_of(rows, page.limit))
 }
 
-/// Returns the filter for the requested object, and whether the caller may read all entries. Refuses callers who may
+async fn read_inherited(
+    request: &AuthenticatedRequest,
+    page: &PageRequest,
+    candidates: &Selection,
+    history: &InheritedHistory,
+) -> Result<Found, Problem> {
+    let mut before = page.after().map(Position::get);
+    let mut rows = Vec::new();
+    for _ in 0..CANDIDATE_READS_MAX {
+        let read = candidates.read(request, before, CANDIDATE_ROWS).await?;
+        let is_last = read.len() < CANDIDATE_ROWS;
+        before = read.last().map(|(offset, _)| *offset);
+        rows.extend(read.into_iter().filter(|(offset, row)| history.includes(*offset, row)));
+        if is_last || rows.len() > page.limit {
+            return Ok(Found::first_of(rows, page.limit));
+        }
+    }
+    Ok(Found { continues_before: before, ..Found::first_of(rows, page.limit) })
+}
+
+/// Returns what reached the object, if that is requested. It names folders, groups and their members, so it requires
+/// the permission to read all entries.
+async fn inherited_history(
+    request: &AuthenticatedRequest,
+    object: Option<Uuid>,
+) -> Result<Option<InheritedHistory>, Problem> {
+    if request.params.one_of("inherited", &["true", "false"])? != Some("true") {
+        return Ok(None);
+    }
+    request.require(READ_HISTORY, Scope::Global).map_err(|problem| problem.with_field("inherited"))?;
+    let object = object.ok_or_else(|| Problem::invalid_parameter("inherited", "needs `object`"))?;
+    InheritedHistory::of(request, object).await.map(Some)
+}
+
+/// Returns the requested object, and whether the caller may read all entries. Refuses callers who may
 /// read none.
 ///
 /// Callers who may read all entries can also name a deleted object by its id.
-fn object_filter(request: &AuthenticatedRequest) -> Result<(Option<Filter>, bool), Problem> {
+fn object_filter(request: &AuthenticatedRequest) -> Result<(Option<Uuid>, bool), Problem> {
     let may_read_all = request.has_core_permission(READ_HISTORY, Scope::Global);
     let Some(text) = request.params.text("object") else {
         request.require(READ_HISTORY, Scope::Global)?;
         return Ok((None, may_read_all));
     };
-    let filter = |id: Uuid| Some(Filter::Is("object_id", Value::Uuid(id)));
     match request.object_ref(text, "object", &RequiredPermission::Core(READ_HISTORY)) {
         Ok(id) => {
             request.require(READ_HISTORY, Scope::Object(id))?;
-            Ok((filter(id.as_uuid()), may_read_all))
+            Ok((Some(id.as_uuid()), may_read_all))
         }
         Err(problem) if may_read_all => {
             let deleted = text.split_once(':').and_then(|(_, id)| id.parse().ok()).ok_or(problem)?;
-            Ok((filter(deleted), may_read_all))
+            Ok((Some(deleted), may_read_all))
         }
         Err(problem) => Err(problem),
     }
@@ -155,12 +211,7 @@ fn type_filter(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Problem> {
     }
     let area = |name: &str| name.split_once('.').is_some_and(|(area, _)| area == text);
     if EVENT_TYPES.iter().any(|kind| area(kind.name)) {
-        // All types of the area are between these two, because `/` is the character after `.`.
-        let (first, end) = (format!("{text}."), format!("{text}/"));
-        return Ok(vec![
-            Filter::AtLeast("event_type", Value::text(first)),
-            Filter::Below("event_type", Value::text(end)),
-        ]);
+        return Ok(area_filters(text));
     }
     Err(Problem::invalid_parameter(
         "type",
@@ -217,15 +268,48 @@ async fn require_not_in_future(request: &AuthenticatedRequest, from: AsOf) -> Re
     Ok(())
 }
 
-/// Returns the filter for the search text. It requires the permission to read all entries, because the search includes
-/// names of folders. Other callers could use it to guess the names of hidden folders.
-fn text_filter(request: &AuthenticatedRequest, may_read_all: bool) -> Result<Option<Filter>, Problem> {
-    let Some(text) = request.params.text("q") else { return Ok(None) };
+/// Returns the alternatives for the search text. It requires the permission to read all entries, because the search
+/// includes names of folders. Other callers could use it to guess the names of hidden folders.
+async fn text_filters(
+    request: &AuthenticatedRequest,
+    may_read_all: bool,
+) -> Result<Vec<Vec<Filter>>, Problem> {
+    let Some(text) = request.params.text("q") else { return Ok(vec![Vec::new()]) };
     if !may_read_all {
         request.require(READ_HISTORY, Scope::Global).map_err(|problem| problem.with_field("q"))?;
     }
     if !(1..=SEARCH_CHARS_MAX).contains(&text.chars().count()) {
         return Err(Problem::invalid_parameter("q", format!("must have 1 to {SEARCH_CHARS_MAX} characters")));
     }
-    Ok(Some(Filter::Contains(vec!["search"], search_key(text))))
+    let mut alternatives = vec![vec![Filter::Contains(vec!["search"], search_key(text))]];
+    let users = users_named(request, text).await?;
+    if !users.is_empty() {
+        alternatives
+            .extend(["user_id", "asked_by_id"].map(|column| vec![Filter::OneOf(column, users.clone())]));
+    }
+    Ok(alternatives)
+}
+
+/// Returns the users with a text in one of the names that entries show. No table has names of users, so they are
+/// searched in memory. Addresses are not searched: the history does not show them.
+async fn users_named(request: &AuthenticatedRequest, text: &str) -> Result<Vec<Uuid>, Problem> {
+    let profiles = match request.app.control.accounts().all_profiles(&request.policy).await {
+        Ok(profiles) => profiles,
+        Err(NameSearchError::TooMany { .. }) => {
+            return Ok(request.find_user(text).map(UserId::as_uuid).into_iter().collect());
+        }
+        Err(error) => return Err(error.into()),
+    };
+    let key = search_key(text);
+    let is_named = move |profile: &Profile| {
+        search_key(profile.username.as_str()).contains(&key)
+            || profile.display_name.as_ref().is_some_and(|name| search_key(name.as_str()).contains(&key))
+    };
+    let search = move || {
+        profiles.iter().filter(|(_, profile)| is_named(profile)).map(|(id, _)| id.as_uuid()).collect()
+    };
+    tokio::task::spawn_blocking(search).await.map_err(|error| {
+        tracing::error!(%error, "the search for users failed");
+        Problem::internal()
+    })
 }

@@ -1,6 +1,6 @@
 //! Converts rows of the audit history to API responses. Names are the current ones. An erased user has no name.
 
-use super::{UserNames, external_id};
+use super::{UserNames, external_id, object_path};
 use charter_api_types as dto;
 use charter_commands::{Purpose, RecordedReason};
 use charter_events::{CommandId, GrantId, GroupId, ObjectId, Offset, RoleId, Timestamp, UserId};
@@ -25,7 +25,7 @@ pub(crate) async fn entries(
 }
 
 /// Reads the cells of a row by column name.
-struct Cells<'a>(&'a Row);
+pub(super) struct Cells<'a>(pub(super) &'a Row);
 
 impl<'a> Cells<'a> {
     fn cell(&self, column: &str) -> Option<&'a Value> {
@@ -33,14 +33,14 @@ impl<'a> Cells<'a> {
         self.0.get(table.column(column)?)
     }
 
-    fn text(&self, column: &str) -> Option<&'a str> {
+    pub(super) fn text(&self, column: &str) -> Option<&'a str> {
         match self.cell(column)? {
             Value::Text(text) => Some(text),
             _ => None,
         }
     }
 
-    fn id(&self, column: &str) -> Option<Uuid> {
+    pub(super) fn id(&self, column: &str) -> Option<Uuid> {
         match self.cell(column)? {
             Value::Uuid(id) => Some(*id),
             _ => None,
@@ -54,7 +54,7 @@ impl<'a> Cells<'a> {
         }
     }
 
-    fn json(&self, column: &str) -> Option<Map<String, Json>> {
+    pub(super) fn json(&self, column: &str) -> Option<Map<String, Json>> {
         serde_json::from_str(self.text(column)?).ok()
     }
 
@@ -118,16 +118,17 @@ fn entry(
             )
         }),
         object: cells.id("object_id").map(|id| {
-            let now = request
-                .policy
-                .object(ObjectId::new(id))
-                .map(|view| (view.name.to_string(), format!("{}:{}", view.object_type, external_id(&view))));
-            resource(id, now, historical_name("object"))
+            let view = request.policy.object(ObjectId::new(id));
+            let now =
+                view.map(|it| (it.name.to_string(), format!("{}:{}", it.object_type, external_id(&it))));
+            let path = view.map(|view| object_path(request, &view)).unwrap_or_default();
+            dto::AuditResource { path, ..resource(id, now, historical_name("object")) }
         }),
         grant: cells.id("grant_id").map(GrantId::new),
         scope: cells.text("scope").map(str::to_owned),
         old: side("old_value"),
         new: side("new_value"),
+        undoable: false,
     })
 }
 
@@ -135,9 +136,21 @@ fn resource(id: Uuid, now: Option<(String, String)>, historical_name: Option<Str
     match now {
         Some((name, reference)) => {
             let historical_name = historical_name.filter(|old| *old != name);
-            dto::AuditResource { id, name: Some(name), reference: Some(reference), historical_name }
+            dto::AuditResource {
+                id,
+                name: Some(name),
+                reference: Some(reference),
+                path: Vec::new(),
+                historical_name,
+            }
         }
-        None => dto::AuditResource { id, name: historical_name, reference: None, historical_name: None },
+        None => dto::AuditResource {
+            id,
+            name: historical_name,
+            reference: None,
+            path: Vec::new(),
+            historical_name: None,
+        },
     }
 }
 

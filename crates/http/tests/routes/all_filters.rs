@@ -5,7 +5,7 @@ use charter_http::ACCESS_TABLE;
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 30] = [
+const MISSPELT: [(&str, &str, &str, u16); 31] = [
     ("/eligibilities", "user", "alicia", 404),
     ("/escalations", "user", "alicia", 404),
     ("/escalations", "state", "activ", 400),
@@ -32,6 +32,7 @@ const MISSPELT: [(&str, &str, &str, u16); 30] = [
     ("/audit", "subject", "group:opps", 404),
     ("/audit", "object", "server:s11", 404),
     ("/audit", "type", "grnt", 400),
+    ("/audit", "inherited", "yes", 400),
     ("/history/diff", "user", "alicia", 404),
     ("/history/diff", "object", "server:s11", 404),
     ("/history/diff", "permission", "minecraft.server.restrat", 422),

@@ -37,6 +37,7 @@ async fn entry_names_actor_target_scope_change_and_reason() {
         (&entry["object"]["reference"], &entry["object"]["name"]),
         (&json!("server:s1"), &json!("One"))
     );
+    assert_eq!(entry["object"]["path"], json!(["Europe"]));
     assert_eq!(entry["scope"], "object");
     assert_eq!(entry["new"], json!({"effect": "allow", "permissions": ["minecraft.server.read"]}));
     assert_eq!(entry.get("old"), None);
@@ -149,6 +150,7 @@ async fn auditor_of_one_object_sees_only_its_entries() {
     api.by(&bob, "GET", "/audit?object=server:s2", Value::Null).await.refused(404, "not_found");
     let all = api.by(&bob, "GET", "/audit?object=server:s1", Value::Null).await.ok(200).body;
     assert_eq!(types(&all), ["grant.issued", "grant.issued", "object.created"]);
+    assert_eq!(all["items"][0]["object"]["path"], json!([null]));
     let created = &all["items"][2]["new"];
     assert_eq!((created.get("parent"), created.get("parent_name")), (None, None));
     let response = read(&api, "?object=server:s1&type=object.created").await;
@@ -239,4 +241,135 @@ async fn invalid_filter_is_refused() {
         assert_eq!(reply.refused(400, "invalid_parameter").body["field"], field, "{query}");
     }
     api.admin("GET", "/audit?object=server:none", Value::Null).await.refused(404, "not_found");
+}
+
+#[tokio::test]
+async fn search_finds_changes_about_and_by_a_user_but_not_their_address() {
+    let api = Api::populated().await;
+    api.user("zoe7").await;
+    let profile = json!({"display_name": "Zoë Müller", "email": "hidden@example.org"});
+    api.admin("PATCH", "/users/zoe7", profile).await.ok(200);
+    let group = json!({"slug": "fans", "name": "Fans of Müller"});
+    api.admin("POST", "/groups", group).await.ok(201);
+    api.admin("PUT", "/groups/fans/members/zoe7", Value::Null).await.ok(204);
+    api.admin("POST", "/users/zoe7/suspend", Value::Null).await.ok(200);
+    let about = offsets(&read(&api, "?subject=user:zoe7").await);
+    for text in ["ZOE7", "zoe+mull"] {
+        assert_eq!(offsets(&read(&api, &format!("?q={text}")).await), about, "{text}");
+    }
+    let both = read(&api, "?q=muller&type=group").await;
+    assert_eq!(types(&both), ["group.member_added", "group.created"]);
+    assert_eq!(all_pages(&api, "q=muller").await.len(), about.len() + 1);
+    assert_eq!(types(&read(&api, "?q=ada&type=user.suspended").await), ["user.suspended"]);
+    assert_eq!(read(&api, "?q=hidden").await["items"], json!([]));
+}
+
+/// Returns the offsets of all entries, read two at a time.
+async fn all_pages(api: &Api, query: &str) -> Vec<u64> {
+    let mut seen = Vec::new();
+    let mut cursor = String::new();
+    loop {
+        let body = read(api, &format!("?{query}&limit=2{cursor}")).await;
+        seen.extend(offsets(&body));
+        let Some(next) = body["next"].as_str() else { return seen };
+        cursor = format!("&cursor={next}");
+    }
+}
+
+#[tokio::test]
+async fn inherited_history_has_what_reached_the_object_while_it_applied() {
+    let api = Api::populated().await;
+    let bob = api.user("bob").await;
+    api.admin("POST", "/objects", json!({"type": "folder", "name": "Asia", "external_id": "asia"}))
+        .await
+        .ok(201);
+    api.admin("POST", "/groups", json!({"slug": "crew"})).await.ok(201);
+    let role = json!({"slug": "fixer", "scope": "both", "permissions": ["minecraft.server.read"]});
+    api.admin("POST", "/roles", role).await.ok(201);
+    let id = api.admin("GET", "/objects/server/s1", Value::Null).await.ok(200).body["id"].take();
+    let from = api.head().get() + 1;
+    let grant =
+        |on: &str, to: &str| json!({"subject": "group:crew", "role": "fixer", "scope": on, "affects": to});
+    let direct =
+        |key: &str, scope: &str| json!({"subject": "user:bob", "permissions": [key], "scope": scope});
+    let member = "/groups/crew/members/bob";
+    let restart = "minecraft.server.restart";
+    let mut expected = Vec::new();
+    for (reaches, method, path, body) in [
+        (false, "PUT", member, Value::Null),
+        (false, "POST", "/grants", grant("folder:eu", "self_only")),
+        (false, "POST", "/grants", direct(restart, "folder:asia")),
+        (true, "POST", "/grants", grant("folder:eu", "children_only")),
+        (true, "DELETE", member, Value::Null),
+        (true, "PATCH", "/roles/fixer", json!({"permissions": [restart]})),
+        (false, "PATCH", "/objects/folder/eu", json!({"name": "EU"})),
+        (true, "POST", "/objects/server/s1/move", json!({"parent": "folder:asia"})),
+        (false, "PUT", member, Value::Null),
+        (false, "POST", "/grants", direct(restart, "folder:eu")),
+        (true, "POST", "/objects/folder/asia/move", json!({"parent": "folder:eu"})),
+        (true, "POST", "/grants", direct(restart, "global")),
+        (true, "POST", "/objects/server/s1/inheritance", json!({"inherits": false})),
+        (false, "DELETE", member, Value::Null),
+        (true, "POST", "/grants", direct("core.audit.read", "server:s1")),
+    ] {
+        let reply = api.admin(method, path, body).await;
+        assert!(reply.status < 300, "{method} {path}: {}", reply.text);
+        expected.extend(reaches.then(|| api.head().get()));
+    }
+    expected.reverse();
+    let query = format!("object=server:{}&inherited=true&from={from}", id.as_str().unwrap());
+    assert_eq!(all_pages(&api, &query).await, expected);
+    let refused =
+        api.by(&bob, "GET", &format!("/audit?{query}"), Value::Null).await.refused(403, "forbidden");
+    assert_eq!(refused.body["field"], "inherited");
+    api.admin("GET", "/audit?inherited=true", Value::Null).await.refused(400, "invalid_parameter");
+    let to = api.head();
+    api.admin("DELETE", "/objects/server/s1", Value::Null).await.ok(204);
+    assert_eq!(all_pages(&api, &format!("{query}&to={to}")).await, expected);
+}
+
+#[tokio::test]
+async fn undo_is_offered_where_its_preview_succeeds() {
+    let api = Api::populated().await;
+    let auditor = api.user("auditor").await;
+    api.user_without_token("bob").await;
+    let from = api.head().get() + 1;
+    api.grant("user:auditor", &["core.audit.read"], "global").await;
+    let revoked = api.grant("user:bob", &["minecraft.server.read"], "server:s1").await;
+    api.grant("user:bob", &["minecraft.server.read"], "server:s2").await;
+    for (method, path, body) in [
+        ("DELETE", format!("/grants/{revoked}").as_str(), Value::Null),
+        ("POST", "/groups", json!({"slug": "crew"})),
+        ("PUT", "/groups/crew/members/bob", Value::Null),
+        ("PUT", "/groups/crew/members/ada", Value::Null),
+        ("DELETE", "/groups/crew/members/bob", Value::Null),
+        (
+            "POST",
+            "/roles",
+            json!({"slug": "fixer", "scope": "both", "permissions": ["minecraft.server.read"]}),
+        ),
+        ("PATCH", "/roles/fixer", json!({"permissions": ["minecraft.server.restart"]})),
+        ("PATCH", "/objects/server/s1", json!({"name": "First"})),
+        ("PATCH", "/objects/server/s1", json!({"name": "Lobby"})),
+        ("POST", "/objects/server/s1/move", json!({"parent": null})),
+        ("POST", "/objects", json!({"type": "folder", "name": "Asia"})),
+        ("DELETE", "/objects/server/s2", Value::Null),
+        ("POST", "/users", json!({"username": "carol"})),
+        ("POST", "/users/carol/suspend", Value::Null),
+    ] {
+        let reply = api.admin(method, path, body).await;
+        assert!(reply.status < 300, "{method} {path}: {}", reply.text);
+    }
+    for (caller, offers) in [(&api.admin, 9), (&auditor, 0)] {
+        let page = api.by(caller, "GET", &format!("/audit?from={from}"), Value::Null).await.ok(200).body;
+        let entries = page["items"].as_array().unwrap();
+        for entry in entries {
+            let of_command = |other: &&Value| other["command_id"] == entry["command_id"];
+            let is_offered = entries.iter().filter(of_command).any(|other| other["undoable"] == true);
+            let undo = json!({"method": "POST", "path": "/api/v1/history/undo", "body": {"offset": entry["offset"]}});
+            let preview = api.by(caller, "POST", "/commands/preview", undo).await;
+            assert_eq!(is_offered, preview.status == 200, "{entry}: {}", preview.text);
+        }
+        assert_eq!(entries.iter().filter(|entry| entry["undoable"] == true).count(), offers);
+    }
 }
