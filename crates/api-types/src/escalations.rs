@@ -232,4 +232,31 @@ pub struct Escalation {
     /// Its review.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub review: Option<EscalationNote>,
+    /// What an approval would give. Only its approvers get this, when they read one pending request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requested_access: Option<RequestedAccess>,
+}
+
+/// What a requester could do if their request began now.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RequestedAccess {
+    /// Whether all objects were counted. In a scope with more than 20,000, the numbers are lower bounds.
+    pub complete: bool,
+    /// The permissions of the role that can apply in the scope, with wildcards expanded.
+    pub permissions: Vec<RequestedPermission>,
+}
+
+/// One permission of a requested role.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RequestedPermission {
+    /// The permission key.
+    pub key: String,
+    /// What the permission allows.
+    pub description: String,
+    /// On how many objects of the scope the requester would have it. Only objects of its types count.
+    pub objects: usize,
+    /// On how many of those they don't have it now.
+    pub new_objects: usize,
+    /// Whether they would gain it on the scope itself, and so on objects that are created there.
+    pub new_on_scope: bool,
 }

@@ -2,7 +2,7 @@
 
 use crate::views::{
     escalations::{escalations, rules},
-    filters,
+    filters, requested_access,
 };
 use charter_api_types as dto;
 use charter_commands::{ActOnEscalation, Context, EscalationAction, EscalationTarget, RequestEscalation};
@@ -62,7 +62,11 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The escalation", body = dto::Escalation)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Escalation> {
-    Ok(ApiResponse::ok(request.policy.version(), view(&request, path_escalation(&request)?).await?))
+    let id = path_escalation(&request)?;
+    let escalation = request.policy.escalation(id).ok_or_else(Problem::not_found)?;
+    let requested_access = requested_access::of(&request, escalation).await?;
+    let shown = dto::Escalation { requested_access, ..view(&request, id).await? };
+    Ok(ApiResponse::ok(request.policy.version(), shown))
 }
 
 /// Requests an escalation, or an extension, for the caller.

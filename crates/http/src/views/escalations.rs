@@ -113,6 +113,7 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
             approver: request.policy.is_approver(&it.request, request.user),
             needs_review: it.needs_review(),
             review: it.review.as_ref().map(note),
+            requested_access: None,
         })
         .collect()
 }

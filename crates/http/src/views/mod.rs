@@ -18,6 +18,7 @@ mod operations;
 mod preview_events;
 pub(crate) mod question_details;
 mod reach;
+pub(crate) mod requested_access;
 pub(crate) mod search;
 pub(crate) mod subject_access;
 pub(crate) mod undo_offers;

@@ -185,3 +185,42 @@ async fn two_approvals_at_once_have_one_effect() {
         assert!(refused.text.contains("100 requests in 24 hours"));
     }
 }
+
+#[tokio::test]
+async fn approver_without_other_permissions_gets_counts_of_what_a_request_adds() {
+    let api = Api::populated().await;
+    let nina = api.user("nina").await;
+    let omar = api.user("omar").await;
+    for name in ["held", "denied", "apart"] {
+        let server = json!({"type": "server", "name": name, "external_id": name, "parent": "folder:eu"});
+        api.admin("POST", "/objects", server).await.ok(201);
+    }
+    api.admin("POST", "/objects/server/apart/inheritance", json!({"inherits": false})).await.ok(200);
+    let restart = "minecraft.server.restart";
+    api.grant("user:nina", &[restart], "server:held").await;
+    let deny =
+        json!({"subject": "user:nina", "permissions": [restart], "scope": "server:denied", "effect": "deny"});
+    api.admin("POST", "/grants", deny).await.ok(201);
+    make_eligible(&api, "fixer", ["nina", "omar"], json!({})).await;
+    api.admin("PATCH", "/roles/fixer", json!({"permissions": ["minecraft.*"]})).await.ok(200);
+    let wanted = json!({"role": "fixer", "seconds": 60, "reason": REASON});
+    let id = api.by(&nina, "POST", "/escalations", wanted).await.ok(201).body["id"].take();
+    let path = format!("/escalations/{}", id.as_str().unwrap());
+
+    let seen = api.by(&omar, "GET", &path, Value::Null).await.ok(200);
+    let permission = |verb: &str, objects: u32, new_objects: u32| {
+        let key = format!("minecraft.server.{verb}");
+        json!({"key": key, "description": key, "objects": objects, "new_objects": new_objects, "new_on_scope": true})
+    };
+    let permissions = [
+        permission("create", 1, 1),
+        permission("manage", 3, 3),
+        permission("read", 3, 3),
+        permission("restart", 2, 1),
+    ];
+    assert_eq!(seen.body["requested_access"], json!({"complete": true, "permissions": permissions}));
+    assert!(!seen.text.contains("apart"), "{}", seen.text);
+    assert_eq!(api.by(&nina, "GET", &path, Value::Null).await.ok(200).body.get("requested_access"), None);
+    api.by(&omar, "POST", &format!("{path}/approve"), json!({})).await.ok(200);
+    assert_eq!(api.by(&omar, "GET", &path, Value::Null).await.ok(200).body.get("requested_access"), None);
+}
