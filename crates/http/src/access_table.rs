@@ -171,6 +171,7 @@ access_table! {
            ["limit", "cursor", "shape", "namespace", "object_type", "scope", "as_of"], permissions::list;
     write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"), [], permissions::apply;
     write DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
+    read   GET    "/api/v1/demo/company", Key("core.module.install"), [], demo::company;
 
     read GET "/api/v1/modules", Key("core.module.read"), [], modules::list;
     write POST "/api/v1/modules", Key("core.module.install"), [], modules::install;

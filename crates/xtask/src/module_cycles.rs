@@ -24,6 +24,7 @@ const CRATES: &[&str] = &[
     "authzen",
     "control",
     "daemon",
+    "demo",
     "deploys",
     "engine",
     "fuzz",

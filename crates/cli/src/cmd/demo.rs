@@ -1,7 +1,7 @@
 //! `charter demo`: fills an empty installation with an example through the public API, and prints questions to try. The
-//! example itself is data: `examples/demo.yaml` and two catalogs.
+//! example itself is data: `examples/demo.yaml` and two catalogs. With `--company`, the server describes a large one.
 
-use super::catalog;
+use super::{catalog, demo_company};
 use crate::{
     app::App,
     client::{Client, route},
@@ -25,9 +25,13 @@ const CATALOGS: [(&str, &str); 2] = [
 ];
 const DEMO: &str = include_str!("../../examples/demo.yaml");
 
-/// Nothing to choose.
+/// Which example to create.
 #[derive(Debug, clap::Args)]
-pub(crate) struct Args {}
+pub(crate) struct Args {
+    /// Create a made-up company instead: 300 people, 25 groups and 2,000 objects
+    #[arg(long)]
+    company: bool,
+}
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -101,9 +105,14 @@ struct Question {
     exit: u8,
 }
 
-pub(crate) async fn run(app: &App, _: Args) -> Outcome {
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let client = app.client()?;
     refuse_unless_empty(&client).await?;
+    if args.company {
+        demo_company::create(app, &client).await?;
+        print_questions(app, &company_questions())?;
+        return Ok(Exit::Done);
+    }
     let demo: Demo = serde_norway::from_str(DEMO)
         .map_err(|error| Failure::error(format!("the example can't be read: {error}")))?;
     for (name, text) in CATALOGS {
@@ -123,6 +132,27 @@ pub(crate) async fn run(app: &App, _: Args) -> Outcome {
     app.out.note(&format!("Created {count} grants. Some deny permissions, and one ends in three days. Try:"));
     print_questions(app, &demo.questions)?;
     Ok(Exit::Done)
+}
+
+fn company_questions() -> [Question; 3] {
+    let question = |ask: &str, command: &str, exit| Question {
+        ask: ask.to_owned(),
+        args: command.split(' ').map(str::to_owned).collect(),
+        exit,
+    };
+    [
+        question(
+            "Who can stop a lobby in Europe?",
+            "who minecraft.server.stop server:eu-production-lobbies-1",
+            0,
+        ),
+        question(
+            "Why can't a contractor read its console?",
+            "why carl.jensen minecraft.console.read server:eu-production-lobbies-1",
+            3,
+        ),
+        question("What may a moderator do?", "what ana.souza --all", 0),
+    ]
 }
 
 async fn refuse_unless_empty(client: &Client) -> Outcome<()> {

@@ -16,6 +16,7 @@ pub(crate) mod config;
 pub(crate) mod context;
 pub(crate) mod decisions;
 pub(crate) mod demo;
+mod demo_company;
 pub(crate) mod deploy;
 mod device;
 pub(crate) mod doctor;

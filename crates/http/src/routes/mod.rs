@@ -8,6 +8,7 @@ pub(crate) mod apps;
 pub(crate) mod backups;
 pub(crate) mod clock;
 pub(crate) mod decisions;
+pub(crate) mod demo;
 pub(crate) mod deploys;
 pub(crate) mod diff;
 pub(crate) mod eligibilities;

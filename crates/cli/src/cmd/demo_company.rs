@@ -1,0 +1,82 @@
+//! `charter demo --company`: sends the requests that the server offers for its made-up company.
+
+use crate::{
+    app::App,
+    client::{Client, route},
+    exit::{Failure, Outcome, ResultExt},
+};
+use charter_api_types::{DemoEscalation, DemoPlan, DemoRequest, ResetLink, SessionStarted};
+use reqwest::{Method, StatusCode};
+use serde_json::json;
+use std::time::Duration;
+use tokio::task::JoinSet;
+use uuid::Uuid;
+
+const CONCURRENT_REQUESTS: usize = 8;
+/// How often a request is tried while the server's rate limit refuses it, once a second.
+const TRIES_MAX: u32 = 60;
+
+/// Creates the company in an empty installation.
+pub(super) async fn create(app: &App, client: &Client) -> Outcome<()> {
+    let plan: DemoPlan = client.get("/demo/company", &[]).await?.parse()?;
+    let total: usize = plan.stages.iter().map(|stage| stage.requests.len()).sum();
+    let progress = app.out.progress("Creating the company", Some(total as u64));
+    let mut done = 0;
+    for stage in plan.stages {
+        let at_once = if stage.concurrent { CONCURRENT_REQUESTS } else { 1 };
+        let mut waiting = stage.requests.into_iter();
+        let mut running = JoinSet::new();
+        loop {
+            for request in waiting.by_ref().take(at_once - running.len()) {
+                running.spawn(send(client.clone(), request));
+            }
+            let Some(sent) = running.join_next().await else { break };
+            sent.context("send a request")?.map_err(|failure| {
+                failure.hint("the company is incomplete: start again with a new installation")
+            })?;
+            done += 1;
+            progress.set_position(done);
+        }
+    }
+    progress.finish();
+    app.out.note("Created a made-up company: 300 people, 25 groups and 2,000 objects in 4 regions.");
+    for escalation in &plan.escalations {
+        // An installation may allow no passwords. The company is of use without its open requests.
+        if let Err(failure) = ask_as_requester(client, escalation).await {
+            app.out.note(&format!("The request of {} is left out: {}", escalation.user, failure.message));
+        }
+    }
+    Ok(())
+}
+
+async fn send(client: Client, request: DemoRequest) -> Outcome<()> {
+    let method: Method = request.method.parse().context("understand the server's plan")?;
+    let mut tries = 1;
+    loop {
+        match client.send_or_preview(method.clone(), &request.path, None, request.body.clone()).await {
+            Err(failure) if is_rate_limit(&failure) && tries < TRIES_MAX => tries += 1,
+            sent => return sent.map(drop),
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+}
+
+fn is_rate_limit(failure: &Failure) -> bool {
+    failure.status == Some(StatusCode::TOO_MANY_REQUESTS.as_u16())
+}
+
+/// Users can only ask for themselves. So this signs in as the requester, with a random password that it then forgets.
+async fn ask_as_requester(client: &Client, escalation: &DemoEscalation) -> Outcome<()> {
+    let username = escalation.user.as_str();
+    let link: ResetLink =
+        client.send(Method::POST, &route(&["users", username, "reset-link"])?).await?.parse()?;
+    let password = Uuid::new_v4().to_string();
+    let anonymous = Client::new(client.server().to_owned(), None, None)?;
+    anonymous.post("/password/reset", &json!({"secret": link.secret, "password": password})).await?;
+    let credentials = json!({"username": username, "password": password});
+    let session: SessionStarted = anonymous.post("/session", &credentials).await?.parse()?;
+    let requester = Client::new(client.server().to_owned(), session.secret, None)?;
+    let asked = requester.post("/escalations", &escalation.request).await;
+    requester.send(Method::DELETE, "/session").await?;
+    asked.map(drop)
+}
