@@ -29,6 +29,8 @@ export function urlOf({ path, query = {} }: Pick<ApiRequest, "path" | "query">):
 export interface Receipt<Response> {
   response: Response;
   version: number;
+  /** The server's time of what the response shows. */
+  time: number;
   requestId: string;
   credentialsEnded: number;
 }
@@ -37,6 +39,11 @@ let ownChange = { version: 0, until: 0 };
 
 export async function read<Response>(request: ApiRequest<Response>, signal?: AbortSignal): Promise<Response> {
   return (await exchange(request, new Headers(), signal)).response;
+}
+
+/** Reads a response, with the version and the time that it is of. */
+export function readDated<Response>(request: ApiRequest<Response>): Promise<Receipt<Response>> {
+  return exchange(request, new Headers());
 }
 
 /** Sends a change. With the same `idempotencyKey`, a repetition after a lost response changes nothing again. */
@@ -54,7 +61,18 @@ export async function send<Response>(
   return receipt;
 }
 
-async function exchange<T>(request: ApiRequest<T>, headers: Headers, signal?: AbortSignal): Promise<Receipt<T>> {
+/** Sends a request without the page's session: with the secret of another one, or with none. */
+export async function sendAs<Response>(secret: string | undefined, request: ApiRequest<Response>): Promise<Response> {
+  const headers = new Headers(secret ? { authorization: `Bearer ${secret}` } : {});
+  return (await exchange(request, headers, undefined, "omit")).response;
+}
+
+async function exchange<T>(
+  request: ApiRequest<T>,
+  headers: Headers,
+  signal?: AbortSignal,
+  credentials?: RequestCredentials,
+): Promise<Receipt<T>> {
   headers.set("x-charter-request", "dashboard");
   const tag = entityTag(request.version);
   if (tag) headers.set("if-match", tag);
@@ -65,7 +83,7 @@ async function exchange<T>(request: ApiRequest<T>, headers: Headers, signal?: Ab
 
   let response: Response, text: string;
   try {
-    response = await fetch(urlOf(request), { method: request.method, headers, body, signal });
+    response = await fetch(urlOf(request), { method: request.method, headers, body, signal, credentials });
     text = await response.text();
   } catch (error) {
     if (signal?.aborted) throw error;
@@ -81,6 +99,7 @@ async function exchange<T>(request: ApiRequest<T>, headers: Headers, signal?: Ab
   return {
     response: content as T,
     version: Number(response.headers.get("policy-version")),
+    time: Date.parse(response.headers.get("as-of-time") ?? response.headers.get("date") ?? "") || Date.now(),
     requestId: response.headers.get("x-request-id") ?? "",
     credentialsEnded: Number(response.headers.get("credentials-ended")),
   };

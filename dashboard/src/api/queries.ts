@@ -102,14 +102,19 @@ export function useAll<Item>(
 const AWAY_MILLISECONDS = 15 * 60_000;
 let lastInput = Date.now();
 
-/** An unattended page stops asking, because each request would keep its session from ending. */
+const isIdle = () => Date.now() - lastInput > AWAY_MILLISECONDS;
+
+/**
+ * An unattended page stops asking, because each request would keep its session from ending. So does one that waits
+ * behind the sign-in.
+ */
 export function isUserAway(): boolean {
-  return Date.now() - lastInput > AWAY_MILLISECONDS;
+  return isIdle() || problemOf(cache.getQueryState([ME])?.error)?.status === 401;
 }
 
 for (const type of ["pointermove", "pointerdown", "keydown"]) {
   addEventListener(type, () => {
-    if (isUserAway()) void refresh();
+    if (isIdle()) void refresh();
     lastInput = Date.now();
   });
 }

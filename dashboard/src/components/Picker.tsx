@@ -11,12 +11,16 @@ export interface Choice {
   id: string;
   name: string;
   hint?: string;
+  /** What the field shows once it is chosen, if the name alone is ambiguous. */
+  fullName?: string;
 }
 
 export interface Choices {
   choices: Choice[];
   isLoading?: boolean;
   error?: unknown;
+  /** Says that more match than are listed. */
+  cut?: string;
 }
 
 export interface PickerProps {
@@ -38,7 +42,7 @@ export function Picker({ label, useChoices, value, onChange, placeholder, inline
   const shown = value && chosen?.id === value.id ? chosen : value;
   const text = typed?.trim() ?? "";
   const search = useSettled(text, 80);
-  const { choices, isLoading, error } = useChoices(search);
+  const { choices, isLoading, error, cut } = useChoices(search);
   const isSearching = isLoading === true || search !== text;
   return (
     <ComboBox
@@ -46,7 +50,7 @@ export function Picker({ label, useChoices, value, onChange, placeholder, inline
       aria-describedby={describedBy}
       items={choices}
       value={(value ?? chosen)?.id ?? null}
-      inputValue={typed ?? shown?.name ?? ""}
+      inputValue={typed ?? shown?.fullName ?? shown?.name ?? ""}
       allowsEmptyCollection
       onInputChange={setTyped}
       onChange={(id) => {
@@ -63,12 +67,18 @@ export function Picker({ label, useChoices, value, onChange, placeholder, inline
     >
       <Label className={inline ? "vh" : "label"}>{label}</Label>
       <div>
-        <Input className="in" placeholder={placeholder} onFocus={(event) => event.target.select()} />
+        <Input
+          className="in"
+          title={shown?.fullName}
+          placeholder={placeholder}
+          onFocus={(event) => event.target.select()}
+        />
         <Button aria-label={t("Show choices")}>
           <Icon name="down" />
         </Button>
       </div>
       <Popover className="popover" placement="bottom start" offset={4}>
+        {cut && <p className="popover-cut small">{cut}</p>}
         <ListBox<Choice>
           renderEmptyState={() =>
             error
@@ -81,7 +91,7 @@ export function Picker({ label, useChoices, value, onChange, placeholder, inline
           }
         >
           {(choice) => (
-            <ListBoxItem textValue={choice.name}>
+            <ListBoxItem textValue={choice.fullName ?? choice.name}>
               <Text slot="label">{choice.name}</Text>
               {choice.hint && <Text slot="description">{choice.hint}</Text>}
             </ListBoxItem>

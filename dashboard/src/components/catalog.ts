@@ -1,8 +1,8 @@
 // The permissions of the catalog, as far as the caller may know them.
 
-import { pathOf } from "../api/references";
+import { objectReference, pathOf } from "../api/references";
 import { useRead } from "../api/queries";
-import { get } from "../api/requests";
+import { get, post } from "../api/requests";
 import type { CharterObject, Permission } from "../api/types";
 import { t } from "../i18n/texts";
 import { useMoment } from "../shell/address";
@@ -29,13 +29,25 @@ export function useSharingOptions(object: CharterObject | undefined, q?: string)
   return useRead(request, { keepPrevious: q !== undefined });
 }
 
+/** Returns the permissions that callers may know who may not read the catalog: those of the types that they see. */
+function useKnownPermissions(object: CharterObject | undefined) {
+  const body = { object: object && objectReference(object) };
+  const query = useRead(
+    !useCaller().canRead("core.permission.read") && post("/effective", { body, query: { details: "true" } }),
+  );
+  const permissions = query.data?.permissions.flatMap(({ permission: key, description, does_not_apply }) =>
+    description && !does_not_apply ? { key, description, object_types: [], deprecated: false } : [],
+  );
+  return { permissions, isLoading: query.isLoading };
+}
+
 /** Returns the permissions that mean something on an object, or all of them, and a function that describes one. */
 export function usePermissions(object?: CharterObject) {
-  const [catalog, sharing, caller] = [useCatalog(), useSharingOptions(object), useCaller()];
+  const [catalog, own, caller] = [useCatalog(), useKnownPermissions(object), useCaller()];
   const applies = ({ object_types: types }: Permission) =>
     !object || types.includes(object.type) || types.includes("any") || (object.type === "folder" && types.length > 0);
   const undescribed = (key: string) => ({ key, description: key, object_types: [], deprecated: false });
-  const known = catalog.query.data ? catalog.permissions.filter(applies) : sharing.data?.permissions;
+  const known = catalog.query.data ? catalog.permissions.filter(applies) : own.permissions;
   const permissions: Permission[] = (known ?? (object ?? caller).permissions.map(undescribed)).toSorted(
     (a, b) => Number(isCore(a.key)) - Number(isCore(b.key)),
   );
@@ -46,7 +58,12 @@ export function usePermissions(object?: CharterObject) {
       ? t("All of “{name}”, now and later", { name: key.slice(0, -2) })
       : (descriptions.get(key) ?? key);
   };
-  return { permissions, describe, isLoading: catalog.query.isLoading || sharing.isLoading };
+  return {
+    permissions,
+    describe,
+    isLoading: catalog.query.isLoading || own.isLoading,
+    isComplete: known !== undefined,
+  };
 }
 
 export const isCore = (key: string) => key.startsWith("core.");

@@ -8,7 +8,7 @@ import { t } from "../i18n/texts";
 import { useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
 import { useSharingOptions } from "./catalog";
-import { userName } from "./names";
+import { objectName, objectPath, userName } from "./names";
 import type { Choice, Choices } from "./Picker";
 
 export const PLATFORM: Choice = { id: "global", name: t("Platform"), hint: t("everything that inherits") };
@@ -18,13 +18,30 @@ export function matching(choices: Choice[], text: string): Choice[] {
   return choices.filter(({ name, hint = "" }) => words.every((word) => `${name} ${hint}`.toLowerCase().includes(word)));
 }
 
-/** The server does not search the past. There, the first page is searched here, and a longer list says so. */
+const LISTED_MAX = 20;
+const WORDS_MAX = 20;
+
+interface Page<Item> {
+  items: Item[];
+  next?: string | null;
+  total?: number | null;
+}
+
+function cutOf(page: Page<unknown> | undefined): string | undefined {
+  if (!page?.next) return undefined;
+  const shown = page.items.length;
+  return page.total
+    ? t("{shown} of {total}. Type more to find the others.", { shown, total: page.total })
+    : t("The first {shown}. Type more to find the others.", { shown });
+}
+
+/** The server searches only objects in the past. Otherwise the first page is searched here, and a longer list says so. */
 function useSearch(text: string) {
   const as_of = useMoment();
   return {
-    query: as_of ? { as_of, limit: 500 } : { q: text.slice(0, 128) || undefined, limit: 20 },
+    query: as_of ? { as_of, limit: 500 } : { q: text.slice(0, 128) || undefined, limit: LISTED_MAX },
     result<Item>(
-      read: { data?: { items: Item[]; next?: string | null }; isFetching: boolean; error: unknown },
+      read: { data?: Page<Item>; isFetching: boolean; error: unknown },
       toChoice: (item: Item) => Choice,
     ): Choices {
       const choices = (read.data?.items ?? []).map(toChoice);
@@ -33,6 +50,7 @@ function useSearch(text: string) {
         choices: as_of ? matching(choices, text) : choices,
         isLoading: read.isFetching,
         error: read.error ?? partial,
+        cut: as_of ? partial : cutOf(read.data),
       };
     },
   };
@@ -74,6 +92,8 @@ export function joined(...all: Choices[]): Choices {
     choices: all.flatMap((it) => it.choices),
     isLoading: all.some((it) => it.isLoading),
     error: all.find((it) => it.error)?.error,
+    // A count of one list would be wrong for all of them together.
+    cut: all.some((it) => it.cut) ? t("Not all are listed. Type more to find the others.") : undefined,
   };
 }
 
@@ -81,17 +101,34 @@ export function useSubjects(text: string, object?: CharterObject): Choices {
   return joined(prefixed("group:", useGroups(text, object)), prefixed("user:", useUsers(text, object)));
 }
 
+/** Returns the words that objects are searched by, if the text has any. */
+export function searchWords(text: string): string | undefined {
+  const words = text.slice(0, 128).split(/\s+/);
+  return (
+    words
+      .filter((word) => !["", "/", "…"].includes(word))
+      .slice(0, WORDS_MAX)
+      .join(" ") || undefined
+  );
+}
+
 export function useObjects(text: string, type?: string): Choices {
-  const search = useSearch(text);
-  return search.result(useRead(get("/objects", { query: { ...search.query, type } }), KEEP), (object) => ({
+  const as_of = useMoment();
+  const found = useRead(get("/objects", { query: { words: searchWords(text), type, as_of, limit: LISTED_MAX } }), KEEP);
+  const choices = (found.data?.items ?? []).map((object) => ({
     id: objectReference(object),
     name: object.name,
-    hint: object.parent ? t("{type} in {folder}", { type: object.type, folder: object.parent.name }) : object.type,
+    fullName: objectName(object),
+    hint: object.path?.length
+      ? t("{type} in {folder}", { type: object.type, folder: objectPath(object) })
+      : object.type,
   }));
+  return { choices, isLoading: found.isFetching, error: found.error, cut: cutOf(found.data) };
 }
 
 export function useScopes(text: string, type?: string): Choices {
-  return joined({ choices: matching([PLATFORM], text) }, useObjects(text, type));
+  const objects = useObjects(text, type);
+  return { ...objects, choices: [...matching([PLATFORM], text), ...objects.choices] };
 }
 
 export function useRoles(text: string, scope?: "global" | "object", object?: CharterObject): Choices {

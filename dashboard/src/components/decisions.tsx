@@ -7,9 +7,10 @@ import { Mark } from "./Icon";
 import { onScope, scopeName, subjectName } from "./names";
 
 export const SHAPES = { allowed: "allow", denied: "deny", not_set: "unset" } as const;
-export const STATE_NAMES = { allowed: t("Allowed"), denied: t("Denied"), not_set: t("Not set") };
+export const stateName = (state: PermissionState) =>
+  ({ allowed: t("Allowed"), denied: t("Denied"), not_set: t("Not set") })[state];
 
-export const stateOfGrant = (grant: Grant) => (grant.effect === "allow" ? "allowed" : "denied");
+export const stateOfGrant = (grant: Pick<Grant, "effect">) => (grant.effect === "allow" ? "allowed" : "denied");
 
 export function stateOfDecision({ allowed, reason_code }: Schema<"Decision">): PermissionState {
   return allowed ? "allowed" : reason_code === "grant" ? "denied" : "not_set";
@@ -19,7 +20,7 @@ export function State({ state }: { state: PermissionState }) {
   return (
     <span className={`state ${SHAPES[state]}`}>
       <Mark name={SHAPES[state]} />
-      {STATE_NAMES[state]}
+      {stateName(state)}
     </span>
   );
 }
@@ -99,7 +100,7 @@ export function Track({ stops, outcome }: { stops: Stop[]; outcome: Outcome }) {
   return stops.map((stop, index) => {
     const lost = outcome.overruled.find((grant) => isAt(stop, grant.scope));
     const state = index === deciding ? outcome.state : lost && stateOfGrant(lost);
-    const words = state ? STATE_NAMES[state] : index > end ? t("not checked") : t("says nothing");
+    const words = state ? stateName(state) : index > end ? t("not checked") : t("says nothing");
     const line = index > end ? "tk--rest" : index === end ? "tk--end" : "";
     return (
       <td

@@ -20,7 +20,7 @@ import {
   useSubjects,
   useUsers,
 } from "./choices";
-import { userName } from "./names";
+import { objectName, userName } from "./names";
 import { type Choice, Picker } from "./Picker";
 import { current } from "./states";
 
@@ -83,7 +83,7 @@ export function ScopeFilter({ objectsOnly, ...props }: FilterProps & { objectsOn
   return (
     <Filter
       {...props}
-      name={props.value === PLATFORM.id ? PLATFORM.name : object?.name}
+      name={props.value === PLATFORM.id ? PLATFORM.name : object && objectName(object)}
       useChoices={objectsOnly ? useObjects : useScopes}
     />
   );

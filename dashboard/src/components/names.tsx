@@ -13,14 +13,21 @@ export const userName = (user: AnyUser) =>
 export const subjectName = ({ user, group }: SubjectRef) => (user ? userName(user) : (group?.name ?? ""));
 export const objectPage = (object: AnyObject) => `/objects/${object.type}/${encodeURIComponent(object.id)}`;
 
+/** Returns the folders above an object, such as "Europe / Production". Those that the caller can't see are "…". */
+export const objectPath = ({ path = [] }: Pick<ObjectRef, "path">) => path.map((name) => name ?? "…").join(" / ");
+
+/** Returns the name of an object after its folders, because many objects may have the same name. */
+export const objectName = (object: Pick<ObjectRef, "name" | "path">) =>
+  object.path?.length ? `${objectPath(object)} / ${object.name}` : object.name;
+
 export function scopeName(scope: ScopeRef | Schema<"ChangeScope">): string {
-  if (scope.kind === "object") return scope.object.name;
+  if (scope.kind === "object") return objectName(scope.object);
   return { global: t("Platform"), hidden: t("A hidden folder"), everywhere: t("Everywhere") }[scope.kind];
 }
 
 /** Returns a scope as a part of a sentence. */
 export function onScope(scope: ScopeRef): string {
-  if (scope.kind === "object") return t("on {object}", { object: scope.object.name });
+  if (scope.kind === "object") return t("on {object}", { object: objectName(scope.object) });
   return scope.kind === "global" ? t("platform-wide") : t("on a folder that you can't see");
 }
 

@@ -39,6 +39,8 @@ export function errorMessage(error: unknown): string {
   const problem = problemOf(error);
   if (!problem) return asSentence(error instanceof Error ? error.message : String(error));
   if (problem.code === "unreachable") return t("The server did not respond. Try again in a moment.");
+  if (problem.code === "unauthenticated" || problem.code === "invalid_token")
+    return t("Your session had ended, so this was not done. Try again.");
   if (problem.status === 412) return t("Another user changed this meanwhile. Look at their change, and try again.");
   const blockers = (problem.events ?? []).map((it) => it.detail).filter((text) => !problem.detail?.includes(text));
   const details = [problem.detail ?? problem.title ?? problem.code, ...blockers];
@@ -77,10 +79,10 @@ export function Loading() {
 
 type Query<Data> = Pick<UseQueryResult<Data>, "data" | "error">;
 
-/** Returns the data to show. It stays through an outage, but not once it is gone or refused. */
+/** Returns the data to show. It stays through an outage and a new sign-in, but not once it is gone or refused. */
 export function current<Data>({ data, error }: Query<Data>): Data | undefined {
   const status = problemOf(error)?.status ?? 0;
-  return status >= 400 && status < 429 ? undefined : data;
+  return status >= 400 && status < 429 && status !== 401 ? undefined : data;
 }
 
 export function Loaded<Data>({ query, children }: { query: Query<Data>; children: (data: Data) => ReactNode }) {

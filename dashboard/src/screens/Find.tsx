@@ -23,9 +23,10 @@ function Results({ text }: { text: string }) {
   const found = kinds.filter(([, { choices, error }]) => choices.length > 0 || error);
   if (found.length === 0 && !kinds.some(([, { isLoading }]) => isLoading))
     return <Note icon="find">{t("Nothing that you may see matches.")}</Note>;
-  return found.map(([title, { choices, error }, page]) => (
+  return found.map(([title, { choices, error, cut }, page]) => (
     <Section key={title} title={title}>
       {!!error && <Failure error={error} />}
+      {cut && <p className="small">{cut}</p>}
       <ul className="lines">
         {choices.map(({ id, name, hint }) => (
           <li key={id}>

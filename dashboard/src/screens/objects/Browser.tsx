@@ -1,19 +1,20 @@
 // The tree of objects beside the selected one, or beside the platform.
 
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { objectReference } from "../../api/references";
 import { post } from "../../api/requests";
 import type { CharterObject } from "../../api/types";
 import { Change } from "../../changes/Change";
+import { searchWords } from "../../components/choices";
 import { Field, SearchBox, SelectField } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
 import { useSettled } from "../../components/hooks";
 import { Mark } from "../../components/Icon";
 import { Heading, Section } from "../../components/layout";
-import { objectPage } from "../../components/names";
+import { objectName, objectPage } from "../../components/names";
 import { current } from "../../components/states";
 import { t } from "../../i18n/texts";
-import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
+import { address, Link, useAddress, useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { GAME_SERVER, NewGameServer } from "../operations/Minetest";
 import { useObjectPath } from "./path";
@@ -21,18 +22,23 @@ import { Tree } from "./Tree";
 
 export function Browser({ children }: { children: ReactNode }) {
   const [moment, goTo, path, { id }] = [useMoment(), useGoTo(), current(useObjectPath()), useSegments()];
-  const [typed, setTyped] = useState("");
-  const settled = useSettled(typed, 120);
-  // The server does not search the past.
-  const search = moment ? undefined : settled || undefined;
+  const [{ find }, setAddress] = useAddress();
+  const search = searchWords(useSettled(find, 120) ?? "");
   return (
     <div className="browse">
       <section aria-label={t("All objects")}>
-        {!moment && <SearchBox label={t("Find an object")} value={typed} onChange={setTyped} />}
+        <SearchBox label={t("Find an object")} value={find} onChange={(find) => setAddress({ find })} />
         <div className="node node--head" aria-hidden="true">
           <span className="node-name">{t("Scope")}</span>
-          <span className="node-owner">{search ? t("Folder") : t("Owner")}</span>
-          <span className="node-grants">{t("Own grants")}</span>
+          <span className="node-type">{t("Type")}</span>
+          {search ? (
+            <span className="node-path">{t("Folder")}</span>
+          ) : (
+            <>
+              <span className="node-owner">{t("Owner")}</span>
+              <span className="node-grants">{t("Own grants")}</span>
+            </>
+          )}
         </div>
         {!search && (
           <Link className="node node--top" to="/objects" aria-current={id ? undefined : "page"}>
@@ -44,7 +50,7 @@ export function Browser({ children }: { children: ReactNode }) {
           key={`${moment ?? ""} ${search ?? ""}`}
           search={search}
           path={path ?? []}
-          onSelect={(object) => goTo(objectPage(object))}
+          onSelect={(object) => goTo(address(objectPage(object), { find }))}
         />
       </section>
       <div>{children}</div>
@@ -65,7 +71,7 @@ export function NewObject({ folder }: { folder?: CharterObject }) {
       {types.length > 0 && (
         <Change
           label={t("New object")}
-          title={folder ? t("New object in {folder}", { folder: folder.name }) : t("New object")}
+          title={folder ? t("New object in {folder}", { folder: objectName(folder) }) : t("New object")}
           submit={t("Create")}
           done={t("The object is created. You own it.")}
           object={folder}

@@ -9,24 +9,17 @@ import { get } from "../../api/requests";
 import type { CharterObject, Grant, PermissionState, Schema } from "../../api/types";
 import { Dock, DOCK_FORM, unsaved } from "../../changes/Dock";
 import { byResource, capitalized, isCore, usePermissions, useSharingOptions } from "../../components/catalog";
-import {
-  origin,
-  type Outcome,
-  SHAPES,
-  State,
-  STATE_NAMES,
-  toStops,
-  Track,
-  TrackHeads,
-} from "../../components/decisions";
+import { origin, type Outcome, SHAPES, State, stateName, toStops, Track, TrackHeads } from "../../components/decisions";
 import { useNow } from "../../components/hooks";
 import { Icon, Mark } from "../../components/Icon";
 import { Section } from "../../components/layout";
 import { subjectName } from "../../components/names";
+import { CantSeeNote, readKeysFor } from "../../components/seeing";
 import { Loaded, Note } from "../../components/states";
 import { fromLocalInput } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
 import { isEditable, plan, stateIn } from "./sharingPlan";
 
 const STATES = ["allowed", "denied", "not_set"] as const;
@@ -50,7 +43,7 @@ function ThreeWay(props: {
             onChange={() => props.onChange(state)}
           />
           <Mark name={SHAPES[state]} />
-          <span>{STATE_NAMES[state]}</span>
+          <span>{stateName(state)}</span>
         </label>
       ))}
     </div>
@@ -72,7 +65,8 @@ function Editor({
   of,
 }: Props & { access: Schema<"ObjectAccess">; of: Schema<"SubjectAccess"> }) {
   const [moment, now, { describe }] = [useMoment(), useNow(), usePermissions(object)];
-  const grantable = new Set(useSharingOptions(object).data?.permissions.map((it) => it.key));
+  const grantable = new Map(useSharingOptions(object).data?.permissions.map((it) => [it.key, it]));
+  const { object_types } = useCaller();
   // Each edit remembers what it began with, to notice a change by another user.
   const [edits, setEdits] = useState<ReadonlyMap<string, { from: PermissionState; to: PermissionState }>>(new Map());
   const [end, setEnd] = useState("");
@@ -109,12 +103,29 @@ function Editor({
   );
   const title = t("What {subject} may do on {object}", { subject: subjectName(of.subject), object: object.name });
 
+  /** Returns the rows of the permissions to see what a permission applies to, if the subject would have none of them. */
+  const missingToSee = (key: string) => {
+    const permission = grantable.get(key);
+    const keys = permission ? readKeysFor(permission, object, object_types) : [];
+    const reads = rows.filter((row) => keys.includes(row.key));
+    const wouldHave = (row: (typeof rows)[number]) => (wanted.get(row.key) ?? row.outcome.state) === "allowed";
+    return keys.includes(key) || reads.some(wouldHave) ? [] : reads;
+  };
+  const unseen = [...wanted].flatMap(([key, state]) => (state === "allowed" ? missingToSee(key) : []));
+
   const drawRow = ({ key, outcome, here }: (typeof rows)[number]) => {
     const edit = edits.get(key);
     const choose = (to: PermissionState) => {
       const next = new Map(edits);
       if (to === here) next.delete(key);
       else next.set(key, { from: here, to });
+      // A deny, and what the user has chosen, are not changed for them.
+      for (const read of to === "allowed" && to !== here ? missingToSee(key) : []) {
+        if (read.outcome.state === "not_set" && grantable.has(read.key) && !next.has(read.key)) {
+          next.set(read.key, { from: read.here, to });
+          if (isCore(read.key)) setShowsAll(true);
+        }
+      }
       setEdits(next);
     };
     const isLocked = grantable.size > 0 && !grantable.has(key);
@@ -140,7 +151,7 @@ function Editor({
               ? origin(outcome, subject)
               : edit?.from === here
                 ? t("until you save")
-                : t("Changed meanwhile to “{state}”", { state: STATE_NAMES[here] })}
+                : t("Changed meanwhile to “{state}”", { state: stateName(here) })}
           </small>
         </td>
       </>
@@ -163,7 +174,7 @@ function Editor({
               {grantable.size > 0 && (
                 <span className="tri" aria-hidden="true">
                   {STATES.map((state) => (
-                    <i key={state}>{STATE_NAMES[state]}</i>
+                    <i key={state}>{stateName(state)}</i>
                   ))}
                 </span>
               )}
@@ -189,6 +200,7 @@ function Editor({
           </tbody>
         ))}
       </table>
+      {unseen.length > 0 && <CantSeeNote permissions={unseen.map((row) => describe(row.key))} />}
       <div className="actions">
         {!showsAll && (
           <button className="fold" aria-expanded={false} onClick={() => setShowsAll(true)}>

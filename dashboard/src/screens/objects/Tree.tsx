@@ -6,9 +6,9 @@ import { queryOf } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { CharterObject } from "../../api/types";
 import { Icon, Mark } from "../../components/Icon";
-import { userName } from "../../components/names";
+import { objectPath, userName } from "../../components/names";
 import { current, Failure, Note } from "../../components/states";
-import { t } from "../../i18n/texts";
+import { locale, t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { findRow, layOut, type Page, type PageAddress, pageKey, type Row, rowAt } from "./treeLayout";
@@ -18,6 +18,8 @@ const ROW_PIXELS = 32;
 const MARGIN_ROWS = 10;
 /** How far ahead of the visible rows pages are loaded. */
 const AHEAD_ROWS = 200;
+/** Deeper levels would leave no room for the name. */
+const INDENTS_MAX = 7;
 
 interface TreeProps {
   /** With a search, the matches are listed without their folders. */
@@ -26,6 +28,9 @@ interface TreeProps {
   path: CharterObject[];
   onSelect: (object: CharterObject) => void;
 }
+
+const foldersFirst = (one: CharterObject, other: CharterObject) =>
+  Number(other.type === "folder") - Number(one.type === "folder") || one.name.localeCompare(other.name, locale);
 
 /** Keeps one page current while it is in sight. */
 function PageLoader({
@@ -41,7 +46,10 @@ function PageLoader({
   // A caller who can't see all folders may have objects in hidden ones. Those are at the top for them.
   const needsOrphans = !address.parent && !search && !caller.canRead("core.folder.read");
   const parent = address.parent ? `folder:${address.parent}` : search || needsOrphans ? undefined : "none";
-  const request = get("/objects", { query: { parent, q: search, cursor: address.cursor, limit: 500, as_of } });
+  const sort = parent && "folders_first";
+  const request = get("/objects", {
+    query: { parent, sort, words: search, cursor: address.cursor, limit: 500, as_of },
+  });
   // The tree keeps what it needs of each page. In a long list, whole responses would fill the memory.
   const query = useQuery({ ...queryOf(request), ...(address.cursor && { gcTime: 0 }) });
   const [list, key] = [current(query), pageKey(address)];
@@ -51,8 +59,10 @@ function PageLoader({
     const items = list.items
       .filter((item) => !needsOrphans || !item.parent)
       .map((item) => ({ ...item, permissions: [] }));
+    // The server finds these by the caller's grants, in the order of their creation.
+    if (needsOrphans) items.sort(foldersFirst);
     const folders = search ? [] : items.flatMap((item, index) => (item.type === "folder" ? index : []));
-    report(key, { items, folders, next: list.next ?? undefined });
+    report(key, { items, folders, next: list.next ?? undefined, total: list.total ?? undefined });
   }, [list, key, needsOrphans, search]);
   return query.error && !address.parent ? <Failure error={query.error} /> : null;
 }
@@ -68,7 +78,7 @@ function Lines({ row: { lines, isLast, object } }: { row: Row }) {
   const joint = object?.inherits === false ? (isLast ? "x" : "x v") : isLast ? "e" : "t";
   return (
     <>
-      {lines.map((passes, index) => (
+      {lines.slice(-INDENTS_MAX).map((passes, index) => (
         <i key={index} className={passes ? "v" : undefined} />
       ))}
       <i className={joint} />
@@ -143,6 +153,9 @@ export function Tree({ search, path, onSelect }: TreeProps) {
     actions[event.key]?.();
   };
 
+  const noObject = useCaller().administrator ? t("Nothing here yet.") : t("There is no object that you may see.");
+  const matches = search ? pages.get(pageKey({}))?.total : undefined;
+
   const draw = (row: Row) => {
     const { object } = row;
     const grants = object ? grantsText(object) : "";
@@ -154,7 +167,7 @@ export function Tree({ search, path, onSelect }: TreeProps) {
         className={row.row === active ? "node node--active" : "node"}
         style={{ top: row.row * ROW_PIXELS, height: ROW_PIXELS }}
         aria-label={object ? object.name : t("Loading")}
-        aria-description={grants || undefined}
+        aria-description={object && [object.type, search && objectPath(object), grants].filter(Boolean).join(", ")}
         aria-level={row.lines.length + 1}
         aria-posinset={row.position}
         aria-setsize={-1}
@@ -181,10 +194,19 @@ export function Tree({ search, path, onSelect }: TreeProps) {
             <Icon name="down" />
           </span>
         )}
-        <span className="node-owner">{search ? object?.parent?.name : object?.owner && userName(object.owner)}</span>
-        <span className="node-grants" title={grants}>
-          {grants}
-        </span>
+        <span className="node-type">{object?.type}</span>
+        {search ? (
+          <span className="node-path" title={object && objectPath(object)}>
+            {object && objectPath(object)}
+          </span>
+        ) : (
+          <>
+            <span className="node-owner">{object?.owner && userName(object.owner)}</span>
+            <span className="node-grants" title={grants}>
+              {grants}
+            </span>
+          </>
+        )}
       </div>
     );
   };
@@ -200,7 +222,7 @@ export function Tree({ search, path, onSelect }: TreeProps) {
         />
       ))}
       {layout.rowCount === 0 ? (
-        <Note>{search ? t("Nothing that you may see matches.") : t("There is no object that you may see.")}</Note>
+        <Note>{search ? t("Nothing that you may see matches.") : noObject}</Note>
       ) : (
         <div
           ref={element}
@@ -217,6 +239,7 @@ export function Tree({ search, path, onSelect }: TreeProps) {
           <div style={{ height: layout.rowCount * ROW_PIXELS }}>{drawn.map(draw)}</div>
         </div>
       )}
+      {!!matches && <p className="small">{t("{count} match|{count} matches", { count: matches })}</p>}
     </>
   );
 }

@@ -14,6 +14,8 @@ export interface Page {
   /** The indexes of the folders among the items. */
   folders: number[];
   next?: string;
+  /** The number of objects on all pages, if the server counted them. */
+  total?: number;
 }
 
 export const pageKey = ({ parent = "", cursor = "" }: PageAddress) => `${parent} ${cursor}`;
