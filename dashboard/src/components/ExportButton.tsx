@@ -1,0 +1,29 @@
+// The button that saves a list as a CSV file. It says if the file lacks something, or could not be made.
+
+import { useMutation } from "@tanstack/react-query";
+import { t } from "../i18n/texts";
+import { type Export, saveExport } from "./files";
+import { errorMessage } from "./states";
+
+export function ExportButton({ read }: { read: () => Promise<Export> }) {
+  const save = useMutation({
+    async mutationFn() {
+      const content = await read();
+      saveExport(content);
+      return content.gaps?.join(" ");
+    },
+  });
+  const problem = save.error ? errorMessage(save.error) : save.data;
+  return (
+    <>
+      <button type="button" className="btn" aria-busy={save.isPending} onClick={() => save.isPending || save.mutate()}>
+        {t("Export")}
+      </button>
+      {problem && (
+        <span className="small" role="alert">
+          {problem}
+        </span>
+      )}
+    </>
+  );
+}
