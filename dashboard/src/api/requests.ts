@@ -58,8 +58,12 @@ export function moduleRequest<Response>(method: string, module: string, path: st
   return request;
 }
 
-export function preview({ method, path, body, version }: ApiRequest) {
-  return post("/commands/preview", { body: { method, path, body, if_match: entityTag(version) } });
+/** Which lines of a summary are wanted, and how long their lists may be. */
+export type SummaryPage = Partial<Record<"lines" | "lines_from" | "names", number>>;
+
+/** Without `rows`, only the summary says who gains and loses. */
+export function preview({ method, path, body, version }: ApiRequest, wanted: SummaryPage & { rows?: number } = {}) {
+  return post("/commands/preview", { body: { method, path, body, if_match: entityTag(version), rows: 0, ...wanted } });
 }
 
 export function entityTag(version: number | undefined): string | undefined {

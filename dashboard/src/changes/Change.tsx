@@ -8,7 +8,7 @@ import type { CharterObject } from "../api/types";
 import { Field, Fields, useForm, type Values } from "../components/form";
 import { t } from "../i18n/texts";
 import { useMoment } from "../shell/address";
-import { Consequences, previewQuery, relevant, usePreview } from "./Consequences";
+import { Consequences, hasConsequences, previewQuery, SavedNumbers, usePreview } from "./Consequences";
 import { closeDialog, Dialog, type Secret, ShownOnce } from "./Dialog";
 import { dialog, notice } from "./feedback";
 import { errorOf, useSave } from "./save";
@@ -19,6 +19,8 @@ export interface ChangeProps<Response, Required extends string> {
   submit: string;
   /** The notice afterwards. */
   done: string;
+  /** What the notice names; by default the title. */
+  subject?: string;
   about?: ReactNode;
   required?: Required[];
   initial?: Values;
@@ -70,14 +72,19 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
     if (preview !== "none" && !previewed.result) {
       // The user was faster than the preview. They see it first, unless it has nothing to say.
       const result = await cache.query(previewQuery(request));
-      if (relevant(result.changes).length > 0) return;
+      if (hasConsequences(result)) return;
     }
     const reason = form.values.log_reason;
     const receipt = await save.mutateAsync({ request, reason });
     const shownOnce = props.secret?.(receipt.response);
     if (shownOnce) setSecret(shownOnce);
     else closeDialog();
-    notice.set({ message: props.done, receipt, inverse: props.inverse?.(receipt.response) });
+    notice.set({
+      message: props.done,
+      subject: props.subject ?? title,
+      receipt,
+      inverse: props.inverse?.(receipt.response),
+    });
     props.onDone?.(receipt.response);
     await refresh();
   };
@@ -123,6 +130,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
           <p className="actions">
             <button className="btn btn--main" disabled={isFilled && !isReady} aria-busy={save.isPending}>
               {props.submit}
+              <SavedNumbers result={previewed.result} />
             </button>
             <button className="btn" type="button" data-cancel onClick={closeDialog}>
               {t("Cancel")}
@@ -164,7 +172,7 @@ export function Change<Response, Required extends string = never>({
 }: ButtonProps & Omit<ChangeProps<Response, Required>, "submit"> & { submit?: string }) {
   return (
     <DialogButton label={label} of={of} main={main}>
-      <ChangeDialog submit={label} {...props} />
+      <ChangeDialog submit={label} subject={of && `${label}: ${of}`} {...props} />
     </DialogButton>
   );
 }

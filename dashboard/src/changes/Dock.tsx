@@ -8,7 +8,7 @@ import type { CharterObject } from "../api/types";
 import { errorMessage, Note } from "../components/states";
 import { rich, t } from "../i18n/texts";
 import { leaveGuard, split } from "../shell/history";
-import { Consequences, usePreview } from "./Consequences";
+import { Consequences, SavedNumbers, usePreview } from "./Consequences";
 import { closeDialog, Dialog } from "./Dialog";
 import { dialog, notice } from "./feedback";
 import { errorOf, useSave } from "./save";
@@ -54,6 +54,7 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
     const receipt = await save.mutateAsync({ request, reason });
     notice.set({
       message: t("{count} change saved.|{count} changes saved.", { count }),
+      subject: object?.name,
       receipt,
       inverse: inverse?.(receipt.response),
     });
@@ -104,6 +105,7 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
           <p className="actions">
             <button className="btn btn--main" disabled={!isReady}>
               {t("Save {count} change|Save {count} changes", { count })}
+              <SavedNumbers result={previewed.result} />
             </button>
             <button className="btn btn--bare" type="button" onClick={onDiscard}>
               {t("Discard")}

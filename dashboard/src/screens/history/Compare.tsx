@@ -1,27 +1,20 @@
 // Who gained and who lost access between two moments.
 
-import { useState } from "react";
-import { objectReference } from "../../api/references";
 import { useRead } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { Schema } from "../../api/types";
-import { relevant } from "../../changes/Consequences";
-import { usePermissions } from "../../components/catalog";
-import { State, stateOfDecision } from "../../components/decisions";
 import { PermissionFilter, ScopeFilter, TimeFilter, UserFilter } from "../../components/filters";
 import { useSettled } from "../../components/hooks";
-import { Section, Table } from "../../components/layout";
-import { scopeName, UserLink } from "../../components/names";
 import { current, Loaded } from "../../components/states";
-import { fullTime, shortTime } from "../../i18n/format";
+import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
-import { address, Link, useAddress } from "../../shell/address";
+import { useAddress } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { HistoryHeading } from "./Audit";
+import { Differences, diffRequest } from "./Differences";
 
 /** How many events back the comparison begins, unless the user chooses. */
 const DEFAULT_EVENTS = 10;
-const ROWS_STEP = 200;
 
 /** Returns the earliest version there is: the end of the log's first command. */
 function useFirstVersion(): number | undefined {
@@ -65,61 +58,6 @@ function Slider({ first, last, thumbs }: { first: number; last: number; thumbs: 
   );
 }
 
-function Differences({ diff: { from, to, changes } }: { diff: Schema<"DiffResponse"> }) {
-  const [{ describe }, [shown, setShown]] = [usePermissions(), useState(ROWS_STEP)];
-  const rows = relevant(changes);
-  const count = new Set(rows.map((row) => row.user.id)).size;
-  const state = (row: Schema<"AccessChange">, side: "before" | "after", { at }: Schema<"DiffVersion">) => {
-    const object = row.scope.kind === "object" ? objectReference(row.scope.object) : undefined;
-    return (
-      <Link className="plain" to={address("/why", { user: row.user.id, permission: row.permission, object, at })}>
-        <State state={stateOfDecision(row[side])} />
-      </Link>
-    );
-  };
-  const [a, b] = [String(from.policy_version), String(to.policy_version)];
-  const links = (
-    <>
-      <Link
-        className="btn btn--bare"
-        to={address("/history", { from: String(Math.min(from.policy_version + 1, to.policy_version)), to: b })}
-      >
-        {t("The changes between")}
-      </Link>
-      <Link className="btn btn--bare" to={address("/objects", { at: a })}>
-        {t("Open everything as of A")}
-      </Link>
-    </>
-  );
-  return (
-    <Section
-      title={t("The access of {count} user differs|The access of {count} users differs", { count })}
-      actions={links}
-    >
-      <Table
-        label={t("Differences")}
-        rows={rows.slice(0, shown)}
-        rowKey={(row) => JSON.stringify([row.user.id, row.permission, row.scope])}
-        empty={t("No one gained or lost access between A and B.")}
-        columns={[
-          { head: t("Person"), cell: (row) => <UserLink user={row.user} /> },
-          { head: t("Permission"), cell: (row) => describe(row.permission) },
-          { head: t("On"), cell: (row) => scopeName(row.scope) },
-          { head: `A, ${shortTime(from.at)}`, cell: (row) => state(row, "before", from) },
-          { head: `B, ${shortTime(to.at)}`, cell: (row) => state(row, "after", to) },
-        ]}
-      />
-      {rows.length > shown && (
-        <p className="actions">
-          <button className="btn" onClick={() => setShown(shown + ROWS_STEP)}>
-            {t("Show more")}
-          </button>
-        </p>
-      )}
-    </Section>
-  );
-}
-
 export function Compare() {
   const [[parameters, setAddress], first, last] = [useAddress(), useFirstVersion(), useCaller().policy_version];
   const {
@@ -130,11 +68,8 @@ export function Compare() {
     permission,
   } = parameters;
   const [settledFrom, settledTo] = [useSettled(from, 100), useSettled(to, 100)];
-  const query = useRead(
-    !!settledFrom &&
-      get("/history/diff", { query: { from: settledFrom, to: settledTo, user, object, permission, rows: 10_000 } }),
-    { keepPrevious: true },
-  );
+  const comparison = { from: settledFrom, to: settledTo, user, object, permission };
+  const query = useRead(!!settledFrom && diffRequest(comparison), { keepPrevious: true });
   const diff = current(query);
   const offsetOf = (moment: string | undefined, version?: Schema<"DiffVersion">) =>
     moment === undefined ? last : /^\d+$/.test(moment) ? Number(moment) : (version?.policy_version ?? last);
@@ -173,7 +108,9 @@ export function Compare() {
           ]}
         />
       )}
-      <Loaded query={query}>{(diff) => <Differences diff={diff} />}</Loaded>
+      <Loaded query={query}>
+        {(diff) => diff.summary && <Differences diff={diff} summary={diff.summary} comparison={comparison} />}
+      </Loaded>
     </>
   );
 }

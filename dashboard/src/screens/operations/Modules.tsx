@@ -5,6 +5,7 @@ import { useRead } from "../../api/queries";
 import { get, post, remove } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { Change } from "../../changes/Change";
+import { SummaryLines } from "../../changes/Summary";
 import { usePermissions } from "../../components/catalog";
 import { CheckField, Field } from "../../components/form";
 import { Facts, Heading, Resource, Section, Table, Tabs } from "../../components/layout";
@@ -14,7 +15,14 @@ import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { MODULE_STATES, useModules } from "./status";
+import { useModules } from "./status";
+
+const MODULE_STATES: Record<Schema<"ModuleStatus">, string> = {
+  starting: t("Starting"),
+  running: t("Running"),
+  stopped: t("Stopped"),
+  uninstalling: t("Being uninstalled"),
+};
 
 type Module = Schema<"Module">;
 
@@ -131,7 +139,16 @@ function WhatGoes({ preview }: { preview: Schema<"UninstallPreview"> }) {
         {count > names.length && <li>{t("and {count} more", { count: count - names.length })}</li>}
       </ul>
     );
-  return <Facts facts={kinds.map(([title, count, names]) => [title, listed(count, names)])} />;
+  return (
+    <>
+      {preview.summary && (
+        <div className="consequences">
+          <SummaryLines summary={preview.summary} describe={describe} />
+        </div>
+      )}
+      <Facts facts={kinds.map(([title, count, names]) => [title, listed(count, names)])} />
+    </>
+  );
 }
 
 function Uninstall({ module: { name, title } }: { module: Module }) {
