@@ -1,14 +1,16 @@
 // Says that the last change was made, with its warnings, and offers to undo it.
 
 import { useQuery } from "@tanstack/react-query";
-import type { ReactNode } from "react";
+import { type ReactNode, useEffect, useState } from "react";
 import { useRead } from "../api/queries";
 import { type ApiRequest, get, post } from "../api/requests";
 import type { AuditEntry, Schema } from "../api/types";
-import { Command, isAboutApp } from "../components/auditEntries";
+import { Command, isAboutApp, Sentence } from "../components/auditEntries";
+import { usePermissions } from "../components/catalog";
 import { Icon } from "../components/Icon";
 import { asSentence } from "../components/states";
 import { t } from "../i18n/texts";
+import { usePath } from "../shell/address";
 import { useCaller } from "../shell/caller";
 import { Change } from "./Change";
 import { previewQuery } from "./Consequences";
@@ -40,12 +42,42 @@ function warningsOf(response: unknown): string[] {
   return [...warnings.map((it) => (typeof it === "string" ? it : it.text)), ...issued.flatMap(warningsOf)];
 }
 
-function LastChange({ message, receipt, inverse }: Notice) {
-  const offset = String(receipt.version);
-  const entries = useRead(useCaller().can("core.audit.read") && get("/audit", { query: { from: offset, to: offset } }));
+/** How many events of the last change are read to name it. */
+const EVENTS_READ = 20;
+
+/** Names a change by its newest event that is no mere consequence. */
+function Summary({ entries }: { entries: AuditEntry[] }) {
+  const { describe } = usePermissions();
+  const chosen = entries.filter((it) => it.undoable);
+  const isConsequence = ({ type }: AuditEntry) => /^(grant|credential|history)\./.test(type);
+  const entry = chosen[0] ?? entries.find((it) => !isConsequence(it)) ?? entries[0];
+  return (
+    entry && (
+      <>
+        <Sentence entry={entry} describe={describe} />
+        {chosen.length > 1 ? ", …" : "."}
+      </>
+    )
+  );
+}
+
+/** A notice belongs to the page that the change led to. Elsewhere, its undo would seem to be about that page. */
+function useEndOnLeaving() {
+  const path = usePath();
+  const [firstPath] = useState(path);
+  useEffect(() => {
+    if (path !== firstPath) notice.set(undefined);
+  }, [path, firstPath]);
+}
+
+function LastChange({ message, subject, receipt, inverse }: Notice) {
+  useEndOnLeaving();
+  const query = { to: String(receipt.version), limit: EVENTS_READ };
+  const entries = useRead(useCaller().can("core.audit.read") && get("/audit", { query }));
   // A request that had nothing to change has the version of an earlier change, which is not the user's to undo here.
-  const entry = entries.data?.items[0];
-  const isOwn = entry?.request_id === receipt.requestId && isUndoneHere(entry);
+  const own = entries.data?.items.filter((it) => it.request_id === receipt.requestId) ?? [];
+  const entry = own[0];
+  const isOwn = entry?.offset === receipt.version && isUndoneHere(entry);
   const undo = isOwn ? undoRequest(receipt.version) : entries.isLoading ? undefined : inverse;
   const undoable = useQuery({ ...previewQuery(undo ?? undoRequest(0)), enabled: undo !== undefined });
   const count = receipt.credentialsEnded;
@@ -63,7 +95,8 @@ function LastChange({ message, receipt, inverse }: Notice) {
     <div className="note">
       <Icon name={warnings.length > 0 ? "warn" : "ok"} />
       <p>
-        <strong>{message}</strong> {warnings.join(" ")}
+        <strong>{message}</strong> {entry ? <Summary entries={own} /> : subject && !entries.isLoading && `(${subject})`}{" "}
+        {warnings.join(" ")}
       </p>
       {undo && undoable.isSuccess && <Undo request={undo} about={isOwn ? <Command entry={entry} /> : message} />}
       <button className="btn btn--bare" onClick={() => notice.set(undefined)}>

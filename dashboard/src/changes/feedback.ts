@@ -8,6 +8,8 @@ import { store } from "../shell/store";
 
 export interface Notice {
   message: string;
+  /** What the change was about, for callers who may not read it in the history. */
+  subject?: string;
   receipt: Receipt<unknown>;
   /** The change that leads back, for callers who may not use the log's undo. */
   inverse?: ApiRequest;

@@ -7,7 +7,7 @@ import { get } from "../api/requests";
 import type { AuditEntry, Schema, UserRef } from "../api/types";
 import { usePermissions } from "./catalog";
 import { Loaded } from "./states";
-import { GroupLink, objectPage, RoleLink, UserLink, userName } from "./names";
+import { GroupLink, objectName, objectPage, RoleLink, UserLink, userName } from "./names";
 import { shortTime } from "../i18n/format";
 import { rich, t, type Text } from "../i18n/texts";
 import { Link } from "../shell/address";
@@ -45,16 +45,16 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "group.member_removed": "{actor} removed {user} from {group}",
   "group.renamed": "{actor} renamed {group}",
   "group.slug_changed": "{actor} renamed {group}",
-  "installation.created": "The installation was created",
+  "installation.created": "{actor} created the installation",
   "object.created": "{actor} created {scope}",
   "object.deleted": "{actor} deleted {scope}",
   "object.inheritance_changed": "{actor} changed the inheritance of {scope}",
   "object.moved": "{actor} moved {scope}",
   "object.renamed": "{actor} renamed {scope}",
   "object.transferred": "{actor} transferred {scope} to {user}",
-  "operations.backup_restored": "A backup was restored",
-  "operations.backup_taken": "A backup was taken",
-  "operations.projection_rebuilt": "A projection was rebuilt",
+  "operations.backup_restored": "{actor} restored a backup",
+  "operations.backup_taken": "{actor} took a backup",
+  "operations.projection_rebuilt": "{actor} rebuilt a projection",
   "operations.clock_corrected": "{actor} corrected the clock",
   "history.undone": "{actor} undid a change",
   "history.set_applied": "{actor} applied a plan",
@@ -65,15 +65,24 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "role.renamed": "{actor} renamed the role {role}",
   "user.deletion_cancelled": "{actor} restored {user}",
   "user.deletion_scheduled": "{actor} scheduled the deletion of {user}",
-  "user.erased": "{user} was erased",
+  "user.erased": "{actor} erased {user}",
   "user.invited": "{actor} invited {user}",
   "user.profile_changed": "{actor} changed the profile of {user}",
   "user.reactivated": "{actor} reactivated {user}",
-  "user.registered": "{user} got an active account",
+  "user.registered": "{actor} created the account of {user}",
   "user.suspended": "{actor} suspended {user}",
 };
 
+/** The end of a deny takes nothing away, so it must not read like the end of an allow. */
+const DENY_SENTENCES: Partial<Record<string, Text>> = {
+  "grant.ended": "The deny to {subject} on {scope} ended: {content}",
+  "grant.expired": "The deny to {subject} on {scope} expired: {content}",
+  "grant.revoked": "{actor} lifted the deny to {subject} on {scope}: {content}",
+};
+
 type Members = Partial<Record<string, unknown>>;
+
+export const resourceName = ({ id, name, path }: Schema<"AuditResource">) => objectName({ name: name ?? id, path });
 
 /** A deleted resource keeps its last name, and has no page. */
 function named(
@@ -82,7 +91,7 @@ function named(
 ) {
   if (!resource) return undefined;
   const { id, reference, historical_name } = resource;
-  const name = resource.name ?? id;
+  const name = resourceName(resource);
   return (
     <>
       {reference ? link({ id, name, reference }) : <span className="name">{name}</span>}
@@ -93,9 +102,25 @@ function named(
 
 export const isAboutApp = (entry: AuditEntry) => entry.type.startsWith("app.");
 
+/** Returns the user who made a change, or asked the server for it. */
+export function authorOf(entry: AuditEntry): UserRef | undefined {
+  const after: Members = entry.new ?? {};
+  return entry.actor.user ?? (after.asked_by as UserRef | undefined);
+}
+
+export function Author({ entry }: { entry: AuditEntry }) {
+  const author = authorOf(entry);
+  return author ? <UserLink user={author} /> : <span className="name">{entry.actor.module ?? "Charter"}</span>;
+}
+
 function sentenceOf(entry: AuditEntry, hasActor: boolean): Text | undefined {
   const after: Members = entry.new ?? {};
   if (isAboutApp(entry) && !hasActor) return "{actor} found another version of {app} in the bucket";
+  // The server records a setup and an accepted invitation, and neither is its own doing.
+  if (entry.type === "user.registered" && (!hasActor || authorOf(entry)?.id === entry.user?.id))
+    return "{user} got an active account";
+  const before: Members = entry.old ?? {};
+  if (before.effect === "deny") return DENY_SENTENCES[entry.type];
   if (entry.type !== "grant.issued" || entry.role) return SENTENCES[entry.type];
   return after.effect === "deny"
     ? "{actor} denied {subject} {content} on {scope}"
@@ -110,10 +135,8 @@ export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (ke
   const object = named(entry.object, ({ id, name, reference }) => (
     <Link to={objectPage({ ...parseReference(reference), id })}>{name}</Link>
   ));
-  // The server records a switch itself if the user who began it can't any more.
-  const author = entry.actor.user ?? (isAboutApp(entry) ? (after.asked_by as UserRef | undefined) : undefined);
-  const actor = author ? <UserLink user={author} /> : <span className="name">{entry.actor.module ?? "Charter"}</span>;
-  const sentence = sentenceOf(entry, !!author);
+  const actor = <Author entry={entry} />;
+  const sentence = sentenceOf(entry, authorOf(entry) !== undefined);
   if (sentence) {
     const { permissions }: Members = { ...entry.old, ...after };
     const keys = Array.isArray(permissions) ? permissions.map((key) => `“${describe(String(key))}”`).join(", ") : "";
@@ -158,13 +181,14 @@ const UNSHOWN = ["parent", "escalation", "eligibility", "agent", "job", "token",
 
 export function Values({ entry }: { entry: AuditEntry }) {
   const [before, after]: [Members, Members] = [entry.old ?? {}, entry.new ?? {}];
-  const isInSentence = (name: string) => {
+  const isLeftOut = (name: string) => {
     if (isAboutApp(entry)) return name === "summary" || name === "app";
+    if (entry.type.startsWith("operations.backup") && (name === "hash" || name === "digest")) return true;
     if (name === "summary") return !SENTENCES[entry.type];
     return entry.type === "grant.issued" && (name === "effect" || name === "permissions");
   };
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
-    (name) => !UNSHOWN.includes(name) && !isInSentence(name),
+    (name) => !UNSHOWN.includes(name) && !isLeftOut(name),
   );
   return names.map((name) => (
     <span className="value" key={name}>

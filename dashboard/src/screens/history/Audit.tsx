@@ -1,13 +1,14 @@
 // The audit history: every change with its author, its reason, and the values before and after.
 
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { usePages } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { AuditEntry } from "../../api/types";
 import { isUndoneHere, Undo, undoRequest } from "../../changes/NoticeBar";
-import { Command, Sentence, Values } from "../../components/auditEntries";
+import { Author, Command, Sentence, Values } from "../../components/auditEntries";
 import { usePermissions } from "../../components/catalog";
-import { ScopeFilter, SubjectFilter, TimeFilter, UserFilter } from "../../components/filters";
+import { ExportButton } from "../../components/ExportButton";
+import { SubjectFilter, TimeFilter, UserFilter } from "../../components/filters";
 import { SearchBox } from "../../components/form";
 import { useSettled } from "../../components/hooks";
 import { Heading, PagedTable, Tabs } from "../../components/layout";
@@ -15,8 +16,8 @@ import { exactTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-
-type Filter = Partial<Record<"actor" | "subject" | "object" | "type" | "from" | "to" | "q", string>>;
+import { auditExport, type AuditFilter } from "./auditExport";
+import { PastObjectFilter } from "./PastObjectFilter";
 
 const AREAS = {
   "": t("Everything"),
@@ -53,16 +54,22 @@ export function HistoryHeading({ title, children }: { title: string; children?: 
 }
 
 /** With `keep`, most entries may be left out, so the pages are larger. */
-export function AuditList({ filter, keep }: { filter: Filter; keep?: (entry: AuditEntry) => boolean }) {
+export function AuditList({ filter, keep }: { filter: AuditFilter; keep?: (entry: AuditEntry) => boolean }) {
   const [moment, mayReadAll, { describe }] = [useMoment(), useCaller().can("core.audit.read"), usePermissions()];
-  const query = usePages(
-    (cursor) => get("/audit", { query: { ...filter, to: filter.to ?? moment, cursor, limit: keep ? 500 : 50 } }),
-    { keepPrevious: true },
-  );
+  const [isInheritedWanted, setInheritedWanted] = useState(true);
+  const selected: AuditFilter = {
+    ...filter,
+    to: filter.to ?? moment,
+    inherited: filter.object && mayReadAll && isInheritedWanted ? "true" : undefined,
+  };
+  const query = usePages((cursor) => get("/audit", { query: { ...selected, cursor, limit: keep ? 500 : 50 } }), {
+    keepPrevious: true,
+  });
   const entries = (query.data?.pages.flatMap((page) => page.items) ?? []).filter((entry) => keep?.(entry) ?? true);
   // The events of a command are undone together, so one of them has the buttons: the first that is no mere consequence.
   const ranked = entries.toSorted((a, b) => Number(b.type === "grant.ended") - Number(a.type === "grant.ended"));
   const withButtons = new Map(ranked.map((entry) => [entry.command_id, entry.offset]));
+  const undoable = new Set(entries.filter((it) => it.undoable && isUndoneHere(it)).map((it) => it.command_id));
   const actions = (entry: AuditEntry) => {
     if (withButtons.get(entry.command_id) !== entry.offset) return null;
     const [of, before] = [
@@ -80,12 +87,28 @@ export function AuditList({ filter, keep }: { filter: Filter; keep?: (entry: Aud
             {t("Before")}
           </Link>
         )}
-        {isUndoneHere(entry) && <Undo of={of} request={undoRequest(entry.offset)} about={<Command entry={entry} />} />}
+        {undoable.has(entry.command_id) && (
+          <Undo of={of} request={undoRequest(entry.offset)} about={<Command entry={entry} />} />
+        )}
       </>
     );
   };
   return (
     <div className="audit">
+      <div className="audit-tools">
+        {filter.object && mayReadAll && (
+          <label className="tick">
+            <input
+              type="checkbox"
+              checked={isInheritedWanted}
+              onChange={(event) => setInheritedWanted(event.target.checked)}
+            />
+            {t("With the changes on its folders, groups and roles that reached it")}
+          </label>
+        )}
+        {!mayReadAll && <p className="hint">{t("You may not see the changes on its folders, groups and roles.")}</p>}
+        {!keep && <ExportButton read={() => auditExport(selected)} />}
+      </div>
       <PagedTable
         label={t("Changes")}
         query={query}
@@ -116,6 +139,7 @@ export function AuditList({ filter, keep }: { filter: Filter; keep?: (entry: Aud
             ),
           },
           { head: t("Reason"), cell: (entry) => entry.reason },
+          { head: t("By"), cell: (entry) => <Author entry={entry} /> },
           mayReadAll && { head: t("Actions"), actions: true, cell: actions },
         ]}
       />
@@ -135,12 +159,7 @@ export function Audit() {
           value={subject}
           onChange={(subject) => setAddress({ subject })}
         />
-        <ScopeFilter
-          objectsOnly
-          label={t("About an object")}
-          value={object}
-          onChange={(object) => setAddress({ object })}
-        />
+        <PastObjectFilter value={object} onChange={(object) => setAddress({ object })} />
         <label>
           <span className="label">{t("Kind")}</span>
           <select className="in" value={type ?? ""} onChange={(event) => setAddress({ type: event.target.value })}>

@@ -1,0 +1,47 @@
+// A picker for the object that the history is about. It also finds objects that were deleted.
+
+import { useRead } from "../../api/queries";
+import { get } from "../../api/requests";
+import type { AuditEntry } from "../../api/types";
+import { resourceName } from "../../components/auditEntries";
+import { joined, matching, useObjects } from "../../components/choices";
+import { type Choice, type Choices, Picker } from "../../components/Picker";
+import { shortTime } from "../../i18n/format";
+import { t } from "../../i18n/texts";
+
+const DELETED_SHOWN = 20;
+
+function deletedChoice({ object, old, recorded_at }: AuditEntry): Choice[] {
+  const { object_type, parent_name } = (old ?? {}) as { object_type?: string; parent_name?: string };
+  if (!object || !object_type) return [];
+  const deleted = t("deleted on {time}", { time: shortTime(recorded_at) });
+  const hint = [object_type, parent_name, deleted].filter(Boolean).join(", ");
+  return [{ id: `${object_type}:${object.id}`, name: object.name ?? object.id, hint }];
+}
+
+function useDeletedObjects(text: string): Choices {
+  const query = { type: "object.deleted", q: text.trim().slice(0, 128), limit: DELETED_SHOWN };
+  const { data, isFetching, error } = useRead(query.q !== "" && get("/audit", { query }));
+  const more = data?.next ? t("More deleted objects match. Type more of the name.") : undefined;
+  // The history also matches the author and the reason.
+  const choices = matching((data?.items ?? []).flatMap(deletedChoice), text);
+  return { choices, isLoading: isFetching, error: error ?? more };
+}
+
+function useChoices(text: string): Choices {
+  const existing = useObjects(text);
+  return { ...existing, ...joined(existing, useDeletedObjects(text)) };
+}
+
+export function PastObjectFilter({ value, onChange }: { value?: string; onChange: (value?: string) => void }) {
+  // Unlike the object itself, its entries outlast it.
+  const object = useRead(!!value && get("/audit", { query: { object: value, limit: 1 } })).data?.items[0]?.object;
+  return (
+    <Picker
+      label={t("About an object")}
+      useChoices={useChoices}
+      value={value ? { id: value, name: object ? resourceName(object) : value } : undefined}
+      onChange={(chosen) => onChange(chosen?.id)}
+    />
+  );
+}
