@@ -1,18 +1,8 @@
 // Forms: their values, and fields that show the server's refusal beside what it is about.
 
-import {
-  type ComponentProps,
-  createContext,
-  type ReactNode,
-  useContext,
-  useEffect,
-  useEffectEvent,
-  useId,
-  useState,
-} from "react";
+import { type ComponentProps, createContext, type ReactNode, useContext, useId, useState } from "react";
 import { problemOf } from "../api/client";
 import { t } from "../i18n/texts";
-import { type Choice, Picker, type PickerProps } from "./Picker";
 import { errorMessage, Note } from "./states";
 
 /** The values of the fields that a form requires are there. Others are missing while they are empty. */
@@ -57,14 +47,14 @@ export function Fields({ form, error, children }: { form: Form; error: unknown; 
   );
 }
 
-interface FieldProps {
+export interface FieldProps {
   /** The member of the request, so that a refusal finds its field. */
   name: string;
   label: string;
   hint?: ReactNode;
 }
 
-function useField({ name, label, hint }: FieldProps) {
+export function useField({ name, label, hint }: FieldProps) {
   const [form, id] = [useContext(FormContext), useId()];
   if (!form) throw new Error("a field is outside of a form");
   const isWrong = problemOf(form.error)?.field === name;
@@ -142,22 +132,6 @@ export function CheckField(props: FieldProps) {
       />
       {props.label}
     </label>,
-    false,
-  );
-}
-
-export function PickerField({ useChoices, ...props }: FieldProps & Pick<PickerProps, "useChoices">) {
-  const { wrap, text, describedBy, set } = useField(props);
-  const [choice, setChoice] = useState<Choice>();
-  // A picker that leaves its form takes its value along.
-  const clear = useEffectEvent(() => set(""));
-  useEffect(() => () => clear(), []);
-  const choose = (chosen: Choice | undefined) => {
-    setChoice(chosen);
-    set(chosen?.id ?? "");
-  };
-  return wrap(
-    <Picker label={text} useChoices={useChoices} value={choice} onChange={choose} describedBy={describedBy} />,
     false,
   );
 }

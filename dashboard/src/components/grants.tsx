@@ -1,70 +1,27 @@
-// Lists of grants, and the dialogs that issue, extend and revoke one.
+// Lists of grants, and the dialogs that issue and revoke one.
 
-import { changeGrants, reissue } from "../api/grants";
+import { changeGrants } from "../api/grants";
 import { usePages } from "../api/queries";
 import { get, post } from "../api/requests";
 import type { CharterObject, Grant, Schema } from "../api/types";
 import { Change } from "../changes/Change";
-import { fromLocalInput, shortTime, toLocalInput } from "../i18n/format";
+import { fromLocalInput } from "../i18n/format";
 import { t } from "../i18n/texts";
 import { Link, useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
-import { usePermissions } from "./catalog";
+import { usePermissions, useSharingOptions } from "./catalog";
+import { About, ChangeEnd } from "./ChangeEnd";
 import { permissionChoices, useRoles, useScopes, useSubjects } from "./choices";
 import { State, stateOfGrant } from "./decisions";
-import { Field, PickerField, SelectField } from "./form";
+import { useObject } from "./filters";
+import { Field, SelectField } from "./form";
+import { PickerField } from "./PickerField";
+import { grantSummary, isDeny, period, reaches, reachLimits } from "./grantWords";
 import { PagedTable } from "./layout";
-import { grantContent, RoleLink, ScopeLink, scopeName, SubjectLink, subjectName } from "./names";
-
-const REACHES: Record<Schema<"Affects">, string> = {
-  all: t("The folder and everything in it"),
-  self_only: t("Only the folder"),
-  children_only: t("Only what is in the folder"),
-  self_and_direct_children: t("The folder and what is directly in it"),
-  direct_children_only: t("Only what is directly in the folder"),
-};
-
-export function period({ not_before, expires_at }: Grant): string {
-  const parts = [
-    not_before && t("from {time}", { time: shortTime(not_before) }),
-    expires_at && t("until {time}", { time: shortTime(expires_at) }),
-  ];
-  return parts.filter(Boolean).join(" ");
-}
-
-const summaryOf = (grant: Grant, describe: (key: string) => string) =>
-  `${subjectName(grant.subject)}, ${grantContent(grant, describe)}, ${scopeName(grant.scope)}`;
-
-export function ChangeEnd({ grant, object }: { grant: Grant; object?: CharterObject }) {
-  const summary = summaryOf(grant, usePermissions(object).describe);
-  return (
-    <Change
-      label={t("Change end")}
-      of={summary}
-      title={t("Change the end of a grant")}
-      about={summary}
-      done={t("The end of the grant is changed.")}
-      object={object}
-      required={grant.expires_at ? [] : ["expires_at"]}
-      initial={{ expires_at: grant.expires_at ? toLocalInput(Date.parse(grant.expires_at) + 7 * 86_400_000) : "" }}
-      fields={
-        <Field
-          name="expires_at"
-          type="datetime-local"
-          label={t("Ends")}
-          hint={
-            grant.expires_at &&
-            t("Now it ends on {time}. Leave this empty for no end.", { time: shortTime(grant.expires_at) })
-          }
-        />
-      }
-      request={({ expires_at }) =>
-        changeGrants([{ ...reissue(grant), expires_at: fromLocalInput(expires_at) }], [grant]).request
-      }
-      inverse={changeGrants([], [grant]).inverse}
-    />
-  );
-}
+import { ManagedMark } from "./managedGrants";
+import { grantContent, RoleLink, ScopeLink, SubjectLink } from "./names";
+import { useRolesOn } from "./roleChoices";
+import { CantSeeWarning } from "./seeing";
 
 interface GrantsProps {
   filter: { subject?: string; scope?: string; role?: string };
@@ -81,10 +38,11 @@ export function Grants({ filter, object, empty }: GrantsProps) {
   const content = (grant: Grant) => (
     <>
       {grant.role ? <RoleLink role={grant.role} /> : grantContent(grant, describe)}
-      {grant.affects !== "all" && <small>{REACHES[grant.affects]}</small>}
-      {grant.child_types !== "all" && (
-        <small>{grant.child_types === "objects" ? t("No folders below it") : t("Only folders below it")}</small>
-      )}
+      {reachLimits(grant).map((limit) => (
+        <small key={limit}>{limit}</small>
+      ))}
+      {/* The grants of a role are on too many objects to read the history of each. */}
+      {!filter.role && !as_of && <ManagedMark grant={grant} object={object} />}
     </>
   );
   const actions = (grant: Grant) =>
@@ -96,11 +54,11 @@ export function Grants({ filter, object, empty }: GrantsProps) {
         <>
           <ChangeEnd grant={grant} object={object} />
           <Change
-            label={t("Revoke")}
-            of={summaryOf(grant, describe)}
-            title={t("Revoke a grant")}
-            about={summaryOf(grant, describe)}
-            done={t("The grant is revoked.")}
+            label={isDeny(grant) ? t("Lift the deny") : t("Revoke")}
+            of={grantSummary(grant, describe)}
+            title={isDeny(grant) ? t("Lift the deny") : t("Revoke a grant")}
+            about={<About grant={grant} object={object} />}
+            done={isDeny(grant) ? t("The deny is lifted.") : t("The grant is revoked.")}
             object={object}
             request={() => changeGrants([], [grant]).request}
             inverse={changeGrants([], [grant]).inverse}
@@ -134,6 +92,22 @@ export function Grants({ filter, object, empty }: GrantsProps) {
   );
 }
 
+/** The picker of a role. For an object, it says what each role allows there. */
+function RoleField({ scope, object }: { scope?: string; object?: CharterObject }) {
+  const chosen = useObject(object ? undefined : scope).data ?? object;
+  function useChoices(text: string) {
+    const onObject = useRolesOn(chosen, text);
+    const all = useRoles(text, scope === undefined ? undefined : scope === "global" ? "global" : "object", chosen);
+    return chosen ? onObject : all;
+  }
+  return <PickerField name="content" label={t("Role")} useChoices={useChoices} />;
+}
+
+function AllowWarning(props: { scope: string; subject: string; content: string; object?: CharterObject }) {
+  const object = useObject(props.object ? undefined : props.scope).data ?? props.object;
+  return object && <CantSeeWarning {...props} object={object} />;
+}
+
 /** Issues a grant. The dialog asks for what `given` leaves open. */
 export function AddGrant({
   given,
@@ -144,7 +118,9 @@ export function AddGrant({
   object?: CharterObject;
   main?: boolean;
 }) {
-  const { permissions } = usePermissions(object);
+  const known = usePermissions(object).permissions;
+  const grantable = useSharingOptions(object).data?.permissions;
+  const permissions = known.filter(({ key }) => grantable?.some((it) => it.key === key) ?? true);
   if (!useCaller().can("core.grant.manage", object)) return null;
   const kinds = { role: t("Allow a role"), allow: t("Allow one permission"), deny: t("Deny one permission") };
   return (
@@ -157,7 +133,7 @@ export function AddGrant({
       object={object}
       required={["subject", "scope", "content"]}
       initial={{ subject: given.subject, scope: given.scope, content: given.role, kind: "role", affects: "all" }}
-      fields={({ kind, scope }) => (
+      fields={({ kind, scope, subject, content }) => (
         <>
           {!given.subject && (
             <PickerField
@@ -170,19 +146,7 @@ export function AddGrant({
           )}
           {!given.scope && <PickerField name="scope" label={t("Scope")} useChoices={useScopes} />}
           {!given.role && <SelectField name="kind" label={t("Kind")} options={kinds} />}
-          {!given.role && kind === "role" && (
-            <PickerField
-              name="content"
-              label={t("Role")}
-              useChoices={function useChoices(text) {
-                return useRoles(
-                  text,
-                  scope === undefined ? undefined : scope === "global" ? "global" : "object",
-                  object,
-                );
-              }}
-            />
-          )}
+          {!given.role && kind === "role" && <RoleField scope={scope} object={object} />}
           {kind !== "role" && (
             <PickerField
               name="content"
@@ -190,7 +154,10 @@ export function AddGrant({
               useChoices={(text) => permissionChoices(permissions, text)}
             />
           )}
-          {scope?.startsWith("folder:") && <SelectField name="affects" label={t("Applies to")} options={REACHES} />}
+          {kind !== "deny" && scope && subject && content && (
+            <AllowWarning scope={scope} subject={subject} content={content} object={object} />
+          )}
+          {scope?.startsWith("folder:") && <SelectField name="affects" label={t("Applies to")} options={reaches()} />}
           <div className="pair">
             <Field name="not_before" type="datetime-local" label={t("Begins")} />
             <Field name="expires_at" type="datetime-local" label={t("Ends")} />

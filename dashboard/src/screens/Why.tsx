@@ -1,9 +1,9 @@
 // Answers whether a user may do something, and why: the verdict, the line of scopes, and the grants that won and lost.
 
 import { changeGrants } from "../api/grants";
-import { objectReference, scopeReference, subjectReference } from "../api/references";
+import { objectReference, pathOf, scopeReference, subjectReference } from "../api/references";
 import { useRead } from "../api/queries";
-import { post } from "../api/requests";
+import { get, post } from "../api/requests";
 import type { CharterObject, Grant, Schema } from "../api/types";
 import { Change } from "../changes/Change";
 import { usePermissions } from "../components/catalog";
@@ -18,7 +18,8 @@ import {
   toStops,
 } from "../components/decisions";
 import { PermissionFilter, ScopeFilter, useObject, UserFilter } from "../components/filters";
-import { period } from "../components/grants";
+import { period } from "../components/grantWords";
+import { HowToGet } from "../components/HowToGet";
 import { Mark } from "../components/Icon";
 import { Heading, Option, Section, Table, useTitle } from "../components/layout";
 import {
@@ -32,7 +33,8 @@ import {
   subjectName,
   userName,
 } from "../components/names";
-import { asSentence, current, Loaded } from "../components/states";
+import { current, Loaded, Note } from "../components/states";
+import { fullTime, shortTime } from "../i18n/format";
 import { rich, t } from "../i18n/texts";
 import { address, Link, useAddress, useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
@@ -41,6 +43,8 @@ type Explanation = Schema<"Explanation">;
 
 interface Answer {
   explanation: Explanation;
+  /** They come in a request of their own, which may have to wait for the history. */
+  details?: Schema<"ExplanationDetails">;
   outcome: Outcome;
   /** The user as the request named them, and for people. */
   user: { id: string; name: string };
@@ -52,7 +56,23 @@ const saying = (grant: Grant) =>
     ? t("Allowed to {subject}", { subject: subjectName(grant.subject) })
     : t("Denied to {subject}", { subject: subjectName(grant.subject) });
 
-function Verdict({ explanation, outcome, user, object }: Answer) {
+/** Says why the grants that come close don't allow it. */
+function causesOf({ explanation: { scopes = [] }, details, outcome }: Answer): string[] {
+  if (outcome.reason !== "not_set") return [];
+  const last = scopes.at(-1);
+  const { allowed_above, allowed_from, inactive_grants = [] } = details ?? {};
+  const expired = inactive_grants.find((grant) => grant.expired && grant.effect === "allow");
+  const causes = [
+    last && last.kind !== "global" && t("Inheritance is off {where}.", { where: onScope(last) }),
+    allowed_above && t("So it does not count that it is allowed {where}.", { where: onScope(allowed_above) }),
+    expired && t("A grant that allowed it ended on {time}.", { time: fullTime(expired.at) }),
+    allowed_from && t("A grant allows it from {time}.", { time: fullTime(allowed_from) }),
+  ];
+  return causes.filter((cause) => typeof cause === "string");
+}
+
+function Verdict(answer: Answer) {
+  const { explanation, outcome, user, object } = answer;
   const {
     state,
     reason,
@@ -76,7 +96,7 @@ function Verdict({ explanation, outcome, user, object }: Answer) {
       return rich("{role} is granted platform-wide with a wildcard. No scope is checked, and no deny counts.", {
         role: <span className="marked">{grant?.role?.name ?? t("A role")}</span>,
       });
-    if (!scope) return t("No grant allows or denies it, so the answer is no.");
+    if (!scope) return t("No grant allows or denies it now, so the answer is no.");
     const rule = (
       <span className="marked">{`${grant ? saying(grant) : state === "allowed" ? t("Allowed") : t("Denied")} ${onScope(scope)}`}</span>
     );
@@ -84,7 +104,6 @@ function Verdict({ explanation, outcome, user, object }: Answer) {
       ? rich("{rule}, and {user} is a member. No nearer scope says anything.", { rule, user: user.name })
       : rich("{rule}. No nearer scope says anything.", { rule });
   };
-  const causes = explanation.causes ?? [];
   return (
     <>
       <h1 className="verdict">
@@ -94,7 +113,7 @@ function Verdict({ explanation, outcome, user, object }: Answer) {
         {title}
       </h1>
       <p className="because">
-        {because()} {causes.map(asSentence).join(" ")}
+        {because()} {causesOf(answer).join(" ")}
       </p>
     </>
   );
@@ -158,7 +177,11 @@ function Rules({ outcome, object }: Answer) {
         rows={[...outcome.grants, ...outcome.overruled]}
         rowKey={(grant) => grant.id}
         isMarked={decides}
-        empty={outcome.reason === "grant" ? t("You may not see the grants that decide.") : t("No grant applies.")}
+        empty={
+          outcome.reason === "grant"
+            ? t("You may not see the grants that decide.")
+            : t("No grant that you may see applies now.")
+        }
         columns={[
           {
             head: t("Counts?"),
@@ -184,6 +207,66 @@ function Rules({ outcome, object }: Answer) {
       />
     </Section>
   );
+}
+
+function InactiveGrants({ details }: Answer) {
+  if (!details || (details.inactive_grants.length === 0 && !details.incomplete)) return null;
+  return (
+    <Section title={t("Not yet or no longer active")}>
+      {details.incomplete && <Note icon="warn">{t("Grants that have expired may be missing.")}</Note>}
+      {details.inactive_grants.length > 0 && (
+        <Table
+          label={t("Not yet or no longer active")}
+          rows={details.inactive_grants}
+          rowKey={(grant) => grant.id}
+          empty={t("None")}
+          columns={[
+            {
+              head: t("Time"),
+              cell: ({ expired, at }) =>
+                expired ? t("Ended {time}", { time: shortTime(at) }) : t("Begins {time}", { time: shortTime(at) }),
+            },
+            { head: t("On"), cell: (grant) => <ScopeLink scope={grant.scope} /> },
+            {
+              head: t("To"),
+              cell: ({ subject }) => (subject ? <SubjectLink subject={subject} /> : t("One of your groups")),
+            },
+            { head: t("Effect"), cell: (grant) => <State state={stateOfGrant(grant)} /> },
+            { head: t("Role"), cell: ({ role }) => role && <RoleLink role={role} /> },
+          ]}
+        />
+      )}
+    </Section>
+  );
+}
+
+function OwnRemedy({ explanation, details, object }: Answer) {
+  const permission = usePermissions(object).describe(explanation.permission);
+  return (
+    <Section title={t("How to get it")}>
+      <p>
+        <HowToGet permission={permission} eligibility={details?.eligibility} object={object} />
+      </p>
+    </Section>
+  );
+}
+
+/** Returns the name of a user. Owners may not read users, but they may know those with whom they can share. */
+function useNameOf(user: string, object: CharterObject | undefined, explanation: Explanation | undefined) {
+  const caller = useCaller();
+  const access = useRead(
+    explanation &&
+      !explanation.user &&
+      object &&
+      caller.canRead("core.grant.read", object) &&
+      get("/objects/{type}/{id}/access", { path: pathOf(object), query: { subject: `user:${user}`, limit: 1 } }),
+  );
+  const inGrants = explanation?.grants.map((grant) => grant.subject.user) ?? [];
+  const named = [access.data?.subjects[0]?.subject.user, ...inGrants].find(
+    (it) => it?.id === user || it?.username === user,
+  );
+  const known = explanation?.user ?? named;
+  return known ? userName(known) : undefined;
 }
 
 function Remedies({ explanation: { permission }, outcome, user, object }: Answer) {
@@ -238,9 +321,9 @@ export function Why() {
   const object = current(useObject(scope));
   const body = { user, permission: permission ?? "", object: scope === "global" ? undefined : scope };
   const query = useRead(!!permission && post("/explain", { body, query: { as_of } }), { keepPrevious: true });
-  // Owners may not read users. The grants of the answer, or the picker, still have the name.
-  const known = query.data?.user ?? query.data?.grants.find((grant) => grant.subject.user?.id === user)?.subject.user;
-  const name = known ? userName(known) : undefined;
+  const detailed = useRead(!!permission && post("/explain", { body, query: { details: "true", as_of } }));
+  const details = query.isPlaceholderData ? undefined : current(detailed)?.details;
+  const name = useNameOf(user, object, query.data);
   return (
     <>
       <div className="question" role="group" aria-label={t("Question")}>
@@ -291,21 +374,27 @@ export function Why() {
                 grants,
                 overruled,
               };
-              const answer = { explanation, outcome, object, user: { id: user, name: name ?? t("this user") } };
+              const answer = {
+                explanation,
+                details,
+                outcome,
+                object,
+                user: { id: user, name: name ?? t("this user") },
+              };
               const hasLine = outcome.reason === "grant" || outcome.reason === "not_set";
-              const mayChange =
-                !as_of &&
-                !query.isPlaceholderData &&
-                hasLine &&
-                !decision.allowed &&
-                !decision.does_not_apply &&
-                caller.can("core.grant.manage", object);
+              const isLacking =
+                !as_of && !query.isPlaceholderData && hasLine && !decision.allowed && !decision.does_not_apply;
+              const mayChange = caller.can("core.grant.manage", object);
+              const isOwn = explanation.user?.id === caller.user.id;
               return (
                 <>
                   <Verdict {...answer} />
+                  {isLacking && isOwn && !detailed.isLoading && <OwnRemedy {...answer} />}
                   {hasLine && <Chain {...answer} />}
                   <Rules {...answer} />
-                  {mayChange && <Remedies {...answer} />}
+                  <InactiveGrants {...answer} />
+                  {detailed.error && <Note icon="warn">{t("Grants that have expired may be missing.")}</Note>}
+                  {isLacking && mayChange && <Remedies {...answer} />}
                 </>
               );
             }}

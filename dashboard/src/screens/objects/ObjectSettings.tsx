@@ -5,9 +5,10 @@ import { patch, post, remove } from "../../api/requests";
 import type { CharterObject } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { PLATFORM, useScopes, useUsers } from "../../components/choices";
-import { Field, PickerField } from "../../components/form";
+import { Field } from "../../components/form";
+import { PickerField } from "../../components/PickerField";
 import { Option } from "../../components/layout";
-import { objectPage, UserLink } from "../../components/names";
+import { objectName, objectPage, UserLink } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useGoTo } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -18,6 +19,7 @@ const useFolders = (text: string) => useScopes(text, "folder");
 export function ObjectSettings({ object }: { object: CharterObject }) {
   const [caller, goTo] = [useCaller(), useGoTo()];
   const [path, version, name] = [pathOf(object), object.changed_at, object.name];
+  const fullName = objectName(object);
   const type = caller.object_types?.find((it) => it.name === object.type);
   const [mayManage, mayNameId] = [caller.can(type?.manage ?? "", object), caller.can(type?.create ?? "")];
   const externalId = object.external_id === object.id ? undefined : object.external_id;
@@ -67,12 +69,18 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
       </Option>
       <Option
         title={t("Folder")}
-        about={object.parent?.name ?? (object.parent_hidden ? t("A hidden folder") : t("It lies at the top."))}
+        about={
+          object.parent
+            ? objectName(object.parent)
+            : object.parent_hidden
+              ? t("A hidden folder")
+              : t("It lies at the top.")
+        }
       >
         {caller.can("core.object.move", object) && (
           <Change
             label={t("Move")}
-            title={t("Move {name}", { name })}
+            title={t("Move {name}", { name: fullName })}
             done={t("The object is moved.")}
             object={object}
             required={["parent"]}
@@ -94,7 +102,7 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
         {caller.can("core.grant.manage", object) && (
           <Change
             label={object.inherits ? t("Turn off") : t("Turn on")}
-            title={t("Inheritance of {name}", { name })}
+            title={t("Inheritance of {name}", { name: fullName })}
             done={object.inherits ? t("Inheritance is off.") : t("Inheritance is on.")}
             object={object}
             request={() => post("/objects/{type}/{id}/inheritance", { path, body: { inherits: !object.inherits } })}
@@ -106,7 +114,7 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
         {caller.can("core.object.transfer", object) && (
           <Change
             label={t("Transfer")}
-            title={t("Transfer {name}", { name })}
+            title={t("Transfer {name}", { name: fullName })}
             done={t("The object has a new owner.")}
             object={object}
             required={["owner"]}
@@ -126,7 +134,7 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
         >
           <Change<unknown>
             label={t("Delete")}
-            title={t("Delete {name}", { name })}
+            title={t("Delete {name}", { name: fullName })}
             done={t("The object is deleted.")}
             object={object}
             confirmName={name}

@@ -4,15 +4,16 @@ import { usePages, useRead } from "../../api/queries";
 import { get, patch, post, put, remove } from "../../api/requests";
 import type { Schema, UserRef } from "../../api/types";
 import { Change } from "../../changes/Change";
-import { useUsers } from "../../components/choices";
-import { Field, PickerField, SlugField, slugOf } from "../../components/form";
+import { Field, SlugField, slugOf } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
-import { Heading, PagedTable, Resource, Section, Tabs } from "../../components/layout";
+import { type Column, Heading, PagedTable, Resource, Section, Tabs } from "../../components/layout";
 import { GroupLink, UserLink, userName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { AuditList } from "../history/Audit";
+import { AddMembers, RemoveMembers } from "./memberships";
+import { UserList } from "./UserList";
 import { PeopleHeading, useSearchField } from "./Users";
 
 type Group = Schema<"Group">;
@@ -82,40 +83,58 @@ export function RemoveMember({ group, user, of }: { group: Schema<"GroupRef">; u
   );
 }
 
-function Members({ group }: { group: Group }) {
-  const [mayManage, as_of, subject] = [useCaller().can("core.group.manage"), useMoment(), `group:${group.id}`];
+/** The members for callers who may not search users, and in the past. */
+function PlainMembers({ group, actions }: { group: Group; actions: Column<UserRef> | false }) {
+  const as_of = useMoment();
   const query = usePages((cursor) => get("/groups/{id}/members", { path: { id: group.id }, query: { as_of, cursor } }));
-  const add = mayManage && (
-    <Change
-      label={t("Add a member")}
-      title={t("Add a member to {group}", { group: group.name })}
-      submit={t("Add")}
-      done={t("The member is added.")}
-      required={["user"]}
-      fields={<PickerField name="user" label={t("Person")} useChoices={useUsers} />}
-      request={({ user }) => put("/groups/{id}/members/{user}", { path: { id: group.id, user } })}
-    />
+  const name = (user: UserRef) => (
+    <>
+      <UserLink user={user} />
+      <small className="key">{user.username}</small>
+    </>
   );
   return (
+    <PagedTable
+      label={t("Members")}
+      query={query}
+      rowKey={(user) => user.id}
+      empty={t("The group has no member yet.")}
+      columns={[{ head: t("Name"), cell: name }, actions]}
+    />
+  );
+}
+
+function Members({ group }: { group: Group }) {
+  const caller = useCaller();
+  const maySearch = useMoment() === undefined && caller.can("core.user.read");
+  const mayManage = caller.can("core.group.manage");
+  const subject = `group:${group.id}`;
+  const actions = mayManage && {
+    head: t("Actions"),
+    actions: true,
+    cell: (user: UserRef) => <RemoveMember group={group} user={user} of={userName(user)} />,
+  };
+  return (
     <>
-      <Section title={t("{count} member|{count} members", { count: group.members })} actions={add}>
-        <PagedTable
-          label={t("Members")}
-          query={query}
-          rowKey={(user) => user.id}
-          empty={t("The group has no member yet.")}
-          columns={[
-            { head: t("Name"), cell: (user) => <UserLink user={user} /> },
-            mayManage && {
-              head: t("Actions"),
-              actions: true,
-              cell: (user) => <RemoveMember group={group} user={user} of={userName(user)} />,
-            },
-          ]}
-        />
-      </Section>
       <Section title={t("Grants")} actions={<AddGrant given={{ subject }} />}>
         <Grants filter={{ subject }} empty={t("The group has no grant that you may see.")} />
+      </Section>
+      <Section
+        title={t("{count} member|{count} members", { count: group.members })}
+        actions={mayManage && <AddMembers group={group} />}
+      >
+        {maySearch ? (
+          <UserList
+            key={group.id}
+            label={t("Members")}
+            given={{ group: group.id }}
+            empty={t("The group has no member yet.")}
+            columns={[actions]}
+            actions={mayManage && ((users, onDone) => <RemoveMembers group={group} users={users} onDone={onDone} />)}
+          />
+        ) : (
+          <PlainMembers group={group} actions={actions} />
+        )}
       </Section>
     </>
   );

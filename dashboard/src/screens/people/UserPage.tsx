@@ -10,7 +10,7 @@ import { useGroups } from "../../components/choices";
 import { origin, State } from "../../components/decisions";
 import { EligibilityTable } from "../../components/eligibilities";
 import { PermissionFilter, ScopeFilter, useObject } from "../../components/filters";
-import { PickerField } from "../../components/form";
+import { PickerField } from "../../components/PickerField";
 import { AddGrant, Grants } from "../../components/grants";
 import { Heading, Resource, Section, Table, Tabs } from "../../components/layout";
 import { GroupLink, ScopeLink, userName } from "../../components/names";
@@ -19,9 +19,10 @@ import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { AuditList } from "../history/Audit";
+import { AccessReport, GroupGrants } from "./AccessReport";
 import { RemoveMember } from "./Groups";
 import { Tokens } from "./Tokens";
-import { STATUS_NAMES } from "./Users";
+import { STATUS_NAMES } from "./UserList";
 import { UserSettings } from "./UserSettings";
 
 function Eligibilities({ user }: { user: User }) {
@@ -82,6 +83,7 @@ function Access({ user }: { user: User }) {
       <Section title={t("Own grants")} actions={<AddGrant given={{ subject }} />}>
         <Grants filter={{ subject }} empty={t("{name} has no grant of their own that you may see.", { name })} />
       </Section>
+      <GroupGrants user={user} />
       <Eligibilities user={user} />
     </>
   );
@@ -157,20 +159,27 @@ function AllowedObjects({ user, permission, type }: { user: User; permission: st
 }
 
 function Permissions({ user }: { user: User }) {
-  const [[{ object: scope = "global", permission }, setAddress], caller, name] = [
-    useAddress(),
-    useCaller(),
-    userName(user),
-  ];
+  const [[{ object: scope, permission }, setAddress], caller, name] = [useAddress(), useCaller(), userName(user)];
+  const object = current(useObject(scope));
   const listed = usePermissions().permissions.find((it) => it.key === permission)?.object_types ?? [];
   const types = listed.includes("any") ? (caller.object_types ?? []).map((type) => type.name) : listed;
   return (
     <>
+      <AccessReport user={user} />
+      <Eligibilities user={user} />
       <Section
-        title={t("What {name} may do", { name })}
-        actions={<ScopeFilter inline label={t("Scope")} value={scope} onChange={(object) => setAddress({ object })} />}
+        title={t("Each permission on one scope")}
+        actions={
+          <ScopeFilter
+            inline
+            label={t("Scope")}
+            placeholder={t("a scope")}
+            value={scope}
+            onChange={(object) => setAddress({ object })}
+          />
+        }
       >
-        <Effective user={user} scope={scope} object={current(useObject(scope))} />
+        {scope && <Effective user={user} scope={scope} object={object} />}
       </Section>
       <Section
         title={t("Where {name} has a permission", { name })}

@@ -6,13 +6,14 @@ import type { User, UserRef } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { Field } from "../../components/form";
 import { Option } from "../../components/layout";
-import { objectPage, userName } from "../../components/names";
+import { objectName, objectPage, userName } from "../../components/names";
 import { fromLocalInput, fullTime } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
 import { Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { NewPassword } from "../sign-in/Entry";
-import { linkToPassOn, STATUS_NAMES, UsernameField } from "./Users";
+import { STATUS_NAMES } from "./UserList";
+import { linkToPassOn, UsernameField } from "./Users";
 
 const PROFILE = ["username", "display_name", "email", "external_id"] as const;
 
@@ -138,7 +139,7 @@ function OwnedObjects({ user }: { user: User }) {
   const links = list.items.map((object, index) => (
     <span key={object.id}>
       {index > 0 && ", "}
-      <Link to={`${objectPage(object)}/settings`}>{object.name}</Link>
+      <Link to={`${objectPage(object)}/settings`}>{objectName(object)}</Link>
     </span>
   ));
   return <> {rich("Transfer or delete their objects first: {objects}", { objects: [links, list.next && ", …"] })}</>;

@@ -14,14 +14,8 @@ import { fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useAddress, useGoTo, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-
-export const STATUS_NAMES: Record<User["status"], string> = {
-  active: t("Active"),
-  invited: t("Invited"),
-  suspended: t("Suspended"),
-  awaiting_deletion: t("Awaits deletion"),
-  erased: t("Erased"),
-};
+import { AddToGroup } from "./memberships";
+import { UserList } from "./UserList";
 
 export function PeopleHeading({ title, children }: { title: string; children?: ReactNode }) {
   const [caller, isPast] = [useCaller(), useMoment() !== undefined];
@@ -146,11 +140,7 @@ function NewUser({ kind }: { kind: User["kind"] }) {
 }
 
 export function Users({ kind }: { kind: User["kind"] }) {
-  const [caller, as_of, { q, field }] = [useCaller(), useMoment(), useSearchField(t("Find by name"))];
-  const query = usePages(
-    (cursor) => get("/users", { query: as_of ? { as_of, cursor } : { kind, q, sort: "name", cursor } }),
-    { keepPrevious: true },
-  );
+  const caller = useCaller();
   const title = kind === "person" ? t("People") : t("Services");
   return (
     <>
@@ -162,35 +152,20 @@ export function Users({ kind }: { kind: User["kind"] }) {
           </>
         )}
       </PeopleHeading>
-      {field}
-      <PagedTable
+      <UserList
+        key={kind}
         label={title}
-        query={query}
-        keep={(user) => user.kind === kind}
-        rowKey={(user) => user.id}
-        empty={q ? t("Nothing matches.") : t("There is no service yet. Create one for each program that asks Charter.")}
+        given={{ kind }}
+        empty={t("There is no service yet. Create one for each program that asks Charter.")}
         columns={[
-          {
-            head: t("Name"),
-            cell: (user) => (
-              <>
-                <UserLink user={user} />
-                <small className="key">{user.username}</small>
-              </>
-            ),
-          },
           kind === "person" && { head: t("E-mail address"), cell: (user) => user.email },
-          {
-            head: t("Status"),
-            cell: (user) => (
-              <>
-                {STATUS_NAMES[user.status]}
-                {user.administrator && <small>{t("Administrator")}</small>}
-              </>
-            ),
-          },
           { head: t("Created"), cell: (user) => user.created_at && shortTime(user.created_at) },
         ]}
+        actions={
+          caller.can("core.group.manage") &&
+          caller.can("core.group.read") &&
+          ((users, onDone) => <AddToGroup users={users} onDone={onDone} />)
+        }
       />
     </>
   );

@@ -1,12 +1,14 @@
 // Who may ask for which role, and on which conditions.
 
+import { useState } from "react";
 import { usePages } from "../../api/queries";
 import { get, post, remove } from "../../api/requests";
 import type { Schema } from "../../api/types";
-import { Change } from "../../changes/Change";
+import { Change, ChangeDialog, DialogButton } from "../../changes/Change";
 import { useGroups, useRoles, useScopes, useSubjects } from "../../components/choices";
 import { conditions } from "../../components/eligibilities";
-import { CheckField, Field, PickerField } from "../../components/form";
+import { CheckField, Field } from "../../components/form";
+import { PickerField } from "../../components/PickerField";
 import { PagedTable } from "../../components/layout";
 import { SubjectLink, subjectName } from "../../components/names";
 import { t } from "../../i18n/texts";
@@ -15,33 +17,63 @@ import { useCaller } from "../../shell/caller";
 import { RequestsHeading } from "./Requests";
 import { MinutesField, target, toSeconds } from "./words";
 
-function NewEligibility() {
+const WAYS = {
+  approval: { name: t("After an approval"), about: t("A member of the group that approves has to agree each time.") },
+  selfService: { name: t("Self-service"), about: t("They take it at once, without approval and without an alarm.") },
+  breakGlass: { name: t("Break-glass"), about: t("They take it at once. That raises an alarm, and is reviewed.") },
+};
+type Way = keyof typeof WAYS;
+
+/** No way is chosen at first, so that a role never becomes self-service by an omission. */
+function WayField({ value, onChange }: { value: Way | undefined; onChange: (way: Way) => void }) {
   return (
-    <Change
-      label={t("Let someone ask")}
-      main
+    <fieldset className="ways">
+      <legend className="label">{t("How they get the role")}</legend>
+      {Object.entries(WAYS).map(([way, { name, about }]) => (
+        <label key={way}>
+          <input type="radio" name="way" required checked={way === value} onChange={() => onChange(way as Way)} />
+          {name}
+          <small>{about}</small>
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
+function NewEligibility() {
+  const [way, setWay] = useState<Way>();
+  const needsApproval = way === "approval";
+  return (
+    <ChangeDialog
       title={t("Let someone ask for a role")}
       submit={t("Save")}
       about={t(
         "They get nothing now. Saving it again for the same person or group, role and scope replaces the rules.",
       )}
-      done={t("They can ask now.")}
-      required={["subject", "role", "scope", "max_seconds"]}
+      done={needsApproval ? t("They can ask now.") : t("They can take the role now, without approval.")}
+      required={["subject", "role", "scope", "max_seconds", ...(needsApproval ? ["approvers" as const] : [])]}
       initial={{ max_seconds: "60" }}
-      fields={({ approvers, break_glass }) => (
+      fields={
         <>
           <PickerField name="subject" label={t("Person or group")} useChoices={useSubjects} />
           <div className="pair">
             <PickerField name="role" label={t("Role")} useChoices={useRoles} />
             <PickerField name="scope" label={t("Scope")} useChoices={useScopes} />
+          </div>
+          <WayField value={way} onChange={setWay} />
+          <div className="pair">
             <MinutesField name="max_seconds" label={t("At most, in minutes")} />
-            <PickerField name="approvers" label={t("Group that approves")} useChoices={useGroups} />
+            <PickerField
+              name="approvers"
+              label={!way || needsApproval ? t("Group that approves") : t("Group that oversees")}
+              useChoices={useGroups}
+            />
             <Field name="extensions" type="number" min={0} label={t("Extensions")} placeholder="0" />
             <MinutesField name="cooldown_seconds" label={t("Pause afterwards, in minutes")} />
-            {approvers && !break_glass && (
+            {needsApproval && (
               <Field name="approvals" type="number" min={1} label={t("Approvals needed")} placeholder="1" />
             )}
-            {approvers && !break_glass && (
+            {needsApproval && (
               <MinutesField
                 name="activation_seconds"
                 label={t("Minutes to start it")}
@@ -50,9 +82,8 @@ function NewEligibility() {
             )}
           </div>
           <CheckField name="ticket_required" label={t("A ticket is required")} />
-          <CheckField name="break_glass" label={t("Break-glass: no approval, but an alarm and a review")} />
         </>
-      )}
+      }
       request={({
         subject,
         role,
@@ -64,12 +95,11 @@ function NewEligibility() {
         cooldown_seconds = "0",
         activation_seconds = "0",
         ticket_required,
-        break_glass,
       }) => {
-        const approval =
-          approvers && !break_glass
-            ? { approvals: Number(approvals ?? 1), activation_seconds: toSeconds(activation_seconds) }
-            : {};
+        if (!way) throw new Error(t("Choose how they get the role."));
+        const approval = needsApproval
+          ? { approvals: Number(approvals ?? 1), activation_seconds: toSeconds(activation_seconds) }
+          : { approvals: 0 };
         const limits = {
           max_seconds: toSeconds(max_seconds),
           cooldown_seconds: toSeconds(cooldown_seconds),
@@ -85,7 +115,7 @@ function NewEligibility() {
               ...limits,
               approvers,
               ticket_required: !!ticket_required,
-              break_glass: !!break_glass,
+              break_glass: way === "breakGlass",
             },
           },
         });
@@ -108,7 +138,13 @@ export function Eligibilities() {
   );
   return (
     <>
-      <RequestsHeading title={t("Who may ask")}>{mayConfigure && <NewEligibility />}</RequestsHeading>
+      <RequestsHeading title={t("Who may ask")}>
+        {mayConfigure && (
+          <DialogButton main label={t("Let someone ask")}>
+            <NewEligibility />
+          </DialogButton>
+        )}
+      </RequestsHeading>
       <PagedTable
         label={t("Who may ask")}
         query={usePages((cursor) => get("/eligibilities", { query: { cursor, as_of } }))}

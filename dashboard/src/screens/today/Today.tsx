@@ -4,26 +4,33 @@ import { useRead } from "../../api/queries";
 import { get } from "../../api/requests";
 import { Sentence } from "../../components/auditEntries";
 import { usePermissions } from "../../components/catalog";
-import { ChangeEnd } from "../../components/grants";
+import { ChangeEnd } from "../../components/ChangeEnd";
+import { DenyMark, endingText } from "../../components/grantWords";
 import { useNow } from "../../components/hooks";
 import { Icon } from "../../components/Icon";
 import { Heading, Option, Section } from "../../components/layout";
-import { grantContent, onScope, SubjectLink } from "../../components/names";
+import { SubjectLink } from "../../components/names";
 import { Failure, Loaded, Loading } from "../../components/states";
 import { clockTime, DAY_MILLISECONDS, fullTime, shortTime, weekday } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { useAgents, useModules, useOperations, useProjections, useStream } from "../operations/status";
+import { LoadCompany } from "./LoadCompany";
 import { startOfDay, useEndingGrants, useWaiting, type Waiting, WEEK_DAYS } from "./waiting";
 
 const ENDS_SHOWN = 50;
 
-function WaitingItem({ item: { due, title, detail, action }, isFirst }: { item: Waiting; isFirst: boolean }) {
+function WaitingItem({ item: { kind, due, title, detail, action }, isFirst }: { item: Waiting; isFirst: boolean }) {
   return (
     <li className={isFirst ? "todo todo--next" : "todo"}>
       <p className="todo-when">
-        {due ? (
+        {kind === "alarm" ? (
+          <>
+            {t("Alarm")}
+            {due && <small>{shortTime(due)}</small>}
+          </>
+        ) : due ? (
           <>
             {clockTime(due)}
             <small>{weekday(due)}</small>
@@ -36,24 +43,21 @@ function WaitingItem({ item: { due, title, detail, action }, isFirst }: { item: 
         <h2>{title}</h2>
         <p>{detail}</p>
       </div>
-      {"grant" in action ? (
-        <ChangeEnd grant={action.grant} />
-      ) : (
-        <Link className="btn" to={action.to} aria-label={`${action.label}: ${title}`}>
-          {action.label}
-        </Link>
-      )}
+      <Link className="btn" to={action.to} aria-label={`${action.label}: ${title}`}>
+        {action.label}
+      </Link>
     </li>
   );
 }
 
 function Week() {
   const [now, { grants, isComplete }, { describe }] = [useNow(60_000), useEndingGrants(), usePermissions()];
+  const mayManage = useCaller().can("core.grant.manage");
   const share = (time: number) => `${((time - startOfDay(now)) / (WEEK_DAYS * DAY_MILLISECONDS)) * 100}%`;
   if (grants.length === 0 && isComplete) return null;
   return (
     <Section title={t("Grants that end this week")}>
-      <div className="week">
+      <div className={mayManage ? "week week--actions" : "week"}>
         <ol className="week-days" aria-hidden="true">
           {Array.from({ length: WEEK_DAYS }, (_, day) => (
             <li key={day}>{weekday(startOfDay(now) + (day + 0.5) * DAY_MILLISECONDS)}</li>
@@ -61,13 +65,12 @@ function Week() {
         </ol>
         <ul className="ends">
           {grants.slice(0, ENDS_SHOWN).map((grant) => {
-            const [end, what] = [
-              Date.parse(grant.expires_at ?? ""),
-              `${grantContent(grant, describe)} ${onScope(grant.scope)}`,
-            ];
+            const end = Date.parse(grant.expires_at ?? "");
+            const what = endingText(grant, describe);
             return (
               <li key={grant.id}>
                 <p title={what}>
+                  <DenyMark grant={grant} />
                   <SubjectLink subject={grant.subject} /> <span>{what}</span>
                 </p>
                 <div className="end" style={{ "--now": share(now), "--x": share(end) } as React.CSSProperties}>
@@ -76,6 +79,7 @@ function Week() {
                     {clockTime(end)}
                   </time>
                 </div>
+                {mayManage && !grant.escalation_grant && <ChangeEnd grant={grant} />}
               </li>
             );
           })}
@@ -154,7 +158,7 @@ function Health() {
     <Section title={t("System")}>
       <dl className="sys">
         {ratio(t("Projections"), "/system", projections, (it) => it.status === "following")}
-        {stream && line(t("Stream on NATS"), "/system", stream.isHealthy, stream.text)}
+        {stream?.isSetUp && line(t("Stream on NATS"), "/system", stream.isHealthy, stream.text)}
         {ratio(t("Modules"), "/modules", modules, (it) => it.status === "running")}
         {ratio(
           t("Agents"),
@@ -194,6 +198,12 @@ function FirstSteps() {
               </Link>
             </Option>
           ))}
+          <Option
+            title={t("Or try it on a made-up company")}
+            about={t("300 people, 25 groups and 2,000 objects, with denies and open requests.")}
+          >
+            <LoadCompany />
+          </Option>
         </ul>
       </Section>
     )

@@ -1,0 +1,39 @@
+// What callers can do about a permission that they lack: ask for a role that has it, or turn to the owner.
+
+import { useAll } from "../api/queries";
+import { get } from "../api/requests";
+import type { CharterObject } from "../api/types";
+import { t } from "../i18n/texts";
+import { Ask } from "../screens/requests/Requests";
+import { target } from "../screens/requests/words";
+import { useCaller } from "../shell/caller";
+import { userName } from "./names";
+
+interface Props {
+  /** The permission, for people. */
+  permission: string;
+  /** The id of the eligibility that would give it. */
+  eligibility?: string | null;
+  object?: CharterObject;
+}
+
+export function HowToGet({ permission, eligibility, object }: Props) {
+  const caller = useCaller();
+  const own = useAll((cursor) => get("/user/me/eligibilities", { query: { cursor, limit: 500 } }), !!eligibility);
+  const found = eligibility ? own.data?.find((it) => it.id === eligibility) : undefined;
+  if (found) {
+    return (
+      <Ask
+        label={found.rules.approvals ? t("Ask for it") : t("Take")}
+        of={permission}
+        title={t(found.rules.approvals ? "Ask for {target}" : "Take {target}", { target: target(found) })}
+        wanted={{ role: found.role, scope: found.scope }}
+        rules={found.rules}
+      />
+    );
+  }
+  const owner = object?.owner;
+  return owner && owner.id !== caller.user.id
+    ? t("Ask the owner, {name}", { name: userName(owner) })
+    : t("Ask an administrator");
+}

@@ -1,0 +1,71 @@
+// Dialogs that change the groups of several users at once.
+
+import { post, put } from "../../api/requests";
+import type { Schema, User } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { useGroups, useUsers } from "../../components/choices";
+import { userName } from "../../components/names";
+import { ManyPickerField, PickerField } from "../../components/PickerField";
+import { t } from "../../i18n/texts";
+
+interface Selection {
+  users: User[];
+  onDone: () => void;
+}
+
+const changeMembers = (id: string, body: Schema<"MembersChange">) =>
+  post("/groups/{id}/members", { path: { id }, body });
+const idsOf = (users: User[]) => users.map((user) => user.id);
+
+/** A selection may hold users that the list no longer shows, so the dialog names all of them. */
+const namesOf = (users: User[]) => users.map(userName).join(", ");
+
+export function AddMembers({ group }: { group: Schema<"GroupRef"> }) {
+  return (
+    <Change
+      label={t("Add members")}
+      title={t("Add members to {group}", { group: group.name })}
+      submit={t("Add")}
+      done={t("The members are added.")}
+      required={["add"]}
+      fields={<ManyPickerField name="add" label={t("People")} useChoices={useUsers} />}
+      request={({ add }) =>
+        add.includes("\n")
+          ? changeMembers(group.id, { add: add.split("\n") })
+          : put("/groups/{id}/members/{user}", { path: { id: group.id, user: add } })
+      }
+    />
+  );
+}
+
+export function AddToGroup({ users, onDone }: Selection) {
+  return (
+    <Change
+      label={t("Add to a group")}
+      title={t("Add {count} user to a group|Add {count} users to a group", { count: users.length })}
+      about={namesOf(users)}
+      submit={t("Add")}
+      done={t("The members are added.")}
+      required={["group"]}
+      fields={<PickerField name="group" label={t("Group")} useChoices={useGroups} />}
+      request={({ group }) => changeMembers(group, { add: idsOf(users) })}
+      onDone={onDone}
+    />
+  );
+}
+
+export function RemoveMembers({ group, users, onDone }: Selection & { group: Schema<"GroupRef"> }) {
+  const values = { count: users.length, group: group.name };
+  return (
+    <Change
+      label={t("Remove from the group")}
+      title={t("Remove {count} member from {group}|Remove {count} members from {group}", values)}
+      about={namesOf(users)}
+      submit={t("Remove")}
+      done={t("The members are removed.")}
+      request={() => changeMembers(group.id, { remove: idsOf(users) })}
+      inverse={() => changeMembers(group.id, { add: idsOf(users) })}
+      onDone={onDone}
+    />
+  );
+}
