@@ -4,21 +4,19 @@ import { useRead } from "../../api/queries";
 import { get, post } from "../../api/requests";
 import type { Escalation, Schema } from "../../api/types";
 import { Change } from "../../changes/Change";
-import { Consequences, usePreview } from "../../changes/Consequences";
-import { usePermissions } from "../../components/catalog";
 import { TextField } from "../../components/form";
 import { useNow } from "../../components/hooks";
 import { Facts, Heading, Resource, Section } from "../../components/layout";
 import { userName } from "../../components/names";
-import { errorMessage, Note } from "../../components/states";
 import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { Ask, awaitsDecision } from "./Requests";
-import { headline, isOpen, rulesText, STATE_NAMES, target } from "./words";
+import { Approval } from "./Approval";
+import { Ask } from "./Requests";
+import { awaitsDecision, headline, isOpen, rulesText, stateName, target } from "./words";
 
-type Action = "approve" | "deny" | "activate" | "revoke" | "review";
+type Action = "activate" | "revoke" | "review";
 
 const act = (action: Action, { id }: Escalation, reason?: string) =>
   post(`/escalations/{id}/${action}`, { path: { id }, body: { reason } });
@@ -63,7 +61,7 @@ function Times({ escalation: it }: { escalation: Escalation }) {
       ? [[t("Now"), now, isWaiting ? "span-now span-ask" : "span-now"] as [string, number, string]]
       : []),
     [
-      isWaiting ? t("Lapses if nothing happens") : isOpen(it) ? t("Access ends") : (STATE_NAMES[it.state] ?? it.state),
+      isWaiting ? t("Lapses if nothing happens") : isOpen(it) ? t("Access ends") : stateName(it.state),
       it.ends_at,
       "span-end",
     ],
@@ -80,53 +78,14 @@ function Times({ escalation: it }: { escalation: Escalation }) {
   );
 }
 
-function WhatItAdds({ escalation }: { escalation: Escalation }) {
-  const [previewed, { describe }] = [usePreview(act("approve", escalation)), usePermissions()];
-  const items = escalation.role_permissions ?? [];
-  return (
-    <Section title={t("If you approve")}>
-      {previewed.error && <Note icon="warn">{errorMessage(previewed.error)}</Note>}
-      <Facts
-        facts={[
-          [
-            t("What the role allows"),
-            <ul>
-              {items.map((item) => (
-                <li key={item}>{describe(item)}</li>
-              ))}
-            </ul>,
-          ],
-        ]}
-      />
-      {!!previewed.result?.changes.length && <Consequences {...previewed} />}
-    </Section>
-  );
-}
-
 function Decision({ escalation: it }: { escalation: Escalation }) {
-  const [caller, now] = [useCaller(), useNow()];
+  const caller = useCaller();
   const isOwn = it.user.id === caller.user.id;
-  const startsAtOnce =
-    !it.rules.activation_seconds && !it.extends && it.approvals.length + 1 >= (it.rules.approvals ?? 1);
   const mayEnd = isOpen(it) && (isOwn || it.approver === true || caller.can("core.escalation.revoke"));
   const mayReview =
     it.needs_review && !isOpen(it) && !isOwn && (it.approver === true || caller.can("core.escalation.approve"));
   return (
     <div className="actions actions--start">
-      {awaitsDecision(it, caller.user.id) && (
-        <>
-          <Act
-            main
-            action="approve"
-            escalation={it}
-            label={
-              startsAtOnce ? t("Approve until {time}", { time: fullTime(now + it.seconds * 1_000) }) : t("Approve")
-            }
-            done={t("You approved the request.")}
-          />
-          <Act action="deny" escalation={it} label={t("Refuse")} done={t("You refused the request.")} needsReason />
-        </>
-      )}
       {isOwn && it.state === "approved" && (
         <Act main action="activate" escalation={it} label={t("Start now")} done={t("You have the role now.")} />
       )}
@@ -184,8 +143,8 @@ export function RequestPage() {
           <Heading title={headline(it)} />
           <blockquote className="quote">{it.reason}</blockquote>
           <Times escalation={it} />
-          {!as_of && awaitsDecision(it, caller.user.id) && <WhatItAdds escalation={it} />}
-          <Section title={STATE_NAMES[it.state] ?? it.state}>
+          {!as_of && awaitsDecision(it, caller.user.id) && <Approval escalation={it} />}
+          <Section title={stateName(it.state)}>
             <Facts
               facts={[
                 [t("Rules"), rulesText(it.rules)],

@@ -14,7 +14,16 @@ import { duration, fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link, useGoTo, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { isOpen, MinutesField, rulesText, STATE_NAMES, target, toSeconds, useOpenEscalations } from "./words";
+import {
+  awaitsDecision,
+  isOpen,
+  MinutesField,
+  rulesText,
+  stateName,
+  target,
+  toSeconds,
+  useOpenEscalations,
+} from "./words";
 
 export function RequestsHeading({ title, children }: { title: string; children?: ReactNode }) {
   const caller = useCaller();
@@ -80,7 +89,7 @@ export function Ask({
           ? t("This needs no approval. It raises an alarm, and is reviewed afterwards.")
           : rulesText(rules)
       }
-      done={t("The request is made.")}
+      done={rules.approvals ? t("The request is made.") : t("You have the role now.")}
       withoutReason
       preview={rules.approvals ? "none" : "live"}
       required={["seconds", "reason", ...(rules.ticket_required ? ["ticket" as const] : [])]}
@@ -127,7 +136,7 @@ function useColumns() {
       head: t("Status"),
       cell: (it: Escalation) => (
         <>
-          {STATE_NAMES[it.state] ?? it.state}
+          {stateName(it.state)}
           {it.needs_review && <small>{t("Break-glass, needs a review")}</small>}
         </>
       ),
@@ -137,16 +146,6 @@ function useColumns() {
   ];
 }
 
-/** Whether the caller's approval or refusal is missing. */
-export function awaitsDecision(it: Escalation, caller: string): boolean {
-  return (
-    it.state === "pending" &&
-    it.approver === true &&
-    it.user.id !== caller &&
-    ![...it.approvals, ...it.denials].some((vote) => vote.by?.id === caller)
-  );
-}
-
 export function Requests() {
   const [caller, open, columns] = [useCaller(), useOpenEscalations(), useColumns()];
   const as_of = useMoment();
@@ -154,9 +153,9 @@ export function Requests() {
   const all = usePages((cursor) => get("/escalations", { query: { cursor, as_of } }));
   const ask = (it: Schema<"Eligibility">) => (
     <Ask
-      label={it.rules.break_glass ? t("Break the glass") : t("Ask")}
+      label={it.rules.break_glass ? t("Break the glass") : it.rules.approvals ? t("Ask") : t("Take")}
       of={target(it)}
-      title={t("Ask for {target}", { target: target(it) })}
+      title={t(it.rules.approvals ? "Ask for {target}" : "Take {target}", { target: target(it) })}
       wanted={{ role: it.role, scope: it.scope, break_glass: it.rules.break_glass }}
       rules={it.rules}
     />

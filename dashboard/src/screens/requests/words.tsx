@@ -4,24 +4,37 @@ import { useAll } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { Escalation, Schema } from "../../api/types";
 import { Field } from "../../components/form";
-import { userName } from "../../components/names";
+import { objectName, userName } from "../../components/names";
 import { duration } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
 
-export const STATE_NAMES: Partial<Record<string, string>> = {
-  pending: t("Waits for approval"),
-  approved: t("Approved, not yet started"),
-  active: t("Active"),
-  denied: t("Refused"),
-  cancelled: t("Cancelled"),
-  lapsed: t("Lapsed"),
-  expired: t("Expired"),
-  revoked: t("Ended early"),
-  extended: t("Extended"),
-};
+export function stateName(state: string): string {
+  const names: Partial<Record<string, string>> = {
+    pending: t("Waits for approval"),
+    approved: t("Approved, not yet started"),
+    active: t("Active"),
+    denied: t("Refused"),
+    cancelled: t("Cancelled"),
+    lapsed: t("Lapsed"),
+    expired: t("Expired"),
+    revoked: t("Ended early"),
+    extended: t("Extended"),
+  };
+  return names[state] ?? state;
+}
 
 export const isOpen = ({ state }: Escalation) => ["pending", "approved", "active"].includes(state);
+
+/** Whether the caller's approval or refusal is missing. */
+export function awaitsDecision(it: Escalation, caller: string): boolean {
+  return (
+    it.state === "pending" &&
+    it.approver === true &&
+    it.user.id !== caller &&
+    ![...it.approvals, ...it.denials].some((vote) => vote.by?.id === caller)
+  );
+}
 
 /** The escalations that have not ended or still need a review, of those that the caller may see. */
 export function useOpenEscalations() {
@@ -30,7 +43,8 @@ export function useOpenEscalations() {
 }
 
 export function target(it: Escalation | Schema<"Eligibility">): string {
-  const [role, scope] = [it.role_display_name ?? it.role, it.scope_display_name ?? it.scope];
+  const role = it.role_display_name ?? it.role;
+  const scope = objectName({ name: it.scope_display_name ?? it.scope, path: it.scope_path });
   return it.scope === "global" ? t("{role} platform-wide", { role }) : t("{role} on {scope}", { role, scope });
 }
 
@@ -54,6 +68,7 @@ export function rulesText(rules: Schema<"EscalationRules">): string {
     t("up to {duration}", { duration: duration(rules.max_seconds ?? 0) }),
     !!approvals &&
       t("{count} approval from {group}|{count} approvals from {group}", { count: approvals, group: approvers ?? "" }),
+    !approvals && !rules.break_glass && t("without approval"),
     !approvals && approvers && t("overseen by {group}", { group: approvers }),
     rules.ticket_required && t("a ticket"),
     extensions > 0 && t("{count} extension|{count} extensions", { count: extensions }),

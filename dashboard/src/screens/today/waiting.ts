@@ -1,23 +1,25 @@
-// What needs the caller: approvals, reviews, grants that end soon, and whatever has failed.
+// What needs the caller: alarms, then decisions, then whatever has failed.
 
 import { useRead } from "../../api/queries";
 import { get } from "../../api/requests";
-import type { Grant } from "../../api/types";
 import { useNow } from "../../components/hooks";
-import { onScope, subjectName } from "../../components/names";
 import { DAY_MILLISECONDS } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 import { useAgents, useModules, useProjections, useStream } from "../operations/status";
-import { awaitsDecision } from "../requests/Requests";
-import { headline, isOpen, useOpenEscalations } from "../requests/words";
+import { awaitsDecision, headline, isOpen, useOpenEscalations } from "../requests/words";
+
+const KINDS = ["alarm", "decision", "failure"] as const;
 
 export interface Waiting {
   key: string;
+  /** By default, a failure. */
+  kind?: (typeof KINDS)[number];
+  /** When it lapses, or when the alarm was raised. */
   due?: string;
   title: string;
   detail: string;
-  action: { label: string; to: string } | { grant: Grant };
+  action: { label: string; to: string };
 }
 
 export const WEEK_DAYS = 7;
@@ -38,7 +40,8 @@ export function useEndingGrants() {
 }
 
 export function useWaiting() {
-  const [caller, now, stream] = [useCaller(), useNow(60_000), useStream()];
+  const caller = useCaller();
+  const stream = useStream();
   const queries = [useOpenEscalations(), useModules(), useAgents(), useProjections()] as const;
   const [{ data: escalations = [] }, modules, agents, projections] = queries;
   const items: Waiting[] = [];
@@ -46,7 +49,7 @@ export function useWaiting() {
 
   for (const it of escalations) {
     const [isOwn, page] = [it.user.id === caller.user.id, `/requests/${it.id}`];
-    const item = { key: it.id, title: headline(it), detail: it.reason };
+    const item = { key: it.id, kind: "decision" as const, title: headline(it), detail: it.reason };
     if (awaitsDecision(it, caller.user.id)) items.push({ ...item, due: it.ends_at, action: open(page, t("Decide")) });
     if (isOwn && it.state === "approved")
       items.push({
@@ -56,23 +59,12 @@ export function useWaiting() {
         action: open(page),
       });
     if (!isOwn && it.needs_review && (it.approver === true || caller.can("core.escalation.approve")))
-      items.push({ ...item, action: open(page, isOpen(it) ? t("Look") : t("Review")) });
-  }
-  // The grant of an escalation is meant to end.
-  const isDue = (grant: Grant) =>
-    Date.parse(grant.expires_at ?? "") < now + DAY_MILLISECONDS && !grant.escalation_grant;
-  for (const grant of useEndingGrants().grants.filter((grant) => caller.can("core.grant.manage") && isDue(grant))) {
-    const title = t("A grant to {subject} {where} ends", {
-      subject: subjectName(grant.subject),
-      where: onScope(grant.scope),
-    });
-    items.push({
-      key: grant.id,
-      due: grant.expires_at ?? undefined,
-      title,
-      detail: t("It ends by itself if you do nothing."),
-      action: { grant },
-    });
+      items.push({
+        ...item,
+        kind: "alarm",
+        due: it.activated_at ?? undefined,
+        action: open(page, isOpen(it) ? t("Look") : t("Review")),
+      });
   }
   for (const { name, title, cause } of modules.data?.items ?? []) {
     if (cause)
@@ -88,7 +80,13 @@ export function useWaiting() {
     const detail = alarm
       ? t("A replaced certificate was used: its key may have been copied.")
       : t("Its agent is not connected.");
-    items.push({ key: id, title: t("The node {name} needs a look", { name }), detail, action: open("/agents") });
+    items.push({
+      key: id,
+      kind: alarm ? "alarm" : "failure",
+      title: t("The node {name} needs a look", { name }),
+      detail,
+      action: open("/agents"),
+    });
   }
   for (const { name, status, behind } of projections.data?.items ?? []) {
     if (status !== "stopped" && behind < LAG_EVENTS) continue;
@@ -111,9 +109,10 @@ export function useWaiting() {
       action: open("/system"),
     });
 
+  const rank = ({ kind = "failure" }: Waiting) => KINDS.indexOf(kind);
   const order = ({ due }: Waiting) => (due ? Date.parse(due) : Number.MAX_SAFE_INTEGER);
   return {
-    items: items.sort((a, b) => order(a) - order(b)),
+    items: items.sort((a, b) => rank(a) - rank(b) || order(a) - order(b)),
     isLoading: queries.some((it) => it.isLoading),
     error: queries.find((it) => it.error)?.error,
   };
