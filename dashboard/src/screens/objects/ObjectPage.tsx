@@ -13,9 +13,10 @@ import { AuditList } from "../history/Audit";
 import { Game, GAME_SERVER } from "../operations/Minetest";
 import { NewObject } from "./Browser";
 import { ObjectSettings } from "./ObjectSettings";
+import { OwnAccess } from "./OwnAccess";
 import { useObjectPath } from "./path";
 import { Sharing } from "./Sharing";
-import { OwnAccess, WhoCan } from "./WhoCan";
+import { WhoCan } from "./WhoCan";
 
 function Folders({ path: [, ...folders], top }: { path: CharterObject[]; top: CharterObject }) {
   return (

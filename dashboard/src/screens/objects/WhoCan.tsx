@@ -1,82 +1,227 @@
-// Who may do one thing on an object, each with the line to the scope that decides.
+// Who may do one thing on an object: always, for a time, only inside it, or on request, and who is denied.
 
-import { useMutation } from "@tanstack/react-query";
-import { objectReference, pathOf, subjectReference } from "../../api/references";
-import { read } from "../../api/client";
-import { usePages, useRead } from "../../api/queries";
-import { get, post } from "../../api/requests";
-import type { CharterObject, Schema, ScopeRef } from "../../api/types";
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { objectReference, pathOf } from "../../api/references";
+import { useRead } from "../../api/queries";
+import { get } from "../../api/requests";
+import type { CharterObject, PermissionState, ScopeRef, UserRef } from "../../api/types";
 import { usePermissions } from "../../components/catalog";
 import { type Outcome, State, toStops, Track, TrackHeads } from "../../components/decisions";
-import { EligibleAccess } from "../../components/eligibilities";
-import { download, toCsv } from "../../components/files";
+import { EligibilityTable, EligibleAccess } from "../../components/eligibilities";
 import { PermissionFilter } from "../../components/filters";
-import { Section, Table } from "../../components/layout";
-import { onScope, subjectName, UserLink, userName } from "../../components/names";
-import { Failure, Loaded, More } from "../../components/states";
-import { list } from "../../i18n/format";
+import { SearchBox } from "../../components/form";
+import { Icon } from "../../components/Icon";
+import { Section } from "../../components/layout";
+import { UserLink, userName } from "../../components/names";
+import { Loaded, Note } from "../../components/states";
+import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { target } from "../requests/words";
+import { ExportAccess } from "./accessExport";
+import { type Answer, how, type Line, needsNoApproval, type Question, readAnswer, toLines } from "./accessLines";
 
-type UserAccess = Schema<"UserAccess">;
+/** The most users that the screen reads. The export has all. */
+const USERS_MAX = 10_000;
+/** The lines that a table shows at first, and then each time more. */
+const LINES_STEP = 50;
+/** The members of a group are shown at once up to this number. */
+const MEMBERS_SHOWN = 5;
 
-function how({ reason_code, by_wildcard, through = [], scope }: UserAccess): string {
-  if (reason_code === "administrator") return by_wildcard ? t("A platform-wide wildcard") : t("Administrator");
-  const subject =
-    through.length > 0 ? t("through {group}", { group: list(through.map((group) => group.name)) }) : t("own grant");
-  return scope ? `${subject}, ${onScope(scope)}` : subject;
+function Members({ line, why }: { line: Line; why: (user: UserRef) => string }) {
+  const [isOpen, setOpen] = useState(line.users.length <= MEMBERS_SHOWN);
+  return (
+    <div className="members">
+      <button className="fold" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <Icon name="down" />
+        <span>
+          <strong>{line.name}</strong> {t("{count} user|{count} users", { count: line.users.length })}
+        </span>
+      </button>
+      {isOpen && (
+        <ul>
+          {line.users.map((user) => (
+            <li key={user.id}>
+              <Link to={why(user)}>{userName(user)}</Link>
+            </li>
+          ))}
+        </ul>
+      )}
+    </div>
+  );
 }
 
-const outcomeOf = ({ reason_code, scope }: UserAccess): Outcome => ({
-  state: "allowed",
-  reason: reason_code,
-  scope,
-  grants: [],
-  overruled: [],
-});
+interface LinesProps {
+  label: string;
+  lines: Line[];
+  state: PermissionState;
+  question: Question;
+  /** The scopes of the object. Without them, the lines are about what is inside it. */
+  scopes?: ScopeRef[];
+}
+
+function Lines({ label, lines, state, question: { permission, object }, scopes }: LinesProps) {
+  const [shown, setShown] = useState(LINES_STEP);
+  const outcomeOf = ({ access: { reason_code, scope } }: Line): Outcome => ({
+    state,
+    reason: reason_code,
+    scope,
+    grants: [],
+    overruled: [],
+  });
+  const stops = toStops(scopes ?? [], lines.map(outcomeOf));
+  const why = ({ access: { scope } }: Line, user: UserRef) => {
+    const about = !scopes && scope?.kind === "object" ? objectReference(scope.object) : object;
+    return address("/why", { user: user.id, permission, object: about });
+  };
+  return (
+    <>
+      <table className={scopes ? "grid reach" : "grid reach reach--inside"} aria-label={label}>
+        <thead>
+          <tr>
+            <th scope="col">{t("Person or group")}</th>
+            <TrackHeads stops={stops} />
+            <th className="res" scope="col">
+              {t("Result")}
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {lines.slice(0, shown).map((line) => (
+            <tr key={line.key}>
+              <th scope="row">
+                {line.users.length > 1 ? (
+                  <Members line={line} why={(user) => why(line, user)} />
+                ) : (
+                  <UserLink user={line.access.user} />
+                )}
+              </th>
+              {stops.length > 0 && <Track stops={stops} outcome={outcomeOf(line)} />}
+              <td className="res">
+                <State state={state} /> {line.access.until && t("until {time}", { time: shortTime(line.access.until) })}
+                <small>
+                  {line.users.length > 1 ? (
+                    how(line.access)
+                  ) : (
+                    <Link to={why(line, line.access.user)}>{how(line.access)}</Link>
+                  )}
+                </small>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {lines.length > shown && (
+        <p className="actions">
+          <button className="btn" onClick={() => setShown(shown + LINES_STEP)}>
+            {t("Show more")}
+          </button>
+          <span className="small">{t("{shown} of {total} lines", { shown, total: lines.length })}</span>
+        </p>
+      )}
+    </>
+  );
+}
+
+interface AnswerProps {
+  answer: Answer;
+  question: Question;
+  object: CharterObject;
+  scopes: ScopeRef[];
+  search: string;
+}
+
+function Sections({ answer, question, object, scopes, search }: AnswerProps) {
+  const { describe } = usePermissions(object);
+  const { users, total, denied_hidden, eligibilities } = answer;
+  const allowed = toLines(users, search);
+  const lasting = allowed.filter((line) => !line.access.until);
+  const timed = allowed.filter((line) => line.access.until);
+  const inside = toLines(answer.inside, search);
+  const denied = toLines(answer.denied, search);
+  const takeable = eligibilities?.items.filter(needsNoApproval) ?? [];
+  const asked = eligibilities && { ...eligibilities, items: eligibilities.items.filter((it) => !needsNoApproval(it)) };
+  const title = t("{count} user has “{permission}”|{count} users have “{permission}”", {
+    count: total,
+    permission: describe(question.permission),
+  });
+  return (
+    <>
+      {users.length < total && (
+        <Note icon="warn">
+          {t("Only {shown} of {total} users are listed and searched. The export has all.", {
+            shown: users.length,
+            total,
+          })}
+        </Note>
+      )}
+      {answer.incomplete && (
+        <Note icon="warn">
+          {t("A limit was reached. Users who are denied, or allowed only inside, may be missing.")}
+        </Note>
+      )}
+      <Section title={title} actions={<ExportAccess object={object} />}>
+        {search && allowed.length === 0 && <Note icon="find">{t("None of the listed users matches.")}</Note>}
+        {lasting.length > 0 && (
+          <Lines label={title} lines={lasting} state="allowed" question={question} scopes={scopes} />
+        )}
+        {timed.length > 0 && (
+          <>
+            <h3 className="part">{t("For a time")}</h3>
+            <Lines label={t("For a time")} lines={timed} state="allowed" question={question} scopes={scopes} />
+          </>
+        )}
+      </Section>
+      {inside.length > 0 && (
+        <Section title={t("Only inside")}>
+          <p className="small lead-in">
+            {t("They lack it on the folder, and have it on something in it that you may see.")}
+          </p>
+          <Lines label={t("Only inside")} lines={inside} state="allowed" question={question} />
+        </Section>
+      )}
+      {takeable.length > 0 && (
+        <Section title={t("Who can take it without approval")}>
+          <EligibilityTable items={takeable} />
+        </Section>
+      )}
+      {asked && asked.items.length + asked.hidden + asked.more > 0 && <EligibleAccess access={asked} />}
+      {denied.length + denied_hidden > 0 && (
+        <Section title={t("Denied")}>
+          {denied_hidden > 0 && (
+            <p className="hint">
+              {t(
+                "{count} user is denied whose name you may not see.|{count} users are denied whose names you may not see.",
+                { count: denied_hidden },
+              )}
+            </p>
+          )}
+          {denied.length > 0 && (
+            <Lines label={t("Denied")} lines={denied} state="denied" question={question} scopes={scopes} />
+          )}
+        </Section>
+      )}
+    </>
+  );
+}
 
 export function WhoCan({ object }: { object: CharterObject }) {
-  const [caller, as_of, [parameters, setAddress]] = [useCaller(), useMoment(), useAddress()];
+  const caller = useCaller();
+  const as_of = useMoment();
+  const [parameters, setAddress] = useAddress();
   const permission =
     parameters.permission ?? caller.object_types?.find((type) => type.name === object.type)?.read ?? "";
-  const [reference, description] = [objectReference(object), usePermissions(object).describe(permission)];
-  const page = (cursor: string | undefined, limit?: number) =>
-    post("/who-can", { body: { permission, object: reference, cursor, limit }, query: { as_of } });
-  const query = usePages(page, { enabled: permission !== "" });
+  const question = { permission, object: objectReference(object), as_of };
+  const query = useQuery({
+    queryKey: ["who-can", question],
+    queryFn: ({ signal }) => readAnswer(question, USERS_MAX, signal),
+    enabled: permission !== "",
+  });
   const access = useRead(
     caller.canRead("core.grant.read", object) &&
       get("/objects/{type}/{id}/access", { path: pathOf(object), query: { limit: 1, as_of } }),
   );
-  const scopes: ScopeRef[] = access.data?.scopes ?? [];
-  const exported = useMutation({
-    async mutationFn() {
-      const rows = [[t("Username"), t("Name"), t("Permission"), t("Object"), t("From")]];
-      for (let cursor: string | undefined, isFirst = true; isFirst || cursor; isFirst = false) {
-        const { users, next, eligibilities } = await read(page(cursor, 500));
-        rows.push(
-          ...users.map((it) => [it.user.username ?? it.user.id, userName(it.user), permission, object.name, how(it)]),
-        );
-        for (const it of eligibilities?.items ?? []) {
-          const from = t("May ask for {target}", { target: target(it) });
-          rows.push([subjectReference(it.subject), subjectName(it.subject), permission, object.name, from]);
-        }
-        const unlisted = (eligibilities?.hidden ?? 0) + (eligibilities?.more ?? 0);
-        if (unlisted > 0) {
-          rows.push([
-            "",
-            "",
-            permission,
-            object.name,
-            t("Rights to ask that are not listed: {count}", { count: unlisted }),
-          ]);
-        }
-        cursor = next ?? undefined;
-      }
-      download(`${permission}.csv`, toCsv(rows));
-    },
-  });
   return (
     <>
       <div className="filters">
@@ -86,86 +231,19 @@ export function WhoCan({ object }: { object: CharterObject }) {
           object={object}
           onChange={(permission) => setAddress({ permission })}
         />
+        <SearchBox label={t("Find a person")} value={parameters.person} onChange={(person) => setAddress({ person })} />
       </div>
       <Loaded query={query}>
-        {({ pages }) => {
-          const users = pages.flatMap((it) => it.users);
-          const [stops, values] = [
-            toStops(scopes, users.map(outcomeOf)),
-            { count: users.length, permission: description },
-          ];
-          const title = query.hasNextPage
-            ? t("More than {count} users have “{permission}”", values)
-            : t("{count} user has “{permission}”|{count} users have “{permission}”", values);
-          return (
-            <Section
-              title={title}
-              actions={
-                <button className="btn btn--bare" aria-busy={exported.isPending} onClick={() => exported.mutate()}>
-                  {t("Export")}
-                </button>
-              }
-            >
-              {exported.error && <Failure error={exported.error} />}
-              <table className="grid reach" aria-label={title}>
-                <thead>
-                  <tr>
-                    <th scope="col">{t("Person")}</th>
-                    <TrackHeads stops={stops} />
-                    <th className="res" scope="col">
-                      {t("Result")}
-                    </th>
-                  </tr>
-                </thead>
-                <tbody>
-                  {users.map((it) => (
-                    <tr key={it.user.id}>
-                      <th scope="row">
-                        <UserLink user={it.user} />
-                      </th>
-                      {stops.length > 0 && <Track stops={stops} outcome={outcomeOf(it)} />}
-                      <td className="res">
-                        <State state="allowed" />
-                        <small>
-                          <Link to={address("/why", { user: it.user.id, permission, object: reference })}>
-                            {how(it)}
-                          </Link>
-                        </small>
-                      </td>
-                    </tr>
-                  ))}
-                </tbody>
-              </table>
-              <More query={query} />
-            </Section>
-          );
-        }}
+        {(answer) => (
+          <Sections
+            answer={answer}
+            question={question}
+            object={object}
+            scopes={access.data?.scopes ?? []}
+            search={parameters.person ?? ""}
+          />
+        )}
       </Loaded>
-      <EligibleAccess access={query.data?.pages[0]?.eligibilities} />
     </>
-  );
-}
-
-/** For callers who may not check others. */
-export function OwnAccess({ object }: { object: CharterObject }) {
-  const { describe } = usePermissions(object);
-  return (
-    <Section title={t("What you may do on {object}", { object: object.name })}>
-      <Table
-        label={t("Permissions")}
-        rows={object.permissions}
-        rowKey={(key) => key}
-        empty={t("You have no permission here.")}
-        columns={[
-          {
-            head: t("Permission"),
-            cell: (permission) => (
-              <Link to={address("/why", { permission, object: objectReference(object) })}>{describe(permission)}</Link>
-            ),
-          },
-          { head: t("Result"), cell: () => <State state="allowed" /> },
-        ]}
-      />
-    </Section>
   );
 }
