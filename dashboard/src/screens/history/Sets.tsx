@@ -2,21 +2,25 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
-import { useAll } from "../../api/queries";
+import { useAll, useRead } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { AuditEntry } from "../../api/types";
 import { ChangeDialog, DialogButton } from "../../changes/Change";
 import { Undo, undoRequest } from "../../changes/NoticeBar";
 import { Command } from "../../components/auditEntries";
+import { usePermissions } from "../../components/catalog";
+import { State } from "../../components/decisions";
 import { FileField } from "../../components/form";
+import { reachLimits } from "../../components/grantWords";
 import { Section, Table } from "../../components/layout";
 import { userName } from "../../components/names";
 import { asSentence, Loaded, Loading, Note } from "../../components/states";
 import { exactTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
 import { AuditList, HistoryHeading } from "./Audit";
-import { applyRequest, checkPlan } from "./planCheck";
+import { applyRequest, checkPlan, type Step } from "./planCheck";
 import { APPLIES, type Plan, readPlan } from "./plans";
 
 const PLAN_BYTES_MAX = 16 * 1024 * 1024;
@@ -32,8 +36,22 @@ function planIn(file: string): Plan {
   return plan;
 }
 
+function StepText({ step: { entry, note } }: { step: Step }) {
+  const { describe } = usePermissions();
+  const id = entry?.role;
+  const role = useRead(useCaller().can("core.role.read") && !!id && get("/roles/{id}", { path: { id } })).data;
+  if (!entry) return note;
+  const content = role?.name ?? id ?? entry.permissions?.map(describe).join(", ") ?? "";
+  return (
+    <>
+      <State state={entry.effect === "deny" ? "denied" : "allowed"} /> {`${entry.subject}: ${content}`}
+      <small>{[...reachLimits(entry), note].filter(Boolean).join(", ")}</small>
+    </>
+  );
+}
+
 /** `changes` are those of the plan's steps, not those that its file lists. */
-function PlanView({ plan, changes }: { plan: Plan; changes: Plan["changes"] }) {
+function PlanView({ plan, changes }: { plan: Plan; changes: Step[] }) {
   return (
     <>
       <Table
@@ -42,8 +60,17 @@ function PlanView({ plan, changes }: { plan: Plan; changes: Plan["changes"] }) {
         rowKey={(change) => change.index}
         empty={t("None")}
         columns={[
-          { head: t("Object"), cell: (change) => change.path },
-          { head: t("What"), cell: (change) => `${ACTIONS[change.action]}: ${change.what}` },
+          {
+            head: t("Object"),
+            cell: (step) => (
+              <>
+                {step.object}
+                <small className="key">{step.path}</small>
+              </>
+            ),
+          },
+          { head: t("Change"), cell: (step) => ACTIONS[step.action] },
+          { head: t("What"), cell: (step) => <StepText step={step} /> },
         ]}
       />
       {plan.warnings.map(({ path, message }, index) => (

@@ -5,10 +5,32 @@ import { read } from "../../api/client";
 import { parseReference, subjectReference } from "../../api/references";
 import { type ApiRequest, get, post, preview } from "../../api/requests";
 import type { CharterObject, Grant, GrantCreate, UserRef } from "../../api/types";
+import { period } from "../../components/grantWords";
+import { objectName, subjectName, userName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { APPLIES, type Plan } from "./plans";
 
 type Change = Plan["changes"][number];
+
+/** A change as its steps make it, with names for people. */
+export interface Step extends Change {
+  object: string;
+  /** The grant that is added, adopted or removed. */
+  entry?: Entry;
+  /** What else there is to say. */
+  note?: string;
+}
+
+interface Entry extends Pick<GrantCreate, "effect" | "role" | "permissions" | "affects" | "child_types"> {
+  subject: string;
+}
+
+interface Names {
+  /** As the command line writes it, such as `group:qa`. */
+  reference: string;
+  name: string;
+}
+
 type Page<Item> = { items: Item[]; next?: string | null };
 
 export const applyRequest = (plan: Plan) => post("/grants/batch", { body: { ...plan.steps, set: plan.set } });
@@ -30,15 +52,19 @@ async function readAll<Item>(request: (cursor?: string) => ApiRequest<Page<Item>
 }
 
 /** Returns the name for `user:ID` or `group:ID`. A step that has a name instead could come to mean another account. */
-async function readName(subject: string, signal: AbortSignal): Promise<string> {
+async function readName(subject: string, signal: AbortSignal): Promise<Names> {
   const { type, id } = parseReference(subject);
   const found =
     type === "user"
       ? await read(get("/users/{id}", { path: { id } }), signal)
       : await read(get("/groups/{id}", { path: { id } }), signal);
   if (found.id !== id) throw notAsShown();
-  return `${type}:${"slug" in found ? found.slug : (found.username ?? id)}`;
+  return "slug" in found
+    ? { reference: `${type}:${found.slug}`, name: found.name }
+    : { reference: `${type}:${found.username ?? id}`, name: userName(found) };
 }
+
+const entryOf = (grant: Grant): Entry => ({ ...grant, subject: subjectName(grant.subject), role: grant.role?.slug });
 
 /** Writes an entry as the command line does, but with each key in place of rights such as `read`. */
 function entryText(
@@ -58,7 +84,7 @@ function grantText(grant: Grant): string {
 }
 
 /** Describes the steps on one object, and counts them. */
-async function stepsOn(reference: string, plan: Plan, name: (subject: string) => Promise<string>, signal: AbortSignal) {
+async function stepsOn(reference: string, plan: Plan, name: (subject: string) => Promise<Names>, signal: AbortSignal) {
   const { issue = [], revoke = [], inheritance = [], transfers = [] } = plan.steps;
   const object = await read(get("/objects/{type}/{id}", { path: parseReference(reference) }), signal);
   const grants = await readAll((cursor) => get("/grants", { query: { scope: reference, cursor, limit: 500 } }), signal);
@@ -67,45 +93,56 @@ async function stepsOn(reference: string, plan: Plan, name: (subject: string) =>
   const issued = issue.filter((step) => step.scope === reference);
   const inherits = inheritance.find((step) => step.object === reference);
   const transfer = transfers.find((step) => step.object === reference);
-  const changes: Change[] = [];
-  const add = (action: Change["action"], what: string) => changes.push({ path: pathOf(object), action, what });
+  const changes: Step[] = [];
+  const add = (action: Change["action"], what: string, shown: Pick<Step, "entry" | "note">) =>
+    changes.push({ path: pathOf(object), action, what, object: objectName(object), ...shown });
 
   const adopted = new Set<string>();
   for (const step of issued) {
-    const what = entryText(await name(step.subject), step);
+    const subject = await name(step.subject);
+    const what = entryText(subject.reference, step);
     // Only an adopted entry has a beginning: that of its predecessor.
     const isAdopted = revoked.some((old) => old.issued_at === step.not_before && grantText(old) === what);
     if (step.expires_at || (step.not_before && !isAdopted)) throw notAsShown();
     if (isAdopted) adopted.add(what);
-    add(isAdopted ? "adopt" : "add", what);
+    add(isAdopted ? "adopt" : "add", what, { entry: { ...step, subject: subject.name } });
   }
   for (const grant of revoked) {
     const isWaiting = !grant.active && !!grant.not_before && Date.parse(grant.not_before) > Date.parse(grant.issued_at);
-    if (grant.expires_at) add("remove", `${grantText(grant)} until ${grant.expires_at}`);
-    else if (isWaiting || !adopted.has(grantText(grant))) add("remove", grantText(grant));
+    const shown = { entry: entryOf(grant), note: period(grant) };
+    if (grant.expires_at) add("remove", `${grantText(grant)} until ${grant.expires_at}`, shown);
+    else if (isWaiting || !adopted.has(grantText(grant))) add("remove", grantText(grant), shown);
   }
-  if (inherits) add("set", `inheritance ${inherits.inherits ? "on" : "off"}`);
+  if (inherits) {
+    const note = inherits.inherits ? t("Inheritance is turned on") : t("Inheritance is turned off");
+    add("set", `inheritance ${inherits.inherits ? "on" : "off"}`, { note });
+  }
   if (transfer) {
     const owner = `user:${transfer.owner}`;
     if (issued.some((step) => step.effect === "deny" && step.subject === owner)) throw notAsShown();
     const isEnded = (grant: Grant) => grant.effect === "deny" && subjectReference(grant.subject) === owner;
     for (const grant of listed.filter((it) => isEnded(it) && !revoked.includes(it))) {
-      add("remove", `${grantText(grant)} (the transfer ends it)`);
+      add("remove", `${grantText(grant)} (the transfer ends it)`, {
+        entry: entryOf(grant),
+        note: t("the transfer ends it"),
+      });
     }
-    add("set", `owner ${await name(owner)}${object.owner ? ` (was user:${nameOf(object.owner)})` : ""}`);
+    const next = await name(owner);
+    const note = t("{name} becomes the owner", { name: next.name });
+    add("set", `owner ${next.reference}${object.owner ? ` (was user:${nameOf(object.owner)})` : ""}`, { note });
   }
   return { changes, count: issued.length + revoked.length + Number(!!inherits) + Number(!!transfer) };
 }
 
-async function changesOf(plan: Plan, signal: AbortSignal): Promise<Change[]> {
+async function changesOf(plan: Plan, signal: AbortSignal): Promise<Step[]> {
   const { issue = [], revoke = [], inheritance = [], transfers = [], unchanged = [] } = plan.steps;
-  const names = new Map<string, string>();
+  const names = new Map<string, Names>();
   const name = async (subject: string) => {
     const known = names.get(subject) ?? (await readName(subject, signal));
     names.set(subject, known);
     return known;
   };
-  const changes: Change[] = [];
+  const changes: Step[] = [];
   let left = issue.length + revoke.length + inheritance.length + transfers.length;
   // The objects that change come first.
   for (const { object } of unchanged) {
@@ -139,9 +176,9 @@ async function wasAppliedSince(plan: Plan, signal: AbortSignal): Promise<boolean
 }
 
 /** Returns the changes that the steps of a plan make, or throws why it can't be applied. */
-export async function checkPlan(plan: Plan, signal: AbortSignal): Promise<Change[]> {
+export async function checkPlan(plan: Plan, signal: AbortSignal): Promise<Step[]> {
   // The server first checks the form of the steps, and that their objects are as they were.
-  const previewed = await read(preview(applyRequest(plan)), signal);
+  const previewed = await read(preview(applyRequest(plan), { rows: 1_000 }), signal);
   const changes = await changesOf(plan, signal);
   if (outline(changes) !== outline(plan.changes)) throw notAsShown();
   const rows = new Map(plan.access.map((row) => [`${row.user} ${row.path}`, row]));

@@ -4,12 +4,14 @@ import { objectReference, pathOf, scopeReference, subjectReference } from "../..
 import { useAll, usePages } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { CharterObject, Grant } from "../../api/types";
+import { usePermissions } from "../../components/catalog";
 import { useSubjects } from "../../components/choices";
 import { EligibleAccess } from "../../components/eligibilities";
 import { AddGrant, Grants } from "../../components/grants";
+import { DenyMark } from "../../components/grantWords";
 import { Icon } from "../../components/Icon";
 import { Section } from "../../components/layout";
-import { scopeName, subjectName } from "../../components/names";
+import { grantContent, scopeName, subjectName } from "../../components/names";
 import { Picker } from "../../components/Picker";
 import { Loaded, More } from "../../components/states";
 import { t } from "../../i18n/texts";
@@ -17,19 +19,37 @@ import { address, Link, useAddress, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { SubjectPermissions } from "./SubjectPermissions";
 
-function Subjects({ title, grants, selected }: { title: string; grants: Grant[]; selected?: string }) {
+interface SubjectsProps {
+  title: string;
+  grants: Grant[];
+  object: CharterObject;
+  selected?: string;
+}
+
+function Subjects({ title, grants, object, selected }: SubjectsProps) {
+  const { describe } = usePermissions(object);
   const subjects = new Map(grants.map((grant) => [subjectReference(grant.subject), grant.subject]));
-  const owner = grants.find((grant) => grant.owner_grant)?.subject;
+  const grantsOf = (subject: string) => grants.filter((grant) => subjectReference(grant.subject) === subject);
+  const content = (grant: Grant) => (grant.owner_grant ? t("owner") : grantContent(grant, describe));
   return (
     <div>
       <h2>{title}</h2>
       <ul>
         {[...subjects].map(([subject, named]) => (
           <li key={subject}>
-            <Link to={address("", { subject })} aria-current={subject === selected ? "true" : undefined}>
+            <Link
+              className="subject"
+              to={address("", { subject })}
+              aria-current={subject === selected ? "true" : undefined}
+            >
               <Icon name={named.user ? "user" : "group"} />
               <span>{subjectName(named)}</span>
-              {owner && subjectReference(owner) === subject && <small>{t("owner")}</small>}
+              {grantsOf(subject).map((grant) => (
+                <small key={grant.id} title={content(grant)}>
+                  <DenyMark grant={grant} />
+                  {grant.active ? content(grant) : `${t("not active now")}: ${content(grant)}`}
+                </small>
+              ))}
             </Link>
           </li>
         ))}
@@ -59,7 +79,7 @@ export function Sharing({ object }: { object: CharterObject }) {
         const hidden = pages[0]?.hidden_grants ?? 0;
         return (
           <div className="share">
-            <nav className="subjects" aria-label={t("Who has access")}>
+            <nav className="subjects" aria-label={t("Who is allowed or denied")}>
               {!as_of && caller.can("core.grant.manage", object) && (
                 <Picker
                   inline
@@ -88,6 +108,7 @@ export function Sharing({ object }: { object: CharterObject }) {
                       : t("From {scope}", { scope: scopeName(grants[0].scope) })
                   }
                   grants={grants}
+                  object={object}
                   selected={subject}
                 />
               ))}

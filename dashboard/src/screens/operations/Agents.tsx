@@ -10,7 +10,16 @@ import { fullTime, shortTime } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 import { GameServers } from "./Minetest";
-import { AGENT_STATES, useAgents } from "./status";
+import { useAgents } from "./status";
+
+const AGENT_STATES: Record<Schema<"AgentStatus">, string> = {
+  pending: t("Waits for its node"),
+  connected: t("Connected"),
+  offline: t("Offline"),
+  suspended: t("Suspended"),
+  expired: t("Expired"),
+  revoked: t("Revoked"),
+};
 
 type Agent = Schema<"Agent">;
 

@@ -32,34 +32,19 @@ export const useProjections = () =>
 export const useOperations = () =>
   useList("core.projection.read", get("/operations"), ({ state }) => state === "running");
 
-export const MODULE_STATES: Record<Schema<"ModuleStatus">, string> = {
-  starting: t("Starting"),
-  running: t("Running"),
-  stopped: t("Stopped"),
-  uninstalling: t("Being uninstalled"),
-};
-
-export const AGENT_STATES: Record<Schema<"AgentStatus">, string> = {
-  pending: t("Waits for its node"),
-  connected: t("Connected"),
-  offline: t("Offline"),
-  suspended: t("Suspended"),
-  expired: t("Expired"),
-  revoked: t("Revoked"),
-};
-
 const METRICS: ApiRequest<string> = { method: "GET", path: "/metrics" };
 
 /** Returns the state of the event stream on NATS in words, from the metrics of the server that responds. */
-export function useStream(): { isHealthy: boolean; text: string } | undefined {
+export function useStream(): { isSetUp: boolean; isHealthy: boolean; text: string } | undefined {
   const metrics = useRead(useCaller().can("core.projection.read") && METRICS, { every: CALM_MILLISECONDS }).data;
   if (metrics === undefined) return undefined;
   const gauge = (name: string) => Number(new RegExp(`^charter_${name} (\\S+)$`, "m").exec(metrics)?.[1]);
   const [leads, count, seconds] = [gauge("publisher_leads"), gauge("publish_lag_events"), gauge("publish_lag_seconds")];
-  if (gauge("stream_forked") === 1) return { isHealthy: false, text: t("It has another history than the log") };
-  if (Number.isNaN(leads)) return { isHealthy: true, text: t("Not set up") };
-  if (leads === 0) return { isHealthy: true, text: t("This server does not publish") };
+  if (gauge("stream_forked") === 1)
+    return { isSetUp: true, isHealthy: false, text: t("It has another history than the log") };
+  if (Number.isNaN(leads)) return { isSetUp: false, isHealthy: true, text: t("Not set up") };
+  if (leads === 0) return { isSetUp: true, isHealthy: true, text: t("This server does not publish") };
   return count > 0
-    ? { isHealthy: !(seconds > 30), text: t("{count} event waits|{count} events wait", { count }) }
-    : { isHealthy: true, text: t("All events are published") };
+    ? { isSetUp: true, isHealthy: !(seconds > 30), text: t("{count} event waits|{count} events wait", { count }) }
+    : { isSetUp: true, isHealthy: true, text: t("All events are published") };
 }
