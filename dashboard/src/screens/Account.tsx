@@ -1,8 +1,6 @@
 // The caller's own account, and how the dashboard looks in this browser.
 
-import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
-import { send } from "../api/client";
 import { useRead } from "../api/queries";
 import { get, post, put, remove } from "../api/requests";
 import type { Schema } from "../api/types";
@@ -13,6 +11,7 @@ import { userName } from "../components/names";
 import { Failure, Loaded } from "../components/states";
 import { shortTime } from "../i18n/format";
 import { LANGUAGES, t } from "../i18n/texts";
+import { useSignOut } from "../shell/AccountMenu";
 import { useCaller } from "../shell/caller";
 import { preferences } from "../shell/preferences";
 import { Tokens } from "./people/Tokens";
@@ -26,11 +25,7 @@ const METHODS: Record<Schema<"BeganBy">, string> = {
 };
 
 function SettingsHeading({ title }: { title: string }) {
-  // Loading the page again leaves nothing of the session in memory.
-  const signOut = useMutation({
-    mutationFn: () => send(remove("/session")),
-    onSuccess: () => location.assign(location.pathname),
-  });
+  const signOut = useSignOut();
   return (
     <>
       <Heading title={title}>

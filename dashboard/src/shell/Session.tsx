@@ -4,13 +4,16 @@ import { type ReactNode, useEffect, useState } from "react";
 import { problemOf } from "../api/client";
 import { cache, ME, refresh, useRead } from "../api/queries";
 import { dialog, notice } from "../changes/feedback";
+import { userName } from "../components/names";
 import { Failure, Loading } from "../components/states";
 import { Entry } from "../screens/sign-in/Entry";
 import { GATEWAY_PATH, OpenApplication } from "../screens/sign-in/OpenApplication";
 import { ChoosePassword, SignIn } from "../screens/sign-in/SignIn";
 import { usePath } from "./address";
 import { CallerContext } from "./caller";
+import { leaveGuard } from "./history";
 import { Shell } from "./Shell";
+import { SignInCover } from "./SignInCover";
 
 /** Longer delays overflow the timers of browsers. */
 const TIMER_MILLISECONDS_MAX = 2 ** 31 - 1;
@@ -22,8 +25,19 @@ export function Session({ children }: { children: ReactNode }) {
   // The error is gone while the request is repeated, and the form must keep what was typed.
   const [isSignedOut, setSignedOut] = useState(false);
   const isRefused = problemOf(me.error)?.status === 401;
-  if (isRefused ? !isSignedOut : isSignedOut && me.isSuccess) setSignedOut(isRefused);
-  const [user, validUntil] = [isSignedOut ? undefined : me.data?.user.id, me.data?.valid_until];
+  // The user whose page is shown, or waits with unsaved work behind the sign-in.
+  const [user, setUser] = useState<string>();
+  if (isRefused ? !isSignedOut : isSignedOut && me.isSuccess) {
+    setSignedOut(isRefused);
+    if (isRefused && !leaveGuard.get() && !dialog.get()) setUser(undefined);
+  } else if (user === undefined && !isSignedOut && !oneTimePassword && me.data) setUser(me.data.user.id);
+  const isAnotherUser = user !== undefined && me.data?.user.id !== user;
+  const validUntil = me.data?.valid_until;
+
+  // Loading the dashboard again drops every edit and response of the user before.
+  useEffect(() => {
+    if (isAnotherUser && !oneTimePassword) location.reload();
+  }, [isAnotherUser, oneTimePassword]);
 
   // Nothing that one user saw is left for the next one.
   useEffect(() => {
@@ -45,8 +59,16 @@ export function Session({ children }: { children: ReactNode }) {
     return () => clearTimeout(timer);
   }, [validUntil]);
 
-  if (oneTimePassword) return <ChoosePassword current={oneTimePassword} onDone={() => setOneTimePassword(undefined)} />;
-  if (isSignedOut) return <SignIn hasEnded={me.data !== undefined} onOneTimePassword={setOneTimePassword} />;
+  const keepsEditsOf = user && me.data && (me.data.user.username ?? userName(me.data.user));
+  const entry = oneTimePassword ? (
+    <ChoosePassword current={oneTimePassword} onDone={() => setOneTimePassword(undefined)} />
+  ) : (
+    isSignedOut && (
+      <SignIn hasEnded={me.data !== undefined} keepsEditsOf={keepsEditsOf} onOneTimePassword={setOneTimePassword} />
+    )
+  );
+  if (isAnotherUser) return entry || <Loading />;
+  if (entry && user === undefined) return entry;
   if (!me.data)
     return me.error ? (
       <Entry title="Charter">
@@ -59,6 +81,7 @@ export function Session({ children }: { children: ReactNode }) {
   return (
     <CallerContext value={me.data}>
       <Shell key={user}>{children}</Shell>
+      {entry && <SignInCover>{entry}</SignInCover>}
     </CallerContext>
   );
 }

@@ -5,11 +5,11 @@ import { useLiveUpdates } from "../api/live";
 import { dialog, useDialog } from "../changes/feedback";
 import { NoticeBar } from "../changes/NoticeBar";
 import { Brand, Icon } from "../components/Icon";
-import { userName } from "../components/names";
 import { Note } from "../components/states";
 import { t } from "../i18n/texts";
 import { useMayReadApps } from "../screens/apps/app";
 import { useWaiting } from "../screens/today/waiting";
+import { AccountMenu } from "./AccountMenu";
 import { Link, useAddress, useGoTo, useMoment, usePath } from "./address";
 import { useCaller } from "./caller";
 import { leaveGuard } from "./history";
@@ -22,7 +22,7 @@ interface Item {
   presentOnly?: boolean;
 }
 
-const NAVIGATION: Item[][] = [
+const itemGroups = (): Item[][] => [
   [
     { name: t("Today"), screens: { "/": undefined }, presentOnly: true },
     { name: t("Objects"), screens: { "/objects": undefined } },
@@ -79,7 +79,9 @@ function Navigation() {
       </li>
     );
   };
-  const groups = NAVIGATION.map((items) => items.flatMap(link)).filter((links) => links.length > 0);
+  const groups = itemGroups()
+    .map((items) => items.flatMap(link))
+    .filter((links) => links.length > 0);
   return (
     <nav className="nav" id="navigation" aria-label={t("Main")}>
       {groups.map((links, index) => (
@@ -154,10 +156,7 @@ export function Shell({ children }: { children: ReactNode }) {
         </button>
         <Navigation />
         {caller.can("core.audit.read") && <ChooseMoment />}
-        <p className="me">
-          <strong>{userName(caller.user)}</strong>
-          {caller.administrator && t("Administrator")}
-        </p>
+        <AccountMenu />
       </header>
       <main className="main" ref={main} tabIndex={-1}>
         <div className="bars">

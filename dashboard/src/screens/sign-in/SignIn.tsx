@@ -147,9 +147,12 @@ function returnTo(): string {
 
 export function SignIn({
   hasEnded,
+  keepsEditsOf,
   onOneTimePassword,
 }: {
   hasEnded: boolean;
+  /** The user whose unsaved work waits behind the sign-in. */
+  keepsEditsOf?: string;
   onOneTimePassword: (password: string) => void;
 }) {
   const [setup, methods] = [useRead(get("/setup")), useRead(get("/sign-in"))];
@@ -167,6 +170,13 @@ export function SignIn({
           : t("No password yet? Open the link in your invitation.")
       }
     >
+      {keepsEditsOf && (
+        <Note icon="clock">
+          {t("Your unsaved changes are kept if you sign in as {user}. For another user, they are discarded.", {
+            user: keepsEditsOf,
+          })}
+        </Note>
+      )}
       {sign_in_error && (
         <Note icon="warn" alert>
           {providerFailure(sign_in_error)}
@@ -202,9 +212,16 @@ export function SignIn({
             {password && oidc && <p className="or">{t("or")}</p>}
             {oidc && (
               <>
-                <a className="btn" href={urlOf(get("/session/oidc", { query: { return_to: returnTo() } })).href}>
+                <a
+                  className="btn"
+                  target={keepsEditsOf && "_blank"}
+                  href={urlOf(get("/session/oidc", { query: { return_to: returnTo() } })).href}
+                >
                   {t("Continue with {provider}", { provider: oidc.name })}
                 </a>
+                {keepsEditsOf && (
+                  <p className="hint">{t("It opens in a new tab. Come back to this one afterwards.")}</p>
+                )}
                 <DeviceCode provider={oidc.name} />
               </>
             )}

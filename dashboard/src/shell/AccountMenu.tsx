@@ -1,0 +1,35 @@
+// The user's name in the corner, with the ways to their settings and out.
+
+import { useMutation } from "@tanstack/react-query";
+import { send } from "../api/client";
+import { remove } from "../api/requests";
+import { userName } from "../components/names";
+import { errorMessage } from "../components/states";
+import { t } from "../i18n/texts";
+import { useCaller } from "./caller";
+
+/** Loading the page again leaves nothing of the session in memory. */
+export function useSignOut() {
+  return useMutation({
+    mutationFn: () => send(remove("/session")),
+    onSuccess: () => location.assign(location.pathname),
+  });
+}
+
+export function AccountMenu() {
+  const caller = useCaller();
+  const signOut = useSignOut();
+  return (
+    <details className="me">
+      <summary>
+        <strong>{userName(caller.user)}</strong>
+        {caller.administrator && t("Administrator")}
+      </summary>
+      <a href="#/account">{t("Your account")}</a>
+      <button className="btn" onClick={() => signOut.mutate()}>
+        {t("Sign out")}
+      </button>
+      {signOut.error && <p role="alert">{errorMessage(signOut.error)}</p>}
+    </details>
+  );
+}
