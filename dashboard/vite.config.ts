@@ -8,10 +8,19 @@ const onlyOurLanguages: Plugin = {
     /react-aria.*\/intl\/.*\/(?!en-US|de-DE)[a-z]{2}-[A-Z]{2}\.mjs$/.test(id) ? "export default undefined" : null,
 };
 
+/** Tells `LazyScreen` which file it loads, so that it can try again. */
+const nameOfScreens: Plugin = {
+  name: "name-of-screens",
+  renderChunk(code, { dynamicImports }) {
+    const file = dynamicImports.find((name) => name.startsWith("assets/screens-"));
+    return file ? code.replace("SCREENS_FILE_OF_THIS_BUILD", file) : null;
+  },
+};
+
 export default defineConfig({
   // Relative addresses work below any path of a proxy.
   base: "./",
-  plugins: [react(), onlyOurLanguages],
+  plugins: [react(), onlyOurLanguages, nameOfScreens],
   build: {
     modulePreload: false,
     assetsInlineLimit: 0,
@@ -21,10 +30,14 @@ export default defineConfig({
     cssTarget: ["chrome123", "firefox121", "safari17.5"],
     license: { fileName: "assets/licenses.txt" },
     rolldownOptions: {
-      // No hashes in the names: during an upgrade, a page of one server has to find its files on the others.
+      // During an upgrade, a page of one server has to find its first files on the others, so their names are fixed.
+      // The screens use the first script's functions, so they have to be of its build, and are named by their hash.
       output: {
+        // The first script imports nothing: other servers would lack that file, or have another version of it. A
+        // top-level `await` in any module would split it.
+        codeSplitting: { groups: [{ name: "dashboard", tags: ["$initial"] }] },
         entryFileNames: "assets/dashboard.js",
-        chunkFileNames: "assets/[name].js",
+        chunkFileNames: ({ name }) => (name === "routes" ? "assets/screens-[hash].js" : "assets/[name].js"),
         assetFileNames: "assets/dashboard[extname]",
       },
     },

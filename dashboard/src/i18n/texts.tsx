@@ -17,11 +17,18 @@ export const language = chosen.slice(0, 2);
 /** The language with the browser's region, which decides how dates and numbers are written. */
 export const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
 
-const translations: Partial<typeof German> = language === "de" ? (await import("./de.json")).default : {};
+let translations: Partial<typeof German> | undefined;
 const plurals = new Intl.PluralRules(locale);
 const numbers = new Intl.NumberFormat(locale);
 
+/** Has to finish before the first text is translated. So the first script can't translate texts in constants. */
+export async function loadTexts() {
+  translations = {};
+  if (language === "de") translations = (await import("./de.json")).default;
+}
+
 function fill<Value>(text: Text, values: Record<string, Value>): (string | Value | undefined)[] {
+  if (!translations) throw new Error(`"${text}" is translated before the texts are loaded`);
   const [one = "", other = one] = (translations[text] ?? text).split("|");
   const form = typeof values.count === "number" && plurals.select(values.count) !== "one" ? other : one;
   return form.split(/\{(\w+)\}/).map((part, index) => {

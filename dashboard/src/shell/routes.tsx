@@ -1,8 +1,7 @@
-// All screens by their address, each with the platform-wide permission that it needs.
+// All screens but Today by their address, each with the platform-wide permission that it needs. `LazyScreen` loads them.
 
-import { Component, type ReactNode } from "react";
+import type { ReactNode } from "react";
 import { Heading } from "../components/layout";
-import { Failure, NoPermission, Note } from "../components/states";
 import { t } from "../i18n/texts";
 import { Account, Appearance } from "../screens/Account";
 import { AppPage } from "../screens/apps/AppPage";
@@ -26,54 +25,10 @@ import { Eligibilities } from "../screens/requests/Eligibilities";
 import { RequestPage } from "../screens/requests/RequestPage";
 import { Requests } from "../screens/requests/Requests";
 import { RolePage, Roles } from "../screens/roles/Roles";
-import { Today } from "../screens/today/Today";
 import { Why } from "../screens/Why";
-import { Link, SegmentsContext, useMoment, usePath, useSegments } from "./address";
-import { useCaller } from "./caller";
+import { SegmentsContext, usePath, useSegments } from "./address";
+import { Boundary, Gate, type Needs } from "./Gate";
 import { match } from "./history";
-
-interface Needs {
-  permission?: string;
-  /** Whether the screen shows what is not in the log, or not in the policy, and so has no past. */
-  presentOnly?: boolean;
-}
-
-function Gate({ permission, presentOnly, children }: Needs & { children: ReactNode }) {
-  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
-  if (isPast && presentOnly) {
-    return (
-      <>
-        <Heading title={t("This page shows only the present")} />
-        <Note icon="clock">
-          <Link to="/history">{t("The history has what happened until that moment.")}</Link>
-        </Note>
-      </>
-    );
-  }
-  if (permission === undefined || caller.canRead(permission)) return children;
-  return (
-    <>
-      <Heading title={t("No permission")} />
-      <NoPermission missing={[isPast ? "core.audit.read" : permission]} />
-    </>
-  );
-}
-
-/** Keeps a fault of one screen from taking the navigation with it. */
-class Boundary extends Component<{ children: ReactNode }, { error?: unknown }> {
-  override state: { error?: unknown } = {};
-  static getDerivedStateFromError = (error: unknown) => ({ error });
-
-  override render() {
-    if (!this.state.error) return this.props.children;
-    return (
-      <>
-        <Heading title={t("This page failed")} />
-        <Failure error={this.state.error} />
-      </>
-    );
-  }
-}
 
 function PlatformOrObject() {
   return useSegments().id ? <ObjectPage /> : <Platform />;
@@ -83,7 +38,6 @@ const screen = (pattern: string, element: ReactNode, needs: Needs = {}) => ({ pa
 const present = (permission?: string): Needs => ({ permission, presentOnly: true });
 
 const SCREENS = [
-  screen("/", <Today />, present()),
   screen("/find", <Find />),
   screen(
     "/objects/:type?/:id?",
