@@ -40,6 +40,9 @@ export default defineConfig<Options>({
       testMatch: SCREENS,
       use: { input: "keyboard", store: "postgres", prefix: "/tools/charter", colorScheme: "dark" },
     },
-    { name: "routes", testMatch: "routes.spec.ts", dependencies: ["mouse", "keyboard"] },
+    // What only shows at a company's size runs once.
+    { name: "company-data", testMatch: "company.setup.ts" },
+    { name: "company", testMatch: "company/*.spec.ts", dependencies: ["company-data"], use: { colorScheme: "light" } },
+    { name: "routes", testMatch: "routes.spec.ts", dependencies: ["mouse", "keyboard", "company"] },
   ],
 });

@@ -53,7 +53,7 @@ test("screens show the past without a way to change it, and two moments are comp
   await ada.follow("Compare with now");
   await ada.pick("Person", "Dmitri Danilov");
   await ada.pick("Permission", "Restart a server");
-  await expect(ada.row(/Survival/)).toContainText(/Denied.*Allowed/);
+  await expect(ada.row(/Europe and the/)).toContainText(/Gains.*Left the group: the deny/);
   await ada.inspect("compare");
   await ada.activate(ada.main.getByRole("slider", { name: "Event of B" }), "Home");
   await ada.page.keyboard.press("Home");

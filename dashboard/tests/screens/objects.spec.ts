@@ -13,14 +13,13 @@ test("the tree leads to who may do what, and an object is renamed, moved, transf
   await ada.pick("Permission", "Restart a server");
   await expect(ada.section("5 users have “Restart a server”").getByRole("row")).toHaveText([
     /Person/,
+    /Operations.*Alice.*Bruno.*through Operations, on Europe/,
     /Ada.*Administrator/,
-    /Alice.*through Operations, on Europe/,
-    /Bruno/,
     /Chiara.*through Support, platform-wide/,
-    /Emeka.*own grant, on The guild/,
+    /Emeka.*own grant, on .*The guild/,
   ]);
   await ada.inspect("objects");
-  expect(await ada.download("Export")).toContain('"alice","Alice Arnold","minecraft.server.restart","Survival"');
+  expect(await ada.download("Export")).toContain('"alice","Alice Arnold","minecraft.server.restart","allowed"');
 
   await ada.follow("Settings");
   await ada.inspect("object-settings");
@@ -83,7 +82,7 @@ test("a long list draws only the rows in sight, loads as it scrolls, and is sear
   expect(await ada.page.getByRole("treeitem").count()).toBeLessThan(60);
   await expect(last).toHaveAttribute("aria-posinset", "1202");
   await ada.type("Find an object", "shard 777");
-  await expect(ada.page.getByRole("treeitem")).toHaveText([/Shard 777The vault/]);
+  await expect(ada.page.getByRole("treeitem")).toHaveText([/Shard 777serverNorth America \/ The vault/]);
   await ada.selectInTree("Shard 777");
   await ada.page.keyboard.press("/");
   await ada.type("An object, a person, a group or a role", "guild");

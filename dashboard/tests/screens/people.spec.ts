@@ -24,16 +24,16 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
   await ada.confirm("Add the grant");
   await ada.press(/^Change end: .*Lobby/);
   await ada.typeTime("Ends", "2099-06-01T08:00");
-  await expect(ada.dialog).toContainText(
-    /No one gains or loses access right now.The new grant ends on Monday, June 1, 2099/,
-  );
+  await expect(ada.dialog).toContainText(/Who (gains|loses).*Monday, June 1, 2099/);
   await ada.confirm("Change end");
   await expect(ada.row(/Lobby/)).toContainText(/until Jun 1, 2099.*08:00/);
   await ada.inspect("person");
 
   await ada.follow("What they may do");
   await ada.pick("Scope", "Lobby");
-  await expect(ada.row(/Stop a server/)).toContainText("own grant, on Lobby");
+  await expect(ada.row(/Stop a server/, ada.section("Each permission on one scope"))).toContainText(
+    "own grant, on Lobby",
+  );
   await ada.pick("Permission", "Stop a server");
   await expect(ada.section("Where Inés Ibarra has a permission").getByRole("row")).toHaveText([/Object/, /Lobby/]);
   await ada.inspect("person-permissions");

@@ -78,8 +78,8 @@ test("a new installation is set up, filled, asked and audited without the comman
   await ada.type("Name", "Operations");
   await ada.confirm("Create");
   for (const name of ["Alice", "Bob"]) {
-    await ada.press("Add a member");
-    await ada.pick("Person", name);
+    await ada.press("Add members");
+    await ada.pick("People", name, ada.dialog);
     await ada.confirm("Add");
   }
   await ada.press("Add a grant");

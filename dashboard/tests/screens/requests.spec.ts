@@ -21,6 +21,7 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await ada.pick("Person or group", "Builders of the guild");
   await ada.pick("Role", "Game operator");
   await ada.pick("Scope", "Guild events");
+  await ada.activate(ada.dialog.getByRole("radio", { name: /^After an approval/ }), "Space");
   await ada.pick("Group that approves", "Operations");
   await ada.type("Extensions", "1");
   await ada.type("Minutes to start it", "30");
@@ -41,7 +42,8 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await alice.sees("Greta Grönlund asks for Game operator on Guild events for 30 minutes");
   await expect(alice.section("If you approve")).toContainText("All of “minecraft.server”");
   await alice.inspect("request");
-  await alice.change("Approve");
+  await alice.press("Approve");
+  await expect(alice.notice).toContainText("You approved the request.");
 
   const mayConfigure = () => site.allows("greta", "minecraft.server.configure", "server:tournament");
   expect(await mayConfigure()).toBe(false);
@@ -55,9 +57,8 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await greta.confirm("Extend");
   await alice.go("Requests");
   await alice.follow(/Greta/, alice.row(/The final/));
-  await alice.press("Refuse");
   await alice.type("Reason", "Finish tomorrow.");
-  await alice.confirm("Refuse");
+  await alice.press("Refuse");
   await expect(greta.section("Refused")).toContainText("Finish tomorrow.");
   await greta.go("Requests");
   await greta.inspect("requests");
@@ -80,7 +81,7 @@ test("today lists break-glass and grants that end, and leads to what settles the
   await kofi.confirm("Break the glass");
   await kofi.sees(/by break-glass/);
 
-  await ada.sees("2 things wait for you");
+  await ada.sees("1 thing waits for you");
   await expect(ada.section("Grants that end this week").getByRole("listitem")).toContainText(["Kofi", "Jun", "Greta"]);
   await ada.inspect("today");
   await ada.press(/^Change end: Jun/);

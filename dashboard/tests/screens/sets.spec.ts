@@ -34,7 +34,7 @@ test("a saved plan is applied, later changes are listed, and the apply is undone
   await expect(ada.dialog).toContainText("The set or its users have changed since this plan.");
   const elsewhere = await plan(FILE.replace("lobby", "survival"));
   await choose(honest);
-  await expect(ada.dialog).toContainText("Add: allow user:jun minecraft.server.read");
+  await expect(ada.dialog).toContainText(/Lobby.*Add.*Allowed Jun Jeong: See a server/);
   await ada.seesPreview({ gains: "Jun Jeong" });
   await ada.type("Reason, kept in the history", "Quarterly review");
   await ada.inspect("plan");

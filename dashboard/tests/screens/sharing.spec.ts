@@ -12,7 +12,7 @@ test("sharing shows where each permission comes from, previews a change, saves i
   await ada.selectInTree("Europe", "The guild", "Survival");
   await ada.follow("Sharing");
   await ada.inspect("sharing-grants");
-  await ada.follow("Support");
+  await ada.follow(/^Support/);
   await expect(ada.row(/^Restart a server minecraft/)).toContainText("Game support, platform-wide");
 
   await ada.set("Restart a server", "Denied");
@@ -164,7 +164,7 @@ test("slow responses lose no edit, and show no answer under another question", a
   await expect(ada.page.getByRole("form", { name: "Unsaved changes" })).toBeHidden();
   await ada.follow("Who may do what");
   await expect(ada.row(/Farah/)).toBeVisible();
-  await hold("**/who-can");
+  await hold("**/who-can?*");
   await ada.pick("Permission", "Ban a player");
   await expect(ada.main.getByRole("status", { name: "Loading" })).toBeVisible();
   await expect(ada.row(/Farah/)).toBeHidden();

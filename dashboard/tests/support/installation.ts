@@ -1,7 +1,7 @@
 // A real server for one test, with what it is connected to: a database, NATS, a proxy, a provider and a mail server.
 
 import { randomBytes } from "node:crypto";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { chmod, cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer as createHttpServer, request } from "node:http";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -39,6 +39,10 @@ export class Installation {
     return this.server?.output ?? "";
   }
 
+  get data() {
+    return join(this.folder, "data");
+  }
+
   async start({ store, prefix, withProvider, withMail }: Settings) {
     this.folder = await mkdtemp(join(tmpdir(), "charter-dashboard-"));
     this.cleanups.push(() => rm(this.folder, { recursive: true }));
@@ -46,7 +50,7 @@ export class Installation {
     this.url = `http://127.0.0.1:${prefix ? await this.startProxy(prefix) : this.port}${prefix}/`;
     this.agentAddress = `127.0.0.1:${await freePort()}`;
     Object.assign(this.env, {
-      CHARTER_DATA: join(this.folder, "data"),
+      CHARTER_DATA: this.data,
       CHARTER_BACKUPS: join(this.folder, "backups"),
       CHARTER_LISTEN: `127.0.0.1:${this.port}`,
       CHARTER_AGENT_LISTEN: this.agentAddress,
@@ -74,6 +78,16 @@ export class Installation {
 
   async stopServer() {
     await this.server?.stop();
+  }
+
+  /** Continues with a copy of the data folder of another installation on SQLite, whose administrator is `ada`. */
+  async useCopyOf(data: string) {
+    await this.stopServer();
+    await rm(this.data, { recursive: true });
+    await cp(data, this.data, { recursive: true });
+    await chmod(this.data, 0o700);
+    await this.startServer();
+    await this.useAdministrator();
   }
 
   async close() {
@@ -198,13 +212,13 @@ export class Installation {
   }
 
   /** Adds the example of `charter demo`. */
-  async addDemo() {
+  async addDemo(...flags: string[]) {
     const env = {
       CHARTER_SERVER: `http://127.0.0.1:${this.port}`,
       CHARTER_TOKEN: this.session,
       CHARTER_CONFIG: join(this.folder, "cli.toml"),
     };
-    await new Process([built("charter"), "demo"], env).succeeded();
+    await new Process([built("charter"), "demo", ...flags], env).succeeded();
   }
 
   /** Lets a user choose the password of the tests. */

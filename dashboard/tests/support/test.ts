@@ -1,8 +1,9 @@
 // What every test of a screen gets: an installation of its own, and people with browsers whose pages are watched.
 
-import { appendFileSync, mkdirSync } from "node:fs";
-import { join } from "node:path";
+import { appendFileSync, existsSync, mkdirSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { type BrowserContext, type BrowserContextOptions, test as base, expect } from "@playwright/test";
+import { companyData } from "./company";
 import { Installation, type Settings } from "./installation";
 import { ROOT } from "./programs";
 import { type Input, User } from "./user";
@@ -20,6 +21,8 @@ interface Fixtures {
   browse: (username?: string, options?: BrowserContextOptions) => Promise<User>;
   /** The administrator, signed in to an installation with the example of `charter demo`. */
   ada: User;
+  /** The administrator, signed in to an installation with the company of `charter demo --company`. */
+  company: User;
 }
 
 /** The changes that pages sent with success, one a line. `routes.spec.ts` reads them. */
@@ -50,11 +53,12 @@ function watch(context: BrowserContext, site: Installation, faults: string[], ou
   });
 }
 
-/** Lets a developer try a build of the dashboard without compiling the server again. */
-async function serveFromDisk(context: BrowserContext) {
-  await context.route(/\/assets\/[^/]+$/, (route) =>
-    route.fulfill({ path: join(ROOT, "dashboard/dist/assets", route.request().url().split("/").at(-1) ?? "") }),
-  );
+/** Lets a developer try the build of the dashboard in `folder` without compiling the server again. */
+async function serveFromDisk(context: BrowserContext, folder: string) {
+  await context.route(/\/assets\/[^/]+$/, (route) => {
+    const path = resolve(ROOT, folder, "assets", route.request().url().split("/").at(-1) ?? "");
+    return existsSync(path) ? route.fulfill({ path }) : route.fallback();
+  });
 }
 
 export const test = base.extend<Options & Fixtures>({
@@ -82,7 +86,7 @@ export const test = base.extend<Options & Fixtures>({
       const context = await browser.newContext(options);
       contexts.push(context);
       watch(context, site, faults, info.project.outputDir);
-      if (process.env.ASSETS_FROM_DISK) await serveFromDisk(context);
+      if (process.env.ASSETS_FROM_DISK) await serveFromDisk(context, process.env.ASSETS_FROM_DISK);
       const user = new User(await context.newPage(), input, site);
       if (username === undefined) return user;
       if (!known.has(username)) await site.givePassword(username);
@@ -98,6 +102,11 @@ export const test = base.extend<Options & Fixtures>({
   async ada({ site, browse }, use) {
     await site.setUp();
     await site.addDemo();
+    await use(await browse("ada"));
+  },
+
+  async company({ site, browse }, use) {
+    await site.useCopyOf(await companyData());
     await use(await browse("ada"));
   },
 });

@@ -1,0 +1,134 @@
+// The history, requests and unsaved work, at a company's size.
+
+import { expect, test } from "../support/test";
+import type { User } from "../support/user";
+
+/** Exports a list, and returns the name of the file and its lines. */
+async function exported(user: User) {
+  const [download, text] = await Promise.all([user.page.waitForEvent("download"), user.download("Export")]);
+  return { name: download.suggestedFilename(), lines: text.trimEnd().split("\r\n") };
+}
+
+test("the history finds people, authors, inherited changes and deleted objects, and is exported", async ({
+  site,
+  company: ada,
+  browse,
+}) => {
+  await site.api("DELETE", "/groups/operations/members/olga.petrova");
+  await site.api("POST", "/users", { username: "007", display_name: "=Bond" });
+  await site.api("PATCH", "/objects/server/eu-production-lobbies-2", { name: "Old arena" });
+  await site.api("DELETE", "/objects/server/eu-production-lobbies-2");
+
+  await ada.go("History");
+  await expect(ada.row(/Ada created the account of =Bond/)).toBeVisible();
+  await expect(ada.row(/Ada removed Olga/).getByRole("button", { name: /^Undo/ })).toBeVisible();
+  await expect(ada.row(/Old arena/).getByRole("button", { name: /^Undo/ })).toHaveCount(0);
+  await ada.pick("About an object", "Old arena");
+  await expect(ada.main.getByRole("row").nth(1)).toContainText("Ada deleted Old arena");
+  await expect(ada.row(/Ada removed Olga Petrova from Operations/)).toBeVisible();
+  await ada.inspect("company-history");
+  await ada.tick(/^With the changes on its folders/);
+  await expect(ada.row(/Olga/)).toHaveCount(0);
+
+  await ada.open("/history?q=petrova");
+  await ada.press(/^Undo/, ada.row(/Ada removed Olga/));
+  await ada.confirm("Undo");
+  await expect(ada.notice).toContainText("Ada added Olga Petrova to Operations");
+  await ada.open("/history?type=group.member_added");
+  const history = await exported(ada);
+  const [newest] = (await site.api<{ items: { offset: number }[] }>("GET", "/audit?limit=1")).items;
+  expect(history.name).toMatch(new RegExp(`^history_\\d{4}-\\d\\d-\\d\\dT\\d{6}Z_v${newest?.offset}\\.csv$`));
+  expect(history.lines[1]).toContain("Filter: type=group.member_added");
+  expect(history.lines[2]).toMatch(new RegExp(`"Ada".*"olga.petrova".*"Operations".*Z",${newest?.offset},""$`));
+  expect(history.lines.length, "more than one page").toBeGreaterThan(502);
+
+  await ada.go("People");
+  await expect(ada.notice).toBeEmpty();
+  const people = await exported(ada);
+  expect(people.lines.length).toBeGreaterThan(300);
+  expect(people.lines).toContainEqual(expect.stringContaining(`"'007","'=Bond"`));
+
+  const auditor = await browse("aisha.khan");
+  await auditor.open("/history?q=petrova");
+  await expect(auditor.row(/Ada added Olga Petrova to Operations/).first()).toBeVisible();
+  await expect(auditor.main.getByRole("button", { name: /^Undo/ })).toHaveCount(0);
+});
+
+test("self-service is a choice, alarms come first, and an approver sees what they give", async ({
+  site,
+  company: ada,
+  browse,
+}) => {
+  await ada.open("/requests/eligibilities");
+  await ada.press("Let someone ask");
+  await ada.pick("Person or group", "Noah Berg");
+  await ada.pick("Role", "Builder");
+  await ada.pick("Scope", "Europe");
+  await expect(ada.dialog).toContainText("Choose how they get the role.");
+  await expect(ada.dialog.getByRole("button", { name: "Save" })).toBeDisabled();
+  await ada.activate(ada.dialog.getByRole("radio", { name: /^Self-service/ }));
+  await ada.inspect("company-eligibility");
+  await ada.confirm("Save");
+  await expect(ada.row(/Noah Berg/)).toContainText("without approval");
+
+  const eligibility = { subject: "user:noah.berg", role: "moderator", scope: "folder:na" };
+  await site.api("POST", "/eligibilities", { ...eligibility, rules: { break_glass: true, approvers: "team-leads" } });
+  const expires_at = new Date(Date.now() + 3_600_000).toISOString();
+  await site.api("POST", "/grants", { subject: "user:erin.walsh", role: "builder", scope: "folder:sa", expires_at });
+  const noah = await browse("noah.berg");
+  await noah.go("Requests");
+  await expect(noah.row(/without approval/).getByRole("button")).toHaveText("Take");
+  await noah.press(/^Break the glass/);
+  await noah.type("Reason", "All servers of the region are down for everyone.");
+  await noah.confirm("Break the glass");
+  await ada.go("Today");
+  await ada.sees("1 thing waits for you");
+  await expect(ada.section(/this week/).getByRole("button", { name: /^Change end: .*Erin/ })).toBeVisible();
+  await ada.inspect("company-today");
+
+  const lena = await browse("lena.fischer");
+  await expect(lena.main.locator(".todo")).toHaveText([/^Alarm.*Noah Berg/, /Decide$/, /Decide$/]);
+  await lena.follow(/^Decide: Dev Patel/);
+  const added = lena.main.getByRole("table", { name: /are new to Dev Patel/ });
+  await expect(lena.row(/delete a server/, added)).toContainText(/on 1\d\d objects/);
+  await expect(lena.row(/^See a server/, lena.main.getByRole("table", { name: /^Not new/ }))).toBeVisible();
+  await expect(lena.section("Other requests of Dev Patel")).toContainText("no others that you may see");
+  await lena.inspect("company-request");
+  await lena.press(/^Approve until/);
+  await expect(lena.notice).toContainText(/You approved the request.*Dev Patel/);
+  expect(await site.allows("dev.patel", "minecraft.server.manage", "server:eu-production-lobbies-1")).toBe(true);
+});
+
+test("edits outlast a new sign-in of the same user, and never reach another", async ({ site, company: ada }) => {
+  const server = "server:eu-production-lobbies-1";
+  const reason = ada.page.getByLabel("Reason, kept in the history");
+  const edit = async (permission: string) => {
+    await ada.set(permission, "Denied");
+    await ada.type("Reason, kept in the history", "Until the audit is over");
+    await ada.settled();
+  };
+  const saveWithoutSession = async () => {
+    await ada.page.context().clearCookies();
+    await ada.page.keyboard.press("Control+s");
+    await expect(ada.main).toContainText("Your unsaved changes are kept if you sign in as ada.");
+    await expect(reason).toBeHidden();
+  };
+  await site.givePassword("mia.novak");
+  await ada.open(`/objects/${server.replace(":", "/")}/sharing`);
+  await ada.follow(/^Operations/);
+  await edit("Restart a server");
+  await saveWithoutSession();
+  await ada.inspect("company-sign-in-again");
+  await ada.signIn("ada");
+  await expect(reason).toHaveValue("Until the audit is over");
+  await ada.press("Save 1 change");
+  await expect(ada.notice).toContainText("1 change saved.");
+  expect(await site.allows("olga.petrova", "minecraft.server.restart", server)).toBe(false);
+
+  await edit("Stop a server");
+  await saveWithoutSession();
+  await Promise.all([ada.page.waitForEvent("load"), ada.signIn("mia.novak")]);
+  await expect(ada.page.getByRole("banner")).toContainText("Mia Novak");
+  await expect(reason).toHaveCount(0);
+  expect(await site.allows("olga.petrova", "minecraft.server.stop", server)).toBe(true);
+});
