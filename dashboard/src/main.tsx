@@ -41,4 +41,4 @@ function start() {
 }
 
 // If the translations fail to load, the page is shown in English.
-void loadTexts().finally(start);
+void loadTexts().catch(console.warn).then(start);

@@ -58,7 +58,7 @@ pub(crate) async fn reset_password(_: PublicRequest) -> Response {
 pub(crate) async fn asset(PublicRequest(request): PublicRequest) -> Result<Response, Problem> {
     let name = request.path_param("file");
     let file = ASSETS.iter().find(|file| file.name == name).ok_or_else(Problem::not_found)?;
-    // The names stay the same in every build, so a page of one server finds its files on all others in an upgrade.
+    // Most names stay the same in every build, so a browser has to ask whether its copy is current.
     let caching = (Extension(Revalidated), [(header::ETAG, file.tag), (header::VARY, "accept-encoding")]);
     if items(&request.headers, header::IF_NONE_MATCH).any(|tag| tag == file.tag) {
         return Ok((StatusCode::NOT_MODIFIED, caching).into_response());

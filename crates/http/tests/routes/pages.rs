@@ -72,6 +72,18 @@ async fn first_load_is_small_and_works_below_any_path() {
     assert!(bytes < FIRST_LOAD_BYTES_MAX, "{bytes} bytes");
 }
 
+/// During an upgrade, a server of another build would lack an imported file, and the page would stay blank.
+#[tokio::test]
+async fn first_script_imports_nothing_and_names_its_screens() {
+    let api = Api::new().await;
+    let script = api.call("GET", "/assets/dashboard.js").send().await.ok(200).text;
+    assert!(!script.starts_with("import") && !script.contains("from\"./"));
+
+    let hash = script.split("assets/screens-").nth(1).unwrap().split(".js").next().unwrap();
+    let screens = api.call("GET", &format!("/assets/screens-{hash}.js")).send().await.ok(200).text;
+    assert!(screens.contains("from\"./dashboard.js\""));
+}
+
 #[tokio::test]
 async fn browser_keeps_an_asset_until_it_changes() {
     let api = Api::new().await;

@@ -2,7 +2,6 @@
 
 import { useRead } from "../../api/queries";
 import { type ApiRequest, get } from "../../api/requests";
-import type { Schema } from "../../api/types";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 
