@@ -8,6 +8,9 @@ const POLL_MILLISECONDS = 3_000;
 /** The shortest time between two refreshes, however many events there are. */
 const PAUSE_MILLISECONDS = 500;
 
+/** The key of a mutation that sends many requests, and refreshes at its end. Refreshes meanwhile would slow it down. */
+export const MANY_CHANGES = ["many changes"];
+
 const pause = (milliseconds: number) => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
 /** Returns whether the server is reachable. */
@@ -34,7 +37,8 @@ export function useLiveUpdates(mayReadEvents: boolean): boolean {
 let shownVersion: number | undefined;
 
 async function refreshAndPause() {
-  if (!isUserAway()) await cache.invalidateQueries({}, { cancelRefetch: false });
+  const isBusy = cache.isMutating({ mutationKey: MANY_CHANGES }) > 0;
+  if (!isUserAway() && !isBusy) await cache.invalidateQueries({}, { cancelRefetch: false });
   await pause(PAUSE_MILLISECONDS);
 }
 

@@ -1,8 +1,33 @@
 // The first minutes: the screens arrive, also during an upgrade, and a button fills an empty installation.
 
+import type { Schema } from "../../src/api/types";
+import { companyData } from "../support/company";
+import type { Installation } from "../support/installation";
 import { expect, test } from "../support/test";
 
 const SCREENS = /\/assets\/screens-[\w-]{8}\.js/;
+
+const total = async (site: Installation, path: string) => (await site.api<{ total: number }>("GET", path)).total;
+
+/** Leaves out the servers and worlds that no later request names. A watched browser takes minutes for all of them. */
+function withFewObjects(plan: Schema<"DemoPlan">): Schema<"DemoPlan"> {
+  const access = JSON.stringify(plan.stages.at(-1));
+  const isNeeded = ({ path, body }: Schema<"DemoRequest">) => {
+    if (path !== "/objects") return true;
+    const { type, external_id } = body as { type: string; external_id: string };
+    return type === "folder" || access.includes(`"${type}:${external_id}"`);
+  };
+  return { ...plan, stages: plan.stages.map((stage) => ({ ...stage, requests: stage.requests.filter(isNeeded) })) };
+}
+
+test("the command line loads the whole company, and only once", async ({ site }) => {
+  await site.useCopyOf(await companyData());
+
+  expect(await total(site, "/objects?sort=folders_first&limit=1")).toBe(2_000);
+  expect(await total(site, "/users?kind=person&limit=1")).toBe(301);
+  expect((await site.api<{ items: unknown[] }>("GET", "/groups")).items).toHaveLength(25);
+  await expect(site.addDemo("--company")).rejects.toThrow("this installation is not empty");
+});
 
 test("an administrator loads the company, also after a lost response", async ({ site, browse }) => {
   await site.setUp();
@@ -11,8 +36,10 @@ test("an administrator loads the company, also after a lost response", async ({ 
   await expect(ada.main).toContainText("Nothing here yet.");
   await ada.go("Today");
   await ada.press("Load the company");
+  const plan = withFewObjects(await site.api("GET", "/demo/company"));
+  await ada.page.route("**/api/v1/demo/company", (route) => route.fulfill({ json: plan }), { times: 1 });
   await ada.page.route(
-    "**/api/v1/groups",
+    "**/api/v1/roles",
     async (route) => {
       await route.fetch();
       await route.abort();
@@ -27,12 +54,27 @@ test("an administrator loads the company, also after a lost response", async ({ 
 
   await expect(ada.dialog.getByRole("status")).toHaveText("The company is there.", { timeout: 240_000 });
   await ada.press("Look around");
-  await ada.sees("2 things wait for you");
-  const total = async (path: string) => (await site.api<{ total: number }>("GET", path)).total;
-  expect(await total("/objects?sort=folders_first&limit=1")).toBe(2_000);
-  expect(await total("/users?kind=person&limit=1")).toBe(301);
-  expect((await site.api<{ items: unknown[] }>("GET", "/groups")).items).toHaveLength(25);
-  await expect(site.addDemo("--company")).rejects.toThrow("this installation is not empty");
+  await ada.go("Requests");
+  await expect(ada.row(/Waits for approval/)).toHaveCount(2);
+  const objects = plan.stages.flatMap((stage) => stage.requests).filter(({ path }) => path === "/objects");
+  expect(await total(site, "/objects?sort=folders_first&limit=1")).toBe(objects.length);
+  expect(await total(site, "/users?kind=person&limit=1")).toBe(301);
+  expect(await site.allows("ana.souza", "minecraft.player.kick", "folder:na-production")).toBe(true);
+});
+
+test("the first page needs only files that servers of every build have", async ({ site, browse }) => {
+  await site.setUp();
+  const ada = await browse(undefined, { locale: "de-DE" });
+  await ada.page.route(/\/assets\/(?!dashboard\.(js|css)$|de\.js$|icon\.svg$)/, (route) =>
+    route.fulfill({ status: 404 }),
+  );
+
+  await ada.open("/");
+  await ada.sees("Anmelden");
+
+  await ada.page.route("**/assets/de.js", (route) => route.fulfill({ status: 404 }));
+  await ada.page.reload();
+  await ada.sees("Sign in");
 });
 
 test("an open page keeps to the screens of its build during an upgrade", async ({ site, browse }) => {

@@ -2,6 +2,7 @@
 
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
+import { MANY_CHANGES } from "../../api/live";
 import { refresh } from "../../api/queries";
 import { DialogButton } from "../../changes/Change";
 import { closeDialog, Dialog } from "../../changes/Dialog";
@@ -28,6 +29,7 @@ function CompanyDialog() {
   const [loader] = useState(() => new CompanyLoader());
   const [percent, setPercent] = useState<number>();
   const load = useMutation({
+    mutationKey: MANY_CHANGES,
     mutationFn: () => loader.run((done, total) => setPercent(Math.floor((100 * done) / total))),
     onSettled: () => void refresh(),
   });

@@ -56,7 +56,7 @@ async function refuseUnlessEmpty() {
     read(get("/objects", { query: { limit: 1 } })),
     read(get("/permissions", { query: { namespace: "minecraft", limit: 1 } })),
   ]);
-  if (lists.some((list) => "items" in list && list.items.length > 0))
+  if (lists.some((list) => list.items?.length))
     throw new Error(
       t("This installation has groups, objects or the catalog “minecraft”. The company needs a new one."),
     );
