@@ -71,8 +71,11 @@ export function toStops(scopes: ScopeRef[], outcomes: Outcome[]): Stop[] {
   return stops;
 }
 
+/** Leaves out the path, which the next stops show. */
 export function stopName(stop: Stop): string {
-  return stop.length === 1 && stop[0] ? scopeName(stop[0]) : t("{count} folders", { count: stop.length });
+  const [scope] = stop;
+  if (!scope || stop.length > 1) return t("{count} folders", { count: stop.length });
+  return scope.kind === "object" ? scope.object.name : scopeName(scope);
 }
 
 export const isAt = (stop: Stop, scope: ScopeRef | null | undefined) =>
@@ -81,7 +84,7 @@ export const isAt = (stop: Stop, scope: ScopeRef | null | undefined) =>
 export function TrackHeads({ stops }: { stops: Stop[] }) {
   return stops.map((stop, index) => (
     <th key={index} className="tk" scope="col" title={stop.map(scopeName).join(", ")}>
-      {stopName(stop)}
+      <span>{stopName(stop)}</span>
     </th>
   ));
 }

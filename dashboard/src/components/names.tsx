@@ -1,5 +1,6 @@
 // How users, groups, roles and scopes are named for people, and linked.
 
+import { Fragment } from "react";
 import type { Grant, ObjectRef, Schema, ScopeRef, SubjectRef, UserRef } from "../api/types";
 import { t } from "../i18n/texts";
 import { Link } from "../shell/address";
@@ -34,6 +35,16 @@ export function onScope(scope: ScopeRef): string {
 /** Returns what a grant gives: its role, or its permissions. */
 export function grantContent(grant: Grant, describe: (key: string) => string): string {
   return grant.role?.name ?? (grant.permissions ?? []).map(describe).join(", ");
+}
+
+/** The key of a permission. A narrow column breaks it after a dot. */
+export function PermissionKey({ value }: { value: string }) {
+  return value.split(/(?<=\.)/).map((part, index) => (
+    <Fragment key={index}>
+      {part}
+      <wbr />
+    </Fragment>
+  ));
 }
 
 /** A name, which is a link if the caller may open its page. */

@@ -3,9 +3,11 @@
 import { useMutation } from "@tanstack/react-query";
 import { send } from "../api/client";
 import { remove } from "../api/requests";
+import { Icon } from "../components/Icon";
 import { userName } from "../components/names";
 import { errorMessage } from "../components/states";
 import { t } from "../i18n/texts";
+import { usePath } from "./address";
 import { useCaller } from "./caller";
 
 /** Loading the page again leaves nothing of the session in memory. */
@@ -18,18 +20,25 @@ export function useSignOut() {
 
 export function AccountMenu() {
   const caller = useCaller();
+  const path = usePath();
   const signOut = useSignOut();
   return (
-    <details className="me">
+    // The key closes it on another screen.
+    <details key={path} className="me">
       <summary>
-        <strong>{userName(caller.user)}</strong>
-        {caller.administrator && t("Administrator")}
+        <Icon name="user" />
+        <span>
+          <strong>{userName(caller.user)}</strong>
+          {caller.administrator && t("Administrator")}
+        </span>
       </summary>
-      <a href="#/account">{t("Your account")}</a>
-      <button className="btn" onClick={() => signOut.mutate()}>
-        {t("Sign out")}
-      </button>
-      {signOut.error && <p role="alert">{errorMessage(signOut.error)}</p>}
+      <div>
+        <a href="#/account">{t("Your account")}</a>
+        <button className="btn" onClick={() => signOut.mutate()}>
+          {t("Sign out")}
+        </button>
+        {signOut.error && <p role="alert">{errorMessage(signOut.error)}</p>}
+      </div>
     </details>
   );
 }

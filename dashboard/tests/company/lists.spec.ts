@@ -1,34 +1,87 @@
 // What only shows with many objects and people: paths, long names, and lists that sort, search and select.
 
+import type { Locator } from "@playwright/test";
 import { expect, test } from "../support/test";
 
-test("objects of one name are told apart by their paths, and long names break nothing", async ({ company: ada }) => {
+const PHONE = { width: 390, height: 844 };
+const LINE_PIXELS = 16;
+
+async function boxOf(element: Locator) {
+  const box = await element.boundingBox();
+  if (!box) throw new Error(`${String(element)} is not drawn`);
+  return box;
+}
+
+/** Runs in the page. Returns the texts in the elements that take more than one line. */
+function brokenTexts(elements: Element[]) {
+  const isBroken = (text: Node) => {
+    const range = document.createRange();
+    range.selectNodeContents(text);
+    return range.getClientRects().length > 1;
+  };
+  return elements.flatMap((element) => [...element.childNodes].filter(isBroken).map((text) => text.textContent));
+}
+
+test("objects of one name are told apart by their paths", async ({ company: ada }) => {
   const { page } = ada;
-  await expect(ada.main).toContainText("Server admin on Europe / Production");
-  await expect(ada.main.getByText("Stream on NATS")).toHaveCount(0);
+  await expect(ada.section("Grants that end this week")).toContainText("South America / Staging / Lobbies / Lobby 01");
+  await ada.go("Requests");
+  await expect(ada.row(/Dev Patel/)).toContainText("Europe / Production");
 
   await ada.open("/groups/legal");
   await ada.press("Add a grant");
   await ada.type("Scope", "Lobbies");
-  await expect(page.getByRole("option").nth(0)).toContainText("folder in Europe / Production");
-  await expect(page.getByRole("option").nth(2)).toContainText("folder in North America / Production");
+  const lobbies = page.getByRole("option", { name: "Lobbies", exact: true });
+  await expect(lobbies).toHaveCount(8);
+  expect(new Set(await lobbies.allTextContents()).size).toBe(8);
   await ada.type("Scope", "south staging lobbies");
-  await page.getByRole("option", { name: "Lobbies", exact: true }).click();
-  await expect(ada.dialog.getByRole("combobox", { name: "Scope" })).toHaveValue("South America / Staging / Lobbies");
-  await ada.press("Cancel");
+  await expect(lobbies).toHaveText([/folder in South America \/ Staging/]);
+  await lobbies.click();
+  const path = "South America / Staging / Lobbies";
+  await expect(ada.dialog.getByRole("combobox", { name: "Scope" })).toHaveValue(path);
+  await ada.pick("Role", "Builder");
+  await ada.seesPreview({ gains: path });
+  await ada.confirm(/^Add the grant/);
+  await ada.follow("History");
+  await expect(ada.row(/Builder/)).toContainText(path);
+
+  await ada.open("/objects/folder/sa-staging-lobbies");
+  expect(await ada.download("Export")).toContain(path);
 
   await ada.open("/find?q=europe+lobby");
   await expect(ada.section("Objects")).toContainText("20 of 84.");
+  await expect(ada.section("Objects").getByRole("listitem").filter({ hasText: "in Europe /" })).toHaveCount(20);
+});
 
-  await ada.open("/objects");
+test("the tree is sorted, keeps its indent and its search, and has no dead end", async ({ company: ada }) => {
+  const { page } = ada;
+  await expect(ada.section("System")).toContainText("Projections");
+  await expect(ada.section("System")).not.toContainText("NATS");
+
+  await ada.go("System");
+  await expect(ada.section("Stream on NATS")).toContainText("Not set up");
+  await expect(ada.section("Stream on NATS").locator("svg")).toHaveCount(0);
+
+  await ada.open("/objects/folder/eu-production-tournaments");
   const rows = page.getByRole("treeitem");
-  await expect(rows.locator(".node-name")).toHaveText(["Asia Pacific", "Europe", "North America", "South America"]);
-  await ada.selectInTree("Europe", "Production", "Tournaments");
+  await ada.press("New object");
+  await ada.type("Name", "Qualifiers");
+  await expect(ada.dialog.locator(".consequences")).not.toBeEmpty();
+  await ada.settled();
+  await expect(ada.dialog).not.toContainText("has no end");
+  await ada.confirm("Create");
+  await ada.sees("Qualifiers");
+  await expect(rows.locator(".node-name")).toContainText([
+    ...["Asia Pacific", "Europe", "Production", "Lobbies", "Minigames", "Player data", "Survival", "Tournaments"],
+    ...["Qualifiers", "Arena 03", "Arena 04"],
+  ]);
+  await expect(rows.filter({ hasText: "Qualifiers" }).locator(".node-type")).toHaveText("folder");
   await expect(rows.filter({ hasText: "Arena 03" }).locator(".node-type")).toHaveText("server");
+
   await ada.open("/objects/server/eu-production-tournaments-1");
-  const left = async (name: RegExp) =>
-    (await page.getByRole("treeitem", { name }).locator(".node-name").boundingBox())?.x;
-  expect(await left(/^Grand final/)).toBe(await left(/^Arena 48/));
+  const nameOf = (name: RegExp) => page.getByRole("treeitem", { name }).locator(".node-name");
+  expect((await boxOf(nameOf(/^Grand final/))).x).toBe((await boxOf(nameOf(/^Arena 48/))).x);
+  await expect(nameOf(/^Grand final/)).toHaveCSS("text-overflow", "ellipsis");
   await ada.inspect("company-tree");
 
   await ada.type("Find an object", "asia 東京");
@@ -38,11 +91,36 @@ test("objects of one name are told apart by their paths, and long names break no
   await page.goBack();
   await expect(page.getByRole("searchbox", { name: "Find an object" })).toHaveValue("asia 東京");
 
+  await page.setViewportSize(PHONE);
+  await page.getByRole("banner").locator("summary").click();
+  await ada.press("Sign out");
+  await ada.sees("Sign in");
+});
+
+test("long names break neither the sharing screen nor the phone", async ({ company: ada }) => {
+  const { page } = ada;
+  await ada.open("/objects/server/eu-production-tournaments-1/sharing");
+  await ada.follow(/^Contractors/);
+  const heads = ada.main.locator("thead .tk span");
+  await expect(heads).toContainText([/^Grand final/, "Europe", "Platform"]);
+  for (const head of await heads.all()) expect((await boxOf(head)).height).toBeLessThan(2 * LINE_PIXELS);
+  const keys = ada.main.locator(".perm .key");
+  await expect(keys).not.toHaveCount(0);
+  expect(await keys.evaluateAll(brokenTexts)).toEqual([]);
+
+  await ada.open("/objects/folder/eu-production/sharing");
+  await ada.follow(/^Contractors/);
+  await expect(heads).toHaveText(["Production", "Europe", "Platform"]);
+  expect(await heads.first().evaluate((head) => head.scrollWidth - head.clientWidth)).toBe(0);
+
   await ada.open("/objects/server/eu-production-lobbies-1/sharing");
   await ada.follow(/Maximiliane/);
   await ada.set("Stop a server", "Allowed");
   await ada.inspect("company-sharing");
+  await page.setViewportSize(PHONE);
+  await expect(page.getByRole("button", { name: /not saved/ })).toBeInViewport({ ratio: 1 });
   await ada.press("Discard");
+
   await ada.open("/objects/server/eu-production-tournaments-2/sharing");
   await ada.sees(/^Donau/);
   await ada.inspect("company-long-name");
@@ -53,11 +131,15 @@ test("people are filtered, and several change their groups at once", async ({ si
   await ada.open("/groups/everyone");
   await expect(ada.main.getByRole("heading", { level: 2 })).toHaveText(["Grants", "297 members"]);
   await expect(ada.main).toContainText("100 of 297");
+  await ada.type("Find by name", "alex kim");
+  await expect(ada.section("297 members").getByRole("row")).toHaveText([/Name/, /alex\.kim/, /alex\.kim/]);
+  await ada.type("Find by name", "");
   await ada.select("Status", "Suspended");
   await expect(ada.section("297 members").getByRole("row")).toHaveText([/Name/, /Victor Hale.*victor.hale.*Suspended/]);
   await ada.inspect("company-group");
 
   await ada.open("/people");
+  await expect(ada.main.getByRole("rowheader")).toContainText(["Ada", "Aisha Khan", "Alex Kim", "Amara Adeyemi"]);
   await ada.pick("Group", "Moderators Americas");
   await expect(ada.main).toContainText("12 of 12");
   await ada.press("Select all that are shown");

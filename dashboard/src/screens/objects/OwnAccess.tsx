@@ -8,6 +8,7 @@ import { isCore } from "../../components/catalog";
 import { State } from "../../components/decisions";
 import { HowToGet } from "../../components/HowToGet";
 import { type Column, Section, Table } from "../../components/layout";
+import { PermissionKey } from "../../components/names";
 import { Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { address, Link } from "../../shell/address";
@@ -25,7 +26,9 @@ export function OwnAccess({ object }: { object: CharterObject }) {
       cell: (it) => (
         <>
           <Link to={address("/why", { permission: it.permission, object: reference })}>{nameOf(it)}</Link>
-          <small className="key">{it.permission}</small>
+          <small className="key">
+            <PermissionKey value={it.permission} />
+          </small>
         </>
       ),
     },

@@ -13,7 +13,7 @@ import { origin, type Outcome, SHAPES, State, stateName, toStops, Track, TrackHe
 import { useNow } from "../../components/hooks";
 import { Icon, Mark } from "../../components/Icon";
 import { Section } from "../../components/layout";
-import { subjectName } from "../../components/names";
+import { PermissionKey, subjectName } from "../../components/names";
 import { CantSeeNote, readKeysFor } from "../../components/seeing";
 import { Loaded, Note } from "../../components/states";
 import { fromLocalInput } from "../../i18n/format";
@@ -133,7 +133,9 @@ function Editor({
       <>
         <th className="perm" scope="row">
           {describe(key)}
-          <small className="key">{key}</small>
+          <small className="key">
+            <PermissionKey value={key} />
+          </small>
           {isLocked && <small>{t("You can't set what you don't have.")}</small>}
         </th>
         <td className="here">

@@ -69,7 +69,7 @@ function PageLoader({
 
 function grantsText({ grant_count, owner, inherits }: CharterObject): string {
   const count = (grant_count ?? 0) - (owner ? 1 : 0);
-  return [count > 0 && t("{count} grant|{count} grants", { count }), !inherits && t("inheritance off")]
+  return [!inherits && t("inheritance off"), count > 0 && t("{count} grant|{count} grants", { count })]
     .filter(Boolean)
     .join(", ");
 }

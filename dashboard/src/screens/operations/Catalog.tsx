@@ -7,6 +7,7 @@ import { Change } from "../../changes/Change";
 import { useCatalog } from "../../components/catalog";
 import { FileField } from "../../components/form";
 import { Section, Table } from "../../components/layout";
+import { PermissionKey } from "../../components/names";
 import { Failure, Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
@@ -88,7 +89,14 @@ export function Catalog() {
                         </>
                       ),
                     },
-                    { head: t("Key"), cell: (it) => <code>{it.key}</code> },
+                    {
+                      head: t("Key"),
+                      cell: (it) => (
+                        <code>
+                          <PermissionKey value={it.key} />
+                        </code>
+                      ),
+                    },
                     {
                       head: t("Applies to"),
                       cell: (it) =>

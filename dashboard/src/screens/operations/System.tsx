@@ -257,7 +257,7 @@ export function System() {
         </Loaded>
       </Section>
       <Section title={t("Stream on NATS")}>
-        {stream && <Note icon={stream.isHealthy ? "ok" : "warn"}>{stream.text}</Note>}
+        {stream && <Note icon={stream.isSetUp ? (stream.isHealthy ? "ok" : "warn") : undefined}>{stream.text}</Note>}
       </Section>
     </>
   );

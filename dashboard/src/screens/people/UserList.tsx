@@ -131,7 +131,9 @@ export function UserList({ label, given, empty, columns, actions }: UserListProp
             </button>
           </>
         )}
-        <PeopleExport name={label} kind={given.kind} query={as_of ? { as_of } : { ...filter, sort: "name" }} />
+        <span className="actions selection-export">
+          <PeopleExport name={label} kind={given.kind} query={as_of ? { as_of } : { ...filter, sort: "name" }} />
+        </span>
       </div>
       <PagedTable
         label={label}
@@ -145,7 +147,7 @@ export function UserList({ label, given, empty, columns, actions }: UserListProp
             cell: (user) => (
               <div className="selectable">
                 {maySelect && (
-                  <label>
+                  <label className="tick">
                     <input
                       type="checkbox"
                       aria-label={t("Select {name}", { name: user.username ?? userName(user) })}

@@ -13,7 +13,7 @@ import { PermissionFilter, ScopeFilter, useObject } from "../../components/filte
 import { PickerField } from "../../components/PickerField";
 import { AddGrant, Grants } from "../../components/grants";
 import { Heading, Resource, Section, Table, Tabs } from "../../components/layout";
-import { GroupLink, ScopeLink, userName } from "../../components/names";
+import { GroupLink, PermissionKey, ScopeLink, userName } from "../../components/names";
 import { current, Loaded, More, NoPermission, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment, useSegments } from "../../shell/address";
@@ -112,7 +112,9 @@ function Effective({ user, scope, object }: { user: User; scope: string; object?
               cell: (it) => (
                 <>
                   {describe(it.permission)}
-                  <small className="key">{it.permission}</small>
+                  <small className="key">
+                    <PermissionKey value={it.permission} />
+                  </small>
                 </>
               ),
             },

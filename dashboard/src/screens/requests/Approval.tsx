@@ -10,7 +10,7 @@ import { usePermissions } from "../../components/catalog";
 import { Fields, TextField, useForm } from "../../components/form";
 import { useNow } from "../../components/hooks";
 import { Section, Table } from "../../components/layout";
-import { userName } from "../../components/names";
+import { PermissionKey, userName } from "../../components/names";
 import { Loaded, Note } from "../../components/states";
 import { fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
@@ -49,7 +49,9 @@ function PermissionTable({ label, rows, isPlatform }: { label: string; rows: Per
             cell: (it) => (
               <>
                 {it.description}
-                <small className="key">{it.key}</small>
+                <small className="key">
+                  <PermissionKey value={it.key} />
+                </small>
               </>
             ),
           },

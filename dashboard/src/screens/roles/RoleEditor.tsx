@@ -9,6 +9,7 @@ import { matching } from "../../components/choices";
 import { SearchBox } from "../../components/form";
 import { Icon } from "../../components/Icon";
 import { Section } from "../../components/layout";
+import { PermissionKey } from "../../components/names";
 import { Picker } from "../../components/Picker";
 import { Loaded, NoPermission, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
@@ -92,7 +93,9 @@ export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
           onChange={() => set([item], !has(item))}
         />
       </th>
-      <td className="key">{item}</td>
+      <td className="key">
+        <PermissionKey value={item} />
+      </td>
       {other &&
         (other.permissions.some((pattern) => covers(pattern, item)) === has(item) ? (
           <td className="small">{t("the same")}</td>
