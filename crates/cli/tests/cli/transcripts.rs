@@ -6,10 +6,10 @@ use std::{fs, path::Path, process::Command};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/transcripts");
 
-/// A line of a transcript: plain text, a command, or expected output.
+/// A line of a transcript: plain text, a command with its continued lines, or expected output.
 enum Line<'a> {
     Text(&'a str),
-    Command(&'a str),
+    Command(String),
     Output,
 }
 
@@ -17,12 +17,21 @@ fn lines(text: &str) -> Vec<Line<'_>> {
     let mut inside = false;
     let mut found = Vec::new();
     for line in text.lines() {
+        if let Some(Line::Command(command)) = found.last_mut()
+            && command.ends_with('\\')
+        {
+            command.push('\n');
+            command.push_str(line);
+            continue;
+        }
         match (inside, line) {
             (false, "```console") | (true, "```") => {
                 inside = !inside;
                 found.push(Line::Text(line));
             }
-            (true, line) => found.push(line.strip_prefix("$ ").map_or(Line::Output, Line::Command)),
+            (true, line) => {
+                found.push(line.strip_prefix("$ ").map(str::to_owned).map_or(Line::Output, Line::Command))
+            }
             (false, line) => found.push(Line::Text(line)),
         }
     }
@@ -57,6 +66,11 @@ impl Terminal {
         Self { server, home, node_address, path: std::env::var_os("PATH").unwrap(), variables: Vec::new() }
     }
 
+    /// Returns a folder that is deleted with the terminal.
+    pub(crate) fn folder(&self) -> &Path {
+        self.home.folder.path()
+    }
+
     /// Runs one line, and returns both outputs together as a terminal shows them, then the exit code unless it is 0.
     pub(crate) fn run(&self, line: &str, folder: &Path) -> String {
         let program = Path::new(env!("CARGO_BIN_EXE_charter"));
@@ -64,6 +78,7 @@ impl Terminal {
         let agents = self.server.banner.lines().find_map(|line| line.trim().strip_prefix("agents:")).unwrap();
         let line = line.replace("127.0.0.1:7402", agents.trim()).replace("127.0.0.1:8080", "127.0.0.1:0");
         let line = line.replace("127.0.0.1:7500", &self.node_address);
+        let line = line.replace("http://127.0.0.1:7400", &self.server.url);
         let mut shell = Command::new("bash");
         for (name, value) in self.home.command().get_envs() {
             match value {
@@ -77,7 +92,11 @@ impl Terminal {
             .envs(self.variables.clone())
             .env("CHARTER_SETUP_CODE", self.server.code.as_deref().unwrap())
             .current_dir(folder);
-        let ran = finish(&mut shell, "");
+        let mut ran = finish(&mut shell, "");
+        // The responses that curl prints don't end their line.
+        if !ran.stdout.is_empty() && !ran.stdout.ends_with('\n') {
+            ran.stdout.push('\n');
+        }
         let exit = if ran.code == 0 { String::new() } else { format!("[exit {}]\n", ran.code) };
         masked(&ran.stdout.replace(&self.server.url, "http://127.0.0.1:7400")) + &exit
     }
@@ -90,7 +109,7 @@ impl Terminal {
             .map(|line| match line {
                 Line::Text(text) => format!("{text}\n"),
                 Line::Output => String::new(),
-                Line::Command(command) => format!("$ {command}\n{}", self.run(command, folder)),
+                Line::Command(command) => format!("$ {command}\n{}", self.run(&command, folder)),
             })
             .collect();
         if std::env::var_os("BLESS").is_some() {
@@ -174,6 +193,17 @@ fn page_and_transcript(page: &str, transcript: &str) -> String {
 fn access_is_kept_in_files() {
     let page = page_and_transcript("acl.md", "acl.md");
     assert!(page.contains(include_str!("../../src/cmd/acl/charter/default_mapping.yaml")));
+}
+
+#[test]
+fn previews_say_who_gains_and_who_loses() {
+    let terminal = Terminal::new();
+    let folder = terminal.home.folder.path();
+    terminal
+        .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/who-gains-and-loses.md");
+    let page = terminal.check(&page, folder);
+    assert!(!page.contains("[exit "), "{page}");
 }
 
 #[test]
