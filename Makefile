@@ -71,7 +71,8 @@ CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust \
   go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
-  fuzz fmt schemas dashboard pictures guests need-cargo need-cc need-postgres need-nats need-none need-sqlite
+  lint-python fuzz fmt schemas dashboard pictures guests \
+  need-cargo need-cc need-postgres need-nats need-none need-sqlite
 
 help: ## what there is
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -231,6 +232,13 @@ lint-api:
 lint-shell:
 	shellcheck --external-sources .ci/run tests/*.sh tests/*/*.sh crates/*/deploy/*.sh crates/*/deploy/debian/* \
 	  crates/cli/tests/cli/transcripts/company.sh
+
+# mypy takes the types of the NATS client from the Python that runs the example.
+lint-python:
+	ruff format --quiet --no-cache --diff docs/examples
+	ruff check --quiet --no-cache docs/examples
+	python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy \
+	  --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" docs/examples
 
 # Advisories change without a commit and need the network, so they are not checked here: `cargo deny check advisories`.
 lint-dependencies:

@@ -53,6 +53,7 @@ lint() {
   step lint-dashboard dashboard-tools
   step lint-api node-tools
   step lint-shell shellcheck
+  step lint-python componentize api-clients
   step lint-dependencies cargo-deny
   step lint-guests guest-compiler
 }

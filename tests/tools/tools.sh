@@ -73,7 +73,7 @@ install_seaweedfs() {
 }
 
 tool api-clients 'set CHARTER_TEST_PYTHON to a Python that has tests/tools/checks.txt' tests/tools/checks.txt
-works_api-clients() { "${CHARTER_TEST_PYTHON:-python-with-clients}" -c 'import grpc, standardwebhooks'; }
+works_api-clients() { "${CHARTER_TEST_PYTHON:-python-with-clients}" -c 'import grpc, nats, standardwebhooks'; }
 install_api-clients() {
   from_pypi --requirement "$checkout/tests/tools/checks.txt"
   expose_python_as python-with-clients

@@ -1,5 +1,5 @@
-//! Runs README.md's quickstart as printed against a real server: every `console` block, command by command, and its
-//! output.
+//! Runs README.md and the manual's tutorial as printed against a real server: every `console` block, command by
+//! command, and its output.
 
 use crate::{support::Home, transcripts::Terminal};
 use std::{fs, path::Path};
@@ -9,8 +9,16 @@ const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 #[test]
 fn quickstart_works_as_printed() {
+    charter_services::Tool::UTILITIES.require().unwrap();
     let terminal = Terminal::new();
-    let printed = terminal.check(Path::new(README), Path::new(ROOT));
+    let printed = terminal.check(Path::new(README), terminal.folder());
+    assert!(printed.contains("\"allowed\":") && !printed.contains("[exit "), "{printed}");
+}
+
+#[test]
+fn tutorial_works_as_printed() {
+    let terminal = Terminal::new();
+    let printed = terminal.check(&Path::new(ROOT).join("docs/tutorial.md"), Path::new(ROOT));
     assert!(printed.matches("\n$ ").count() > 15 && !printed.contains("[exit "), "{printed}");
 }
 

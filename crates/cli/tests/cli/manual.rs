@@ -1,0 +1,65 @@
+//! Runs the examples of the manual's first pages for each reader as printed.
+
+use crate::transcripts::Terminal;
+use std::{fs, path::Path};
+
+const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
+
+/// Runs a page on a new installation, in a folder with the page's files. Returns the page.
+fn run_page(name: &str) -> String {
+    charter_services::Tool::UTILITIES.require().unwrap();
+    let page = Path::new(DOCS).join(name);
+    let terminal = Terminal::new();
+    let folder = terminal.folder();
+    save_files(&fs::read_to_string(&page).unwrap(), folder);
+    terminal
+        .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
+    let printed = terminal.check(&page, folder);
+    assert!(printed.contains("\n$ ") && !printed.contains("[exit "), "{printed}");
+    printed
+}
+
+/// Saves each YAML or TOML block whose first line is a comment with the name of a file.
+fn save_files(page: &str, folder: &Path) {
+    let blocks = page.split("```");
+    let files = blocks.filter_map(|block| block.strip_prefix("yaml\n# ").or(block.strip_prefix("toml\n# ")));
+    for block in files {
+        let (name, text) = block.split_once('\n').unwrap();
+        fs::write(folder.join(name), text).unwrap();
+    }
+}
+
+#[test]
+fn decisions_are_made_as_printed() {
+    assert!(run_page("decisions.md").contains("\n$ charter test "));
+}
+
+#[test]
+fn guards_refuse_as_printed() {
+    assert!(run_page("guards.md").contains("(not_held)"));
+}
+
+#[test]
+fn first_application_works_as_printed() {
+    assert!(run_page("first-app.md").contains("\"allowed\":true"));
+}
+
+#[test]
+fn access_is_managed_as_printed() {
+    run_page("access.md");
+}
+
+#[test]
+fn question_leads_to_evidence_as_printed() {
+    assert!(run_page("investigating.md").contains("\n$ charter replay check-proof "));
+}
+
+#[test]
+fn configuration_and_restore_work_as_printed() {
+    assert!(run_page("production.md").contains("\n$ charter restore "));
+}
+
+#[test]
+fn consumer_gets_its_token_as_printed() {
+    run_page("stream.md");
+}
