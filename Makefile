@@ -213,6 +213,7 @@ check: need-cargo lint-rust ## the quick half of `test`: format, lints, layers, 
 	$(CARGO) xtask schemas --check
 	$(CARGO) xtask openapi --check
 	$(CARGO) xtask asyncapi --check
+	$(CARGO) xtask manual --check
 
 lint-rust:
 	$(CARGO) fmt --all --check
@@ -251,10 +252,11 @@ lint-guests:
 fmt: ## format the sources
 	$(CARGO) fmt --all
 
-schemas: ## write the event schemas and the documents of the API and the stream again
+schemas: ## write the event schemas, the documents of the API and the stream, and the tables in docs
 	$(CARGO) xtask schemas
 	$(CARGO) xtask openapi
 	$(CARGO) xtask asyncapi
+	$(CARGO) xtask manual
 
 dashboard: ## build the dashboard again, into dashboard/dist, which is committed
 	$(SETUP) node dashboard-tools

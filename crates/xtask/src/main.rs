@@ -1,5 +1,5 @@
-//! The workspace's own checks and generators: `cargo xtask layers | tidy | schemas | openapi | asyncapi | compat |
-//! suites | services`.
+//! The workspace's own checks and generators: `cargo xtask layers | tidy | schemas | openapi | asyncapi | manual |
+//! compat | suites | services`.
 //!
 //! Owns the checks of the whole source tree. Must know nothing of the product but its schemas and its API document.
 //! Each check is also a test, so `cargo nextest run` is enough.
@@ -10,6 +10,7 @@ mod asyncapi;
 mod compat;
 mod layers;
 mod links;
+mod manual;
 mod metadata;
 mod module_cycles;
 mod openapi;
@@ -60,6 +61,12 @@ enum Task {
         #[arg(long)]
         check: bool,
     },
+    /// Write the manual's tables of permissions, events, refusals and limits.
+    Manual {
+        /// Write nothing; fail when a table is outdated, or a code or a page is not listed.
+        #[arg(long)]
+        check: bool,
+    },
     /// Fail when this build lacks what an earlier one promised: see `tests/compat`.
     Compat {
         /// Check nothing; write what this build offers to an existing folder, to take new lines from.
@@ -104,6 +111,8 @@ fn run(task: Task) -> anyhow::Result<ExitCode> {
         Task::Openapi { check: false } => report("openapi", &openapi::write()?),
         Task::Asyncapi { check: true } => report("asyncapi", &asyncapi::check()?),
         Task::Asyncapi { check: false } => report("asyncapi", &asyncapi::write()?),
+        Task::Manual { check: true } => report("manual", &manual::check()?),
+        Task::Manual { check: false } => report("manual", &manual::write()?),
         Task::Compat { write: Some(folder) } => report("compat", &compat::write(&folder)?),
         Task::Compat { write: None } => {
             let interfaces_match = report("compat", &compat::check()?);

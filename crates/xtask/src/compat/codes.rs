@@ -6,7 +6,7 @@ use charter_commands::REFUSALS;
 use charter_testkit::Surface;
 
 /// The folders whose source contains error codes.
-const FOLDERS: &[&str] = &[
+pub(crate) const FOLDERS: &[&str] = &[
     "crates/commands/src/",
     "crates/control/src/",
     "crates/http/src/",
@@ -49,11 +49,15 @@ fn codes_in_source(tree: &Tree) -> Surface {
 }
 
 /// Returns the strings of lower-case letters and `_` in the source of some folders.
-pub(super) fn literals<'a>(tree: &'a Tree, folders: &'a [&'a str]) -> impl Iterator<Item = &'a str> {
+pub(crate) fn literals<'a>(tree: &'a Tree, folders: &'a [&'a str]) -> impl Iterator<Item = &'a str> {
+    sources(tree, folders).flat_map(|source| source.split('"')).filter(|text| is_code(text))
+}
+
+/// Returns the source of some folders, without their tests.
+pub(crate) fn sources<'a>(tree: &'a Tree, folders: &'a [&'a str]) -> impl Iterator<Item = &'a str> {
     let files = tree.files.iter().filter(move |file| is_of_the_product(&file.path, folders));
     // Tests may also name what no longer exists.
-    let sources = files.filter_map(|file| file.text.split("#[cfg(test)]\nmod tests {").next());
-    sources.flat_map(|source| source.split('"')).filter(|text| is_code(text))
+    files.filter_map(|file| file.text.split("#[cfg(test)]\nmod tests {").next())
 }
 
 fn is_of_the_product(path: &str, folders: &[&str]) -> bool {
@@ -61,7 +65,7 @@ fn is_of_the_product(path: &str, folders: &[&str]) -> bool {
     path.ends_with(".rs") && !is_test && folders.iter().any(|folder| path.starts_with(folder))
 }
 
-fn is_code(text: &str) -> bool {
+pub(crate) fn is_code(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c == '_' || c.is_ascii_lowercase())
 }
 

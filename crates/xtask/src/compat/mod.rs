@@ -5,7 +5,7 @@
 //! that, and this command runs them.
 
 mod api;
-mod codes;
+pub(crate) mod codes;
 mod metrics;
 mod proto;
 pub(crate) mod schema;
