@@ -37,7 +37,8 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
   const form = useRef<HTMLFormElement>(null);
   const previewed = usePreview(request, !save.isPending && !save.isSuccess);
   const isReady = previewed.result !== undefined && !save.isPending && !save.isSuccess;
-  useLeaveWarning(harmless);
+  const isSaved = save.isSuccess && JSON.stringify(save.variables.request) === JSON.stringify(request);
+  useLeaveWarning(!isSaved, harmless);
   // Its undo would seem to be about the new edits.
   useEffect(() => notice.set(undefined), []);
   useEffect(() => {
@@ -139,8 +140,9 @@ function askToLeave(leave: () => void) {
   );
 }
 
-function useLeaveWarning(harmless: string | undefined) {
+function useLeaveWarning(isUnsaved: boolean, harmless: string | undefined) {
   useEffect(() => {
+    if (!isUnsaved) return;
     const page = (address: string) => {
       const { path, parameters } = split(address);
       return JSON.stringify([path, Object.entries(parameters).filter(([name]) => name !== harmless)]);
@@ -156,5 +158,5 @@ function useLeaveWarning(harmless: string | undefined) {
       leaveGuard.set(undefined);
       removeEventListener("beforeunload", warn);
     };
-  }, [harmless]);
+  }, [isUnsaved, harmless]);
 }

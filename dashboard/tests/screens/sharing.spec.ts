@@ -32,7 +32,7 @@ test("sharing shows where each permission comes from, previews a change, saves i
   await ada.type("Reason, kept in the history", "Neustarts nur über Operations 🚒");
   await ada.page.keyboard.press("Control+s");
   await expect(ada.notice).toContainText("2 changes saved.");
-  await expect(ada.row(/^Restart a server minecraft/)).toContainText(/overruled: Allowed.*Denied.*on Survival/);
+  await expect(ada.row(/^Restart a server minecraft/)).toContainText(/overruled: Allowed.*Denied.*on .*Survival/);
   expect(await site.allows("chiara", RESTART, "server:survival")).toBe(false);
   expect(await site.api("GET", "/audit?limit=1")).toMatchObject({
     items: [{ reason: "Neustarts nur über Operations 🚒" }],
@@ -121,7 +121,7 @@ test("why gives the verdict, the line of scopes, what lost, and a way to change 
   await ada.pick("Scope", "Survival");
   await ada.pick("Permission", "Restart a server");
 
-  await ada.sees("No, Dmitri Danilov is denied “Restart a server” on Survival.");
+  await ada.sees("No, Dmitri Danilov is denied “Restart a server” on Europe / The guild / Survival.");
   const stops = ada.page.getByRole("list", { name: "Scopes, nearest first" }).getByRole("listitem");
   await expect(stops).toHaveText([
     /SurvivalSays nothing/,
@@ -135,9 +135,9 @@ test("why gives the verdict, the line of scopes, what lost, and a way to change 
   await ada.press(/^Prepare/);
   await ada.seesPreview({ gains: "Dmitri Danilov" });
   await ada.confirm("Allow it");
-  await ada.sees("Yes, Dmitri Danilov has “Restart a server” on Survival.");
+  await ada.sees("Yes, Dmitri Danilov has “Restart a server” on Europe / The guild / Survival.");
   await ada.pick("Scope", "Evidence");
-  await ada.sees("No, Dmitri Danilov does not have “Restart a server” on Evidence.");
+  await ada.sees("No, Dmitri Danilov does not have “Restart a server” on North America / The vault / Evidence.");
   await expect(stops.last()).toContainText(/The vault.*Inheritance is off here/);
   await ada.inspect("why-not-set");
   await ada.pick("Person", "Ada");
@@ -151,8 +151,9 @@ test("slow responses lose no edit, and show no answer under another question", a
     ada.page.route(pattern, (route) => void held.push(() => route.continue()), { times: 1 });
   await ada.open("/objects/server/survival/sharing?subject=user:jun");
   await hold("**/grants/batch");
+  // This also lets Jun see the server.
   await ada.set("Ban a player", "Allowed");
-  await ada.press("Save 1 change");
+  await ada.press("Save 2 changes");
   await expect.poll(() => held.length).toBe(1);
 
   await ada.set("Stop a server", "Denied");
@@ -162,6 +163,14 @@ test("slow responses lose no edit, and show no answer under another question", a
   await ada.press("Save 1 change");
   await expect(ada.section("Their grants on Survival")).toContainText("Stop a server");
   await expect(ada.page.getByRole("form", { name: "Unsaved changes" })).toBeHidden();
+
+  // What is saved can be left, even before the page has read it again.
+  await ada.set("Stop a server", "Not set");
+  await ada.settled();
+  await hold("**/grants?*subject=*limit=500*");
+  await ada.press("Save 1 change");
+  await expect(ada.notice).toContainText("1 change saved.");
+  await expect.poll(() => held.length).toBe(1);
   await ada.follow("Who may do what");
   await expect(ada.row(/Farah/)).toBeVisible();
   await hold("**/who-can?*");
