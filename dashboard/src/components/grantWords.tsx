@@ -4,7 +4,7 @@ import type { Grant, GrantCreate, Schema } from "../api/types";
 import { shortTime } from "../i18n/format";
 import { t } from "../i18n/texts";
 import { State } from "./decisions";
-import { grantContent, onScope, scopeName, subjectName } from "./names";
+import { grantContent, scopeName, subjectName } from "./names";
 
 type Describe = (key: string) => string;
 
@@ -37,12 +37,6 @@ export function grantSummary(grant: Grant, describe: Describe): string {
   const content = grantContent(grant, describe);
   const what = isDeny(grant) ? t("denied: {content}", { content }) : content;
   return `${subjectName(grant.subject)}, ${what}, ${scopeName(grant.scope)}`;
-}
-
-/** Says what ends with a grant. It follows the name of the subject. */
-export function endingText(grant: Grant, describe: Describe): string {
-  const values = { content: grantContent(grant, describe), where: onScope(grant.scope) };
-  return isDeny(grant) ? t("the deny ends: {content} {where}", values) : `${values.content} ${values.where}`;
 }
 
 /** The red square with its word, for a deny. An allow gets no mark. */

@@ -17,10 +17,15 @@ test("who may do what leaves no one out, a person's page has all they may do, an
   await site.api("POST", "/grants", { ...grant, subject: "user:erin.walsh", scope: `server:${LOBBY}` });
   await site.api("POST", "/grants", { ...grant, subject: "user:omar.haddad", scope: "folder:eu", effect: "deny" });
   await site.api("POST", "/eligibilities", { subject: "group:playtesters", role: "game-operator", scope: "folder:eu" });
+  await site.givePassword("minjun.park");
+  const taken = { role: "game-operator", scope: "folder:eu", seconds: 1_800, reason: "A playtest" };
+  await site.api("POST", "/escalations", taken, await site.signIn("minjun.park"));
 
   await ada.open(`/objects/folder/eu-production?permission=${RESTART}`);
   await expect(ada.row(/^Operations 12 users/)).toContainText("through Operations, on Europe");
-  await expect(ada.main.getByRole("table", { name: "For a time" })).toContainText(/Noah Berg.*until/);
+  const timed = ada.main.getByRole("table", { name: "For a time" });
+  await expect(ada.row(/^Noah Berg/, timed)).toContainText(/until.*own grant/);
+  await expect(ada.row(/^박민준/, timed)).toContainText(/until.*from a request/);
   await expect(ada.section("Only inside")).toContainText(/Erin Walsh.*Lobbies \/ Lobby 02/);
   await expect(ada.section("Who can take it without approval")).toContainText("Playtesters");
   await expect(ada.section("Who may ask")).toContainText("Developers");
@@ -28,14 +33,23 @@ test("who may do what leaves no one out, a person's page has all they may do, an
   await ada.inspect("who-can");
 
   await ada.open(`/objects/server/${LOBBY}`);
-  await expect(ada.section(/^29\d users have “See a server”/).getByRole("row", { name: /^Everyone/ })).toBeVisible();
+  await expect(
+    ada.section(/^29\d users have “See a server”/).getByRole("row", { name: /^Everyone 2\d\d users/ }),
+  ).toBeVisible();
   await ada.type("Find a person", "yuki");
   await expect(ada.section(/^29\d users/).getByRole("row")).toHaveText([/Person/, /田中 由紀.*through/]);
   const { id } = await site.api<{ id: string }>("GET", `/objects/server/${LOBBY}`);
+  const [newest] = (await site.api<{ items: { offset: number }[] }>("GET", "/audit?limit=1")).items;
+  await site.api("DELETE", "/groups/operations/members/omar.haddad");
+  await site.api("PUT", "/groups/operations/members/omar.haddad");
+  await ada.open(`/objects/server/${LOBBY}?at=${newest?.offset}`);
+  await expect(ada.main).toContainText("You are looking at");
   const saved = ada.page.waitForEvent("download");
   const file = await ada.download("Export");
-  expect((await saved).suggestedFilename()).toMatch(new RegExp(`^access_${id}_Europe-.*_20.*Z_v\\d+\\.csv$`));
-  const stamp = `"Europe / Production / Lobbies / Lobby 02","server:${id}","20[^"]+",\\d+`;
+  expect((await saved).suggestedFilename()).toMatch(
+    new RegExp(`^access_${id}_Europe-.*_20.*Z_v${newest?.offset}\\.csv$`),
+  );
+  const stamp = `"Europe / Production / Lobbies / Lobby 02","server:${id}","20[^"]+",${newest?.offset}`;
   expect(file).toMatch(new RegExp(`"omar.haddad","${OMAR}","${RESTART}","denied","[^"]+","20[^"]+",.*${stamp}`));
   expect(file).toContain('"erin.walsh","Erin Walsh","minecraft.console.read","allowed"');
 
@@ -48,13 +62,21 @@ test("who may do what leaves no one out, a person's page has all they may do, an
   await ada.inspect("person-report");
   await ada.open("/people/mia.novak/permissions");
   await expect(ada.section("What Mia Novák owns")).toContainText("Europe / Staging / Survival");
+  await expect(ada.section("What Mia Novák may ask for")).toContainText("Server admin on Europe / Production");
   const own = await ada.download("Export");
   for (const access of ["allowed", "owner", "may_ask"]) expect(own).toContain(`"mia.novak","active","${access}"`);
 });
 
 test("a deny never looks like access, and a set's grants are marked", async ({ site, company: ada }) => {
   const ending = ada.section("Grants that end this week").getByRole("listitem").filter({ hasText: "Sam Okafor" });
-  await expect(ending).toContainText(/^Denied Sam Okafor the deny ends: .* on Europe \/ Production/);
+  await expect(ending).toContainText(/^Denied Sam Okafor .* on Europe \/ Production/);
+  await expect(ending).toContainText("The deny ends, and Sam Okafor may then: Read a server's console, on Europe");
+  await expect(ending).toContainText("Except Europe / Production / Player data.");
+  // No other grant allows this, so its end gives nothing.
+  const deny = { subject: "user:noah.berg", permissions: [RESTART], scope: "folder:eu", effect: "deny" };
+  await site.api("POST", "/grants", { ...deny, expires_at: inSeconds(7_200) });
+  const inVain = ada.section("Grants that end this week").getByRole("listitem").filter({ hasText: "Noah Berg" });
+  await expect(inVain).toContainText("other grants decide again, and may allow it.");
   await ada.inspect("today-deny");
   await ada.press(/^Change end: Sam Okafor, denied/);
   await expect(ada.dialog).toContainText(/Change the end of a deny.*Denied Sam Okafor/);

@@ -5,21 +5,24 @@ import { get } from "../../api/requests";
 import { Sentence } from "../../components/auditEntries";
 import { usePermissions } from "../../components/catalog";
 import { ChangeEnd } from "../../components/ChangeEnd";
-import { DenyMark, endingText } from "../../components/grantWords";
+import { DenyMark, isDeny } from "../../components/grantWords";
 import { useNow } from "../../components/hooks";
 import { Icon } from "../../components/Icon";
 import { Heading, Option, Section } from "../../components/layout";
-import { SubjectLink } from "../../components/names";
+import { grantContent, onScope, SubjectLink } from "../../components/names";
 import { Failure, Loaded, Loading } from "../../components/states";
 import { clockTime, DAY_MILLISECONDS, fullTime, shortTime, weekday } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { useAgents, useModules, useOperations, useProjections, useStream } from "../operations/status";
+import { AfterDeny } from "./AfterDeny";
 import { LoadCompany } from "./LoadCompany";
 import { startOfDay, useEndingGrants, useWaiting, type Waiting, WEEK_DAYS } from "./waiting";
 
 const ENDS_SHOWN = 50;
+/** Each takes a preview on the server, after every change. */
+const DENIES_PREVIEWED = 5;
 
 function WaitingItem({ item: { kind, due, title, detail, action }, isFirst }: { item: Waiting; isFirst: boolean }) {
   return (
@@ -54,6 +57,7 @@ function Week() {
   const [now, { grants, isComplete }, { describe }] = [useNow(60_000), useEndingGrants(), usePermissions()];
   const mayManage = useCaller().can("core.grant.manage");
   const share = (time: number) => `${((time - startOfDay(now)) / (WEEK_DAYS * DAY_MILLISECONDS)) * 100}%`;
+  const previewed = mayManage ? grants.filter(isDeny).slice(0, DENIES_PREVIEWED) : [];
   if (grants.length === 0 && isComplete) return null;
   return (
     <Section title={t("Grants that end this week")}>
@@ -66,12 +70,13 @@ function Week() {
         <ul className="ends">
           {grants.slice(0, ENDS_SHOWN).map((grant) => {
             const end = Date.parse(grant.expires_at ?? "");
-            const what = endingText(grant, describe);
             return (
               <li key={grant.id}>
-                <p title={what}>
+                <p>
                   <DenyMark grant={grant} />
-                  <SubjectLink subject={grant.subject} /> <span>{what}</span>
+                  <SubjectLink subject={grant.subject} />{" "}
+                  <span>{`${grantContent(grant, describe)} ${onScope(grant.scope)}`}</span>
+                  {isDeny(grant) && <AfterDeny deny={grant} mayPreview={previewed.includes(grant)} />}
                 </p>
                 <div className="end" style={{ "--now": share(now), "--x": share(end) } as React.CSSProperties}>
                   <time>
