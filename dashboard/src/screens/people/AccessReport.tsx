@@ -18,7 +18,7 @@ import { Loaded, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { target } from "../requests/words";
+import { scopeOf, target } from "../requests/words";
 
 /** The rows that a table shows at first, and then each time more. */
 const ROWS_STEP = 50;
@@ -176,10 +176,9 @@ function grantCells(grant: Grant): Cell[] {
 }
 
 function eligibilityCells(it: Schema<"Eligibility">): Cell[] {
-  const scope = it.scope_display_name ?? it.scope;
   const role = it.role_display_name ?? it.role;
   const terms = `${target(it)}: ${conditions(it)}`;
-  return ["may_ask", scope, it.scope, role, "", it.subject.group?.name, "", "", "", terms];
+  return ["may_ask", scopeOf(it), it.scope, role, "", it.subject.group?.name, "", "", "", terms];
 }
 
 async function readReport(id: string, unseen: string[], as_of?: string): Promise<Export> {

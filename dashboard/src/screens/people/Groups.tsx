@@ -7,6 +7,7 @@ import { Change } from "../../changes/Change";
 import { Field, SlugField, slugOf } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
 import { type Column, Heading, PagedTable, Resource, Section, Tabs } from "../../components/layout";
+import { type ExportColumns, ListExport } from "../../components/ListExport";
 import { GroupLink, UserLink, userName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useGoTo, useMoment, useSegments } from "../../shell/address";
@@ -18,6 +19,13 @@ import { PeopleHeading, useSearchField } from "./Users";
 
 type Group = Schema<"Group">;
 
+const EXPORTED: ExportColumns<Group> = {
+  slug: (group) => group.slug,
+  name: (group) => group.name,
+  members: (group) => group.members,
+  id: (group) => group.id,
+};
+
 export function Groups() {
   const [caller, as_of, goTo, { q, field }] = [useCaller(), useMoment(), useGoTo(), useSearchField(t("Find by name"))];
   const query = usePages(
@@ -27,6 +35,12 @@ export function Groups() {
   return (
     <>
       <PeopleHeading title={t("Groups")}>
+        <ListExport
+          name="groups"
+          filter={{ q }}
+          request={(page) => get("/groups", { query: { ...page, q, as_of } })}
+          columns={EXPORTED}
+        />
         {caller.can("core.group.create") && (
           <Change
             label={t("New group")}

@@ -14,6 +14,7 @@ import { SubjectLink, subjectName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { EligibilitiesExport } from "./RequestExports";
 import { RequestsHeading } from "./Requests";
 import { MinutesField, target, toSeconds } from "./words";
 
@@ -139,6 +140,7 @@ export function Eligibilities() {
   return (
     <>
       <RequestsHeading title={t("Who may ask")}>
+        <EligibilitiesExport />
         {mayConfigure && (
           <DialogButton main label={t("Let someone ask")}>
             <NewEligibility />

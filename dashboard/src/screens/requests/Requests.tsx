@@ -14,6 +14,7 @@ import { duration, fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link, useGoTo, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { RequestsExport } from "./RequestExports";
 import {
   awaitsDecision,
   isOpen,
@@ -162,7 +163,9 @@ export function Requests() {
   );
   return (
     <>
-      <RequestsHeading title={t("Requests")} />
+      <RequestsHeading title={t("Requests")}>
+        <RequestsExport />
+      </RequestsHeading>
       <Section title={t("Open")}>
         <Loaded query={open}>
           {(rows) => (

@@ -42,9 +42,12 @@ export function useOpenEscalations() {
   return useAll((cursor) => get("/escalations", { query: { state: "open", cursor, limit: 500, as_of } }));
 }
 
+export const scopeOf = (it: Escalation | Schema<"Eligibility">) =>
+  objectName({ name: it.scope_display_name ?? it.scope, path: it.scope_path });
+
 export function target(it: Escalation | Schema<"Eligibility">): string {
   const role = it.role_display_name ?? it.role;
-  const scope = objectName({ name: it.scope_display_name ?? it.scope, path: it.scope_path });
+  const scope = scopeOf(it);
   return it.scope === "global" ? t("{role} platform-wide", { role }) : t("{role} on {scope}", { role, scope });
 }
 

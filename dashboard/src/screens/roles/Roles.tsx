@@ -7,6 +7,7 @@ import { Change } from "../../changes/Change";
 import { Field, SelectField, SlugField, slugOf } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
 import { Heading, Resource, Section, Table, Tabs } from "../../components/layout";
+import { type ExportColumns, ListExport } from "../../components/ListExport";
 import { RoleLink } from "../../components/names";
 import { Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
@@ -18,6 +19,14 @@ const SCOPES: Record<Role["scope"], string> = {
   both: t("On objects and platform-wide"),
   object: t("On objects"),
   global: t("Platform-wide"),
+};
+
+const EXPORTED: ExportColumns<Role> = {
+  slug: (role) => role.slug,
+  name: (role) => role.name,
+  scope: (role) => role.scope,
+  permissions: (role) => role.permissions.join(" "),
+  id: (role) => role.id,
 };
 
 function useRoleList() {
@@ -53,9 +62,11 @@ function NewRole({ copyOf }: { copyOf?: Role }) {
 }
 
 export function Roles() {
+  const as_of = useMoment();
   return (
     <>
       <Heading title={t("Roles")}>
+        <ListExport name="roles" request={(page) => get("/roles", { query: { ...page, as_of } })} columns={EXPORTED} />
         <NewRole />
       </Heading>
       <Loaded query={useRoleList()}>

@@ -1,0 +1,70 @@
+// The requests, and who may ask, as files.
+
+import { subjectReference } from "../../api/references";
+import { get } from "../../api/requests";
+import type { Escalation, Schema } from "../../api/types";
+import { conditions } from "../../components/eligibilities";
+import { type ExportColumns, ListExport } from "../../components/ListExport";
+import { subjectName, userName } from "../../components/names";
+import { t } from "../../i18n/texts";
+import { useMoment } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { scopeOf } from "./words";
+
+const authors = (notes: Schema<"EscalationNote">[]) =>
+  notes.flatMap(({ by }) => (by ? (by.username ?? by.id) : [])).join(" ");
+
+const REQUEST_COLUMNS: ExportColumns<Escalation> = {
+  username: (it) => it.user.username,
+  name: (it) => userName(it.user),
+  role: (it) => it.role,
+  scope: scopeOf,
+  scope_id: (it) => it.scope,
+  state: (it) => it.state,
+  break_glass: (it) => String(!!it.rules.break_glass),
+  requested: (it) => it.requested_at,
+  began: (it) => it.activated_at,
+  ends: (it) => it.ends_at,
+  approved_by: (it) => authors(it.approvals),
+  refused_by: (it) => authors(it.denials),
+  reason: (it) => it.reason,
+  ticket: (it) => it.ticket,
+  id: (it) => it.id,
+};
+
+const ELIGIBILITY_COLUMNS: ExportColumns<Schema<"Eligibility">> = {
+  name: (it) => subjectName(it.subject),
+  subject: (it) => subjectReference(it.subject),
+  role: (it) => it.role,
+  scope: scopeOf,
+  scope_id: (it) => it.scope,
+  rules: conditions,
+  id: (it) => it.id,
+};
+
+export function RequestsExport() {
+  const as_of = useMoment();
+  const seesAll = useCaller().canRead("core.escalation.read");
+  return (
+    <ListExport
+      name="requests"
+      gaps={seesAll ? [] : [t("Requests that you may not see are missing.")]}
+      request={(page) => get("/escalations", { query: { ...page, as_of } })}
+      columns={REQUEST_COLUMNS}
+    />
+  );
+}
+
+export function EligibilitiesExport() {
+  const as_of = useMoment();
+  const caller = useCaller();
+  const seesAll = caller.canRead("core.escalation.read") || caller.canRead("core.escalation.configure");
+  return (
+    <ListExport
+      name="eligibilities"
+      gaps={seesAll ? [] : [t("Rights to ask that you may not see are missing.")]}
+      request={(page) => get("/eligibilities", { query: { ...page, as_of } })}
+      columns={ELIGIBILITY_COLUMNS}
+    />
+  );
+}
