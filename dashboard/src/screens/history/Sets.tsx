@@ -132,6 +132,7 @@ function OneSet({ events }: { events: AuditEntry[] }) {
   const isDrift = (entry: AuditEntry) => entry.offset > last && DRIFT.test(entry.type) && objects.has(entry.object?.id);
   // The last event of an apply stands for it, as on the command line.
   const applies = events.filter((entry, index) => entry.command_id !== events[index - 1]?.command_id);
+  const undoable = new Set(events.filter((entry) => entry.undoable).map((entry) => entry.command_id));
   return (
     <>
       <Section title={t("Changed since the last apply")}>
@@ -152,13 +153,14 @@ function OneSet({ events }: { events: AuditEntry[] }) {
             {
               head: t("Actions"),
               actions: true,
-              cell: (entry) => (
-                <Undo
-                  of={t("event {offset}", { offset: String(entry.offset) })}
-                  request={undoRequest(entry.offset)}
-                  about={<Command entry={entry} />}
-                />
-              ),
+              cell: (entry) =>
+                undoable.has(entry.command_id) && (
+                  <Undo
+                    of={t("event {offset}", { offset: String(entry.offset) })}
+                    request={undoRequest(entry.offset)}
+                    about={<Command entry={entry} />}
+                  />
+                ),
             },
           ]}
         />
