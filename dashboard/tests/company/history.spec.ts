@@ -1,7 +1,7 @@
 // The history, requests and unsaved work, at a company's size.
 
 import { expect, test } from "../support/test";
-import type { User } from "../support/user";
+import { User } from "../support/user";
 
 /** Exports a list, and returns the name of the file and its lines. */
 async function exported(user: User) {
@@ -16,24 +16,34 @@ test("the history finds people, authors, inherited changes and deleted objects, 
 }) => {
   await site.api("DELETE", "/groups/operations/members/olga.petrova");
   await site.api("POST", "/users", { username: "007", display_name: "=Bond" });
+  await site.api("POST", "/users/erin.walsh/suspend");
+  await site.api("POST", "/backups", {});
   await site.api("PATCH", "/objects/server/eu-production-lobbies-2", { name: "Old arena" });
   await site.api("DELETE", "/objects/server/eu-production-lobbies-2");
 
   await ada.go("History");
   await expect(ada.row(/Ada created the account of =Bond/)).toBeVisible();
-  await expect(ada.row(/Ada removed Olga/).getByRole("button", { name: /^Undo/ })).toBeVisible();
+  await expect(ada.row(/Ada removed Ольга/).getByRole("button", { name: /^Undo/ })).toBeVisible();
   await expect(ada.row(/Old arena/).getByRole("button", { name: /^Undo/ })).toHaveCount(0);
+  const backup = ada.row(/Ada took a backup/);
+  await expect(backup).toBeVisible();
+  await expect(backup).not.toContainText(/Undo|[0-9a-f]{32}/);
   await ada.pick("About an object", "Old arena");
   await expect(ada.main.getByRole("row").nth(1)).toContainText("Ada deleted Old arena");
-  await expect(ada.row(/Ada removed Olga Petrova from Operations/)).toBeVisible();
+  await expect(ada.row(/Ada removed Ольга Петрова from Operations/)).toBeVisible();
   await ada.inspect("company-history");
   await ada.tick(/^With the changes on its folders/);
-  await expect(ada.row(/Olga/)).toHaveCount(0);
+  await expect(ada.row(/Ольга/)).toHaveCount(0);
 
-  await ada.open("/history?q=petrova");
-  await ada.press(/^Undo/, ada.row(/Ada removed Olga/));
+  await ada.open("/history");
+  await ada.type("Find in names and reasons", "Erin Walsh");
+  await expect(ada.row(/Old arena/)).toHaveCount(0);
+  await expect(ada.row(/Ada suspended Erin Walsh/)).toBeVisible();
+  await ada.type("Find in names and reasons", "olga.petrova");
+  await expect(ada.row(/Erin Walsh/)).toHaveCount(0);
+  await ada.press(/^Undo/, ada.row(/Ada removed Ольга/));
   await ada.confirm("Undo");
-  await expect(ada.notice).toContainText("Ada added Olga Petrova to Operations");
+  await expect(ada.notice).toContainText("Ada added Ольга Петрова to Operations");
   await ada.open("/history?type=group.member_added");
   const history = await exported(ada);
   const [newest] = (await site.api<{ items: { offset: number }[] }>("GET", "/audit?limit=1")).items;
@@ -62,7 +72,7 @@ test("the history finds people, authors, inherited changes and deleted objects, 
 
   const auditor = await browse("aisha.khan");
   await auditor.open("/history?q=petrova");
-  await expect(auditor.row(/Ada added Olga Petrova to Operations/).first()).toBeVisible();
+  await expect(auditor.row(/Ada added Ольга Петрова to Operations/).first()).toBeVisible();
   await expect(auditor.main.getByRole("button", { name: /^Undo/ })).toHaveCount(0);
 });
 
@@ -95,7 +105,8 @@ test("self-service is a choice, alarms come first, and an approver sees what the
   await noah.confirm("Break the glass");
   await ada.go("Today");
   await ada.sees("1 thing waits for you");
-  await expect(ada.section(/this week/).getByRole("button", { name: /^Change end: .*Erin/ })).toBeVisible();
+  await expect(ada.page.getByRole("link", { name: "Today 1 waiting" })).toBeVisible();
+  await expect(ada.section(/this week/)).toContainText("Erin Walsh Builder on South America");
   await ada.inspect("company-today");
 
   const lena = await browse("lena.fischer");
@@ -140,7 +151,45 @@ test("edits outlast a new sign-in of the same user, and never reach another", as
   await edit("Stop a server");
   await saveWithoutSession();
   await Promise.all([ada.page.waitForEvent("load"), ada.signIn("mia.novak")]);
-  await expect(ada.page.getByRole("banner")).toContainText("Mia Novak");
+  await expect(ada.page.getByRole("banner")).toContainText("Mia Novák");
   await expect(reason).toHaveCount(0);
   expect(await site.allows("olga.petrova", "minecraft.server.stop", server)).toBe(true);
+});
+
+test("a dialog waits behind the sign-in, and is gone once another user signs in in another tab", async ({
+  site,
+  company: ada,
+}) => {
+  const name = ada.page.getByLabel("Name", { exact: true });
+  const otherTab = new User(await ada.page.context().newPage(), "mouse", site);
+  const signOutInOtherTab = async () => {
+    await otherTab.open("/account");
+    await otherTab.press("Sign out", otherTab.main);
+    await otherTab.sees("Sign in");
+    await expect(ada.main).toContainText("Your unsaved changes are kept if you sign in as ada.");
+    await expect(name).toBeHidden();
+  };
+  // Mia could save the same dialog, so only the page keeps it from them.
+  const permissions = ["core.group.read", "core.group.create"];
+  await site.api("POST", "/grants", { subject: "user:mia.novak", permissions, scope: "global" });
+  await site.givePassword("mia.novak");
+  await ada.open("/groups");
+  await ada.press("New group");
+  await ada.type("Name", "To be let go");
+  await signOutInOtherTab();
+  await ada.signIn("ada");
+  await expect(name).toBeVisible();
+  await expect(name).toHaveValue("To be let go");
+
+  await otherTab.page.reload();
+  await signOutInOtherTab();
+  await otherTab.signIn("mia.novak");
+  await otherTab.sees(/for you/);
+  // A headless browser does not tell a tab that it is shown again.
+  const comeBack = () =>
+    ada.page.evaluate(() => document.dispatchEvent(new Event("visibilitychange", { bubbles: true })));
+  await Promise.all([ada.page.waitForEvent("load"), comeBack()]);
+  await expect(ada.page.getByRole("banner")).toContainText("Mia Novák");
+  await ada.sees("Groups");
+  await expect(name).toHaveCount(0);
 });
