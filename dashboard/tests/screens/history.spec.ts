@@ -12,7 +12,7 @@ test("the history is filtered by its address, and undoes a change", async ({ sit
   await ada.page.reload();
 
   await expect(ada.main.getByRole("combobox", { name: "About a person or group" })).toHaveValue("Hugo Haas");
-  await expect(ada.main.getByRole("row")).toHaveText([/When/, /Ada denied Hugo Haas “Download a world” on Arena/]);
+  await expect(ada.main.getByRole("row")).toHaveText([/When/, /Ada denied Hugo Haas “Download a world” on .*Arena/]);
   await ada.press(/^Undo/);
   await ada.seesPreview({ gains: "Hugo Haas" });
   await ada.confirm("Undo");
@@ -38,7 +38,7 @@ test("screens show the past without a way to change it, and two moments are comp
 
   await ada.selectInTree("Europe", "Lobby");
   await ada.follow("Sharing");
-  await ada.follow("Contractors");
+  await ada.follow(/^Contractors Denied/);
   await expect(ada.row(/Restart a server/)).toContainText(/Denied.*on Europe/);
   await expect(ada.main.getByRole("radio").or(ada.main.getByRole("button", { name: /Add|Revoke/ }))).toHaveCount(0);
   await ada.inspect("past");

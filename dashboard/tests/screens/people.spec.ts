@@ -32,13 +32,13 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
   await ada.follow("What they may do");
   await ada.pick("Scope", "Lobby");
   await expect(ada.row(/Stop a server/, ada.section("Each permission on one scope"))).toContainText(
-    "own grant, on Lobby",
+    "own grant, on Europe / Lobby",
   );
   await ada.pick("Permission", "Stop a server");
   await expect(ada.section("Where Inés Ibarra has a permission").getByRole("row")).toHaveText([/Object/, /Lobby/]);
   await ada.inspect("person-permissions");
   await ada.follow("Access");
-  await ada.change("Revoke: Inés Ibarra, Stop a server, Lobby");
+  await ada.change("Revoke: Inés Ibarra, Stop a server, Europe / Lobby");
   await ada.change("Remove: Support");
   expect(await site.allows("ines", "minecraft.server.read", "server:lobby")).toBe(false);
 
@@ -50,8 +50,11 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
   await ada.press("Suspend");
   await ada.seesPreview({ loses: "Starter base" });
   await ada.confirm("Suspend");
+  await ada.press("Undo", ada.notice);
+  await expect(ada.dialog.getByRole("listitem")).toHaveText([/Ada suspended Inés/, /ended all sessions/]);
+  await ada.confirm("Cancel");
   await ada.change("Reactivate");
-  await expect(ada.main).toContainText("Transfer or delete their objects first: Starter base");
+  await expect(ada.main).toContainText("Transfer or delete their objects first: North America / Starter base");
   await ada.press("Delete");
   await expect(ada.dialog.getByRole("alert")).toContainText(/owns/);
   await ada.inspect("refused");
@@ -61,8 +64,9 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
   await ada.change("Restore");
   await ada.follow("History");
   await expect(ada.main.getByRole("row").nth(1)).toContainText("Ada restored Inés Ibarra");
-  await ada.press(/^Undo/, ada.row(/Ada suspended/));
-  await expect(ada.dialog.getByRole("listitem")).toHaveText([/Ada suspended Inés/, /ended all sessions/]);
+  await expect(ada.row(/Ada restored/).getByRole("button", { name: /^Undo/ })).toBeVisible();
+  // The suspension is no longer in effect.
+  await expect(ada.row(/Ada suspended/)).not.toContainText("Undo");
   expect(await site.api("GET", "/users/ines")).toMatchObject({
     status: "active",
     email: "ines@example.org",

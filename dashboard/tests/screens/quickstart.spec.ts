@@ -106,12 +106,14 @@ test("a new installation is set up, filled, asked and audited without the comman
   await ada.follow("Ask why");
   await ada.pick("Person", "Bob");
   await ada.pick("Permission", "Restart a server");
-  await ada.sees("No, Bob is denied “Restart a server” on Survival.");
+  await ada.sees("No, Bob is denied “Restart a server” on Europe / Survival.");
   await expect(ada.row(/Overruled/)).toContainText(/Survival is nearer.*Europe.*Operations.*Allowed/);
   await picture(ada, "why");
 
   await ada.go("History");
-  await expect(ada.row(/Bob is still learning/)).toContainText("Ada denied Bob “Restart a server” on Survival");
+  await expect(ada.row(/Bob is still learning/)).toContainText(
+    "Ada denied Bob “Restart a server” on Europe / Survival",
+  );
   await picture(ada, "history");
 
   await site.useAdministrator();

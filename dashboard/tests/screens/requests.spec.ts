@@ -39,7 +39,8 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await greta.confirm("Ask");
   await alice.sees("1 thing waits for you");
   await alice.follow(/^Decide/);
-  await alice.sees("Greta Grönlund asks for Game operator on Guild events for 30 minutes");
+  // Alice may not see folders.
+  await alice.sees("Greta Grönlund asks for Game operator on … / Guild events for 30 minutes");
   await expect(alice.section("If you approve")).toContainText("All of “minecraft.server”");
   await alice.inspect("request");
   await alice.press("Approve");
@@ -48,7 +49,8 @@ test("a request is approved, started, extended and ended, and each sees the othe
   const mayConfigure = () => site.allows("greta", "minecraft.server.configure", "server:tournament");
   expect(await mayConfigure()).toBe(false);
   await greta.press("Start now");
-  await greta.seesPreview({ gains: "Greta Grönlund" });
+  // Greta may not see the folder, before or after.
+  await greta.seesPreview({ gains: "1 user, in lines that are not shown" });
   await greta.confirm("Start now");
   expect(await mayConfigure()).toBe(true);
   await expect(greta.page.getByRole("list", { name: "Times" })).toContainText(/Access ends\w+day, /);
@@ -57,6 +59,9 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await greta.confirm("Extend");
   await alice.go("Requests");
   await alice.follow(/Greta/, alice.row(/The final/));
+  await expect(alice.section("Other requests of Greta Grönlund").getByRole("listitem")).toHaveText([
+    /Game operator.*Active/,
+  ]);
   await alice.type("Reason", "Finish tomorrow.");
   await alice.press("Refuse");
   await expect(greta.section("Refused")).toContainText("Finish tomorrow.");
