@@ -447,7 +447,7 @@ channels:
   escalation.clamped:
     address: charter.{log}.escalation.clamped
     title: escalation.clamped
-    description: "A request was longer than its ceiling, and was shortened."
+    description: "A request was shortened, by its ceiling or by the approver whose approval follows."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -531,7 +531,7 @@ channels:
   escalation.requested:
     address: charter.{log}.escalation.requested
     title: escalation.requested
-    description: "A user asked for a role for a time. A request never changes."
+    description: "A user asked for a role for a time. A request never changes, but an approver can shorten it."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -3181,7 +3181,7 @@ components:
     escalation.clamped.v1:
       name: escalation.clamped.v1
       title: escalation.clamped, version 1
-      summary: "A request was longer than its ceiling, and was shortened."
+      summary: "A request was shortened, by its ceiling or by the approver whose approval follows."
       contentType: application/json
       headers:
         type: object
@@ -3454,7 +3454,7 @@ components:
     escalation.requested.v1:
       name: escalation.requested.v1
       title: escalation.requested, version 1
-      summary: "A user asked for a role for a time. A request never changes."
+      summary: "A user asked for a role for a time. A request never changes, but an approver can shorten it."
       contentType: application/json
       headers:
         type: object

@@ -151,6 +151,19 @@ pub struct EscalationReason {
     pub reason: String,
 }
 
+/// An approval of a request.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EscalationApproval {
+    /// At most 1,000 characters.
+    #[serde(default)]
+    pub reason: String,
+    /// Shortens the escalation to this length. An approval never makes one longer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, format = Int64)]
+    pub seconds: Option<u32>,
+}
+
 /// Who did something to an escalation, and why.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct EscalationNote {

@@ -13,7 +13,8 @@ use crate::{
     output::{TableLayout, column, text_of},
 };
 use charter_api_types::{
-    Escalation, EscalationCreate, EscalationDryRun, EscalationNote, EscalationReason, UserRef,
+    Escalation, EscalationApproval, EscalationCreate, EscalationDryRun, EscalationNote, EscalationReason,
+    UserRef,
 };
 use charter_events::duration_text;
 use serde::Deserialize;
@@ -115,6 +116,15 @@ struct IdArg {
 }
 
 #[derive(Debug, clap::Args)]
+struct ApproveArgs {
+    /// The escalation
+    id: Uuid,
+    /// Shorten it to this length, such as 30m
+    #[arg(long = "for", value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
+    seconds: Option<u32>,
+}
+
+#[derive(Debug, clap::Args)]
 struct OwnArg {
     /// The escalation; by default your own, if there is only one
     id: Option<Uuid>,
@@ -132,7 +142,7 @@ enum Verb {
     #[command(alias = "get")]
     Show(IdArg),
     /// Approve a request
-    Approve(IdArg),
+    Approve(ApproveArgs),
     /// Deny a request
     Deny(IdArg),
     /// Begin an approved escalation that has an activation window
@@ -178,7 +188,13 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         Verb::Show(IdArg { id }) => {
             app.out.one(&ESCALATION, &client.get(&format!("/escalations/{id}"), &[]).await?.body)?
         }
-        Verb::Approve(IdArg { id }) => act(app, client, id, "approve").await?,
+        Verb::Approve(ApproveArgs { id, seconds }) => {
+            let approval = EscalationApproval { reason: app.reason().unwrap_or_default(), seconds };
+            report(
+                app,
+                &client.post(&route(&["escalations", &id.to_string(), "approve"])?, &approval).await?,
+            )?
+        }
         Verb::Deny(IdArg { id }) => act(app, client, id, "deny").await?,
         Verb::Review(IdArg { id }) => act(app, client, id, "review").await?,
         Verb::Activate(own) => act(app, client, own.find(client, &["approved"]).await?, "activate").await?,

@@ -1,7 +1,7 @@
 //! Approves, denies, activates, ends or reviews an escalation.
 //!
 //! Refusals: `not_found`; `forbidden`; `token_too_narrow`; `not_held`; `outlives_holder`; `separation_of_duties`;
-//! `invalid_state`; `unmet_condition`.
+//! `invalid_state`; `invalid_time`; `unmet_condition`.
 
 use super::{
     PERMANENT, REASON_CHARS_MAX,
@@ -16,13 +16,15 @@ use crate::{
     delegation::require_held,
 };
 use charter_events::{
-    EscalationApproved, EscalationDenied, EscalationId, EscalationRequest, EscalationReviewed, Event, Reach,
-    Scope, UserId,
+    EscalationApproved, EscalationClamped, EscalationDenied, EscalationId, EscalationRequest,
+    EscalationReviewed, Event, Reach, Scope, UserId,
 };
 use charter_policy::{Escalation, EscalationState as State, Policy, RequiredDuration};
 
 const APPROVE: &str = "core.escalation.approve";
 const REVOKE: &str = "core.escalation.revoke";
+const NOT_INDEPENDENT: &str =
+    "only independent people decide: no service, and no two users of whom one made the other's credential";
 
 /// What a user does with an escalation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,6 +50,8 @@ pub struct ActOnEscalation {
     pub action: EscalationAction,
     /// Why. A review needs it, and so does the end of another user's escalation.
     pub reason: String,
+    /// For an approval: the longest that the escalation is to last. The shortest of all approvals counts.
+    pub seconds: Option<u32>,
 }
 
 impl Decide for ActOnEscalation {
@@ -155,11 +159,27 @@ impl ActOnEscalation {
             return Ok(vec![EscalationDenied { escalation, by, reason, is_final }.into()]);
         }
         let is_final = has_approvals(policy, ctx, it, Some(by));
-        let mut events = vec![EscalationApproved { escalation, by, reason, is_final }.into()];
+        let seconds = self.approved_seconds(&it.request)?;
+        let mut events: Vec<Event> = Vec::new();
+        if seconds < it.request.seconds {
+            events.push(EscalationClamped { escalation, seconds }.into());
+        }
+        events.push(EscalationApproved { escalation, by, reason, is_final }.into());
         if is_final && rules.activation_seconds == 0 {
-            events.extend(activate(policy, ctx, escalation, &it.request));
+            let approved = EscalationRequest { seconds, ..it.request.clone() };
+            events.extend(activate(policy, ctx, escalation, &approved));
         }
         Ok(events)
+    }
+
+    fn approved_seconds(&self, request: &EscalationRequest) -> Result<u32, Refusal> {
+        match self.seconds {
+            Some(0) => {
+                Err(Refusal::for_field(Code::InvalidTime, "seconds", "an escalation lasts at least a second"))
+            }
+            Some(seconds) => Ok(seconds.min(request.seconds)),
+            None => Ok(request.seconds),
+        }
     }
 }
 
@@ -181,10 +201,12 @@ fn require_independent(
     other: UserId,
 ) -> Result<(), Refusal> {
     ctx.guard(Guard::SeparationOfDuties, || {
-if policy.is_independent(request, by, other, ctx.now) { return Ok(()); }
-let detail = if by == other { "you can't decide on your own escalation" } else { "only independent people decide: no service, and no two users of whom one made the other's credential" };
-Err(Refusal::new(Code::SeparationOfDuties, detail))
-})
+        if policy.is_independent(request, by, other, ctx.now) {
+            return Ok(());
+        }
+        let detail = if by == other { "you can't decide on your own escalation" } else { NOT_INDEPENDENT };
+        Err(Refusal::new(Code::SeparationOfDuties, detail))
+    })
 }
 
 fn required(reason: String) -> Result<String, Refusal> {

@@ -70,7 +70,7 @@ pub(crate) fn extend(id: EscalationId, seconds: u32) -> RequestEscalation {
 }
 
 pub(crate) fn act(escalation: EscalationId, action: EscalationAction) -> ActOnEscalation {
-    ActOnEscalation { escalation, action, reason: "why".into() }
+    ActOnEscalation { escalation, action, reason: "why".into(), seconds: None }
 }
 
 impl World {
@@ -250,6 +250,29 @@ cases! {
             assert_eq!((w.state(id), w.state(extension)), ("revoked", "cancelled"));
             assert_eq!(w.policy.grant_count_of(Subject::User(user("a"))), 0);
             assert_eq!(w.policy.eligibilities().count(), usize::from(number < 2));
+        }
+    }
+}
+
+#[test]
+fn shortest_approval_counts_and_none_makes_an_escalation_longer() {
+    let approve_for = |id, seconds| ActOnEscalation { seconds: Some(seconds), ..act(id, Approve) };
+    for activation_seconds in [0, 60] {
+        for (first, second, lasts) in [(100, 300, 100), (300, 100, 100), (900, 900, 600)] {
+            let mut w = world(EscalationRules { approvals: 2, activation_seconds, ..rules() });
+            let id = w.request(ask(600));
+            w.refused("b", approve_for(id, 0), Code::InvalidTime);
+            w.ok("b", approve_for(id, first));
+            w.ok("c", approve_for(id, second));
+            if activation_seconds > 0 {
+                w.ok("a", act(id, Activate));
+            }
+
+            let escalation = w.policy.escalation(id).unwrap();
+            let grant = w.policy.grant(escalation.grant().unwrap()).unwrap();
+            assert_eq!(grant.expires_at, Some(w.now.plus_seconds(lasts)));
+            assert_eq!(escalation.request.seconds, lasts);
+            assert_eq!(escalation.request.requested_seconds, 600);
         }
     }
 }

@@ -85,7 +85,7 @@ payload! {
 }
 
 payload! {
-    /// A user asked for a role for a time. A request never changes.
+    /// A user asked for a role for a time. A request never changes, but an approver can shorten it.
     EscalationRequested {
         /// The escalation.
         escalation: EscalationId,
@@ -95,7 +95,7 @@ payload! {
 }
 
 payload! {
-    /// A request was longer than its ceiling, and was shortened.
+    /// A request was shortened, by its ceiling or by the approver whose approval follows.
     EscalationClamped {
         /// The escalation.
         escalation: EscalationId,

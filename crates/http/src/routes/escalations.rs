@@ -7,7 +7,7 @@ use crate::views::{
 use charter_api_types as dto;
 use charter_commands::{ActOnEscalation, Context, EscalationAction, EscalationTarget, RequestEscalation};
 use charter_control::CommandError;
-use charter_events::{EscalationId, ObjectId, RoleId, Scope};
+use charter_events::{EscalationId, ObjectId, Offset, RoleId, Scope};
 use charter_http_core::{
     body::Body,
     problem::Problem,
@@ -119,10 +119,17 @@ pub(crate) async fn dry_run(
 #[utoipa::path(post, path = "/api/v1/escalations/{id}/approve", operation_id = "approve_escalation",
     tag = "escalations",
     params(("id" = String, Path, description = "Its id")),
-    request_body = dto::EscalationReason,
+    request_body = dto::EscalationApproval,
     responses((status = 200, description = "The escalation", body = dto::Escalation)))]
-pub(crate) async fn approve(request: AuthenticatedRequest, body: ReasonBody) -> ApiResult<dto::Escalation> {
-    act(request, EscalationAction::Approve, body).await
+pub(crate) async fn approve(
+    request: AuthenticatedRequest,
+    body: Body<dto::EscalationApproval>,
+) -> ApiResult<dto::Escalation> {
+    let escalation = path_escalation(&request)?;
+    let dto::EscalationApproval { reason, seconds } = body.value;
+    let approval = ActOnEscalation { escalation, action: EscalationAction::Approve, reason, seconds };
+    let version = request.submit(approval, body.hash).await?.last;
+    as_of_version(&request, version, escalation).await
 }
 
 /// Denies a pending request.
@@ -181,10 +188,16 @@ async fn act(
     body: ReasonBody,
 ) -> ApiResult<dto::Escalation> {
     let escalation = path_escalation(&request)?;
-    let version = request
-        .submit(ActOnEscalation { escalation, action, reason: body.value.reason }, body.hash)
-        .await?
-        .last;
+    let command = ActOnEscalation { escalation, action, reason: body.value.reason, seconds: None };
+    let version = request.submit(command, body.hash).await?.last;
+    as_of_version(&request, version, escalation).await
+}
+
+async fn as_of_version(
+    request: &AuthenticatedRequest,
+    version: Offset,
+    escalation: EscalationId,
+) -> ApiResult<dto::Escalation> {
     Ok(ApiResponse::ok(version, view(&request.after_version(version).await?, escalation).await?))
 }
 

@@ -221,6 +221,8 @@ async fn approver_without_other_permissions_gets_counts_of_what_a_request_adds()
     assert_eq!(seen.body["requested_access"], json!({"complete": true, "permissions": permissions}));
     assert!(!seen.text.contains("apart"), "{}", seen.text);
     assert_eq!(api.by(&nina, "GET", &path, Value::Null).await.ok(200).body.get("requested_access"), None);
-    api.by(&omar, "POST", &format!("{path}/approve"), json!({})).await.ok(200);
+    let approved =
+        api.by(&omar, "POST", &format!("{path}/approve"), json!({"seconds": 30})).await.ok(200).body;
+    assert_eq!(json!([approved["seconds"], approved["requested_seconds"]]), json!([30, 60]));
     assert_eq!(api.by(&omar, "GET", &path, Value::Null).await.ok(200).body.get("requested_access"), None);
 }

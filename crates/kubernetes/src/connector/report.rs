@@ -26,8 +26,12 @@ impl Reporter<'_> {
         let until = format!("until {}", record.expires_at);
         self.emit(record, ("Normal", "EscalationGranted"), &until).await;
         if is_clamped {
-            self.emit(record, ("Warning", "EscalationClamped"), &format!("shortened by a ceiling, {until}"))
-                .await;
+            self.emit(
+                record,
+                ("Warning", "EscalationClamped"),
+                &format!("shortened by a ceiling or an approver, {until}"),
+            )
+            .await;
         }
     }
 

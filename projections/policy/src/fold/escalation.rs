@@ -66,9 +66,10 @@ impl Fold<'_> {
             EscalationEvent::Reviewed(e) => {
                 self.change_escalation(e.escalation, |it| it.review = Some(note(Some(e.by), &e.reason)))
             }
-            EscalationEvent::Clamped(_) | EscalationEvent::AlarmRaised(_) | EscalationEvent::Notified(_) => {
-                Ok(())
-            }
+            EscalationEvent::Clamped(e) => self.change_escalation(e.escalation, |it| {
+                it.request.seconds = it.request.seconds.min(e.seconds);
+            }),
+            EscalationEvent::AlarmRaised(_) | EscalationEvent::Notified(_) => Ok(()),
         }
     }
 

@@ -161,7 +161,9 @@ impl CommandGenerator {
                 let all: Vec<_> =
                     self.world.policy.escalations().filter(is_waiting).map(|it| it.id).collect();
                 let action = *self.rng.pick(&[Approve, Approve, Approve, Activate, Deny, Revoke, Review]);
-                act(self.rng.any(&all).unwrap_or_else(|| Uuid::nil().into()), action).into()
+                let escalation = self.rng.any(&all).unwrap_or_else(|| Uuid::nil().into());
+                let seconds = (all.len() % 2 == 0).then_some(600);
+                ActOnEscalation { seconds, ..act(escalation, action) }.into()
             }
             "escalation.expire" => ExpireEscalations {}.into(),
             "escalation.record_notified" => RecordNotified { through: self.world.policy.version() }.into(),
