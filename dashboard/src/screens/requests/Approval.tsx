@@ -15,7 +15,7 @@ import { Loaded, Note } from "../../components/states";
 import { fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
-import { headline, stateName, target } from "./words";
+import { headline, MinutesField, stateName, target, toSeconds } from "./words";
 
 type Permission = Schema<"RequestedPermission">;
 
@@ -132,8 +132,13 @@ function Answer({ escalation: it }: { escalation: Escalation }) {
   const now = useNow();
   const form = useForm([]);
   const save = useSave<Escalation>();
+  const shorter = form.values.seconds ? toSeconds(form.values.seconds) : undefined;
+  const seconds = Math.min(it.seconds, shorter ?? it.seconds);
+  const path = { id: it.id };
   const request = (action: "approve" | "deny", reason?: string) =>
-    post(`/escalations/{id}/${action}`, { path: { id: it.id }, body: { reason } });
+    action === "approve"
+      ? post("/escalations/{id}/approve", { path, body: { reason, seconds: shorter } })
+      : post("/escalations/{id}/deny", { path, body: { reason } });
   const previewed = usePreview(request("approve"), !save.isPending && !save.isSuccess);
   const answer = async (action: "approve" | "deny", message: string) => {
     const receipt = await save.mutateAsync({ request: request(action, form.values.reason) });
@@ -150,6 +155,7 @@ function Answer({ escalation: it }: { escalation: Escalation }) {
     <Section title={t("Your decision")}>
       <Fields form={form} error={save.error ?? (save.isIdle ? previewed.error : undefined)}>
         <TextField name="reason" label={t("Reason")} hint={t("A refusal needs one.")} />
+        <MinutesField name="seconds" label={t("Shorten to, in minutes")} />
       </Fields>
       <p className="actions actions--start">
         <button
@@ -157,7 +163,7 @@ function Answer({ escalation: it }: { escalation: Escalation }) {
           aria-busy={save.isPending}
           onClick={() => send("approve", t("You approved the request."))}
         >
-          {startsAtOnce ? t("Approve until {time}", { time: fullTime(now + it.seconds * 1_000) }) : t("Approve")}
+          {startsAtOnce ? t("Approve until {time}", { time: fullTime(now + seconds * 1_000) }) : t("Approve")}
         </button>
         <button
           className="btn"
