@@ -50,7 +50,7 @@ test("a request is approved, started, extended and ended, and each sees the othe
   expect(await mayConfigure()).toBe(false);
   await greta.press("Start now");
   // Greta may not see the folder, before or after.
-  await greta.seesPreview({ gains: "1 user, in lines that are not shown" });
+  await greta.seesPreview({ gains: "Greta Grönlund" });
   await greta.confirm("Start now");
   expect(await mayConfigure()).toBe(true);
   await expect(greta.page.getByRole("list", { name: "Times" })).toContainText(/Access ends\w+day, /);

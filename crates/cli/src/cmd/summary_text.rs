@@ -157,7 +157,11 @@ fn scope(scope: &ScopeRef) -> String {
 
 fn place(place: &SummaryPlace, extent: SummaryExtent) -> String {
     let name = scope(&place.scope);
-    let is_folder = matches!(&place.scope, ScopeRef::Object { object } if object.object_type.is_folder());
+    let is_folder = match &place.scope {
+        ScopeRef::Object { object } => object.object_type.is_folder(),
+        ScopeRef::Hidden => true,
+        ScopeRef::Global => false,
+    };
     match contents(extent, place.object_count) {
         Some(_) if place.scope == ScopeRef::Global => EVERYWHERE.to_owned(),
         Some(contents) if is_folder && extent.itself => format!("{name} and {contents} in it"),

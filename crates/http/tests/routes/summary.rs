@@ -202,3 +202,35 @@ async fn preview_warns_of_a_wildcard_and_of_a_deny_without_effect() {
         json!({"subject": "user:u0", "permissions": [RESTART], "scope": "server:s1", "effect": "deny"});
     assert!(warnings(&deny).await.contains("has no effect: u0 holds `minecraft.*` platform-wide"));
 }
+
+#[tokio::test]
+async fn caller_learns_their_own_gain_in_a_hidden_folder_whose_objects_they_see() {
+    let api = with_team(0).await;
+    let nina = api.user("nina").await;
+    let eligibility = json!({"subject": "user:nina", "role": "player", "scope": "folder:eu"});
+    api.admin("POST", "/eligibilities", eligibility).await.ok(201);
+    let request = json!({"role": "player", "seconds": 60, "reason": "the lobby is down"});
+
+    let previewed = preview(&api, &nina, change("POST", "/escalations", &request)).await;
+
+    let line = &previewed["summary"]["lines"][0];
+    assert_eq!(line["users"]["named"].as_array().unwrap().len(), 1);
+    assert_eq!(line["permissions"], json!([READ, RESTART]));
+    assert_eq!(
+        line["places"],
+        json!([{"scope": {"kind": "hidden"}, "exception_count": 0, "exceptions": []}])
+    );
+}
+
+#[tokio::test]
+async fn preview_names_a_moving_folder_by_its_present_path() {
+    let api = with_team(1).await;
+    api.admin("POST", "/grants", team_on_europe()).await.ok(201);
+
+    let moved = change("POST", "/objects/server/s2/move", &json!({"parent": "folder:eu"}));
+    let previewed = preview(&api, &api.admin, moved).await;
+
+    let object = &previewed["summary"]["lines"][0]["places"][0]["scope"]["object"];
+    assert_eq!(object["external_id"], "s2");
+    assert_eq!(object.get("path"), None);
+}

@@ -30,13 +30,17 @@ pub(crate) async fn access_summary(
     sides: &Arc<BeforeAndAfter>,
     wanted: SummaryRequest,
 ) -> Result<dto::AccessSummary, Problem> {
-    let SummaryRequest { filter, looks_ahead, hides_others, page } = wanted;
-    let options = SummaryOptions { filter, looks_ahead, applicable_only: true, steps_max: SUMMARY_STEPS_MAX };
+    let options = SummaryOptions {
+        filter: wanted.filter.clone(),
+        looks_ahead: wanted.looks_ahead,
+        applicable_only: true,
+        steps_max: SUMMARY_STEPS_MAX,
+    };
     let states = Arc::clone(sides);
     let select = move || {
         let BeforeAndAfter { before, after } = &*states;
         let summary = before.policy.summarize(before.now, &after.policy, after.now, &options);
-        Selector::new(&states, page, hides_others).select(&summary)
+        Selector::new(&states, &wanted).select(&summary)
     };
     let selected = sides.before.app.control.run_comparison(sides.before.share, select).await?;
     Ok(describe::with_names(sides, selected).await)

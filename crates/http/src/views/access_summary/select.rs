@@ -1,6 +1,6 @@
 //! Takes from a summary one page of what the caller may see. Users have no names yet.
 
-use super::page::SummaryPage;
+use super::{SummaryRequest, page::SummaryPage};
 use crate::views::{BeforeAndAfter, can_see_grant, eligible_access, group_ref, scope_ref};
 use charter_api_types as dto;
 use charter_events::{EligibilityId, ObjectId, PermissionKey, Scope, UserId};
@@ -12,6 +12,8 @@ use std::collections::HashMap;
 
 /// The most users that one exception names.
 const NAMES_OF_EXCEPTION_MAX: usize = 20;
+/// How many objects of a hidden folder are searched for one that the caller sees.
+const SEARCHED_CONTENTS_MAX: usize = 100;
 
 pub(super) struct Selected {
     /// Its lines lack their causes.
@@ -24,17 +26,24 @@ pub(super) struct Selector<'a> {
     sides: &'a BeforeAndAfter,
     page: SummaryPage,
     hides_others: bool,
+    is_preview: bool,
     object_counts: HashMap<ObjectId, u64>,
 }
 
 impl<'a> Selector<'a> {
-    pub(super) fn new(sides: &'a BeforeAndAfter, page: SummaryPage, hides_others: bool) -> Self {
-        Self { sides, page, hides_others, object_counts: HashMap::new() }
+    pub(super) fn new(sides: &'a BeforeAndAfter, wanted: &SummaryRequest) -> Self {
+        Self {
+            sides,
+            page: wanted.page,
+            hides_others: wanted.hides_others,
+            is_preview: wanted.looks_ahead,
+            object_counts: HashMap::new(),
+        }
     }
 
     pub(super) fn select(mut self, summary: &Summary<'_>) -> Selected {
         let has_visible_place =
-            |line: &LineView<'_>| line.places().any(|place| self.seen_by(place.scope()).is_some());
+            |line: &LineView<'_>| line.places().any(|place| self.is_shown(line, place.scope()));
         let visible: Vec<LineView<'_>> = summary.lines().filter(has_visible_place).collect();
         let of_page = visible.iter().skip(self.page.first_line).take(self.page.lines_max);
         let end = self.page.first_line.saturating_add(self.page.lines_max);
@@ -64,12 +73,25 @@ impl<'a> Selector<'a> {
         self.sides.before.user
     }
 
-    /// Returns a state in which the caller may know of a scope, the later one if they may in both.
+    /// Callers learn what changes for themselves in a hidden folder too, if they see one of its objects.
+    fn is_shown(&self, line: &LineView<'_>, scope: Scope) -> bool {
+        let sees_contents = || {
+            let Scope::Object(folder) = scope else { return false };
+            let mut contents = self.policy_with(folder).subtree(folder).take(SEARCHED_CONTENTS_MAX);
+            contents.any(|object| self.seen_by(Scope::Object(object)).is_some())
+        };
+        self.seen_by(scope).is_some() || (line.has_user(self.caller()) && sees_contents())
+    }
+
+    /// Returns a state in which the caller may know of a scope. If they may in both, it is the one nearer to the
+    /// present: by its future path, a folder that is about to move could be taken for a namesake.
     fn seen_by(&self, scope: Scope) -> Option<&'a AuthenticatedRequest> {
         let Scope::Object(id) = scope else { return Some(&self.sides.after) };
         let sees =
             |side: &&AuthenticatedRequest| side.policy.object(id).is_some_and(|object| side.can_see(&object));
-        [&self.sides.after, &self.sides.before].into_iter().find(sees)
+        let BeforeAndAfter { before, after } = self.sides;
+        let preferred = if self.is_preview { [before, after] } else { [after, before] };
+        preferred.into_iter().find(sees)
     }
 
     fn scope(&self, scope: Scope) -> dto::ScopeRef {
@@ -82,7 +104,7 @@ impl<'a> Selector<'a> {
 
     fn line(&mut self, line: &LineView<'_>) -> dto::SummaryLine {
         let visible: Vec<PlaceView<'_>> =
-            line.places().filter(|it| self.seen_by(it.scope()).is_some()).collect();
+            line.places().filter(|it| self.is_shown(line, it.scope())).collect();
         let eligibility = match line.kind() {
             LineKind::Eligibility(id) => Some(id),
             LineKind::Access | LineKind::AccessOnceAccepted => None,
