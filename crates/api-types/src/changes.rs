@@ -115,12 +115,14 @@ pub struct PreviewRequest {
     pub lines: Option<u32>,
     /// The value of the summary's `next` from the previous page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 100_000_000)]
     pub lines_from: Option<u32>,
     /// The most items of each list in a line. The default is 20. `lines` times `names` is at most 10,000.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 1000)]
     pub names: Option<u32>,
-    /// Limits `summary` and `changes` to this permission of the caller. That shows whether they would lock themselves out.
+    /// Limits `summary` and `changes` to this permission of the caller. That shows whether they would lock themselves
+    /// out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub own_permission: Option<PermissionKey>,

@@ -12,8 +12,8 @@ use utoipa::ToSchema;
 /// list for it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct AccessSummary {
-    /// Whether `gaining` and `losing` are exact. If not, there are at least so many: a limit was reached, or other users
-    /// are left out.
+    /// Whether `gaining` and `losing` are exact. If not, there are at least so many: a limit was reached, or other
+    /// users are left out.
     pub exact: bool,
     /// Whether all lines were computed. If not, lines and exceptions may be missing, also on the last page.
     pub complete: bool,

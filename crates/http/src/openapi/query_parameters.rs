@@ -128,7 +128,7 @@ fn schema(name: &str, path: &str) -> Schema {
         "after" => number(0, None),
         "rows" => number(0, Some(10_000)),
         "lines" => number(0, Some(500)),
-        "lines_from" => number(0, None),
+        "lines_from" => number(0, Some(100_000_000)),
         "names" => number(1, Some(1_000)),
         "startIndex" | "count" => integer(),
         "shape" => one_of(&["flat", "tree"]),

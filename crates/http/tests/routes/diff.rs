@@ -160,6 +160,7 @@ async fn invalid_version_name_or_limit_is_refused() {
         ("from=1999-01-01T00:00:00Z".to_owned(), 422, "before_first_event", "from"),
         (format!("from={start}&to=999999"), 422, "beyond_head", "to"),
         (format!("from={start}&names=0"), 400, "invalid_parameter", "names"),
+        (format!("from={start}&lines_from=100000001"), 400, "invalid_parameter", "lines_from"),
         (format!("from={start}&rows=10001"), 400, "invalid_parameter", "rows"),
         (format!("from={start}&user=nobody"), 404, "not_found", "user"),
         (format!("from={start}&object=server:none"), 404, "not_found", "object"),

@@ -2,6 +2,7 @@
 
 const LINES_DEFAULT: u32 = 50;
 const LINES_MAX: u32 = 500;
+const FIRST_LINE_MAX: u32 = 100_000_000;
 const NAMES_DEFAULT: u32 = 20;
 const NAMES_MAX: u32 = 1_000;
 /// Limits the size of a response.
@@ -34,6 +35,10 @@ impl SummaryPage {
         lines: Option<u32>,
         names: Option<u32>,
     ) -> Result<Self, InvalidPage> {
+        let first = first.unwrap_or(0);
+        if first > FIRST_LINE_MAX {
+            return Err(InvalidPage { name: "lines_from", detail: format!("must be 0 to {FIRST_LINE_MAX}") });
+        }
         let names = names.unwrap_or(NAMES_DEFAULT);
         if !(1..=NAMES_MAX).contains(&names) {
             return Err(InvalidPage { name: "names", detail: format!("must be 1 to {NAMES_MAX}") });
@@ -44,10 +49,6 @@ impl SummaryPage {
             let detail = format!("must be 0 to {lines_max} with {names} names a list");
             return Err(InvalidPage { name: "lines", detail });
         }
-        Ok(Self {
-            first_line: first.unwrap_or(0) as usize,
-            lines_max: lines as usize,
-            names_max: names as usize,
-        })
+        Ok(Self { first_line: first as usize, lines_max: lines as usize, names_max: names as usize })
     }
 }
