@@ -12,6 +12,8 @@ use std::collections::BTreeMap;
 const NAMED_MAX: usize = 8;
 /// Exceptions and causes are long, so fewer of them are.
 const DETAILS_MAX: usize = 3;
+/// The most permissions below a sentence that only counts them.
+const COUNTED_KEYS_MAX: usize = 40;
 
 /// Returns the limits that were reached, the numbers, and the lines.
 pub(crate) fn whole(summary: &AccessSummary) -> Vec<String> {
@@ -77,6 +79,13 @@ pub(crate) fn line(line: &SummaryLine) -> Vec<String> {
     }
 
     let mut text = vec![sentence];
+    if line.role.is_none() && line.permissions.len() > NAMED_MAX {
+        let keys = line.permissions.iter().map(ToString::to_string);
+        text.push(format!(
+            "    namely {}",
+            listed(keys, line.permissions.len() as u64, COUNTED_KEYS_MAX, ", ")
+        ));
+    }
     text.extend(
         line.invited.iter().map(|it| format!("    also {}, once they accept their invitation", users(it))),
     );
