@@ -35,6 +35,13 @@ pub(crate) enum Verb {
     },
 }
 
+/// An event, and the line in which the server sent it. Only that keeps the order of the payload's members, which the
+/// event's hash covers.
+struct Received {
+    event: Value,
+    line: String,
+}
+
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
@@ -55,11 +62,16 @@ async fn ls(app: &App, client: &Client, mut after: u64, limit: usize) -> Outcome
     }
     let more = events.len() > limit;
     events.truncate(limit);
-    app.out.rows(&EVENT, &events)?;
+    let last = events.last().map_or(Ok(after), offset_of)?;
+    if app.out.format() == Format::Jsonl {
+        events.iter().try_for_each(|received| app.out.line(&received.line))?;
+    } else {
+        let rows: Vec<Value> = events.into_iter().map(|received| received.event).collect();
+        app.out.rows(&EVENT, &rows)?;
+    }
     if more {
         app.out.note(&format!(
-            "Only the first {limit} are shown. `--limit` shows more, and `--after {after}` the next ones.",
-            after = events.last().map_or(Ok(after), offset_of)?
+            "Only the first {limit} are shown. `--limit` shows more, and `--after {last}` the next ones."
         ));
     }
     Ok(Exit::Done)
@@ -75,12 +87,12 @@ async fn tail(app: &App, client: &Client, after: Option<u64>) -> Outcome {
         if let Some(last) = page.last() {
             after = offset_of(last)?;
         }
-        for event in &page {
+        for Received { event, line } in &page {
             match app.out.format() {
                 Format::Table => app.out.endless_line(&EVENT.cells(event).join("  "))?,
                 Format::Name => app.out.endless_line(&EVENT.name_of(event))?,
                 Format::Csv => return Err(crate::output::not_a_list()),
-                _ => app.out.endless_line(&event.to_string())?,
+                _ => app.out.endless_line(line)?,
             }
         }
         if page.len() < PAGE_EVENTS {
@@ -92,15 +104,24 @@ async fn tail(app: &App, client: &Client, after: Option<u64>) -> Outcome {
     }
 }
 
-async fn page(client: &Client, after: u64, count: usize) -> Outcome<Vec<Value>> {
+async fn page(client: &Client, after: u64, count: usize) -> Outcome<Vec<Received>> {
     let query = [("after", after.to_string()), ("limit", count.to_string())];
     let text = client.text("/events", &query).await?;
     text.lines()
         .filter(|line| !line.is_empty())
-        .map(|line| serde_json::from_str(line).context("read an event"))
+        .map(|line| {
+            Ok(Received {
+                event: serde_json::from_str(line).context("read an event")?,
+                line: line.to_owned(),
+            })
+        })
         .collect()
 }
 
-fn offset_of(event: &Value) -> Outcome<u64> {
-    event.get("offset").and_then(Value::as_u64).ok_or_else(|| Failure::error("an event has no offset"))
+fn offset_of(received: &Received) -> Outcome<u64> {
+    received
+        .event
+        .get("offset")
+        .and_then(Value::as_u64)
+        .ok_or_else(|| Failure::error("an event has no offset"))
 }
