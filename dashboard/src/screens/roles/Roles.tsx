@@ -45,7 +45,7 @@ function NewRole({ copyOf }: { copyOf?: Role }) {
       submit={t("Create")}
       done={t("The role is created.")}
       required={["name", "scope"]}
-      initial={{ scope: copyOf?.scope ?? "both" }}
+      initial={{ scope: copyOf?.scope ?? "object" }}
       fields={({ name }) => (
         <>
           <Field name="name" label={t("Name")} />
