@@ -112,8 +112,8 @@ export function Limits({ summary }: { summary: Summary }) {
 export function SummaryLines(props: { summary: Summary; request?: PageRequest; describe: Describe }) {
   const { summary, button } = useMoreLines(props.summary, props.request);
   const shared = { summary, request: props.request, describe: props.describe };
-  const numbers = words.numbers(summary);
-  const hasAccessLines = numbers !== "" || summary.lines.some((line) => line.kind === "access_once_accepted");
+  const headline = words.headline(summary);
+  const hasAccessLines = headline !== "" || summary.lines.some((line) => line.kind === "access_once_accepted");
   const without = (count: number) => {
     if (count > 0)
       return t("{count} user, in lines that are not shown|{count} users, in lines that are not shown", { count });
@@ -124,9 +124,9 @@ export function SummaryLines(props: { summary: Summary; request?: PageRequest; d
   return (
     <>
       <Limits summary={summary} />
-      {numbers && (
+      {headline && (
         <p>
-          <strong>{t("Access changes: {numbers}.", { numbers })}</strong>{" "}
+          <strong>{headline}</strong>{" "}
           {summary.caller_loses && <strong className="marked">{t("You lose access yourself.")}</strong>}
         </p>
       )}

@@ -37,6 +37,15 @@ export function numbers({ losing, gaining, exact }: Summary): string {
   return exact || parts.length === 0 ? parts.join(", ") : t("at least {numbers}", { numbers: parts.join(", ") });
 }
 
+/** Returns the numbers as sentences; nothing if both are zero. */
+export function headline({ losing, gaining, exact }: Summary): string {
+  const sentences = [
+    losing > 0 ? t("{count} user loses access.|{count} users lose access.", { count: losing }) : [],
+    gaining > 0 ? t("{count} user gains access.|{count} users gain access.", { count: gaining }) : [],
+  ].flat();
+  return sentences.map((numbers) => (exact ? numbers : t("At least {numbers}", { numbers }))).join(" ");
+}
+
 const userCount = (count: number) => t("{count} user|{count} users", { count });
 
 function users({ named, count }: Schema<"CountedUsers">, max: number): string {
