@@ -35,7 +35,7 @@ async function readExport(comparison: Comparison): Promise<Export> {
   return {
     name: "differences",
     version: to.policy_version,
-    time: to.at,
+    time: Date.parse(to.at),
     gaps,
     head: [
       "compared_with",
