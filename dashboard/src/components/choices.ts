@@ -35,7 +35,7 @@ function cutOf(page: Page<unknown> | undefined): string | undefined {
     : t("The first {shown}. Type more to find the others.", { shown });
 }
 
-/** The server searches only objects in the past. Otherwise the first page is searched here, and a longer list says so. */
+/** In the past, the server searches only objects. Other lists are searched in their first page, and say so. */
 function useSearch(text: string) {
   const as_of = useMoment();
   return {

@@ -1,4 +1,4 @@
-// All screens but Today by their address, each with the platform-wide permission that it needs. `LazyScreen` loads them.
+// All screens but Today by address, each with the platform-wide permission that it needs. `LazyScreen` loads them.
 
 import type { ReactNode } from "react";
 import { Heading } from "../components/layout";

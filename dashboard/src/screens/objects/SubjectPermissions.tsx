@@ -103,7 +103,7 @@ function Editor({
   );
   const title = t("What {subject} may do on {object}", { subject: subjectName(of.subject), object: object.name });
 
-  /** Returns the rows of the permissions to see what a permission applies to, if the subject would have none of them. */
+  /** Returns the rows of the permissions to see what a permission applies to, if the subject would lack all. */
   const missingToSee = (key: string) => {
     const permission = grantable.get(key);
     const keys = permission ? readKeysFor(permission, object, object_types) : [];

@@ -74,7 +74,7 @@ async function sendPatiently({ method, path, body }: Schema<"DemoRequest">, idem
   }
 }
 
-/** Users can only ask for themselves. So this signs in as the requester, with a random password that it then forgets. */
+/** Users can only ask for themselves. So this signs in as the requester, with a random password that it forgets. */
 async function askAsRequester({ user, request }: Schema<"DemoEscalation">) {
   const link = (await send(post("/users/{id}/reset-link", { path: { id: user } }))).response;
   const password = randomText();
