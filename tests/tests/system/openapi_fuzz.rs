@@ -8,6 +8,8 @@ use std::process::Stdio;
 /// This check is excluded: it expects that every valid request succeeds. Charter may refuse a request for reasons that
 /// a schema can't express, such as a name that is taken.
 const EXCLUDED_CHECK: &str = "positive_data_acceptance";
+/// The random requests for each operation. `CHARTER_TEST_FULL=1` takes the numbers of `schemathesis.toml`.
+const SHORT_EXAMPLES: &str = "8";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn generated_requests_get_documented_responses() {
@@ -27,6 +29,9 @@ async fn generated_requests_get_documented_responses() {
     // The tool takes ids from earlier responses, so it could revoke its own token.
     tool.args(["--exclude-operation-id", "revoke_token", "--exclude-operation-id", "revoke_user_token"]);
     tool.args(["--checks", "all", "--exclude-checks", EXCLUDED_CHECK]).env("CHARTER_TOKEN", &token);
+    if std::env::var_os("CHARTER_TEST_FULL").is_none() {
+        tool.args(["--max-examples", SHORT_EXAMPLES]);
+    }
     let run = tool.current_dir(installation.data_folder(0)).output().unwrap();
 
     let report = format!(
