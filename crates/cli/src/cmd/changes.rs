@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 
 /// The most lines that the server sends at once.
 pub(crate) const LINES_OF_PAGE: u32 = 500;
+const ROWS_DEFAULT: usize = 1_000;
 
 /// What to compare.
 #[derive(Debug, clap::Args)]
@@ -46,10 +47,10 @@ pub(crate) struct Args {
     /// List a change for an administrator on each object instead of once
     #[arg(long)]
     every_place: bool,
-    /// Fail if there are more single changes than this. Only JSON and YAML list them, and 0 leaves them out [default:
-    /// 1000 there]
-    #[arg(long, value_name = "ROWS")]
-    rows: Option<usize>,
+    /// Fail if there are more single changes than this. Only JSON and YAML list them, so the default does not
+    /// limit text. 0 leaves them out
+    #[arg(long, default_value_t = ROWS_DEFAULT, value_name = "ROWS")]
+    rows: usize,
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
@@ -64,7 +65,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     query.extend(args.every_place.then(|| ("every_place", "true".to_owned())));
     let mut first_query = query.clone();
     first_query.extend(args.to.map(|to| ("to", to.to_string())));
-    first_query.extend(args.rows.or(is_text.then_some(0)).map(|rows| ("rows", rows.to_string())));
+    let rows = if is_text && args.rows == ROWS_DEFAULT { 0 } else { args.rows };
+    first_query.push(("rows", rows.to_string()));
     let answer = client.get("/history/diff", &first_query).await?;
     if !is_text {
         app.out.value(&answer.body, String::new)?;
@@ -81,10 +83,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         summary.lines.extend(page.lines);
         summary.next = page.next;
     }
-    app.out.line(&summary_text::whole(&summary).join(
-        "
-",
-    ))?;
+    app.out.line(&summary_text::whole(&summary).join("\n"))?;
     app.out.note(&format!(
         "Compared version {} ({}) with version {} ({}).",
         from.policy_version, from.at, to.policy_version, to.at
@@ -117,11 +116,7 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
         app.out.line(&format!("{} {}", event.type_name, event.payload))?;
     }
     if preview.event_count > 0 {
-        app.out.line(&format!(
-            "
-{}",
-            access_text(&preview)
-        ))?;
+        app.out.line(&format!("\n{}", access_text(&preview)))?;
     }
     if let Some(changes) = &preview.eligibilities {
         eligible_access::print_changes(app, changes)?;
@@ -140,10 +135,7 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
 /// Says who would gain and lose by a previewed change.
 pub(crate) fn access_text(preview: &PreviewResponse) -> String {
     match &preview.summary {
-        Some(summary) => summary_text::whole(summary).join(
-            "
-",
-        ),
+        Some(summary) => summary_text::whole(summary).join("\n"),
         None => {
             "The server is too old to say who gains and loses. `-o json` has the single changes.".to_owned()
         }
@@ -216,10 +208,7 @@ pub(crate) async fn warn_of_gains(app: &App, client: &Client, path: &str) -> Out
         let text: Vec<String> = std::iter::once(format!("warning: a deny ends, which gives {users} access"))
             .chain(gains)
             .collect();
-        app.out.warn(&text.join(
-            "
-",
-        ));
+        app.out.warn(&text.join("\n"));
     }
     Ok(())
 }

@@ -72,12 +72,7 @@ pub(crate) fn preview_text(preview: &PreviewResponse) -> String {
     });
     append_lines(&mut text, lines);
     let unlisted = preview.event_count.saturating_sub(preview.events.len() as u64);
-    text.extend((unlisted > 0).then(|| {
-        format!(
-            "  … and {unlisted} more events
-"
-        )
-    }));
+    text.extend((unlisted > 0).then(|| format!("  … and {unlisted} more events\n")));
     text + &access_text(preview)
 }
 

@@ -28,7 +28,8 @@ fn undo_needs_confirmation_and_can_be_undone() {
     // Without a terminal and without `--yes`, it prints what it would do, and does nothing.
     let shown = ada.run(&format!("undo {at}"));
     shown.fails(2, &format!("this would undo the change that event {at} belongs to"));
-    for part in ["group.created", "group.member_added", "grant.issued", "+ bob core.user.read platform-wide"]
+    for part in
+        ["group.created", "group.member_added", "grant.issued", "+ bob gains core.user.read everywhere"]
     {
         assert!(shown.stderr.contains(part), "{part}: {}", shown.stderr);
     }
