@@ -159,7 +159,7 @@ async fn existing_and_missing_id_in_path_get_the_same_response() {
 }
 
 /// Query parameters that name a resource, with an existing and a missing one.
-const NAMING_PARAMETERS: [(&str, &str, &str); 8] = [
+const NAMING_PARAMETERS: [(&str, &str, &str); 9] = [
     ("subject", "user:olga", "user:ghost"),
     ("scope", "server:s1", "server:ghost"),
     ("role", "administrator", "ghost"),
@@ -168,6 +168,7 @@ const NAMING_PARAMETERS: [(&str, &str, &str); 8] = [
     ("user", "olga", "ghost"),
     ("object", "server:s1", "server:ghost"),
     ("actor", "olga", "ghost"),
+    ("group", "night-shift", "ghost"),
 ];
 /// Query parameters that name no resource, or one that every permitted caller knows.
 const OTHER_PARAMETERS: &[&str] = &[
@@ -193,6 +194,9 @@ const OTHER_PARAMETERS: &[&str] = &[
     "names",
     "after",
     "details",
+    "administrator",
+    "inherited",
+    "words",
     "digest",
     "offset",
     "filter",
@@ -220,6 +224,7 @@ const OTHER_PARAMETERS: &[&str] = &[
 #[tokio::test]
 async fn existing_and_missing_id_in_query_get_the_same_response() {
     let mut fixture = RouteFixture::new().await;
+    fixture.api.admin("POST", "/groups", json!({"slug": "night-shift"})).await.ok(201);
     let callers = unprivileged_callers(&fixture).await;
     let mut tried = 0;
     for row in ACCESS_TABLE {
