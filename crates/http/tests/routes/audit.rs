@@ -333,8 +333,9 @@ async fn undo_is_offered_where_its_preview_succeeds() {
     let api = Api::populated().await;
     let auditor = api.user("auditor").await;
     api.user_without_token("bob").await;
-    let from = api.head().get() + 1;
+    // The auditor could give this up, which is not worth offering.
     api.grant("user:auditor", &["core.audit.read"], "global").await;
+    let from = api.head().get() + 1;
     let revoked = api.grant("user:bob", &["minecraft.server.read"], "server:s1").await;
     api.grant("user:bob", &["minecraft.server.read"], "server:s2").await;
     for (method, path, body) in [
@@ -360,7 +361,7 @@ async fn undo_is_offered_where_its_preview_succeeds() {
         let reply = api.admin(method, path, body).await;
         assert!(reply.status < 300, "{method} {path}: {}", reply.text);
     }
-    for (caller, offers) in [(&api.admin, 9), (&auditor, 0)] {
+    for (caller, offers) in [(&api.admin, 8), (&auditor, 0)] {
         let page = api.by(caller, "GET", &format!("/audit?from={from}"), Value::Null).await.ok(200).body;
         let entries = page["items"].as_array().unwrap();
         for entry in entries {

@@ -208,7 +208,7 @@ async fn caller_learns_their_own_gain_in_a_hidden_folder_whose_objects_they_see(
     let api = with_team(0).await;
     let nina = api.user("nina").await;
     let eligibility = json!({"subject": "user:nina", "role": "player", "scope": "folder:eu"});
-    api.admin("POST", "/eligibilities", eligibility).await.ok(201);
+    api.admin("POST", "/eligibilities", eligibility).await.ok(200);
     let request = json!({"role": "player", "seconds": 60, "reason": "the lobby is down"});
 
     let previewed = preview(&api, &nina, change("POST", "/escalations", &request)).await;
