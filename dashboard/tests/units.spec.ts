@@ -20,7 +20,8 @@ function random(seed: number) {
 }
 
 test("a sharing plan leads to the wanted states, and keeps the terms of everything else", () => {
-  const [below, keys] = [random(1), ["a", "b", "c", "d"]];
+  const below = random(1);
+  const keys = ["a", "b", "c", "d"];
   const states: PermissionState[] = ["allowed", "denied", "not_set"];
   const terms = (it: Grant | GrantCreate) => [it.effect, it.expires_at, it.affects ?? "all"].join();
   const termsOf = (grants: Grant[], key: string) =>
@@ -63,7 +64,9 @@ test("a sharing plan leads to the wanted states, and keeps the terms of everythi
 test("the rows of the tree are those of a plain walk", () => {
   const below = random(2);
   for (let round = 0; round < 300; round++) {
-    const [pages, open, expected] = [new Map<string, Page>(), new Set<string>(), [] as string[]];
+    const pages = new Map<string, Page>();
+    const open = new Set<string>();
+    const expected = [] as string[];
     let count = 0;
     const fill = (parent: string | undefined, depth: number) => {
       for (let cursor: string | undefined, left = 1 + below(3); left > 0; left--) {

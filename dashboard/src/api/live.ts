@@ -68,7 +68,8 @@ async function followEvents(after: number, signal: AbortSignal) {
   if (!response.ok || !response.body) return;
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   // Events are read on while a refresh runs, and any number of them lead to one more.
-  let [isRefreshing, isOutdated] = [false, false];
+  let isRefreshing = false as boolean;
+  let isOutdated = false;
   const catchUp = async () => {
     isRefreshing = true;
     while (isOutdated && !signal.aborted) {

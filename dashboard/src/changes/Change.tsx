@@ -60,7 +60,8 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
   const { result: request, error: unreadable } = attempt(() =>
     isFilled ? props.request(form.values as Values<Required>) : undefined,
   );
-  const [save, [secret, setSecret]] = [useSave<Response>(), useState<Secret>()];
+  const save = useSave<Response>();
+  const [secret, setSecret] = useState<Secret>();
   const previewed = usePreview(
     preview === "none" || save.isSuccess ? undefined : request,
     preview === "live" && !save.isPending,

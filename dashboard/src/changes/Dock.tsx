@@ -33,7 +33,8 @@ interface DockProps<Response> {
 }
 
 export function Dock<Response>({ count, request, object, inverse, harmless, onSaved, onDiscard }: DockProps<Response>) {
-  const [save, [reason, setReason]] = [useSave<Response>(), useState("")];
+  const save = useSave<Response>();
+  const [reason, setReason] = useState("");
   const form = useRef<HTMLFormElement>(null);
   const previewed = usePreview(request, !save.isPending && !save.isSuccess);
   const isReady = previewed.result !== undefined && !save.isPending && !save.isSuccess;

@@ -4,7 +4,8 @@ import { useRef, useState } from "react";
 import { t } from "../i18n/texts";
 
 export function Copy({ label, text }: { label: string; text: string }) {
-  const [input, [status, setStatus]] = [useRef<HTMLInputElement>(null), useState("")];
+  const input = useRef<HTMLInputElement>(null);
+  const [status, setStatus] = useState("");
   const copy = async () => {
     input.current?.select();
     try {

@@ -180,7 +180,8 @@ function valueText(value: unknown): string {
 const UNSHOWN = ["parent", "escalation", "eligibility", "agent", "job", "token", "session", "asked_by", "server"];
 
 export function Values({ entry }: { entry: AuditEntry }) {
-  const [before, after]: [Members, Members] = [entry.old ?? {}, entry.new ?? {}];
+  const before: Members = entry.old ?? {};
+  const after: Members = entry.new ?? {};
   const isLeftOut = (name: string) => {
     if (isAboutApp(entry)) return name === "summary" || name === "app";
     if (entry.type.startsWith("operations.backup") && (name === "hash" || name === "digest")) return true;
@@ -204,7 +205,8 @@ const EVENTS_SHOWN = 10;
 
 /** All that the command of an entry did, because it is undone as a whole. */
 export function Command({ entry }: { entry: AuditEntry }) {
-  const [first, { describe }] = [entry.offset - entry.command_index, usePermissions()];
+  const first = entry.offset - entry.command_index;
+  const { describe } = usePermissions();
   const query = useRead(get("/audit", { query: { from: String(first), to: String(first + EVENTS_SHOWN) } }));
   return (
     <Loaded query={query}>

@@ -9,7 +9,8 @@ import { useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
 
 export function useCatalog() {
-  const [caller, as_of] = [useCaller(), useMoment()];
+  const caller = useCaller();
+  const as_of = useMoment();
   const query = useRead(
     caller.canRead("core.permission.read") && get("/permissions", { query: { shape: "tree", as_of } }),
   );
@@ -22,7 +23,8 @@ export function useCatalog() {
 
 /** Returns what the caller can grant on an object. Owners get it without the permission to read the catalog. */
 export function useSharingOptions(object: CharterObject | undefined, q?: string) {
-  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
+  const caller = useCaller();
+  const isPast = useMoment() !== undefined;
   const mayShare = !isPast && object !== undefined && caller.can("core.grant.manage", object);
   const request =
     mayShare && get("/objects/{type}/{id}/sharing", { path: pathOf(object), query: { q: q || undefined } });
@@ -43,7 +45,9 @@ function useKnownPermissions(object: CharterObject | undefined) {
 
 /** Returns the permissions that mean something on an object, or all of them, and a function that describes one. */
 export function usePermissions(object?: CharterObject) {
-  const [catalog, own, caller] = [useCatalog(), useKnownPermissions(object), useCaller()];
+  const catalog = useCatalog();
+  const own = useKnownPermissions(object);
+  const caller = useCaller();
   const applies = ({ object_types: types }: Permission) =>
     !object || types.includes(object.type) || types.includes("any") || (object.type === "folder" && types.length > 0);
   const undescribed = (key: string) => ({ key, description: key, object_types: [], deprecated: false });

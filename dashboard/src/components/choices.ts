@@ -66,7 +66,8 @@ export const userChoice = (user: Schema<"UserRef">): Choice => ({
 const groupChoice = (group: Schema<"GroupRef">): Choice => ({ id: group.id, name: group.name, hint: t("group") });
 
 export function useUsers(text: string, object?: CharterObject): Choices {
-  const [search, mayRead] = [useSearch(text), useCaller().canRead("core.user.read")];
+  const search = useSearch(text);
+  const mayRead = useCaller().canRead("core.user.read");
   const all = useRead(mayRead && get("/users", { query: search.query }), KEEP);
   const shared = useSharingOptions(mayRead ? undefined : object, text);
   if (mayRead) return search.result(all, userChoice);
@@ -76,7 +77,8 @@ export function useUsers(text: string, object?: CharterObject): Choices {
 }
 
 export function useGroups(text: string, object?: CharterObject): Choices {
-  const [search, mayRead] = [useSearch(text), useCaller().canRead("core.group.read")];
+  const search = useSearch(text);
+  const mayRead = useCaller().canRead("core.group.read");
   const all = useRead(mayRead && get("/groups", { query: search.query }), KEEP);
   const shared = useSharingOptions(mayRead ? undefined : object, text);
   if (mayRead) return search.result(all, groupChoice);
@@ -132,7 +134,8 @@ export function useScopes(text: string, type?: string): Choices {
 }
 
 export function useRoles(text: string, scope?: "global" | "object", object?: CharterObject): Choices {
-  const [search, mayRead] = [useSearch(text), useCaller().canRead("core.role.read")];
+  const search = useSearch(text);
+  const mayRead = useCaller().canRead("core.role.read");
   const all = useRead(mayRead && !object && get("/roles", { query: { ...search.query, scope } }), KEEP);
   const shared = useSharingOptions(object);
   const toChoice = (role: Schema<"Role">) => ({ id: role.slug, name: role.name, hint: role.slug });

@@ -53,7 +53,8 @@ function Filter({
 }
 
 export function useUserName(id: string | undefined): string | undefined {
-  const [caller, as_of] = [useCaller(), useMoment()];
+  const caller = useCaller();
+  const as_of = useMoment();
   const user = useRead(
     id !== undefined && caller.canRead("core.user.read") && get("/users/{id}", { path: { id }, query: { as_of } }),
   ).data;
@@ -72,7 +73,8 @@ export function UserFilter({ name, ...props }: FilterProps & { name?: string }) 
 }
 
 export function SubjectFilter(props: FilterProps) {
-  const [{ type, id }, caller] = [parseReference(props.value ?? ""), useCaller()];
+  const { type, id } = parseReference(props.value ?? "");
+  const caller = useCaller();
   const user = useUserName(type === "user" ? id : undefined);
   const group = useRead(type === "group" && caller.canRead("core.group.read") && get("/groups/{id}", { path: { id } }));
   return <Filter {...props} name={user ?? group.data?.name} useChoices={useSubjects} />;

@@ -55,7 +55,8 @@ export interface FieldProps {
 }
 
 export function useField({ name, label, hint }: FieldProps) {
-  const [form, id] = [useContext(FormContext), useId()];
+  const form = useContext(FormContext);
+  const id = useId();
   if (!form) throw new Error("a field is outside of a form");
   const isWrong = problemOf(form.error)?.field === name;
   const isRequired = form.required.includes(name);

@@ -32,7 +32,9 @@ interface GrantsProps {
 
 /** The grants of a subject, a scope or a role. The column of what they have in common is left out. */
 export function Grants({ filter, object, empty }: GrantsProps) {
-  const [caller, as_of, { describe }] = [useCaller(), useMoment(), usePermissions(object)];
+  const caller = useCaller();
+  const as_of = useMoment();
+  const { describe } = usePermissions(object);
   const query = usePages((cursor) => get("/grants", { query: { ...filter, as_of, cursor } }));
   const mayManage = caller.can("core.grant.manage", object);
   const content = (grant: Grant) => (

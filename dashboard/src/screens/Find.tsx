@@ -13,7 +13,8 @@ import { Link, useAddress } from "../shell/address";
 import { useCaller } from "../shell/caller";
 
 function Results({ text }: { text: string }) {
-  const [caller, users] = [useCaller(), useUsers(text)];
+  const caller = useCaller();
+  const users = useUsers(text);
   const kinds: [string, Choices, (id: string) => string][] = [
     [t("Objects"), useObjects(text), (id) => objectPage(parseReference(id))],
     [t("People and services"), caller.canRead("core.user.read") ? users : { choices: [] }, (id) => `/people/${id}`],

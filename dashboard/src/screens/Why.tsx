@@ -125,11 +125,9 @@ function Chain({ explanation: { scopes = [] }, outcome }: Answer) {
   return (
     <ol className="chain" aria-label={t("Scopes, nearest first")}>
       {stops.map((stop, index) => {
-        const [isDeciding, isLater, isLast] = [
-          index === deciding,
-          deciding >= 0 && index > deciding,
-          index === stops.length - 1,
-        ];
+        const isDeciding = index === deciding;
+        const isLater = deciding >= 0 && index > deciding;
+        const isLast = index === stops.length - 1;
         const grant = isDeciding ? outcome.grants[0] : outcome.overruled.find((it) => isAt(stop, it.scope));
         const state = isDeciding ? outcome.state : grant && stateOfGrant(grant);
         const words = grant
@@ -316,7 +314,9 @@ function Remedies({ explanation: { permission }, outcome, user, object }: Answer
 }
 
 export function Why() {
-  const [caller, as_of, [parameters, setAddress]] = [useCaller(), useMoment(), useAddress()];
+  const caller = useCaller();
+  const as_of = useMoment();
+  const [parameters, setAddress] = useAddress();
   const { user = caller.user.id, permission, object: scope = "global" } = parameters;
   const object = current(useObject(scope));
   const body = { user, permission: permission ?? "", object: scope === "global" ? undefined : scope };

@@ -14,7 +14,8 @@ export interface Needs {
 }
 
 export function Gate({ permission, presentOnly, children }: Needs & { children: ReactNode }) {
-  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
+  const caller = useCaller();
+  const isPast = useMoment() !== undefined;
   if (isPast && presentOnly) {
     return (
       <>

@@ -11,7 +11,8 @@ import { t } from "../i18n/texts";
 import { address, useAddress, useMoment } from "./address";
 
 function MomentDialog() {
-  const [form, [, setAddress]] = [useForm(["at"]), useAddress()];
+  const form = useForm(["at"]);
+  const [, setAddress] = useAddress();
   return (
     <Dialog title={t("Look at the past")}>
       <form
@@ -50,7 +51,8 @@ export function ChooseMoment() {
 }
 
 export function PastBar() {
-  const [at, [, setAddress]] = [useMoment(), useAddress()];
+  const at = useMoment();
+  const [, setAddress] = useAddress();
   const isOffset = at !== undefined && /^\d+$/.test(at);
   const recorded = useRead(isOffset && get("/audit", { query: { to: at, limit: 1 } })).data?.items[0]?.recorded_at;
   if (!at) return null;

@@ -55,7 +55,9 @@ const itemGroups = (): Item[][] => [
 ];
 
 function Navigation() {
-  const [caller, isPast, waiting] = [useCaller(), useMoment() !== undefined, useWaiting().items.length];
+  const caller = useCaller();
+  const isPast = useMoment() !== undefined;
+  const waiting = useWaiting().items.length;
   const mayReadApps = useMayReadApps();
   const section = `/${usePath().split("/")[1] ?? ""}`;
   const link = ({ name, screens, presentOnly }: Item) => {
@@ -92,7 +94,8 @@ function Navigation() {
 }
 
 function useShortcuts() {
-  const [goTo, [{ at }, setAddress]] = [useGoTo(), useAddress()];
+  const goTo = useGoTo();
+  const [{ at }, setAddress] = useAddress();
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     const isBusy = event.target instanceof Element && event.target.closest("input, textarea, select, .modal");
     if (isBusy || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
@@ -109,7 +112,9 @@ function useShortcuts() {
 }
 
 export function Shell({ children }: { children: ReactNode }) {
-  const [caller, openDialog, path] = [useCaller(), useDialog(), usePath()];
+  const caller = useCaller();
+  const openDialog = useDialog();
+  const path = usePath();
   const isReachable = useLiveUpdates(caller.can("core.audit.read"));
   const [menuOpenAt, setMenuOpenAt] = useState<string>();
   const main = useRef<HTMLElement>(null);

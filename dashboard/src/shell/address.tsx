@@ -44,7 +44,8 @@ export function address(to: string, parameters: Parameters): string {
 
 /** A link that stays at the moment that is shown. Without a path, it stays on the screen too. */
 export function Link({ to, ...props }: ComponentProps<"a"> & { to: string }) {
-  const [path, at] = [usePath(), useMoment()];
+  const path = usePath();
+  const at = useMoment();
   return <a href={`#${address(to.startsWith("/") ? to : path + to, { at })}`} {...props} />;
 }
 

@@ -21,7 +21,8 @@ export function navigate(to: string, { replace = false } = {}) {
 export function followHistory() {
   shownAddress.set(inBrowser());
   addEventListener("popstate", () => {
-    const [from = "/", to] = [shownAddress.get(), inBrowser()];
+    const from = shownAddress.get() ?? "/";
+    const to = inBrowser();
     // The browser has changed the address already. A user who is held back gets that of their page again.
     if (leaveGuard.get()?.(from, to, () => history.back())) history.pushState(null, "", `#${from}`);
     else shownAddress.set(to);

@@ -18,7 +18,8 @@ test.afterEach(() => application.close().closeAllConnections());
 
 /** Returns the address of the application. */
 async function startGateway(site: Installation): Promise<string> {
-  const [port, charter] = [await freePort(), `127.0.0.1:${await freePort()}`];
+  const port = await freePort();
+  const charter = `127.0.0.1:${await freePort()}`;
   const origin = `http://app.localhost:${port}`;
   const routes = join(site.folder, "routes.yaml");
   await writeFile(routes, `applications: ["${origin}"]\nroutes: [{request: GET /**, allow: signed-in}]`);

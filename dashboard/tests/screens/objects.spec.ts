@@ -70,7 +70,8 @@ test("a long list draws only the rows in sight, loads as it scrolls, and is sear
   }
   await site.api("POST", "/objects", { type: "server", name: "The last one", parent: "folder:vault" });
   await ada.open("/objects/folder/vault");
-  const [tree, last] = [ada.page.getByRole("tree"), ada.page.getByRole("treeitem", { name: "The last one" })];
+  const tree = ada.page.getByRole("tree");
+  const last = ada.page.getByRole("treeitem", { name: "The last one" });
   await expect(tree).toContainText("Shard");
 
   await ada.tabTo(tree);

@@ -18,7 +18,9 @@ test("a game server runs on an enrolled node, and its module is uninstalled by i
   await ada.go("Agents");
   await ada.press("Enroll a node");
   await ada.type("Name", "eu-1");
-  const [token, state, port] = [await ada.copySecret("Make its token"), join(site.folder, "node"), await freePort()];
+  const token = await ada.copySecret("Make its token");
+  const state = join(site.folder, "node");
+  const port = await freePort();
   await site
     .run([built("charter-agent"), "enroll", "--state", state, "--server", site.agentAddress], {}, token)
     .succeeded();
@@ -118,7 +120,8 @@ test("a module that no longer starts waits on the first screen, and its uninstal
   site,
   ada,
 }) => {
-  const [path, marker] = [join(site.folder, "charter-module-fragile"), join(site.folder, "broken")];
+  const path = join(site.folder, "charter-module-fragile");
+  const marker = join(site.folder, "broken");
   const script = `#!/bin/sh\n[ -e '${marker}' ] && exit 1\necho $$ > '${path}.pid'\nexec '${built("charter-module-notes")}'\n`;
   await writeFile(path, script, { mode: 0o755 });
   await site.api("POST", "/modules", { path });

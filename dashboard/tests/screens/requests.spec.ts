@@ -14,7 +14,8 @@ test("a request is approved, started, extended and ended, and each sees the othe
   ada,
   browse,
 }) => {
-  const [greta, alice] = [await browse("greta"), await browse("alice")];
+  const greta = await browse("greta");
+  const alice = await browse("alice");
   await ada.go("Requests");
   await ada.follow("Who may ask");
   await ada.press("Let someone ask");

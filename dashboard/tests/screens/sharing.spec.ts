@@ -78,7 +78,8 @@ test("an edit survives another user's change, and says so", async ({ site, ada }
 });
 
 test("an owner without any other permission shares, undoes, and sees nothing else", async ({ site, ada, browse }) => {
-  const [ines, hugo] = [await browse("ines"), await browse("hugo")];
+  const ines = await browse("ines");
+  const hugo = await browse("hugo");
   await expect(ines.page.getByRole("navigation", { name: "Main" }).getByRole("link")).toHaveText([
     "Today",
     "Objects",

@@ -195,7 +195,8 @@ test.describe("with an identity provider", () => {
     await hugo.follow("Continue with Example");
     await hugo.sees("Requests");
 
-    const [kiosk, phone] = [await browse(), await browse()];
+    const kiosk = await browse();
+    const phone = await browse();
     await kiosk.open("/");
     await kiosk.press("Use Example on another device");
     const [address = "", code = ""] = await kiosk.main

@@ -123,7 +123,8 @@ export class Installation {
   }
 
   private async startProvider() {
-    const [port, file] = [await freePort(), join(this.folder, "client-secret")];
+    const port = await freePort();
+    const file = join(this.folder, "client-secret");
     await writeFile(file, "a secret of the tests", { mode: 0o600 });
     const command = [
       "node",

@@ -36,7 +36,8 @@ let triedPorts = Math.floor(Math.random() * PORTS_OF_WORKER);
 export async function freePort(): Promise<number> {
   const first = 11_000 + Number(process.env.TEST_PARALLEL_INDEX ?? 0) * PORTS_OF_WORKER;
   for (;;) {
-    const [port, server] = [first + (triedPorts++ % PORTS_OF_WORKER), createServer()];
+    const port = first + (triedPorts++ % PORTS_OF_WORKER);
+    const server = createServer();
     const isFree = await new Promise((resolve) =>
       server.once("error", () => resolve(false)).listen(port, "127.0.0.1", () => resolve(true)),
     );

@@ -46,7 +46,8 @@ function watch(context: BrowserContext, site: Installation, faults: string[], ou
   });
   mkdirSync(outputDir, { recursive: true });
   context.on("response", (response) => {
-    const [method, url] = [response.request().method(), response.url()];
+    const method = response.request().method();
+    const url = response.url();
     if (method !== "GET" && response.ok() && url.startsWith(site.url)) {
       appendFileSync(sentChanges(outputDir), `${method} /${url.slice(site.url.length).split("?")[0] ?? ""}\n`);
     }
@@ -80,7 +81,8 @@ export const test = base.extend<Options & Fixtures>({
   },
 
   async browse({ browser, site, input }, use, info) {
-    const [contexts, faults]: [BrowserContext[], string[]] = [[], []];
+    const contexts: BrowserContext[] = [];
+    const faults: string[] = [];
     const known = new Set(["ada"]);
     await use(async (username, options) => {
       const context = await browser.newContext(options);

@@ -39,7 +39,8 @@ function NodeCount({ app: { name, sequence } }: { app: Schema<"AppSummary"> }) {
   if (query.error) return <span className="marked">{errorMessage(query.error)}</span>;
   if (!query.data) return <span aria-busy="true" />;
   const running = query.data.nodes.filter((node) => !node.silent);
-  const [behind, silent] = [running.filter((node) => node.behind).length, query.data.nodes.length - running.length];
+  const behind = running.filter((node) => node.behind).length;
+  const silent = query.data.nodes.length - running.length;
   return (
     <>
       {behind > 0 ? (

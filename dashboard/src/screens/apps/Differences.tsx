@@ -55,7 +55,8 @@ export function DifferenceTable({ differences }: { differences: Difference[] }) 
 }
 
 export function Differences() {
-  const [name, { from = "", to = "" }] = [useAppName(), useSegments()];
+  const name = useAppName();
+  const { from = "", to = "" } = useSegments();
   const query = useRead(get("/apps/{tenant}/{app}/diff/{from}/{to}", { path: { ...appPath(name), from, to } }));
   const values = { app: <Link to={appPage(name)}>{name}</Link>, to: <code>{to}</code> };
   return (

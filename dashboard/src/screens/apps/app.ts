@@ -28,7 +28,8 @@ export function useAppName(): string {
 
 /** Owners and those with a shared app have no platform-wide permission. The list of objects refuses no caller. */
 export function useMayReadApps(): boolean {
-  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
+  const caller = useCaller();
+  const isPast = useMoment() !== undefined;
   const mayReadAll = caller.can("core.app.read");
   const mayHaveSome = !mayReadAll && !isPast && caller.object_types?.some((type) => type.name === APP_TYPE);
   const own = useRead(mayHaveSome && get("/objects", { query: { type: APP_TYPE, limit: 1 } }));

@@ -55,7 +55,9 @@ export function HistoryHeading({ title, children }: { title: string; children?: 
 
 /** With `keep`, most entries may be left out, so the pages are larger. */
 export function AuditList({ filter, keep }: { filter: AuditFilter; keep?: (entry: AuditEntry) => boolean }) {
-  const [moment, mayReadAll, { describe }] = [useMoment(), useCaller().can("core.audit.read"), usePermissions()];
+  const moment = useMoment();
+  const mayReadAll = useCaller().can("core.audit.read");
+  const { describe } = usePermissions();
   const [isInheritedWanted, setInheritedWanted] = useState(true);
   const selected: AuditFilter = {
     ...filter,
@@ -72,10 +74,8 @@ export function AuditList({ filter, keep }: { filter: AuditFilter; keep?: (entry
   const undoable = new Set(entries.filter((it) => it.undoable && isUndoneHere(it)).map((it) => it.command_id));
   const actions = (entry: AuditEntry) => {
     if (withButtons.get(entry.command_id) !== entry.offset) return null;
-    const [of, before] = [
-      t("event {offset}", { offset: String(entry.offset) }),
-      entry.offset - entry.command_index - 1,
-    ];
+    const of = t("event {offset}", { offset: String(entry.offset) });
+    const before = entry.offset - entry.command_index - 1;
     return (
       <>
         {before > 0 && (

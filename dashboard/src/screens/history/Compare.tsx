@@ -59,7 +59,9 @@ function Slider({ first, last, thumbs }: { first: number; last: number; thumbs: 
 }
 
 export function Compare() {
-  const [[parameters, setAddress], first, last] = [useAddress(), useFirstVersion(), useCaller().policy_version];
+  const [parameters, setAddress] = useAddress();
+  const first = useFirstVersion();
+  const last = useCaller().policy_version;
   const {
     from = first === undefined ? undefined : String(Math.max(first, last - DEFAULT_EVENTS)),
     to,
@@ -67,13 +69,15 @@ export function Compare() {
     object,
     permission,
   } = parameters;
-  const [settledFrom, settledTo] = [useSettled(from, 100), useSettled(to, 100)];
+  const settledFrom = useSettled(from, 100);
+  const settledTo = useSettled(to, 100);
   const comparison = { from: settledFrom, to: settledTo, user, object, permission };
   const query = useRead(!!settledFrom && diffRequest(comparison), { keepPrevious: true });
   const diff = current(query);
   const offsetOf = (moment: string | undefined, version?: Schema<"DiffVersion">) =>
     moment === undefined ? last : /^\d+$/.test(moment) ? Number(moment) : (version?.policy_version ?? last);
-  const [a, b] = [offsetOf(from, diff?.from), offsetOf(to, diff?.to)];
+  const a = offsetOf(from, diff?.from);
+  const b = offsetOf(to, diff?.to);
   return (
     <>
       <HistoryHeading title={t("Then and now")} />

@@ -128,7 +128,8 @@ function ApplyPlan() {
 
 /** `events` are those of the set's applies, newest first. */
 function OneSet({ events }: { events: AuditEntry[] }) {
-  const [objects, last] = [new Set(events.map((entry) => entry.object?.id)), events[0]?.offset ?? 0];
+  const objects = new Set(events.map((entry) => entry.object?.id));
+  const last = events[0]?.offset ?? 0;
   const isDrift = (entry: AuditEntry) => entry.offset > last && DRIFT.test(entry.type) && objects.has(entry.object?.id);
   // The last event of an apply stands for it, as on the command line.
   const applies = events.filter((entry, index) => entry.command_id !== events[index - 1]?.command_id);

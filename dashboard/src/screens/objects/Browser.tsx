@@ -21,7 +21,10 @@ import { useObjectPath } from "./path";
 import { Tree } from "./Tree";
 
 export function Browser({ children }: { children: ReactNode }) {
-  const [moment, goTo, path, { id }] = [useMoment(), useGoTo(), current(useObjectPath()), useSegments()];
+  const moment = useMoment();
+  const goTo = useGoTo();
+  const path = current(useObjectPath());
+  const { id } = useSegments();
   const [{ find }, setAddress] = useAddress();
   const search = searchWords(useSettled(find, 120) ?? "");
   return (
@@ -60,7 +63,8 @@ export function Browser({ children }: { children: ReactNode }) {
 
 /** Creates an object of a type that the caller may create in a folder, or at the top. */
 export function NewObject({ folder }: { folder?: CharterObject }) {
-  const [caller, goTo] = [useCaller(), useGoTo()];
+  const caller = useCaller();
+  const goTo = useGoTo();
   const creatable = (caller.object_types ?? []).filter((type) => caller.can(type.create, folder));
   // The module makes its servers itself, with their worlds.
   const types = creatable.filter((type) => type.name !== GAME_SERVER);

@@ -35,12 +35,10 @@ function Folders({ path: [, ...folders], top }: { path: CharterObject[]; top: Ch
 }
 
 export function ObjectPage() {
-  const [{ type = "", id = "", tab }, caller, isPast, query] = [
-    useSegments(),
-    useCaller(),
-    useMoment() !== undefined,
-    useObjectPath(),
-  ];
+  const { type = "", id = "", tab } = useSegments();
+  const caller = useCaller();
+  const isPast = useMoment() !== undefined;
+  const query = useObjectPath();
   const path = current(query);
   if (!path)
     return query.error ? (
@@ -52,7 +50,8 @@ export function ObjectPage() {
       <Loading />
     );
   const [object] = path;
-  const [page, may] = [objectPage({ type, id }), (permission: string) => caller.canRead(permission, object)];
+  const page = objectPage({ type, id });
+  const may = (permission: string) => caller.canRead(permission, object);
   const content = () => {
     switch (tab) {
       case "sharing":

@@ -17,11 +17,15 @@ import { deleteGameServer, GAME_SERVER } from "../operations/Minetest";
 const useFolders = (text: string) => useScopes(text, "folder");
 
 export function ObjectSettings({ object }: { object: CharterObject }) {
-  const [caller, goTo] = [useCaller(), useGoTo()];
-  const [path, version, name] = [pathOf(object), object.changed_at, object.name];
+  const caller = useCaller();
+  const goTo = useGoTo();
+  const path = pathOf(object);
+  const version = object.changed_at;
+  const name = object.name;
   const fullName = objectName(object);
   const type = caller.object_types?.find((it) => it.name === object.type);
-  const [mayManage, mayNameId] = [caller.can(type?.manage ?? "", object), caller.can(type?.create ?? "")];
+  const mayManage = caller.can(type?.manage ?? "", object);
+  const mayNameId = caller.can(type?.create ?? "");
   const externalId = object.external_id === object.id ? undefined : object.external_id;
   const useOwners = (text: string) => useUsers(text, object);
   return (

@@ -59,7 +59,9 @@ function Subjects({ title, grants, object, selected }: SubjectsProps) {
 }
 
 export function Sharing({ object }: { object: CharterObject }) {
-  const [caller, as_of, [{ subject }, setAddress]] = [useCaller(), useMoment(), useAddress()];
+  const caller = useCaller();
+  const as_of = useMoment();
+  const [{ subject }, setAddress] = useAddress();
   const scope = objectReference(object);
   const access = usePages((cursor) =>
     get("/objects/{type}/{id}/access", { path: pathOf(object), query: { as_of, cursor } }),

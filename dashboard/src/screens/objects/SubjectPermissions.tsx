@@ -64,7 +64,9 @@ function Editor({
   access,
   of,
 }: Props & { access: Schema<"ObjectAccess">; of: Schema<"SubjectAccess"> }) {
-  const [moment, now, { describe }] = [useMoment(), useNow(), usePermissions(object)];
+  const moment = useMoment();
+  const now = useNow();
+  const { describe } = usePermissions(object);
   const grantable = new Map(useSharingOptions(object).data?.permissions.map((it) => [it.key, it]));
   const { object_types } = useCaller();
   // Each edit remembers what it began with, to notice a change by another user.
@@ -96,7 +98,8 @@ function Editor({
   const [showsAll, setShowsAll] = useState(
     () => rows.every((row) => isCore(row.key)) || rows.some((row) => isCore(row.key) && row.here !== "not_set"),
   );
-  const [core, others] = [rows.filter((row) => isCore(row.key)), rows.filter((row) => !isCore(row.key))];
+  const core = rows.filter((row) => isCore(row.key));
+  const others = rows.filter((row) => !isCore(row.key));
   const stops = toStops(
     of.permissions.some((it) => it.source) ? (access.scopes ?? []) : [],
     rows.map((row) => row.outcome),

@@ -42,7 +42,8 @@ function PageLoader({
   search?: string;
   onLoad: (key: string, page: Page) => void;
 }) {
-  const [caller, as_of] = [useCaller(), useMoment()];
+  const caller = useCaller();
+  const as_of = useMoment();
   // A caller who can't see all folders may have objects in hidden ones. Those are at the top for them.
   const needsOrphans = !address.parent && !search && !caller.canRead("core.folder.read");
   const parent = address.parent ? `folder:${address.parent}` : search || needsOrphans ? undefined : "none";
@@ -52,7 +53,8 @@ function PageLoader({
   });
   // The tree keeps what it needs of each page. In a long list, whole responses would fill the memory.
   const query = useQuery({ ...queryOf(request), ...(address.cursor && { gcTime: 0 }) });
-  const [list, key] = [current(query), pageKey(address)];
+  const list = current(query);
+  const key = pageKey(address);
   const report = useEffectEvent(onLoad);
   useEffect(() => {
     if (!list) return;
@@ -91,7 +93,8 @@ export function Tree({ search, path, onSelect }: TreeProps) {
   const [toggled, setToggled] = useState<ReadonlyMap<string, boolean>>(new Map());
   const [view, setView] = useState({ first: 0, count: Math.ceil(innerHeight / ROW_PIXELS) });
   const [cursor, setCursor] = useState<number>();
-  const [id, selected] = [useId(), path[0]];
+  const id = useId();
+  const selected = path[0];
   const element = useRef<HTMLDivElement>(null);
 
   // The folders around the selection open by themselves, and stay open afterwards.

@@ -9,7 +9,8 @@ import { useMoment, useSegments } from "../../shell/address";
 
 /** Reads the object of the address, then the folders around it that the caller may read, nearest first. */
 export function useObjectPath() {
-  const [{ type = "", id = "" }, as_of] = [useSegments(), useMoment()];
+  const { type = "", id = "" } = useSegments();
+  const as_of = useMoment();
   const request = (object: { type: string; id: string }) =>
     get("/objects/{type}/{id}", { path: pathOf(object), query: { as_of } });
   return useQuery({

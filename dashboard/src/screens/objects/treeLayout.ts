@@ -80,7 +80,8 @@ export function layOut(pages: ReadonlyMap<string, Page>, open: ReadonlySet<strin
 const DEPTH_MAX = 256;
 
 export function rowAt({ segments }: Layout, row: number) {
-  let [low, high] = [0, segments.length - 1];
+  let low = 0;
+  let high = segments.length - 1;
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
     if ((segments[middle]?.firstRow ?? 0) <= row) low = middle;

@@ -53,7 +53,8 @@ function Enroll() {
 }
 
 function AgentActions({ agent: { id, name, status } }: { agent: Agent }) {
-  const [caller, path] = [useCaller(), { id }];
+  const caller = useCaller();
+  const path = { id };
   const isEnrolled = status === "connected" || status === "offline";
   return (
     <>

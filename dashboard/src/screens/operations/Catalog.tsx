@@ -47,7 +47,9 @@ function ApplyFile() {
 }
 
 export function Catalog() {
-  const [caller, { query, tree }, modules] = [useCaller(), useCatalog(), useModules().data?.items];
+  const caller = useCaller();
+  const { query, tree } = useCatalog();
+  const modules = useModules().data?.items;
   const isRemovable = (namespace: string) =>
     caller.can("core.module.uninstall") && namespace !== "core" && !modules?.some((it) => it.name === namespace);
   return (

@@ -49,7 +49,8 @@ function useNodes(text: string) {
 }
 
 export function NewGameServer({ folder }: { folder?: CharterObject }) {
-  const [caller, goTo] = [useCaller(), useGoTo()];
+  const caller = useCaller();
+  const goTo = useGoTo();
   return (
     <Change
       label={t("New game server")}
@@ -101,7 +102,8 @@ export function GameServers() {
 }
 
 function Console({ id }: { id: string }) {
-  const [[command, setCommand], sent] = [useState(""), useSave<{ output: string }>()];
+  const [command, setCommand] = useState("");
+  const sent = useSave<{ output: string }>();
   return (
     <Section title={t("Console")}>
       <form
@@ -134,7 +136,8 @@ function Console({ id }: { id: string }) {
 }
 
 export function Game({ object }: { object: CharterObject }) {
-  const [caller, work] = [useCaller(), useSave<{ job?: unknown }>()];
+  const caller = useCaller();
+  const work = useSave<{ job?: unknown }>();
   const button = (action: string, permission: string, label: string) =>
     caller.can(`minetest.server.${permission}`, object) && (
       <button

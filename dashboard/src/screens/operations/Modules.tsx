@@ -27,7 +27,8 @@ const MODULE_STATES: Record<Schema<"ModuleStatus">, string> = {
 type Module = Schema<"Module">;
 
 export function ModulesHeading({ title, children }: { title: string; children?: ReactNode }) {
-  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
+  const caller = useCaller();
+  const isPast = useMoment() !== undefined;
   return (
     <>
       <Heading title={title}>{children}</Heading>
@@ -192,7 +193,8 @@ function Uninstall({ module: { name, title } }: { module: Module }) {
 }
 
 export function ModulePage() {
-  const [{ name = "" }, caller] = [useSegments(), useCaller()];
+  const { name = "" } = useSegments();
+  const caller = useCaller();
   return (
     <Resource title={t("Module")} query={useModules()}>
       {({ items }) => {

@@ -34,8 +34,10 @@ const OPERATION_STATES: Partial<Record<string, string>> = {
 const faultOf = (projection: Projection) => projection.generations.find((generation) => generation.error)?.error;
 
 function ProjectionActions({ projection }: { projection: Projection }) {
-  const [{ name, generations }, fault] = [projection, faultOf(projection)];
-  const [path, done] = [{ name }, t("The operation has begun.")];
+  const { name, generations } = projection;
+  const fault = faultOf(projection);
+  const path = { name };
+  const done = t("The operation has begun.");
   if (projection.operation && !fault) return null;
   return (
     <>
@@ -117,7 +119,8 @@ function Progress({ operation: { state, done, total, detail, started_at, updated
 function Operations() {
   const caller = useCaller();
   const actions = ({ id, state, kind, target }: Operation) => {
-    const [of, path] = [`${kind} ${target}`, { id }];
+    const of = `${kind} ${target}`;
+    const path = { id };
     if (!caller.can(kind === "backup" ? "core.backup.create" : "core.projection.rebuild")) return null;
     if (state === "running") {
       return (
@@ -193,7 +196,8 @@ function Operations() {
 }
 
 export function System() {
-  const [caller, stream] = [useCaller(), useStream()];
+  const caller = useCaller();
+  const stream = useStream();
   const status = (it: Projection) => {
     const fault = faultOf(it);
     return (

@@ -38,7 +38,9 @@ export function useStream(): { isSetUp: boolean; isHealthy: boolean; text: strin
   const metrics = useRead(useCaller().can("core.projection.read") && METRICS, { every: CALM_MILLISECONDS }).data;
   if (metrics === undefined) return undefined;
   const gauge = (name: string) => Number(new RegExp(`^charter_${name} (\\S+)$`, "m").exec(metrics)?.[1]);
-  const [leads, count, seconds] = [gauge("publisher_leads"), gauge("publish_lag_events"), gauge("publish_lag_seconds")];
+  const leads = gauge("publisher_leads");
+  const count = gauge("publish_lag_events");
+  const seconds = gauge("publish_lag_seconds");
   if (gauge("stream_forked") === 1)
     return { isSetUp: true, isHealthy: false, text: t("It has another history than the log") };
   if (Number.isNaN(leads)) return { isSetUp: false, isHealthy: true, text: t("Not set up") };

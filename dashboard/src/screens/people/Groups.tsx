@@ -27,7 +27,10 @@ const EXPORTED: ExportColumns<Group> = {
 };
 
 export function Groups() {
-  const [caller, as_of, goTo, { q, field }] = [useCaller(), useMoment(), useGoTo(), useSearchField(t("Find by name"))];
+  const caller = useCaller();
+  const as_of = useMoment();
+  const goTo = useGoTo();
+  const { q, field } = useSearchField(t("Find by name"));
   const query = usePages(
     (cursor) => get("/groups", { query: as_of ? { as_of, cursor } : { q, sort: "name", cursor } }),
     { keepPrevious: true },
@@ -155,7 +158,8 @@ function Members({ group }: { group: Group }) {
 }
 
 function GroupActions({ group: { id, name, slug, changed_at: version } }: { group: Group }) {
-  const [caller, goTo] = [useCaller(), useGoTo()];
+  const caller = useCaller();
+  const goTo = useGoTo();
   return (
     <>
       {caller.can("core.group.edit") && (
@@ -189,7 +193,9 @@ function GroupActions({ group: { id, name, slug, changed_at: version } }: { grou
 }
 
 export function GroupPage() {
-  const [{ id = "", tab }, caller, as_of] = [useSegments(), useCaller(), useMoment()];
+  const { id = "", tab } = useSegments();
+  const caller = useCaller();
+  const as_of = useMoment();
   const page = `/groups/${encodeURIComponent(id)}`;
   return (
     <Resource title={t("Group")} query={useRead(get("/groups/{id}", { path: { id }, query: { as_of } }))}>

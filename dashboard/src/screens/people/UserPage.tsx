@@ -45,7 +45,9 @@ function Eligibilities({ user }: { user: User }) {
 }
 
 function Access({ user }: { user: User }) {
-  const [caller, subject, name] = [useCaller(), `user:${user.id}`, userName(user)];
+  const caller = useCaller();
+  const subject = `user:${user.id}`;
+  const name = userName(user);
   const mayManage = caller.can("core.group.manage");
   const join = mayManage && (
     <Change
@@ -90,7 +92,8 @@ function Access({ user }: { user: User }) {
 }
 
 function Effective({ user, scope, object }: { user: User; scope: string; object?: CharterObject }) {
-  const [{ describe }, as_of] = [usePermissions(object), useMoment()];
+  const { describe } = usePermissions(object);
+  const as_of = useMoment();
   const query = useRead(
     post("/effective", { body: { user: user.id, object: scope === "global" ? undefined : scope }, query: { as_of } }),
   );
@@ -161,7 +164,9 @@ function AllowedObjects({ user, permission, type }: { user: User; permission: st
 }
 
 function Permissions({ user }: { user: User }) {
-  const [[{ object: scope, permission }, setAddress], caller, name] = [useAddress(), useCaller(), userName(user)];
+  const [{ object: scope, permission }, setAddress] = useAddress();
+  const caller = useCaller();
+  const name = userName(user);
   const object = current(useObject(scope));
   const listed = usePermissions().permissions.find((it) => it.key === permission)?.object_types ?? [];
   const types = listed.includes("any") ? (caller.object_types ?? []).map((type) => type.name) : listed;
@@ -204,7 +209,9 @@ function Permissions({ user }: { user: User }) {
 }
 
 export function UserPage() {
-  const [{ id = "", tab = "" }, caller, as_of] = [useSegments(), useCaller(), useMoment()];
+  const { id = "", tab = "" } = useSegments();
+  const caller = useCaller();
+  const as_of = useMoment();
   return (
     <Resource title={t("Person")} query={useRead(get("/users/{id}", { path: { id }, query: { as_of } }))}>
       {(user) => {

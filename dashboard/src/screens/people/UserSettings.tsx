@@ -47,7 +47,9 @@ function Profile({ user }: { user: User }) {
 }
 
 function SignInMethods({ user, mayEdit }: { user: User; mayEdit: boolean }) {
-  const [path, name, { identity, set_by }] = [{ id: user.id }, userName(user), user];
+  const path = { id: user.id };
+  const name = userName(user);
+  const { identity, set_by } = user;
   const caller = useCaller();
   const setBy = (by: UserRef | null | undefined) => (by ? ` ${t("Set by {name}.", { name: userName(by) })}` : "");
   const ends = t("All sessions of the account end.");
@@ -146,9 +148,13 @@ function OwnedObjects({ user }: { user: User }) {
 }
 
 export function UserSettings({ user }: { user: User }) {
-  const [caller, path, name, { status }] = [useCaller(), { id: user.id }, userName(user), user];
+  const caller = useCaller();
+  const path = { id: user.id };
+  const name = userName(user);
+  const { status } = user;
   const mayEdit = caller.can("core.user.edit") && status !== "erased";
-  const [maySuspend, mayDelete] = [caller.can("core.user.suspend"), caller.can("core.user.delete")];
+  const maySuspend = caller.can("core.user.suspend");
+  const mayDelete = caller.can("core.user.delete");
   return (
     <ul className="options">
       <Option

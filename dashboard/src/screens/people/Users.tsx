@@ -18,7 +18,8 @@ import { AddToGroup } from "./memberships";
 import { UserList } from "./UserList";
 
 export function PeopleHeading({ title, children }: { title: string; children?: ReactNode }) {
-  const [caller, isPast] = [useCaller(), useMoment() !== undefined];
+  const caller = useCaller();
+  const isPast = useMoment() !== undefined;
   const users = caller.canRead("core.user.read");
   return (
     <>
@@ -38,7 +39,8 @@ export function PeopleHeading({ title, children }: { title: string; children?: R
 
 /** Returns the search text of the address once the user pauses, and its field. The server does not search the past. */
 export function useSearchField(label: string) {
-  const [isPast, [{ q }, setAddress]] = [useMoment() !== undefined, useAddress()];
+  const isPast = useMoment() !== undefined;
+  const [{ q }, setAddress] = useAddress();
   const settled = useSettled(q, 120);
   return {
     q: isPast ? undefined : settled,
@@ -176,7 +178,8 @@ export function Invitations() {
   const query = usePages((cursor) => get("/invitations", { query: { cursor } }));
   const emailStates = { sent: t("Sent"), waiting: t("Waiting"), failed: t("Failed") };
   const actions = ({ user }: Schema<"PendingInvitation">) => {
-    const [path, name] = [{ id: user.id }, userName(user)];
+    const path = { id: user.id };
+    const name = userName(user);
     return (
       <>
         {caller.can("core.user.create") && (

@@ -126,7 +126,8 @@ function NewEligibility() {
 }
 
 export function Eligibilities() {
-  const [mayConfigure, as_of] = [useCaller().can("core.escalation.configure"), useMoment()];
+  const mayConfigure = useCaller().can("core.escalation.configure");
+  const as_of = useMoment();
   const withdraw = (it: Schema<"Eligibility">) => (
     <Change
       label={t("Withdraw")}

@@ -52,7 +52,8 @@ function Act({
 }
 
 function Times({ escalation: it }: { escalation: Escalation }) {
-  const [now, isPast] = [useNow(), useMoment() !== undefined];
+  const now = useNow();
+  const isPast = useMoment() !== undefined;
   const isWaiting = it.state === "pending" || it.state === "approved";
   const steps: [string, string | number, string][] = [
     [t("Asked"), it.requested_at, it.activated_at ? "" : "span-ask"],
@@ -135,7 +136,9 @@ function notes(all: (Schema<"EscalationNote"> | null | undefined)[]) {
 }
 
 export function RequestPage() {
-  const [{ id = "" }, caller, as_of] = [useSegments(), useCaller(), useMoment()];
+  const { id = "" } = useSegments();
+  const caller = useCaller();
+  const as_of = useMoment();
   return (
     <Resource title={t("Request")} query={useRead(get("/escalations/{id}", { path: { id }, query: { as_of } }))}>
       {(it) => (

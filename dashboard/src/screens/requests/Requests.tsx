@@ -112,7 +112,8 @@ export function Ask({
 }
 
 function useColumns() {
-  const [now, isPast] = [useNow(), useMoment() !== undefined];
+  const now = useNow();
+  const isPast = useMoment() !== undefined;
   const end = (it: Escalation) => {
     const left = (Date.parse(it.ends_at) - now) / 1_000;
     return (
@@ -148,7 +149,9 @@ function useColumns() {
 }
 
 export function Requests() {
-  const [caller, open, columns] = [useCaller(), useOpenEscalations(), useColumns()];
+  const caller = useCaller();
+  const open = useOpenEscalations();
+  const columns = useColumns();
   const as_of = useMoment();
   const eligibilities = usePages((cursor) => get("/user/me/eligibilities", { query: { cursor } }), { enabled: !as_of });
   const all = usePages((cursor) => get("/escalations", { query: { cursor, as_of } }));

@@ -40,12 +40,10 @@ function Tick(props: {
 }
 
 export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
-  const [caller, isPast, catalog, [{ compare }, setAddress]] = [
-    useCaller(),
-    useMoment() !== undefined,
-    useCatalog(),
-    useAddress(),
-  ];
+  const caller = useCaller();
+  const isPast = useMoment() !== undefined;
+  const catalog = useCatalog();
+  const [{ compare }, setAddress] = useAddress();
   // Edits are kept as what is added and removed, so a change that another user makes meanwhile stays.
   const [edits, setEdits] = useState<ReadonlyMap<string, boolean>>(new Map());
   const [unfolded, setUnfolded] = useState<ReadonlySet<string>>(new Set());
@@ -117,11 +115,10 @@ export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
   );
 
   const resourceRows = ({ namespace, resource, items: permissions }: (typeof groups)[number]) => {
-    const [wildcard, keys] = [`${namespace}.${resource}.*`, permissions.map(({ key }) => key)];
-    const [count, differs] = [
-      keys.filter(has).length,
-      other?.permissions.some((pattern) => keys.some((key) => covers(pattern, key))),
-    ];
+    const wildcard = `${namespace}.${resource}.*`;
+    const keys = permissions.map(({ key }) => key);
+    const count = keys.filter(has).length;
+    const differs = other?.permissions.some((pattern) => keys.some((key) => covers(pattern, key)));
     const isOpen =
       search !== "" ||
       keys.length === 1 ||

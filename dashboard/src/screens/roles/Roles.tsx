@@ -113,7 +113,9 @@ export function Roles() {
 }
 
 function RoleActions({ role }: { role: Role }) {
-  const [caller, goTo, { id, name, changed_at: version }] = [useCaller(), useGoTo(), role];
+  const caller = useCaller();
+  const goTo = useGoTo();
+  const { id, name, changed_at: version } = role;
   return (
     <>
       <NewRole copyOf={role} />
@@ -143,7 +145,9 @@ function RoleActions({ role }: { role: Role }) {
 }
 
 export function RolePage() {
-  const [{ id = "", tab }, as_of, roles] = [useSegments(), useMoment(), useRoleList()];
+  const { id = "", tab } = useSegments();
+  const as_of = useMoment();
+  const roles = useRoleList();
   const page = `/roles/${encodeURIComponent(id)}`;
   return (
     <Resource title={t("Role")} query={useRead(get("/roles/{id}", { path: { id }, query: { as_of } }))}>

@@ -34,7 +34,8 @@ interface EntryFormProps<Response, Required extends string> {
 }
 
 export function EntryForm<Response, Required extends string>(props: EntryFormProps<Response, Required>) {
-  const [form, save] = [useForm(props.required, props.initial), useSave<Response>()];
+  const form = useForm(props.required, props.initial);
+  const save = useSave<Response>();
   const values = form.complete;
   return (
     <form

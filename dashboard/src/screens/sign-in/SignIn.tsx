@@ -106,7 +106,8 @@ function DeviceCode({ provider }: { provider: string }) {
     mutationFn: () => send(post("/session/device")),
     onSuccess: ({ response }) => poll.mutate(response),
   });
-  const [started, error] = [begin.data?.response, begin.error ?? poll.error];
+  const started = begin.data?.response;
+  const error = begin.error ?? poll.error;
   if (started && !error) {
     return (
       <Note icon="clock" alert>
@@ -155,7 +156,8 @@ export function SignIn({
   keepsEditsOf?: string;
   onOneTimePassword: (password: string) => void;
 }) {
-  const [setup, methods] = [useRead(get("/setup")), useRead(get("/sign-in"))];
+  const setup = useRead(get("/setup"));
+  const methods = useRead(get("/sign-in"));
   const [hasForgotten, setForgotten] = useState(false);
   const [{ sign_in_error }] = useAddress();
   if (setup.data?.needed) return <Setup />;

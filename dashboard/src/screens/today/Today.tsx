@@ -54,7 +54,9 @@ function WaitingItem({ item: { kind, due, title, detail, action }, isFirst }: { 
 }
 
 function Week() {
-  const [now, { grants, isComplete }, { describe }] = [useNow(60_000), useEndingGrants(), usePermissions()];
+  const now = useNow(60_000);
+  const { grants, isComplete } = useEndingGrants();
+  const { describe } = usePermissions();
   const mayManage = useCaller().can("core.grant.manage");
   const share = (time: number) => `${((time - startOfDay(now)) / (WEEK_DAYS * DAY_MILLISECONDS)) * 100}%`;
   const previewed = mayManage ? grants.filter(isDeny).slice(0, DENIES_PREVIEWED) : [];
@@ -98,7 +100,8 @@ function Week() {
 }
 
 function Recent() {
-  const [today, { describe }] = [startOfDay(useNow(60_000)), usePermissions()];
+  const today = startOfDay(useNow(60_000));
+  const { describe } = usePermissions();
   return (
     <Section
       title={t("Latest changes")}
@@ -130,12 +133,10 @@ function Recent() {
 }
 
 function Health() {
-  const [projections, modules, agents, operations] = [
-    useProjections().data?.items,
-    useModules().data?.items,
-    useAgents().data?.items,
-    useOperations().data?.items,
-  ];
+  const projections = useProjections().data?.items;
+  const modules = useModules().data?.items;
+  const agents = useAgents().data?.items;
+  const operations = useOperations().data?.items;
   const stream = useStream();
   const line = (name: string, to: string, isHealthy: boolean, text: string) => (
     <div className={isHealthy ? "ok" : "warn"}>
@@ -216,7 +217,9 @@ function FirstSteps() {
 }
 
 export function Today() {
-  const [caller, now, { items, isLoading, error }] = [useCaller(), useNow(), useWaiting()];
+  const caller = useCaller();
+  const now = useNow();
+  const { items, isLoading, error } = useWaiting();
   if (isLoading) return <Loading />;
   const count = items.length;
   return (

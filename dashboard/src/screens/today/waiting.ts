@@ -30,7 +30,8 @@ export const startOfDay = (time: number) => new Date(time).setHours(0, 0, 0, 0);
 
 /** The grants that the caller may see and that end within a week, the first to end first. */
 export function useEndingGrants() {
-  const [caller, now] = [useCaller(), useNow(60_000)];
+  const caller = useCaller();
+  const now = useNow(60_000);
   const expires_before = new Date(startOfDay(now) + WEEK_DAYS * DAY_MILLISECONDS).toISOString();
   const { data } = useRead(caller.can("core.grant.read") && get("/grants", { query: { expires_before, limit: 500 } }));
   const grants = (data?.items ?? [])
@@ -48,7 +49,8 @@ export function useWaiting() {
   const open = (to: string, label = t("Look")) => ({ label, to });
 
   for (const it of escalations) {
-    const [isOwn, page] = [it.user.id === caller.user.id, `/requests/${it.id}`];
+    const isOwn = it.user.id === caller.user.id;
+    const page = `/requests/${it.id}`;
     const item = { key: it.id, kind: "decision" as const, title: headline(it), detail: it.reason };
     if (awaitsDecision(it, caller.user.id)) items.push({ ...item, due: it.ends_at, action: open(page, t("Decide")) });
     if (isOwn && it.state === "approved")
