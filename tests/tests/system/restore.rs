@@ -17,7 +17,12 @@ async fn take_backup(admin: &Caller, folder: &Path) -> PathBuf {
     let operation = format!("/api/v1/operations/{}", started.text("id").unwrap());
     let mut ended = started;
     eventually("the backup is taken", WAIT_SECONDS_MAX, async || {
-        ended = admin.get(&operation).await.unwrap().expect(200).unwrap();
+        let response = admin.get(&operation).await.unwrap();
+        // Operations share their connections with the first build of the tables, which can keep all of them busy.
+        if response.status == 503 {
+            return false;
+        }
+        ended = response.expect(200).unwrap();
         ended.text("state") != Some("running")
     })
     .await
