@@ -141,6 +141,11 @@ test("every user can ask why not, and what an owner shares can be seen", async (
   await expect(mia.dialog).toContainText("For that, also allow “See a server”.");
   await mia.inspect("add-grant-warning");
   await mia.press("Cancel", mia.dialog);
+  await mia.set("Stop a server", "Allowed");
+  await expect(mia.main).toContainText("2 changes, not saved");
+  await mia.set("Stop a server", "Denied");
+  await expect(mia.main).toContainText("1 change, not saved");
+  await mia.set("Stop a server", "Not set");
   await mia.set("Restart a server", "Allowed");
   await mia.press("Save 2 changes");
   await expect(mia.page.getByRole("form", { name: "Unsaved changes" })).toBeHidden();

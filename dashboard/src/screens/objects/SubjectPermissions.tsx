@@ -69,8 +69,7 @@ function Editor({
   const { describe } = usePermissions(object);
   const grantable = new Map(useSharingOptions(object).data?.permissions.map((it) => [it.key, it]));
   const { object_types } = useCaller();
-  // Each edit remembers what it began with, to notice a change by another user.
-  const [edits, setEdits] = useState<ReadonlyMap<string, { from: PermissionState; to: PermissionState }>>(new Map());
+  const [edits, setEdits] = useState<ReadonlyMap<string, Edit>>(new Map());
   const [end, setEnd] = useState("");
   const editable = own.filter((grant) => (moment ? grant.active && !grant.role : isEditable(grant, now)));
   const wanted = new Map(
@@ -106,10 +105,13 @@ function Editor({
   );
   const title = t("What {subject} may do on {object}", { subject: subjectName(of.subject), object: object.name });
 
+  const readKeysOf = (key: string) => {
+    const permission = grantable.get(key);
+    return permission ? readKeysFor(permission, object, object_types) : [];
+  };
   /** Returns the rows of the permissions to see what a permission applies to, if the subject would lack all. */
   const missingToSee = (key: string) => {
-    const permission = grantable.get(key);
-    const keys = permission ? readKeysFor(permission, object, object_types) : [];
+    const keys = readKeysOf(key);
     const reads = rows.filter((row) => keys.includes(row.key));
     const wouldHave = (row: (typeof rows)[number]) => (wanted.get(row.key) ?? row.outcome.state) === "allowed";
     return keys.includes(key) || reads.some(wouldHave) ? [] : reads;
@@ -125,11 +127,14 @@ function Editor({
       // A deny, and what the user has chosen, are not changed for them.
       for (const read of to === "allowed" && to !== here ? missingToSee(key) : []) {
         if (read.outcome.state === "not_set" && grantable.has(read.key) && !next.has(read.key)) {
-          next.set(read.key, { from: read.here, to });
+          next.set(read.key, { from: read.here, to, isImplied: true });
           if (isCore(read.key)) setShowsAll(true);
         }
       }
-      setEdits(next);
+      // The arrow keys pass "Allowed" on their way to "Denied", which must not leave an allow behind.
+      const chosenAllows = [...next].filter(([, it]) => it.to === "allowed" && !it.isImplied);
+      const needed = chosenAllows.flatMap(([allowed]) => readKeysOf(allowed));
+      setEdits(new Map([...next].filter(([edited, it]) => !it.isImplied || needed.includes(edited))));
     };
     const isLocked = grantable.size > 0 && !grantable.has(key);
     return (
@@ -246,6 +251,14 @@ function Editor({
       )}
     </Section>
   );
+}
+
+interface Edit {
+  /** What it began with, to notice a change by another user. */
+  from: PermissionState;
+  to: PermissionState;
+  /** Whether it was only made for another allow, so that the subject sees the object. */
+  isImplied?: boolean;
 }
 
 export function SubjectPermissions(props: Props) {
