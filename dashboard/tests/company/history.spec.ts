@@ -17,7 +17,9 @@ test("the history finds people, authors, inherited changes and deleted objects, 
   await site.api("DELETE", "/groups/operations/members/olga.petrova");
   await site.api("POST", "/users", { username: "007", display_name: "=Bond" });
   await site.api("POST", "/users/erin.walsh/suspend");
-  await site.api("POST", "/backups", {});
+  const { id } = await site.api<{ id: string }>("POST", "/backups", {});
+  // A backup gets only the time that other work leaves.
+  await expect.poll(() => site.api("GET", `/operations/${id}`), { timeout: 180_000 }).toMatchObject({ state: "done" });
   await site.api("PATCH", "/objects/server/eu-production-lobbies-2", { name: "Old arena" });
   await site.api("DELETE", "/objects/server/eu-production-lobbies-2");
 
