@@ -41,6 +41,9 @@ pub(super) fn body_of(received: &[u8]) -> anyhow::Result<Option<&[u8]>> {
             _ => {}
         }
     }
+    if received.starts_with(b"HTTP/1.1 204") {
+        return Ok(Some(&[]));
+    }
     let Some(body) = received.get(at..at + length.context("a response has no length")?) else {
         return Ok(None);
     };
@@ -60,7 +63,7 @@ impl Client {
         Ok(Self(stream))
     }
 
-    /// Sends a request, and returns the JSON of its response.
+    /// Sends a request, and returns the JSON of its response; null if it has no body.
     pub(super) fn ask(&mut self, request: &[u8]) -> anyhow::Result<Value> {
         self.0.write_all(request)?;
         let (mut received, mut chunk) = (Vec::new(), [0; 16 * 1024]);
@@ -69,7 +72,7 @@ impl Client {
             ensure!(length > 0, "the server closed the connection");
             received.extend_from_slice(&chunk[..length]);
             if let Some(body) = body_of(&received)? {
-                return Ok(serde_json::from_slice(body)?);
+                return Ok(if body.is_empty() { Value::Null } else { serde_json::from_slice(body)? });
             }
         }
     }
