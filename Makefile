@@ -62,7 +62,7 @@ SPECTRAL := $(TOOLS)/node_modules/.bin/spectral
 GUEST_TOOLCHAIN := target/tools/guest-compiler
 GUESTS := $(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) $(TOOLS)/guests.sh
 COMPONENTIZE := python-with-componentize target/tools/componentize/bin/componentize-py --quiet
-ROOM := crates/actors/examples/room
+ROOM := crates/deploys/actors/examples/room
 GO_MODULE := $(BUILT)/debug/charter-module-echo
 CERBOS := target/tools/cerbos/node_modules/@cerbos/cerbos-linux-x64/cerbos-linux-x64
 DASHBOARD := npm --prefix dashboard run --silent
@@ -115,8 +115,8 @@ package: need-cargo need-cc ## build Debian packages and archives, in target/pac
 	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest --package charter-agent \
 	  --package charter-kubernetes --package charter-acl-agent --package charter-actors
 	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
-	crates/agent/deploy/package.sh $(BUILT)/dist/charter target/packages
-	crates/kubernetes/deploy/package.sh $(BUILT)/dist/charter target/packages
+	crates/modules/agent/deploy/package.sh $(BUILT)/dist/charter target/packages
+	crates/escalation/kubernetes/deploy/package.sh $(BUILT)/dist/charter target/packages
 
 bench: need-cargo need-cc ## measure against the goals and the peers; writes target/bench/report.md
 	@$(MAKE) --no-print-directory --silent $(CERBOS) || echo "NOT MEASURED: Cerbos, which needs npm and Linux on x86-64"
@@ -185,9 +185,9 @@ oldest-rust: ## check the libraries that others depend on with Rust 1.94
 
 go-module: $(GO_MODULE)
 
-$(GO_MODULE): tests/go-module/main.go crates/module-protocol/proto/module.proto
+$(GO_MODULE): tests/go-module/main.go crates/modules/module-protocol/proto/module.proto
 	mkdir -p target/go/src
-	protoc -I crates/module-protocol/proto --go_out=plugins=grpc:target/go/src module.proto
+	protoc -I crates/modules/module-protocol/proto --go_out=plugins=grpc:target/go/src module.proto
 	gofmt $< | diff $< -
 	go build -o $@ $<
 	go vet $<
@@ -195,7 +195,7 @@ $(GO_MODULE): tests/go-module/main.go crates/module-protocol/proto/module.proto
 python-actor: target/guests/room.wasm
 
 # It contains a Python interpreter, which is too large to commit.
-target/guests/room.wasm: $(ROOM)/room.py $(ROOM)/ruff.toml crates/actors/wit/actor.wit $(TOOLS)/guests.txt
+target/guests/room.wasm: $(ROOM)/room.py $(ROOM)/ruff.toml crates/deploys/actors/wit/actor.wit $(TOOLS)/guests.txt
 	rm -rf $(@D)/room
 	$(COMPONENTIZE) --wit-path $(ROOM)/wit --world actor bindings $(@D)/room
 	ruff format --quiet --no-cache --diff $<
@@ -227,12 +227,12 @@ lint-dashboard:
 	@diff -rq dashboard/dist $(BUILT)/dashboard || { echo "dashboard/dist is outdated: run 'make dashboard'" >&2; exit 1; }
 
 lint-api:
-	$(SPECTRAL) lint --fail-severity=warn --ruleset $(TOOLS)/spectral.yaml crates/http/openapi.json
+	$(SPECTRAL) lint --fail-severity=warn --ruleset $(TOOLS)/spectral.yaml crates/api/http/openapi.json
 	$(SPECTRAL) lint --fail-severity=warn --ruleset $(TOOLS)/spectral-asyncapi.yaml event-schemas/asyncapi.yaml
 
 lint-shell:
-	shellcheck --external-sources .ci/run tests/*.sh tests/*/*.sh crates/*/deploy/*.sh crates/*/deploy/debian/* \
-	  crates/cli/tests/cli/transcripts/company.sh
+	shellcheck --external-sources .ci/run tests/*.sh tests/*/*.sh crates/cli/deploy/*.sh crates/cli/deploy/debian/* \
+	  crates/*/*/deploy/*.sh crates/*/*/deploy/debian/* crates/cli/tests/cli/transcripts/company.sh
 
 # mypy takes the types of the NATS client from the Python that runs the example.
 lint-python:

@@ -105,7 +105,7 @@ echo "the Minetest module of the package starts"
 charter module install "$root/usr/libexec/charter/charter-module-minetest"
 
 echo "the agent of its package enrolls, and reports its runtime"
-crates/agent/deploy/package.sh "$1" "$work" -Znone >/dev/null
+crates/modules/agent/deploy/package.sh "$1" "$work" -Znone >/dev/null
 package --install "$work"/charter-agent_*.deb
 agent_unit=${unit%.service}-agent.service as_agent=(env)
 check_unit "$agent_unit"
@@ -128,7 +128,7 @@ package --purge charter-agent
 stop
 
 echo "the package for Kubernetes has the connector and the plug-in"
-crates/kubernetes/deploy/package.sh "$1" "$work" -Znone >/dev/null
+crates/escalation/kubernetes/deploy/package.sh "$1" "$work" -Znone >/dev/null
 package --install "$work"/charter-kubernetes_*.deb
 [[ $("$root/usr/bin/charter-kubernetes" manifests <(echo '{cluster: a, cluster_roles: [view]}')) == *RoleBinding* ]]
 [[ $("$root/usr/bin/kubectl-escalate" --version) == kubectl-escalate* ]]

@@ -1,5 +1,5 @@
 -- The log, the answers to repeated requests, and the secrets.
--- Ids, hashes and keys are bytes; moments are microseconds since 1970 UTC; see crates/store/src/chain.rs for what an
+-- Ids, hashes and keys are bytes; moments are microseconds since 1970 UTC; see crates/storage/store/src/chain.rs for what an
 -- event's hash covers.
 
 CREATE TABLE log_head (

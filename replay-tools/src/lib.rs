@@ -1,6 +1,6 @@
 //! Tools for whole logs: historical versions, comparison, verification, rebuilds, export, import and backups.
 //!
-//! Layer 4. Owns the operations on a whole log through the store's traits: [`verify`] it, [`export`](export::export) it
+//! Owns the operations on a whole log through the store's traits: [`verify`] it, [`export`](export::export) it
 //! as lines of JSON, [`import`](import::import) such lines, and move the [`secrets`] that belong to it. Must not know
 //! any database, nor how results are shown.
 

@@ -6,7 +6,7 @@ set -euo pipefail
 verb=${1:?write or check}
 toolchain=$(realpath --canonicalize-missing "${2:?the folder of the toolchain}")
 cd "$(dirname "$0")/../.."
-guests=(crates/actors/tests/probe crates/actors/examples/counter)
+guests=(crates/deploys/actors/tests/probe crates/deploys/actors/examples/counter)
 
 # Runs in the folder of a guest, and leaves its component in the shared target folder.
 build() {
@@ -43,7 +43,7 @@ for guest in "${guests[@]}"; do
 done
 
 # shellcheck disable=SC2016 # the backticks are Markdown's
-if ! sed -n '/^```rust$/,/^```$/{//!p}' docs/writing-actors.md | diff - crates/actors/examples/counter/src/lib.rs; then
+if ! sed -n '/^```rust$/,/^```$/{//!p}' docs/writing-actors.md | diff - crates/deploys/actors/examples/counter/src/lib.rs; then
   echo "docs/writing-actors.md prints another counter than the example" >&2
   exit 1
 fi

@@ -1,6 +1,6 @@
 //! Commands, their guards, and the events that result from them.
 //!
-//! Layer 2, pure and sync. Owns every rule on who may change what. Must not know where events are stored, how a request
+//! Pure and sync. Owns every rule on who may change what. Must not know where events are stored, how a request
 //! arrived, or what time it is: the caller passes the time, the ids and the limits. This crate writes nothing. A
 //! command is decided against one [`Policy`](charter_policy::Policy), and the result is a list of events or a
 //! [`Refusal`].

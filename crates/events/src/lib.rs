@@ -1,6 +1,6 @@
 //! Events: ids, value types, and the registry of event types with their versions and upcasting.
 //!
-//! Layer 0. Owns every serialised format that has to stay readable for ever. Must not know how events are made, where
+//! Owns every serialised format that has to stay readable for ever. Must not know how events are made, where
 //! they are stored, or what they change: no async, no I/O, no clock, no randomness.
 
 pub mod access;

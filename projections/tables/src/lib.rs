@@ -1,6 +1,6 @@
 //! Projections: tables derived from events, for lists, searches and plain SQL.
 //!
-//! Layer 1, pure and synchronous. Owns the columns of the tables and the rows that each event makes. Must not know any
+//! Pure and synchronous. Owns the columns of the tables and the rows that each event makes. Must not know any
 //! database, nor which callers may see a row: the policy decides that.
 
 mod access_index;

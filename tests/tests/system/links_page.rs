@@ -10,7 +10,7 @@ fn run_script(prefix: &str, responses: &Value) -> Value {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let output = Command::new("node")
         .arg(here.join("tools/links_page.mjs"))
-        .arg(here.join("../crates/http/src/pages/links.js"))
+        .arg(here.join("../crates/api/http/src/pages/links.js"))
         .args([prefix, "/api/v1/taken", &responses.to_string()])
         .output()
         .expect("`node` can't be started: Node.js is needed");

@@ -235,7 +235,7 @@ fn walkthroughs_work_as_printed() {
         })
         .concat();
     assert!(!printed.contains("[exit "), "{printed}");
-    assert!(printed.contains(include_str!("../../../module-sdk/example/notes.rs")));
+    assert!(printed.contains(include_str!("../../../modules/module-sdk/example/notes.rs")));
 }
 
 #[test]

@@ -22,7 +22,7 @@ async fn room_chats_keeps_its_history_and_calls_the_counter() {
     charter_services::Tool::COMPONENTIZE.require().unwrap();
     let site = Site::on_folder().await;
     site.write("room.wasm", fs::read(ROOM).expect("`make test` builds the room"));
-    site.write("counter.wasm", include_bytes!("../../../../crates/actors/examples/counter.wasm"));
+    site.write("counter.wasm", include_bytes!("../../../../crates/deploys/actors/examples/counter.wasm"));
     site.deploy("--actor room=room.wasm --actor counter=counter.wasm --access counter=existing").await.done();
     let began = Instant::now();
     let node = Node::spawn(&site, &site.address, "").ready(COMPILE_SECONDS_MAX).await;

@@ -166,7 +166,7 @@ fn describe_escalations(surface: &mut Surface, server: &Server, ada: &Home) {
 }
 
 fn describe_deploys(surface: &mut Surface, home: &Home, bucket: &str) {
-    let counter = concat!(env!("CARGO_MANIFEST_DIR"), "/../actors/examples/counter.wasm");
+    let counter = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploys/actors/examples/counter.wasm");
     fs::copy(counter, home.path("counter.wasm")).unwrap();
     home.file("counter.env", "API_TOKEN=1\n");
     describe_outputs(surface, home, &[], &["deploy | --app acme/site --actor counter=counter.wasm"]);

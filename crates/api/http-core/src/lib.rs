@@ -1,0 +1,22 @@
+//! What the native API, SCIM and AuthZEN share: a request as handlers see it, its limits, its body, responses and
+//! problems, and what a caller may see of the policy.
+//!
+//! Must not know which routes exist, or contain a handler.
+
+pub mod app;
+pub mod body;
+pub mod concurrency_limit;
+pub mod config;
+pub mod cookies;
+pub mod cursor;
+pub mod digest;
+pub mod oidc;
+pub mod problem;
+pub mod public_url;
+pub mod query_params;
+pub mod rate_limit;
+pub mod renamed;
+pub mod request_context;
+pub mod response;
+pub mod rule;
+pub mod views;

@@ -1,0 +1,73 @@
+//! The HTTP API: the native routes, and the access table and middleware of all protocols.
+//!
+//! Owns what a client sees. Must not decide anything: a handler parses, calls a use case, and responds.
+//!
+//! A request passes these steps in order:
+//! 1. `middleware::request` limits its duration, completes its response, and logs it.
+//! 2. `middleware::authorize` applies the route's rule in the access table: the caller, the policy version, the query
+//!    parameters, and a coarse check of the permission.
+//! 3. `body` reads its body.
+//! 4. Its handler in `routes` checks the permission it needs at the scope it needs it for.
+
+mod access_table;
+mod event_stream;
+mod middleware;
+mod not_ready;
+mod openapi;
+mod openmetrics;
+mod pages;
+mod preview_router;
+mod routes;
+mod views;
+
+pub use access_table::ACCESS_TABLE;
+pub use axum::http::HeaderName;
+pub use charter_api_types as dto;
+pub use charter_http_core::{
+    body::BODY_BYTES_MAX,
+    config::{HttpConfig, InvalidSubjectType, RateLimit, SubjectType},
+    oidc::{CALLBACK_PATH, IdentityProvider},
+    public_url::{InvalidUrl, PublicUrl},
+    request_context::PAGE_ROWS_MAX,
+    rule::{Gate, RouteRule, TypeKey},
+};
+pub use charter_http_server::{
+    CONNECTIONS_MAX, ServerOptions, Tls, TlsError, raise_open_files_limit, serve, serve_with,
+};
+pub use ipnet::IpNet;
+pub use not_ready::not_ready_router;
+
+use crate::{preview_router::PreviewRouter, routes::preview::PREVIEW_PATH};
+use axum::{Extension, Router};
+use charter_control::ControlPlane;
+use charter_http_core::app::App;
+use utoipa::openapi::OpenApi;
+
+/// Builds the router that serves the API of a control plane.
+pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
+    let app = App::new(control, config, openapi().to_json().unwrap_or_default().into());
+    let (mut served, mut previewed) = (Router::new(), Router::new());
+    let routes = access_table::routes();
+    for route in &routes {
+        previewed = previewed.route(route.rule.path, route.previewed(&app));
+    }
+    let previewed = PreviewRouter::new(middleware::with_previewed_fallbacks(previewed));
+    for route in &routes {
+        let mut methods = route.served(&app);
+        if route.rule.path == PREVIEW_PATH {
+            methods = methods.route_layer(Extension(previewed.clone()));
+        }
+        served = served.route(route.rule.path, methods);
+    }
+    middleware::with_served_fallbacks(served, &app)
+}
+
+/// Lets the API explain the routes that gateways are answered by, and sign browsers in to their applications.
+pub fn with_gateway_routes(router: Router, routes: std::sync::Arc<charter_gateway::Routes>) -> Router {
+    router.layer(Extension(routes))
+}
+
+/// Returns the OpenAPI 3.1 document of the API.
+pub fn openapi() -> OpenApi {
+    access_table::document()
+}

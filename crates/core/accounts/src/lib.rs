@@ -1,0 +1,68 @@
+//! Users and their credentials: encrypted profiles, passwords, sessions, API tokens, one-time links and e-mail.
+//!
+//! The only crate that handles secrets and decrypts personal data. Each use case prepares one command
+//! (validates, hashes, encrypts, creates ids) and submits it to the engine; the command decides what is allowed.
+//! Secrets are stored as hashes outside the log, in the transaction of the command. Must not know HTTP or SMTP.
+
+mod accounts;
+mod admin_reset_link;
+mod attempt_limiter;
+mod authenticate;
+mod cache;
+mod common_passwords;
+mod config;
+mod credential_cache;
+mod email_templates;
+mod error;
+mod escalation_notices;
+mod find_user;
+mod gateway_sessions;
+mod invitations;
+mod listener;
+mod mail_port;
+mod mail_queue;
+mod name_index;
+mod new_names;
+mod one_time_links;
+mod password_reset;
+mod password_users;
+mod passwords;
+mod profile_cache;
+mod profile_encryption;
+mod profiles;
+mod provision;
+mod recent_sign_in;
+mod secret;
+mod security_notices;
+mod self_service_rate_limit;
+mod sessions;
+mod setup;
+mod sign_in;
+mod slugs;
+#[cfg(feature = "test-support")]
+mod test_support;
+mod tokens;
+mod user_search;
+mod users;
+
+pub use accounts::Accounts;
+pub use admin_reset_link::IssuedResetLink;
+pub use authenticate::{AuthError, Authenticated};
+pub use config::{AccountsConfig, PasswordUsers, SignInLimits};
+pub use error::IdentityError;
+pub use find_user::{REFERENCE_BYTES_MAX, is_id, parse_id};
+pub use invitations::{InvitationAcceptance, IssuedInvitation};
+pub use mail_port::{Email, MailError, Mailer};
+pub use mail_queue::EmailStatus;
+pub use one_time_links::{INVITATION_PREFIX, PendingLink, RESET_PREFIX, is_invitation_secret};
+pub use passwords::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN};
+pub use profile_encryption::{EMAIL_BYTES_MAX, LOGIN_NAME_CHARS_MAX, name_tag};
+pub use provision::{AccountChange, GroupChange, MemberChange, NewAccount, NewGroup, is_in_directory};
+pub use recent_sign_in::RECENT_SIGN_IN;
+pub use secret::{OneTimeLink, SESSION_PREFIX, SecretText, TOKEN_PREFIX};
+pub use sessions::SessionInfo;
+pub use setup::{RecoveredAdministrator, RecoveryTarget};
+pub use sign_in::{SignInError, SignedIn};
+pub use tokens::{IssuedToken, NewToken, TokenInfo};
+pub use user_search::{NAMED_USERS_MAX, NameSearchError, UserOrder, UserQuery};
+pub use users::{ChangedPassword, NewUser, ProfilePatch};

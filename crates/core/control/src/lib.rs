@@ -1,0 +1,65 @@
+//! The control plane: starts the engine, the accounts and the projector, and adds the use cases that read the whole
+//! log: as of, diff, undo, checkpoints and backups.
+//!
+//! It re-exports what the layers above need of its parts. Must not know HTTP, a command line, or a particular
+//! database.
+
+mod access;
+mod as_of;
+mod backup;
+mod backup_port;
+mod backup_result;
+mod clock;
+mod config;
+mod control;
+mod diff;
+pub mod erasures;
+mod housekeeping;
+#[cfg(any(test, feature = "failpoints"))]
+pub mod interleaving;
+mod replays;
+mod resolve;
+mod start;
+mod state_cache;
+#[cfg(test)]
+mod tests;
+mod transparency_log;
+mod undo;
+
+pub use access::AccessControl;
+pub use as_of::HistoricalPolicy;
+pub use backup::{BackupError, BackupFailed};
+pub use backup_port::{BackupWatch, Backups, CompletedBackup, KeyFileStatus};
+pub use backup_result::{BACKUP_OPERATION, BackupResult};
+pub use charter_accounts::{
+    AccountChange, Accounts, AccountsConfig, AuthError, Authenticated, ChangedPassword, EMAIL_BYTES_MAX,
+    Email, EmailStatus, GroupChange, INVITATION_PREFIX, IdentityError, InvitationAcceptance,
+    IssuedInvitation, IssuedResetLink, IssuedToken, LOGIN_NAME_CHARS_MAX, MailError, Mailer, MemberChange,
+    NAMED_USERS_MAX, NameSearchError, NewAccount, NewGroup, NewToken, NewUser, OneTimeLink,
+    PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN, PasswordUsers, PendingLink, ProfilePatch, RECENT_SIGN_IN,
+    RESET_PREFIX, RecoveredAdministrator, RecoveryTarget, SESSION_PREFIX, SecretText, SessionInfo,
+    SignInError, SignInLimits, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder, UserQuery, is_id,
+    is_in_directory, is_invitation_secret, name_tag,
+};
+pub use charter_commands::CLOCK_TOLERANCE_MICROS;
+#[cfg(any(test, feature = "failpoints"))]
+pub use charter_engine::failpoints;
+pub use charter_engine::{
+    ClientKey, Clock, ClockFault, ClockStatus, CommandError, Credential, CredentialCheck, Engine,
+    EngineConfig, Folded, Freshness, JUMP_MICROS_MAX, LoadError, NotReady, OperationCancelled,
+    OperationError, OperationHandle, Operations, PermitPool, Permits, Precondition, Preview, PreviewSlot,
+    Readiness, Receipt, Request, RequestMeta, ServerInfo, StartError, StartProgress, StartProgressFn,
+    StreamFault, SystemClock, TRACES, VersionNotReached, client_network, fold_log, operation_state,
+};
+pub use charter_policy::CODE_VERSION;
+pub use charter_projector::{
+    GenerationState, OnBuilt, ProjectionError, ProjectionState, ProjectionStatus, Projector, ProjectorConfig,
+    TablesError,
+};
+pub use charter_store::{SignInMethod, SignInOrigin};
+pub use config::Config;
+pub use control::{ControlPlane, Started};
+pub use diff::{DIFF_STEPS_MAX, DiffError, PolicyAt, SUMMARY_STEPS_MAX};
+pub use replays::AsOfError;
+pub use transparency_log::{SignedCheckpoint, TransparencyLog, TreeError};
+pub use undo::{UndoError, UndoneCommand};

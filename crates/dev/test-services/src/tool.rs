@@ -1,0 +1,104 @@
+//! The tools of `tests/tools/tools.sh` that tests ask for, and where `make setup` puts them.
+
+use crate::find::checkout;
+use anyhow::{Context, bail};
+use std::{ffi::OsString, io::ErrorKind, path::PathBuf};
+
+/// Names the file from which `tests/tools/record.sh` learns that a test lacked a tool.
+const LACKS_VARIABLE: &str = "CHARTER_TEST_LACKS";
+
+/// Something that a machine may be unable to give the tests. It has its name in `tests/tools/tools.sh`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Tool(&'static str);
+
+#[expect(missing_docs, reason = "the list of tools describes each")]
+impl Tool {
+    pub const API_CLIENTS: Self = Self("api-clients");
+    pub const CADDY: Self = Self("caddy");
+    pub const COMPONENTIZE: Self = Self("componentize");
+    pub const FAKETIME: Self = Self("faketime");
+    pub const GO: Self = Self("go");
+    pub const KUBERNETES: Self = Self("kubernetes");
+    pub const MINETEST: Self = Self("minetest");
+    pub const MOUNT: Self = Self("mount");
+    pub const NATS: Self = Self("nats");
+    pub const NETWORK_NAMESPACES: Self = Self("network-namespaces");
+    pub const NGINX: Self = Self("nginx");
+    pub const NODE: Self = Self("node");
+    pub const NODE_TOOLS: Self = Self("node-tools");
+    pub const OLDEST_NATS: Self = Self("oldest-nats");
+    pub const PGBOUNCER: Self = Self("pgbouncer");
+    pub const POSTGRES: Self = Self("postgres");
+    pub const PROMTOOL: Self = Self("promtool");
+    pub const ROOT: Self = Self("root");
+    pub const SAMBA: Self = Self("samba");
+    pub const SDDL_VECTORS: Self = Self("sddl-vectors");
+    pub const SEAWEEDFS: Self = Self("seaweedfs");
+    pub const TRAEFIK: Self = Self("traefik");
+    pub const UTILITIES: Self = Self("utilities");
+    pub const VECTORS: Self = Self("vectors");
+}
+
+impl Tool {
+    /// Says that the caller can't go on without this tool.
+    ///
+    /// # Errors
+    /// Fails if `make setup` could not get it. The test then fails too, and `make test` lists it as not tested.
+    pub fn require(self) -> anyhow::Result<()> {
+        let Self(name) = self;
+        let hint = match std::fs::read_to_string(tools_folder().join("missing").join(name)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+            hint => hint.context("read what `make setup` found")?,
+        };
+        if let Some(file) = std::env::var_os(LACKS_VARIABLE) {
+            std::fs::write(file, format!("{name}\n")).context("note the missing tool")?;
+        }
+        bail!("{name} is missing: {}, then run `make setup`", hint.trim())
+    }
+
+    /// Whether `make setup` could not get it. For a test that has other work too, and says what it leaves out.
+    pub fn is_missing(self) -> bool {
+        tools_folder().join("missing").join(self.0).exists()
+    }
+
+    /// The folder of its files, if `make setup` had to install it.
+    pub fn folder(self) -> PathBuf {
+        tools_folder().join(self.0)
+    }
+}
+
+fn tools_folder() -> PathBuf {
+    checkout().join("target/tools")
+}
+
+/// Returns a `PATH` that also has what `make setup` installs, and the programs of administrators.
+pub fn path_with_tools() -> OsString {
+    let mut path = tools_folder().join("bin:").into_os_string();
+    path.push(std::env::var_os("PATH").unwrap_or_default());
+    path.push(":/usr/sbin:/usr/games");
+    path
+}
+
+/// Returns the path of a program that `make setup` installs, or that the system has.
+///
+/// # Errors
+/// Fails if there is none.
+pub fn installed(program: &str) -> anyhow::Result<PathBuf> {
+    let path = path_with_tools();
+    let found = std::env::split_paths(&path).map(|folder| folder.join(program)).find(|file| file.is_file());
+    found.with_context(|| format!("`{program}` is missing: run `make setup`"))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn each_tool_is_in_the_list() {
+        let list = include_str!("../../../../tests/tools/tools.sh");
+        let constants = include_str!("tool.rs").lines().filter(|line| line.starts_with("    pub const"));
+        let names: Vec<_> = constants.map(|line| line.split('"').nth(1).unwrap()).collect();
+        assert!(names.len() > 20);
+        for name in names {
+            assert!(list.contains(&format!("\ntool {name} ")), "{name}");
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! The metrics that the server's table of metrics lacks: those of escalations, of a follower and of the connector.
+//! Their names are literals in the source, so they are searched for as text.
+
+use super::codes::literals;
+use crate::tree::Tree;
+use charter_testkit::Surface;
+
+/// The folders whose source records these metrics.
+const FOLDERS: &[&str] =
+    &["crates/sdk/bus-nats/src/", "crates/sdk/follower/src/", "crates/api/http/src/", "crates/escalation/kubernetes/src/"];
+const PREFIXES: &[&str] =
+    &["charter_escalation", "charter_follower_", "charter_kubernetes_", "kube_escalate_"];
+
+/// Returns the names of the metrics.
+pub(super) fn surface(tree: &Tree) -> Surface {
+    let mut surface = Surface::default();
+    let is_metric = |name: &&str| PREFIXES.iter().any(|prefix| name.starts_with(prefix));
+    literals(tree, FOLDERS).filter(is_metric).for_each(|name| surface.offer(name));
+    surface
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tree::File;
+
+    #[test]
+    fn renamed_metric_is_reported() {
+        let recording = |name: &str| {
+            let path = "crates/sdk/follower/src/shared.rs".to_owned();
+            let text = format!("gauge!(\"{name}\", \"peer\" => peer)");
+            surface(&Tree { files: vec![File { path, text }], ..Tree::default() })
+        };
+        assert_eq!(
+            recording("charter_follower_version")
+                .broken_by(&recording("charter_follower_head"), "alarms read it"),
+            ["`charter_follower_version` is gone: alarms read it"]
+        );
+    }
+}

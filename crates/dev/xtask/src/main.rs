@@ -1,0 +1,137 @@
+//! The workspace's own checks and generators: `cargo xtask layers | tidy | schemas | openapi | asyncapi | manual |
+//! compat | suites | services`.
+//!
+//! Owns the checks of the whole source tree. Must know nothing of the product but its schemas and its API document.
+//! Each check is also a test, so `cargo nextest run` is enough.
+
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command prints its results")]
+
+mod asyncapi;
+mod compat;
+mod layers;
+mod links;
+mod manual;
+mod metadata;
+mod module_cycles;
+mod openapi;
+mod schemas;
+mod suites;
+mod targets;
+mod tidy;
+mod tree;
+
+use clap::{Parser, Subcommand};
+use std::{path::PathBuf, process::ExitCode};
+
+#[derive(Parser)]
+#[command(name = "cargo xtask", about = "Checks and generators of the workspace")]
+struct Cli {
+    #[command(subcommand)]
+    task: Task,
+}
+
+#[derive(Subcommand)]
+enum Task {
+    /// Fail on a dependency between crates that the layer table does not have, and on cycles of modules.
+    Layers {
+        /// Print the table as ARCHITECTURE.md must show it, and check nothing.
+        #[arg(long)]
+        table: bool,
+    },
+    /// Fail on files that break the rules of the house, and list those that grow too long.
+    Tidy,
+    /// Write `event-schemas/`: one JSON Schema for each version of each event type, and the index.
+    Schemas {
+        /// Write nothing; fail when a file is not what would be written.
+        #[arg(long)]
+        check: bool,
+        /// Freeze every version that is not yet: from now on it may gain optional members only.
+        #[arg(long, conflicts_with = "check")]
+        freeze: bool,
+    },
+    /// Write `crates/api/http/openapi.json`.
+    Openapi {
+        /// Write nothing; fail when the file is not what would be written.
+        #[arg(long)]
+        check: bool,
+    },
+    /// Write `event-schemas/asyncapi.yaml`.
+    Asyncapi {
+        /// Write nothing; fail when the file is not what would be written.
+        #[arg(long)]
+        check: bool,
+    },
+    /// Write the manual's tables of permissions, events, refusals and limits.
+    Manual {
+        /// Write nothing; fail when a table is outdated, or a code or a page is not listed.
+        #[arg(long)]
+        check: bool,
+    },
+    /// Fail when this build lacks what an earlier one promised: see `tests/compat`.
+    Compat {
+        /// Check nothing; write what this build offers to an existing folder, to take new lines from.
+        #[arg(long, value_name = "FOLDER")]
+        write: Option<PathBuf>,
+    },
+    /// The parts of `make test` that choose the tests, and report on them.
+    #[command(subcommand)]
+    Suites(suites::Task),
+    /// Start a PostgreSQL and a NATS server on loopback, and print their URLs or run a command with them.
+    Services(charter_services::Arguments),
+}
+
+fn main() -> ExitCode {
+    run(Cli::parse().task).unwrap_or_else(|error| {
+        eprintln!("error: {}", error.chain().map(ToString::to_string).collect::<Vec<_>>().join(": "));
+        ExitCode::FAILURE
+    })
+}
+
+/// Returns success if there are no faults.
+fn run(task: Task) -> anyhow::Result<ExitCode> {
+    let passed = match task {
+        Task::Layers { table: true } => {
+            print!("{}", layers::table());
+            true
+        }
+        Task::Layers { table: false } => report("layers", &layers::check_workspace()?),
+        Task::Tidy => {
+            let tree = tree::Tree::read()?;
+            for file in tidy::long_files(&tree) {
+                println!("tidy: growing long: {file}");
+            }
+            report("tidy", &[tidy::check(&tree), targets::check(&tree)?].concat())
+        }
+        Task::Schemas { check: true, .. } => report("schemas", &schemas::check()?),
+        Task::Schemas { freeze, .. } => {
+            let task = if freeze { schemas::Task::Freeze } else { schemas::Task::Write };
+            report("schemas", &schemas::write(task)?)
+        }
+        Task::Openapi { check: true } => report("openapi", &openapi::check()?),
+        Task::Openapi { check: false } => report("openapi", &openapi::write()?),
+        Task::Asyncapi { check: true } => report("asyncapi", &asyncapi::check()?),
+        Task::Asyncapi { check: false } => report("asyncapi", &asyncapi::write()?),
+        Task::Manual { check: true } => report("manual", &manual::check()?),
+        Task::Manual { check: false } => report("manual", &manual::write()?),
+        Task::Compat { write: Some(folder) } => report("compat", &compat::write(&folder)?),
+        Task::Compat { write: None } => {
+            let interfaces_match = report("compat", &compat::check()?);
+            compat::run_other_tests()? && interfaces_match
+        }
+        Task::Suites(task) => suites::run(&task)?,
+        Task::Services(arguments) => return charter_services::run(&arguments),
+    };
+    Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Prints one line for each fault. Returns whether there is none.
+fn report(task: &str, faults: &[String]) -> bool {
+    for fault in faults {
+        println!("{task}: {fault}");
+    }
+    match faults.len() {
+        0 => println!("{task}: good"),
+        count => println!("{task}: {count} fault(s)"),
+    }
+    faults.is_empty()
+}

@@ -1,0 +1,65 @@
+//! Reads the files of the checkout. Must not know the rules.
+
+use anyhow::Context;
+use std::path::{Path, PathBuf};
+
+/// Folders with built or downloaded files.
+const SKIPPED_FOLDERS: &[&str] = &["target", "node_modules", ".git", "dist", "generated", "test-results"];
+/// The largest file that is read as text, in bytes.
+const TEXT_BYTES_MAX: u64 = 4 * 1024 * 1024;
+
+/// Returns the root folder of the checkout.
+pub(crate) fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3).map(Path::to_path_buf).unwrap_or_default()
+}
+
+/// One text file.
+#[derive(Debug, Clone)]
+pub(crate) struct File {
+    /// The path from the root folder, with `/`.
+    pub(crate) path: String,
+    /// The file's text.
+    pub(crate) text: String,
+}
+
+/// The files of the checkout.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Tree {
+    /// All text files, ordered by path.
+    pub(crate) files: Vec<File>,
+    /// All paths, including folders.
+    pub(crate) paths: std::collections::BTreeSet<String>,
+}
+
+impl Tree {
+    /// Reads the checkout.
+    pub(crate) fn read() -> anyhow::Result<Self> {
+        let mut tree = Self::default();
+        tree.walk(&root(), "")?;
+        tree.files.sort_by(|a, b| a.path.cmp(&b.path));
+        Ok(tree)
+    }
+
+    fn walk(&mut self, folder: &Path, prefix: &str) -> anyhow::Result<()> {
+        for entry in
+            std::fs::read_dir(folder).with_context(|| format!("read folder `{}`", folder.display()))?
+        {
+            let entry = entry?;
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let path = if prefix.is_empty() { name.clone() } else { format!("{prefix}/{name}") };
+            let kind = entry.file_type()?;
+            if kind.is_dir() {
+                if !SKIPPED_FOLDERS.contains(&name.as_str()) {
+                    self.walk(&entry.path(), &path)?;
+                    self.paths.insert(path);
+                }
+            } else if kind.is_file() && entry.metadata()?.len() <= TEXT_BYTES_MAX {
+                if let Ok(text) = String::from_utf8(std::fs::read(entry.path())?) {
+                    self.files.push(File { path: path.clone(), text });
+                }
+                self.paths.insert(path);
+            }
+        }
+        Ok(())
+    }
+}
