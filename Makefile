@@ -52,7 +52,7 @@ TEST_METADATA := $(BUILT)/test-metadata.json
 LONG_RUN = $(MAKE) --no-print-directory tests PROFILE=long NEXTEST_FLAGS=--no-capture \
   FILTER='test(/^$(1)::on_$(if $(filter file,$(origin STORE)),,$(STORE))/)'
 # PostgreSQL and NATS on loopback, around a command or by themselves
-SERVICES := $(CARGO) run --quiet $(FLAGS) --package charter-services --
+SERVICES := $(CARGO) run --quiet $(FLAGS) --package charter-test-services --
 # the same around tests, without a server that is missing
 SHARED_SERVICES = $(BUILT)/debug/charter-services $(SERVICES_LEFT_OUT) run --
 SERVICES_LEFT_OUT = $(addprefix --without-,$(notdir $(wildcard $(addprefix target/tools/missing/,postgres nats))))

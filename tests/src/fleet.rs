@@ -2,7 +2,7 @@
 
 use crate::{Caller, Installation, Load, Log, Metrics, Server, Stream, Urls, server_state_digest};
 use anyhow::{Context, ensure};
-use charter_services::free_port;
+use charter_test_services::free_port;
 
 /// How long the rest of the log may take to be published, once nothing more is appended.
 const DRAIN_SECONDS_MAX: u64 = 60;

@@ -2,7 +2,7 @@
 //! processes.
 
 use anyhow::{Context, ensure};
-use charter_services::shared_nats;
+use charter_test_services::shared_nats;
 use std::{
     path::{Path, PathBuf},
     process::{Command, Output},
@@ -20,7 +20,7 @@ pub enum DatabaseKind {
 /// An installation for one test, empty at first. Its folder is deleted when this is dropped.
 pub struct Installation {
     folder: tempfile::TempDir,
-    database: Option<charter_services::Database>,
+    database: Option<charter_test_services::Database>,
     environment: Vec<(String, String)>,
     /// By server, where it accepts agents.
     agent_addresses: Vec<String>,
@@ -36,7 +36,7 @@ impl Installation {
     pub fn new(database: DatabaseKind) -> anyhow::Result<Self> {
         match database {
             DatabaseKind::Sqlite => Self::unmigrated(None),
-            DatabaseKind::Postgres => Self::in_database(charter_services::Database::fresh("e2e")?),
+            DatabaseKind::Postgres => Self::in_database(charter_test_services::Database::fresh("e2e")?),
         }
     }
 
@@ -44,7 +44,7 @@ impl Installation {
     ///
     /// # Errors
     /// Fails if the migration fails.
-    pub fn in_database(database: charter_services::Database) -> anyhow::Result<Self> {
+    pub fn in_database(database: charter_test_services::Database) -> anyhow::Result<Self> {
         let installation = Self::unmigrated(Some(database))?;
         installation.run_ok(&["migrate"])?;
         Ok(installation)
@@ -54,7 +54,7 @@ impl Installation {
     ///
     /// # Errors
     /// Fails if the folder can't be created.
-    pub fn unmigrated(database: Option<charter_services::Database>) -> anyhow::Result<Self> {
+    pub fn unmigrated(database: Option<charter_test_services::Database>) -> anyhow::Result<Self> {
         let folder = tempfile::Builder::new().prefix("charter-e2e-").tempdir()?;
         Ok(Self {
             folder,
@@ -75,7 +75,7 @@ impl Installation {
     /// Lets each of the first servers accept agents on a port of its own.
     pub fn with_agents(mut self, servers: usize) -> anyhow::Result<Self> {
         for _ in 0..servers {
-            self.agent_addresses.push(format!("127.0.0.1:{}", charter_services::free_port()?));
+            self.agent_addresses.push(format!("127.0.0.1:{}", charter_test_services::free_port()?));
         }
         Ok(self)
     }
@@ -134,7 +134,7 @@ impl Installation {
     ///
     /// # Errors
     /// Fails if the installation uses SQLite.
-    pub fn database(&self) -> anyhow::Result<&charter_services::Database> {
+    pub fn database(&self) -> anyhow::Result<&charter_test_services::Database> {
         self.database.as_ref().context("the installation is not on PostgreSQL")
     }
 

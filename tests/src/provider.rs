@@ -2,7 +2,7 @@
 
 use crate::{Installation, Server, eventually};
 use anyhow::{Context, bail, ensure};
-use charter_services::free_port;
+use charter_test_services::free_port;
 use reqwest::{Method, StatusCode, Url, header};
 use std::{
     collections::HashMap,
@@ -42,7 +42,7 @@ impl Provider {
     /// # Errors
     /// Fails if Node.js or the package is missing.
     pub async fn restart(&mut self) -> anyhow::Result<()> {
-        charter_services::Tool::NODE_TOOLS.require()?;
+        charter_test_services::Tool::NODE_TOOLS.require()?;
         let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("tools");
         let is_installed = tools.join("node_modules/oidc-provider/package.json").is_file();
         ensure!(is_installed, "npm's `oidc-provider` is missing: run `make setup`");

@@ -2,7 +2,7 @@
 
 use crate::{Caller, Installation, Response, caller::client, eventually};
 use anyhow::{Context, bail, ensure};
-use charter_services::signal;
+use charter_test_services::signal;
 use reqwest::Method;
 use serde_json::json;
 use std::{

@@ -1,7 +1,7 @@
 //! Third-party programs that the tests run.
 
 use anyhow::Context;
-use charter_services::{Tool, installed};
+use charter_test_services::{Tool, installed};
 use std::{
     path::{Path, PathBuf},
     process::Command,

@@ -3,7 +3,7 @@
 # tabs between them: passed, failed or skipped; seconds; processor seconds; the missing tool; the name.
 # Usage: record.sh --step NAME COMMAND...   or, as nextest runs it: record.sh PROGRAM --exact TEST ...
 #
-# A test that asks for a tool which can't be had (`charter_services::Tool::require`) writes the tool's name to the
+# A test that asks for a tool which can't be had (`charter_test_services::Tool::require`) writes the tool's name to the
 # file $CHARTER_TEST_LACKS and fails. Where records are kept it then counts as skipped, and the report lists it.
 set -u
 # shellcheck source=tests/tools/environment.sh

@@ -14,7 +14,7 @@ use uuid::Uuid;
 const SUBJECT_TYPE: &str = "identity";
 
 fn vectors_folder() -> PathBuf {
-    charter_services::Tool::VECTORS.require().unwrap();
+    charter_test_services::Tool::VECTORS.require().unwrap();
     std::env::var_os("CHARTER_VECTORS").unwrap().into()
 }
 

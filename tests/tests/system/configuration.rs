@@ -216,7 +216,7 @@ fn certificate_reloads_on_sighup_and_readable_key_is_refused() {
     make_private(&key);
     let (mut child, output) = start_server(configured.command(&["serve"]));
     assert!(output.contains("listening on  https://127.0.0.1:"), "{output}");
-    charter_services::signal(child.id(), "HUP").unwrap();
+    charter_test_services::signal(child.id(), "HUP").unwrap();
     let mut log = BufReader::new(child.stderr.take().unwrap()).lines().map_while(Result::ok);
     let deadline = Instant::now() + Duration::from_secs(20);
     let was_reloaded = log.any(|line| {

@@ -5,10 +5,10 @@
 
 use base64::{Engine, engine::general_purpose};
 use charter_events::{Timestamp, UserId};
-use charter_services::{Nats, Postgres, PostgresSettings};
 use charter_store::SecretStore;
 use charter_store_postgres::PostgresStore;
 use charter_store_sqlite::SqliteStore;
+use charter_test_services::{Nats, Postgres, PostgresSettings};
 use charter_tests::{Caller, DatabaseKind, Installation, Log, PASSWORD, Server, Stream, eventually};
 use serde_json::{Value, json};
 use std::{

@@ -2,7 +2,7 @@
 //! the log, event for event. `faults` has the outages.
 #![expect(clippy::unwrap_used, reason = "a test")]
 
-use charter_services::Nats;
+use charter_test_services::Nats;
 use charter_tests::{DatabaseKind, Fleet, Installation, Load, Log, Stream, eventually};
 
 const CALLERS: usize = 8;

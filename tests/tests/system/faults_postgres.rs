@@ -1,7 +1,7 @@
 //! What servers answer while PostgreSQL is away, is locked, or has lost events. `faults` shows that nothing is lost.
 #![expect(clippy::unwrap_used, reason = "a test")]
 
-use charter_services::{Postgres, StopMode};
+use charter_test_services::{Postgres, StopMode};
 use charter_tests::{Caller, Fleet, Installation, Load, Response, Server};
 use serde_json::json;
 use sqlx::Connection;

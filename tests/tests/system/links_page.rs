@@ -6,7 +6,7 @@ use std::{path::Path, process::Command};
 
 /// Runs the script on a mocked page, with these responses of the server. Returns what it did.
 fn run_script(prefix: &str, responses: &Value) -> Value {
-    charter_services::Tool::NODE.require().unwrap();
+    charter_test_services::Tool::NODE.require().unwrap();
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let output = Command::new("node")
         .arg(here.join("tools/links_page.mjs"))

@@ -1,7 +1,7 @@
 //! A server does not start on a log that has lost events, until the operator agrees. The evidence is kept.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
-use charter_services::Nats;
+use charter_test_services::Nats;
 use charter_tests::{
     ADMIN, Caller, DatabaseKind, Installation, Log, PASSWORD, Server, Stream, eventually, on_both_databases,
 };

@@ -2,7 +2,7 @@
 //! line, and several servers of one installation.
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a test")]
 
-use charter_services::free_port;
+use charter_test_services::free_port;
 use charter_tests::{
     ADMIN, Browser, Caller, DatabaseKind, Installation, PASSWORD, Page, Provider, Server, binary, eventually,
     server_and_provider,

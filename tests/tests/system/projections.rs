@@ -4,11 +4,11 @@
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "a test")]
 
 use charter_events::Offset;
-use charter_services::free_port;
 use charter_store::{GenerationRef, Query, RowPage, Store, TABLE_ROWS_MAX};
 use charter_store_postgres::PostgresStore;
 use charter_store_sqlite::SqliteStore;
 use charter_tables::{PROJECTIONS, Projection, Spec, Value, projection};
+use charter_test_services::free_port;
 use charter_testkit::Rng;
 use charter_tests::{
     Caller, DatabaseKind, Installation, Load, Log, Response, Server, Urls, eventually, on_both_databases,

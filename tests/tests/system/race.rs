@@ -12,9 +12,9 @@ use charter_control::{
 };
 use charter_events::{Subject, UserId, Via};
 use charter_policy::{Caller, Policy};
-use charter_services::Database;
 use charter_store::{LogStore, Store};
 use charter_store_postgres::{Access, PostgresStore, SecretUrl, migrate};
+use charter_test_services::Database;
 use charter_testkit::ids::{profile, shown, user};
 use std::{sync::Arc, time::Duration};
 

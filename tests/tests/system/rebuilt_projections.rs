@@ -5,11 +5,11 @@
 use charter_control::{Clock, Config, ControlPlane};
 use charter_events::{Actor, CommandId, CommandMeta, Timestamp, Via};
 use charter_replay_tools::rebuild::{TableComparison, rebuild};
-use charter_services::Database;
 use charter_store::{Batch, Chain, MemoryStore, Store};
 use charter_store_postgres::PostgresStore;
 use charter_store_sqlite::SqliteStore;
 use charter_tables::PROJECTIONS;
+use charter_test_services::Database;
 use charter_testkit::{
     Rng, at,
     clock::START,

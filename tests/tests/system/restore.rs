@@ -2,7 +2,7 @@
 //! event stream has later events, it is reported as a fork and not changed.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
-use charter_services::Nats;
+use charter_test_services::Nats;
 use charter_tests::{
     ADMIN, Caller, DatabaseKind, Installation, Log, PASSWORD, Server, Stream, eventually, on_both_databases,
 };

@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
 use base64::Engine;
-use charter_services::{Nats, NatsSettings, free_port};
+use charter_test_services::{Nats, NatsSettings, free_port};
 use charter_tests::{
     Browser, CLIENT_SECRET, Caller, DatabaseKind, Installation, PASSWORD, eventually, on_both_databases,
     server_and_provider,
@@ -536,7 +536,7 @@ fn run_with_invalid_handshakes(mut command: std::process::Command, port: u16, lo
         // The server may answer or close the connection.
         let _ = stream.read_to_end(&mut printed);
     }
-    charter_services::signal(child.id(), "TERM").unwrap();
+    charter_test_services::signal(child.id(), "TERM").unwrap();
     stdout.read_to_end(&mut printed).unwrap();
     child.wait().unwrap();
     printed.extend(std::fs::read(log).unwrap());

@@ -3,7 +3,7 @@
 
 use charter_bus_nats::NatsConfig;
 use charter_follower::{Follower, FollowerConfig, Token};
-use charter_services::Nats;
+use charter_test_services::Nats;
 use charter_tests::{Caller, DatabaseKind, Fleet, Installation, Load, Log, PASSWORD};
 use serde_json::json;
 use std::time::Duration;

@@ -13,7 +13,7 @@ fn examples() -> Vec<&'static str> {
 }
 
 /// The statements that the document gives for a role, with the names of this database.
-fn statements_for(role: &str, database: &charter_services::Database, auditor: &str) -> String {
+fn statements_for(role: &str, database: &charter_test_services::Database, auditor: &str) -> String {
     let opening = format!("```sql {role}\n");
     let blocks = DOCUMENT.split(&opening).skip(1);
     let text: String = blocks.map(|rest| rest.split("```").next().unwrap()).collect();
@@ -23,7 +23,7 @@ fn statements_for(role: &str, database: &charter_services::Database, auditor: &s
 }
 
 /// Creates an auditor's role and gives it access as the document describes. Returns the URL to connect with.
-async fn create_auditor(database: &charter_services::Database) -> String {
+async fn create_auditor(database: &charter_test_services::Database) -> String {
     use sqlx::Connection as _;
     let auditor = format!("{}_auditor", database.name);
     database.sql(&format!("CREATE ROLE {auditor} LOGIN PASSWORD 'reads'")).unwrap();

@@ -1,7 +1,7 @@
 //! A wrong configuration prevents the start of a server. One line says what to change, and no password is printed.
 #![expect(clippy::unwrap_used, reason = "a test")]
 
-use charter_services::{Database, Nats, NatsSettings, free_port};
+use charter_test_services::{Database, Nats, NatsSettings, free_port};
 use charter_tests::{DatabaseKind, Installation, Server};
 use std::{
     io::{BufRead, BufReader, Read, Write},

@@ -2,7 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a test")]
 
 use axum::{Router, extract::Request, http::StatusCode};
-use charter_services::signal;
+use charter_test_services::signal;
 use charter_tests::{Caller, DatabaseKind, Installation, Metrics, Server, eventually};
 use futures_util::future::join_all;
 use reqwest::{Method, RequestBuilder};

@@ -2,7 +2,7 @@
 //! the standby was interrupted, so a server can find a change that is not durable.
 #![expect(clippy::unwrap_used, reason = "a test")]
 
-use charter_services::{Postgres, PostgresSettings, StopMode};
+use charter_test_services::{Postgres, PostgresSettings, StopMode};
 use charter_tests::{Caller, Installation, Server, eventually};
 use reqwest::{Method, RequestBuilder};
 use serde_json::json;

@@ -107,7 +107,7 @@ fn copy_data_folder(fixture: &Fixture) -> Installation {
 
 /// Creates a database and restores the dump as its owner.
 fn restore_dump(fixture: &Fixture) -> Installation {
-    let database = charter_services::Database::fresh("upgrade").unwrap();
+    let database = charter_test_services::Database::fresh("upgrade").unwrap();
     let dump = fs::read_to_string(fixture.path("dump.psql")).unwrap();
     database.sql(&format!("SET ROLE {}_owner;\n{dump}", database.name)).unwrap();
     // The server had created the tables of the projections, so they were its own.

@@ -146,7 +146,7 @@ fn kept(folder: &Path, digest: &str) -> Result<Plan, Error> {
 mod tests {
     use super::*;
     use charter_acl::{Applied, remote::Written};
-    use charter_services::Samba;
+    use charter_test_services::Samba;
 
     #[tokio::test(flavor = "multi_thread")]
     async fn share_is_planned_applied_and_undone_with_the_password_of_the_node() {

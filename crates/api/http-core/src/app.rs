@@ -5,7 +5,7 @@ use crate::{
     rate_limit::RateLimiters,
 };
 use charter_control::ControlPlane;
-use charter_modules::{Modules, ModulesConfig};
+use charter_module_host::{Modules, ModulesConfig};
 use std::{ops::Deref, sync::Arc};
 
 /// The state that every handler shares. Each request holds a clone, which only counts one reference.
@@ -62,7 +62,7 @@ impl App {
     ///
     /// # Errors
     /// 409, if the server has no bucket.
-    pub fn require_apps(&self) -> Result<&charter_apps::Apps, Problem> {
+    pub fn require_apps(&self) -> Result<&charter_deploy_host::Apps, Problem> {
         self.config.apps.as_ref().ok_or_else(Problem::deploys_disabled)
     }
 

@@ -44,9 +44,9 @@ pub struct HttpConfig {
     /// How many requests without a valid credential may come from one address.
     pub address_rate: Option<RateLimit>,
     /// The modules of this server. Without them it runs none.
-    pub modules: Option<charter_modules::Modules>,
+    pub modules: Option<charter_module_host::Modules>,
     /// The apps in the bucket of the installation. Without them nothing can be deployed.
-    pub apps: Option<charter_apps::Apps>,
+    pub apps: Option<charter_deploy_host::Apps>,
 }
 
 /// A limit on how many requests a client may send.

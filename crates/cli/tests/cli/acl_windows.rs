@@ -1,7 +1,7 @@
 //! `charter acl` on a real Samba server, checked with Samba's own client, and on a file of descriptors.
 
 use crate::support::{Home, finish};
-use charter_services::Samba;
+use charter_test_services::Samba;
 use std::process::Command;
 
 const MANUAL: &str = include_str!("../../../../docs/acl-windows.md");

@@ -5,7 +5,7 @@ use crate::{
     databases::{database_variables, migrated_database},
     support::{Home, PASSWORD, Server},
 };
-use charter_services::Database;
+use charter_test_services::Database;
 use std::path::{Path, PathBuf};
 
 /// Starts a server with an administrator and a user who has a display name.

@@ -2,8 +2,8 @@
 
 use crate::support::{Home, RunResult, Server, finish};
 use charter_events::{EventJson, LogId};
-use charter_services::{Nats, Tool, installed};
 use charter_store::chain;
+use charter_test_services::{Nats, Tool, installed};
 use serde_json::{Value, json};
 use std::{path::PathBuf, process::Command};
 

@@ -1,7 +1,7 @@
 //! The program on a PostgreSQL database: its migration, several servers, and the tools beside them.
 
 use crate::support::{Home, PASSWORD, Server};
-use charter_services::Database;
+use charter_test_services::Database;
 use std::time::{Duration, Instant};
 
 /// How long a server may take to notice another.

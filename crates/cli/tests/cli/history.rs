@@ -4,7 +4,7 @@ use crate::{
     databases::database_variables,
     support::{Home, Server},
 };
-use charter_services::Database;
+use charter_test_services::Database;
 use serde_json::Value;
 use std::path::Path;
 

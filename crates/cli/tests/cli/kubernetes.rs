@@ -1,7 +1,7 @@
 //! Runs the installation of `docs/kubernetes.md` as printed, on a fresh cluster.
 
 use crate::transcripts::Terminal;
-use charter_services::{Kubernetes, path_with_tools, signal};
+use charter_test_services::{Kubernetes, path_with_tools, signal};
 use std::{fs, path::Path};
 
 /// Ends the connector that the page starts in the background.

@@ -7,7 +7,7 @@ const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
 /// Runs a page on a new installation, in a folder with the page's files. Returns the page.
 fn run_page(name: &str) -> String {
-    charter_services::Tool::UTILITIES.require().unwrap();
+    charter_test_services::Tool::UTILITIES.require().unwrap();
     let page = Path::new(DOCS).join(name);
     let terminal = Terminal::new();
     let folder = terminal.folder();

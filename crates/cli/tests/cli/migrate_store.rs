@@ -5,7 +5,7 @@ use crate::{
     databases::database_variables,
     support::{Home, PASSWORD, RunResult, Server, finish},
 };
-use charter_services::Database;
+use charter_test_services::Database;
 use std::{path::Path, process::Stdio, time::Duration};
 
 /// The password that a user chose in place of [`PASSWORD`].

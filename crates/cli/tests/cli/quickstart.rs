@@ -9,7 +9,7 @@ const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 #[test]
 fn quickstart_works_as_printed() {
-    charter_services::Tool::UTILITIES.require().unwrap();
+    charter_test_services::Tool::UTILITIES.require().unwrap();
     let terminal = Terminal::new();
     let printed = terminal.check(Path::new(README), terminal.folder());
     assert!(printed.contains("\"allowed\":") && !printed.contains("[exit "), "{printed}");

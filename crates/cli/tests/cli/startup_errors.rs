@@ -4,7 +4,7 @@ use crate::{
     databases::database_variables,
     support::{Home, RunResult},
 };
-use charter_services::{Database, Nats, NatsSettings};
+use charter_test_services::{Database, Nats, NatsSettings};
 
 #[track_caller]
 fn fails_in_one_line(ran: &RunResult, message: &str) {

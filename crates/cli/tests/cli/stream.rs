@@ -1,7 +1,7 @@
 //! The log is published while the server runs.
 
 use crate::support::{Home, Server};
-use charter_services::Nats;
+use charter_test_services::Nats;
 
 #[test]
 fn stream_contains_whole_log_after_shutdown() {

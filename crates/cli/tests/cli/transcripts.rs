@@ -62,7 +62,7 @@ impl Terminal {
         let settings = [settings, &[("CHARTER_AGENT_LISTEN", "127.0.0.1:0")]].concat();
         let server = Server::start_with(&home.path("data"), &settings);
         home.server = Some(server.url.clone());
-        let node_address = format!("127.0.0.1:{}", charter_services::free_port().unwrap());
+        let node_address = format!("127.0.0.1:{}", charter_test_services::free_port().unwrap());
         Self { server, home, node_address, path: std::env::var_os("PATH").unwrap(), variables: Vec::new() }
     }
 
@@ -214,7 +214,7 @@ fn nodes_apply_files_of_access() {
 
 #[test]
 fn walkthroughs_work_as_printed() {
-    charter_services::Tool::MINETEST.require().unwrap();
+    charter_test_services::Tool::MINETEST.require().unwrap();
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
     // Only the runtimes that `make minetest` builds.
     let runtimes = tempfile::tempdir().unwrap();
@@ -240,7 +240,7 @@ fn walkthroughs_work_as_printed() {
 
 #[test]
 fn actor_is_deployed_hardened_and_rolled_back_as_printed() {
-    charter_services::Tool::UTILITIES.require().unwrap();
+    charter_test_services::Tool::UTILITIES.require().unwrap();
     let (root, home) = (Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")), Home::new());
     std::os::unix::fs::symlink(root.join("crates"), home.path("crates")).unwrap();
     let bucket = home.path("target/bucket").display().to_string();

@@ -2,7 +2,7 @@
 //! The actor's record decides; a marker that it does not name is deleted when it is due.
 
 use crate::event::{Address, AlarmId};
-use charter_deploys::{App, ClassName, Error};
+use charter_deploy_bucket::{App, ClassName, Error};
 
 const NAME_BYTES_MAX: usize = 1_024;
 

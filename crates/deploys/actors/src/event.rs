@@ -1,7 +1,7 @@
 //! What happens to an actor, and what comes of it. All of it can travel between nodes.
 
 use crate::bindings::{Message, Request, Response};
-use charter_deploys::{ActorName, ClassName, Digest, NodeId, VersionId};
+use charter_deploy_bucket::{ActorName, ClassName, Digest, NodeId, VersionId};
 use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use std::{fmt, sync::Arc, time::SystemTime};

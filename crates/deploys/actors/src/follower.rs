@@ -6,7 +6,7 @@ use crate::{
     version::{Builder, RunningVersion},
 };
 use anyhow::{Result, bail};
-use charter_deploys::{App, Current, Error};
+use charter_deploy_bucket::{App, Current, Error};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::{Notify, watch};
 

@@ -16,7 +16,7 @@ use crate::{
     sync::within,
 };
 use anyhow::{Context, Result};
-use charter_deploys::Error;
+use charter_deploy_bucket::Error;
 use charter_http_server::{ServerOptions, Tls, raise_open_files_limit, serve_with};
 use futures_util::{StreamExt, stream};
 use std::{net::SocketAddr, sync::Arc, time::Duration};

@@ -4,7 +4,7 @@ use crate::{
     event::{Output, SocketId},
     sync::lock,
 };
-use charter_deploys::NodeId;
+use charter_deploy_bucket::NodeId;
 use std::{
     collections::HashMap,
     sync::{

@@ -1,7 +1,7 @@
 //! The options of a node. They are the flags of `charter-actors serve`, and the keys of a table in `apps.toml`.
 
 use anyhow::{Context, Result, ensure};
-use charter_deploys::{AccessRule, AppName, Bucket, ClassName, Values};
+use charter_deploy_bucket::{AccessRule, AppName, Bucket, ClassName, Values};
 use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf, str::FromStr, time::Duration};
 
 /// Where the actors of `--actor` are stored, unless `--bucket` says otherwise.
@@ -87,10 +87,10 @@ impl Options {
         Ok(())
     }
 
-    pub(crate) fn open_app(&self) -> Result<charter_deploys::App> {
+    pub(crate) fn open_app(&self) -> Result<charter_deploy_bucket::App> {
         let credentials = self.bucket_credentials.as_deref().map(Values::read).transpose()?;
         let bucket = Bucket::open(self.bucket.as_deref().unwrap_or(LOCAL_BUCKET), credentials.as_ref())?;
-        Ok(charter_deploys::App::new(bucket, self.app.clone().map_or_else(|| LOCAL_APP.parse(), Ok)?))
+        Ok(charter_deploy_bucket::App::new(bucket, self.app.clone().map_or_else(|| LOCAL_APP.parse(), Ok)?))
     }
 }
 

@@ -7,7 +7,7 @@ use crate::{
     shared::Shared,
     sync::lock,
 };
-use charter_deploys::NodeId;
+use charter_deploy_bucket::NodeId;
 use futures_util::FutureExt;
 use std::{
     collections::HashMap,

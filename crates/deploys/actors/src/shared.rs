@@ -13,7 +13,7 @@ use crate::{
     options::Options,
     permissions::Permissions,
 };
-use charter_deploys::{App, NodeId};
+use charter_deploy_bucket::{App, NodeId};
 use futures_util::future::join_all;
 use serde::de::DeserializeOwned;
 use std::{collections::HashMap, time::Duration};

@@ -1,6 +1,6 @@
 //! Two helpers for shared state.
 
-use charter_deploys::Error;
+use charter_deploy_bucket::Error;
 use std::{
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,

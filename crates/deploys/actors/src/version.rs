@@ -5,7 +5,7 @@ use crate::{
     options::{Options, by_class},
 };
 use anyhow::{Context, Result, ensure};
-use charter_deploys::{AccessRule, ClassName, Current, Deploy, Digest, Manifest, Values, Version};
+use charter_deploy_bucket::{AccessRule, ClassName, Current, Deploy, Digest, Manifest, Values, Version};
 use std::{collections::BTreeMap, sync::Arc};
 
 pub(crate) struct RunningVersion {
@@ -47,7 +47,7 @@ impl Builder {
     pub(crate) fn build_from_files(&self, options: &Options) -> Result<RunningVersion> {
         let mut components = BTreeMap::new();
         for (class, path) in by_class("--actor", &options.actor)? {
-            components.insert(class, charter_deploys::read_component(&path)?);
+            components.insert(class, charter_deploy_bucket::read_component(&path)?);
         }
         let named = self.access.keys().map(|class| ("--access", class));
         for (flag, class) in named.chain(self.env.keys().map(|class| ("--env", class))) {

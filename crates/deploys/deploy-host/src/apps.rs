@@ -3,7 +3,7 @@
 use crate::error::{Result, unavailable};
 use charter_commands::{Code, Refusal, StartDeploy};
 use charter_control::{ClientKey, ControlPlane, PermitPool, Permits, Request, RequestMeta};
-use charter_deploys::{App, AppName, Bucket, Error, Plan};
+use charter_deploy_bucket::{App, AppName, Bucket, Error, Plan};
 use charter_events::{ExternalId, Via};
 use charter_policy::{AppDeploys, Caller};
 use std::{
@@ -60,7 +60,7 @@ impl Apps {
     ///
     /// # Errors
     /// [`Error::IgnoresConditions`], or an outage.
-    pub async fn require_conditional_writes(&self) -> charter_deploys::Result<()> {
+    pub async fn require_conditional_writes(&self) -> charter_deploy_bucket::Result<()> {
         self.probed.get_or_try_init(|| self.bucket.probe_conditional_writes("apps")).await.copied()
     }
 

@@ -3,7 +3,7 @@
 //! The log is asked and not the bucket, whose old versions are collected.
 
 use crate::{apps::Apps, error::Result};
-use charter_deploys::{AccessRule, AppName, ClassName, Difference, Error, Plan};
+use charter_deploy_bucket::{AccessRule, AppName, ClassName, Difference, Error, Plan};
 use std::collections::BTreeSet;
 
 impl Apps {

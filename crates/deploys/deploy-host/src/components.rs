@@ -1,7 +1,7 @@
 //! Refuses a switch to a component that nodes can't run. All nodes would stop being ready at once.
 
 use crate::error::{Result, unavailable};
-use charter_deploys::{App, Difference, Error, Plan, check_actor};
+use charter_deploy_bucket::{App, Difference, Error, Plan, check_actor};
 use std::collections::BTreeSet;
 
 /// Checks the components that the switch changes, one at a time.

@@ -13,7 +13,7 @@ pub enum AppError {
     Command(#[from] CommandError),
     /// The plan was refused, or the bucket failed. `current` is as it was.
     #[error(transparent)]
-    Bucket(#[from] charter_deploys::Error),
+    Bucket(#[from] charter_deploy_bucket::Error),
     /// The bucket failed while `current` was written.
     #[error("the bucket did not confirm the switch: {0}")]
     OutcomeUnknown(String),

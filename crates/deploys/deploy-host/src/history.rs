@@ -5,7 +5,7 @@ use crate::{
     error::{Result, unavailable},
 };
 use charter_control::{CommandError, Receipt};
-use charter_deploys::AppName;
+use charter_deploy_bucket::AppName;
 use charter_events::{AppDeployStarted, AppSwitch, Event, Offset, StoredEvent, Timestamp};
 
 /// A switch as the log has it.

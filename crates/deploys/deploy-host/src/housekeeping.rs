@@ -2,7 +2,7 @@
 //! it, because neither can go wrong by being done twice.
 
 use crate::{apps::Apps, error::Result};
-use charter_deploys::{AppName, Collection, Retention};
+use charter_deploy_bucket::{AppName, Collection, Retention};
 use charter_events::Offset;
 use chrono::{DateTime, TimeDelta};
 use std::time::Duration;

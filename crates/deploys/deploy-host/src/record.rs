@@ -7,7 +7,7 @@ use crate::{
 };
 use charter_commands::RecordSwitch;
 use charter_control::{Request, RequestMeta};
-use charter_deploys::{App, Current, Difference, Error, VersionId};
+use charter_deploy_bucket::{App, Current, Difference, Error, VersionId};
 use charter_events::{Offset, Via};
 use charter_policy::Caller;
 

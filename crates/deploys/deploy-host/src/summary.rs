@@ -1,6 +1,6 @@
 //! What the log keeps of a switch. A manifest may be larger than an event, so long parts are cut off.
 
-use charter_deploys::{Current, Difference, Manifest};
+use charter_deploy_bucket::{Current, Difference, Manifest};
 use charter_events::{AppClass, AppSwitch, Offset};
 
 /// JSON may double these, and the names and digests of 256 classes take 44 KiB more.
@@ -52,7 +52,7 @@ fn cut(mut text: String, bytes_max: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use charter_deploys::{AccessRule, CLASSES_MAX, Class, ClassName, Digest};
+    use charter_deploy_bucket::{AccessRule, CLASSES_MAX, Class, ClassName, Digest};
     use charter_events::{AppDeployed, Event, registry::PAYLOAD_BYTES_MAX};
 
     #[test]

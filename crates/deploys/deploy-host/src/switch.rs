@@ -9,7 +9,7 @@ use crate::{
 };
 use charter_commands::{Code, PlannedSwitch, RecordSwitch, Refusal, StartDeploy};
 use charter_control::{CommandError, Permits, Request, RequestMeta};
-use charter_deploys::{AccessRule, App, AppName, Deploy, Difference, Error, Plan, VersionId, Warning};
+use charter_deploy_bucket::{AccessRule, App, AppName, Deploy, Difference, Error, Plan, VersionId, Warning};
 use charter_events::Offset;
 use charter_policy::Caller;
 

@@ -6,10 +6,10 @@ use crate::{
 };
 use anyhow::Context;
 use charter_events::{Actor, CommandId, CommandMeta, Event, EventMeta, Via};
-use charter_services::Postgres;
 use charter_store::{Batch, Store, chain::Chain};
 use charter_store_postgres::{PostgresStore, migrate};
 use charter_store_sqlite::SqliteStore;
+use charter_test_services::Postgres;
 use std::{
     path::{Path, PathBuf},
     sync::Arc,

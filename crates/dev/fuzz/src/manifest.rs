@@ -1,7 +1,7 @@
 //! What a bucket says about an app: manifests, the pointer `current`, access rules and configuration values.
 
 use crate::seeds::{self, Seeds};
-use charter_deploys::{AccessRule, Current, Manifest, Values};
+use charter_deploy_bucket::{AccessRule, Current, Manifest, Values};
 use std::{fmt::Debug, str::FromStr};
 
 pub(crate) fn run(input: &[u8]) -> bool {

@@ -77,7 +77,7 @@ enum Task {
     #[command(subcommand)]
     Suites(suites::Task),
     /// Start a PostgreSQL and a NATS server on loopback, and print their URLs or run a command with them.
-    Services(charter_services::Arguments),
+    Services(charter_test_services::Arguments),
 }
 
 fn main() -> ExitCode {
@@ -119,7 +119,7 @@ fn run(task: Task) -> anyhow::Result<ExitCode> {
             compat::run_other_tests()? && interfaces_match
         }
         Task::Suites(task) => suites::run(&task)?,
-        Task::Services(arguments) => return charter_services::run(&arguments),
+        Task::Services(arguments) => return charter_test_services::run(&arguments),
     };
     Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

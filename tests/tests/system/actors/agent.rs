@@ -2,8 +2,8 @@
 
 use super::node::{Client, PATIENCE_SECONDS, program};
 use crate::deploy_cli::site::Site;
-use charter_deploys::{Bucket, NodeId, Values};
-use charter_services::{S3, free_port, signal};
+use charter_deploy_bucket::{Bucket, NodeId, Values};
+use charter_test_services::{S3, free_port, signal};
 use charter_tests::{Background, DatabaseKind, Installation, eventually};
 use std::{fs, process::Command};
 

@@ -11,7 +11,7 @@ mod storm;
 mod wait;
 
 use crate::deploy_cli::site::Site;
-use charter_services::S3;
+use charter_test_services::S3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_case_holds_on_a_folder() {

@@ -1,7 +1,7 @@
 //! A process of `charter-actors serve`, and what its clients get.
 
 use crate::deploy_cli::site::Site;
-use charter_services::{free_port, signal};
+use charter_test_services::{free_port, signal};
 use charter_tests::{Background, Caller, companion, eventually};
 use reqwest::{Method, RequestBuilder};
 use serde_json::Value;

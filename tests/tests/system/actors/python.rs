@@ -19,7 +19,7 @@ async fn next_message(socket: &mut Socket) -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn room_chats_keeps_its_history_and_calls_the_counter() {
-    charter_services::Tool::COMPONENTIZE.require().unwrap();
+    charter_test_services::Tool::COMPONENTIZE.require().unwrap();
     let site = Site::on_folder().await;
     site.write("room.wasm", fs::read(ROOM).expect("`make test` builds the room"));
     site.write("counter.wasm", include_bytes!("../../../../crates/deploys/actors/examples/counter.wasm"));

@@ -1,7 +1,7 @@
 //! What is closed stays closed, and no deploy takes the nodes or the bucket from others.
 
 use super::site::Site;
-use charter_deploys::{Bucket, Deploy};
+use charter_deploy_bucket::{Bucket, Deploy};
 use charter_tests::{DatabaseKind, Installation};
 use serde_json::json;
 use std::fs;

@@ -6,7 +6,7 @@ use axum::{
     http::{HeaderMap, Method, StatusCode, Uri},
     response::{IntoResponse, Response},
 };
-use charter_deploys::{Bucket, Digest, Error, Values};
+use charter_deploy_bucket::{Bucket, Digest, Error, Values};
 use charter_tests::{DatabaseKind, Installation, companion};
 use std::{
     collections::BTreeMap,

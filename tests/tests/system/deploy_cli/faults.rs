@@ -4,7 +4,7 @@ use super::{
     proxy::Mode,
     site::{Ran, Site, sequences},
 };
-use charter_deploys::Deploy;
+use charter_deploy_bucket::Deploy;
 use charter_events::Actor;
 use charter_tests::eventually;
 use tokio::process::Child;

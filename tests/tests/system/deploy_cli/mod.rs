@@ -9,7 +9,7 @@ pub(crate) mod proxy;
 pub(crate) mod site;
 mod versions;
 
-use charter_services::S3;
+use charter_test_services::S3;
 use site::Site;
 
 /// Makes each case a test on a folder, and all of them one test on S3, which takes seconds to start.

@@ -1,7 +1,7 @@
 //! Who may deploy, and what happens when they lose that right during a deploy.
 
 use super::site::{Ran, Site};
-use charter_deploys::Deploy;
+use charter_deploy_bucket::Deploy;
 use charter_events::Actor;
 use tokio::{
     io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader},

@@ -1,9 +1,9 @@
 //! Servers with a bucket, the command line of their administrator, and a look into the bucket and the log.
 
 use super::proxy::{Mode, Proxy};
-use charter_deploys::{App, Bucket, Current, Manifest, Values};
+use charter_deploy_bucket::{App, Bucket, Current, Manifest, Values};
 use charter_events::{Actor, AppSwitch, Event, StoredEvent};
-use charter_services::S3;
+use charter_test_services::S3;
 use charter_tests::{Caller, DatabaseKind, Fleet, Installation, Log, eventually};
 use serde_json::json;
 use std::{fs, path::PathBuf, process::Stdio};
@@ -103,7 +103,7 @@ impl Site {
     ) -> Self {
         let installation = installation.with_env("CHARTER_BUCKET", &address).with_env(
             "CHARTER_LOG",
-            "info,charter=debug,charter_apps=debug,charter_http=debug,object_store=debug",
+            "info,charter=debug,charter_deploy_host=debug,charter_http=debug,object_store=debug",
         );
         let fleet = Fleet::start(installation, if proxy.is_some() { 2 } else { 1 }).await.unwrap();
         let site = Self { fleet, app: "acme/chat".to_owned(), address, proxy, bucket, folder };

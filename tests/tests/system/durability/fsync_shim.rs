@@ -1,6 +1,6 @@
 //! A library that is preloaded into a process to control its disk syncs, and installations that use it.
 
-use charter_services::{Postgres, PostgresSettings};
+use charter_test_services::{Postgres, PostgresSettings};
 use charter_tests::{DatabaseKind, Installation, eventually};
 use std::{
     fs,

@@ -1,7 +1,7 @@
 //! PostgreSQL on a full disk: commands are refused as unavailable, and accepted again once there is space.
 
 use super::small_disk::SmallDisk;
-use charter_services::{Postgres, PostgresSettings};
+use charter_test_services::{Postgres, PostgresSettings};
 use charter_tests::{Caller, Fleet, Installation, Load, eventually};
 use serde_json::json;
 use std::{fs, os::unix::fs::PermissionsExt};

@@ -12,7 +12,7 @@ pub(crate) struct SmallDisk(tempfile::TempDir);
 
 impl SmallDisk {
     pub(crate) fn mount(mebibytes: usize) -> Self {
-        charter_services::Tool::MOUNT.require().unwrap();
+        charter_test_services::Tool::MOUNT.require().unwrap();
         let folder = tempfile::Builder::new().prefix("charter-small-").tempdir().unwrap();
         let mut mount = Command::new("mount");
         mount.args(["-t", "tmpfs", "-o", &format!("size={mebibytes}m,mode=0755"), "tmpfs"]);

@@ -16,7 +16,7 @@ pub(super) fn assert_rules_pass(rules: &str, evaluation_interval: &str, groups: 
         json!({"rule_files": rule_files, "evaluation_interval": evaluation_interval, "tests": groups});
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, suite.to_string()).unwrap();
-    charter_services::Tool::PROMTOOL.require().unwrap();
+    charter_test_services::Tool::PROMTOOL.require().unwrap();
     assert!(Command::new("promtool").args(["test", "rules"]).arg(file.path()).status().unwrap().success());
 }
 

@@ -7,7 +7,7 @@ use super::{
     site::Site,
 };
 use anyhow::{Context, ensure};
-use charter_services::StopMode;
+use charter_test_services::StopMode;
 use charter_testkit::Rng;
 use charter_tests::{CommitFault, LinkMode};
 use reqwest::Method;

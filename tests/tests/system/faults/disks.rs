@@ -2,7 +2,7 @@
 
 use super::{api::PATIENCE, site::Site};
 use anyhow::Context;
-use charter_services::StopMode;
+use charter_test_services::StopMode;
 use charter_testkit::Rng;
 use std::time::Duration;
 

@@ -4,7 +4,7 @@ use super::{
     clocks, database, disks, judge::Seen, losses, machines::Machines, processes, site::Site, stream,
 };
 use anyhow::ensure;
-use charter_services::StopMode;
+use charter_test_services::StopMode;
 use charter_testkit::Rng;
 use charter_tests::{CommitFault, DatabaseKind};
 

@@ -2,7 +2,7 @@
 
 use crate::durability::{fsync_shim::FsyncShim, small_disk::SmallDisk};
 use charter_control::failpoints::Bug;
-use charter_services::{Postgres, PostgresSettings, StopMode, Tool};
+use charter_test_services::{Postgres, PostgresSettings, StopMode, Tool};
 use charter_tests::{DatabaseKind, Installation, Link, SettableClock};
 use std::{
     fs,

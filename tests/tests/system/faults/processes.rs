@@ -2,7 +2,7 @@
 
 use super::{api::patiently, invariant::Invariant, load::USERS, site::Site};
 use anyhow::{Context, ensure};
-use charter_services::signal;
+use charter_test_services::signal;
 use charter_testkit::Rng;
 use charter_tests::{CommitFault, LinkMode};
 use futures_util::{StreamExt, TryStreamExt, stream};

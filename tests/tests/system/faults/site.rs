@@ -8,7 +8,7 @@ use super::{
 };
 use anyhow::{Context, anyhow, bail, ensure};
 use charter_events::LogId;
-use charter_services::{Nats, free_port, signal};
+use charter_test_services::{Nats, free_port, signal};
 use charter_tests::{Caller, Metrics, Server, Stream};
 use futures_util::future::try_join_all;
 use reqwest::Method;

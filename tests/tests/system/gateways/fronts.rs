@@ -1,7 +1,7 @@
 //! The gateways, each with the configuration of the manual, in front of an application that returns its headers.
 
 use axum::{Json, Router, http::HeaderMap};
-use charter_services::{Tool, free_port, path_with_tools};
+use charter_test_services::{Tool, free_port, path_with_tools};
 use charter_tests::{Background, documented_file, eventually, python};
 use serde_json::{Value, json};
 use std::{

@@ -3,7 +3,7 @@
 mod fronts;
 mod sign_in;
 
-use charter_services::free_port;
+use charter_test_services::free_port;
 use charter_tests::{
     Caller, DatabaseKind, Installation, PASSWORD, Server, documented_file, eventually, server_and_provider,
 };
@@ -251,13 +251,13 @@ async fn token_of_the_provider_counts_for_its_audience_and_a_linked_account() {
 
 #[tokio::test]
 async fn server_without_its_database_refuses() {
-    let postgres = charter_services::Postgres::start().unwrap();
+    let postgres = charter_test_services::Postgres::start().unwrap();
     let installation = Installation::in_database(postgres.database("gateway").unwrap()).unwrap();
     let (installation, address) = with_routes(installation.with_env("CHARTER_STALE_DECISIONS", "1"), "");
     let server = Server::start(&installation).await.unwrap();
     let (_, alice) = populate(&installation, &server).await;
     assert_eq!(ask(&address, alice.secret().unwrap()).await, 200);
-    postgres.stop(charter_services::StopMode::Immediate).unwrap();
+    postgres.stop(charter_test_services::StopMode::Immediate).unwrap();
     eventually("it refuses", 60, async || ask(&address, alice.secret().unwrap()).await == 503).await.unwrap();
 }
 

@@ -5,7 +5,7 @@ use super::{
     fronts::{Front, Reply},
     populate, with_applications,
 };
-use charter_services::free_port;
+use charter_test_services::free_port;
 use charter_tests::{Caller, DatabaseKind, Installation, PASSWORD, Server, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};

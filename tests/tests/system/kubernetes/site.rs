@@ -1,6 +1,6 @@
 //! A cluster and a Charter server, installed as the manual says. alice may escalate, and bob may not.
 
-use charter_services::{Kubernetes, free_port, path_with_tools};
+use charter_test_services::{Kubernetes, free_port, path_with_tools};
 use charter_tests::{Background, Caller, DatabaseKind, Installation, PASSWORD, Server, binary, eventually};
 use serde_json::{Value, json};
 use std::{

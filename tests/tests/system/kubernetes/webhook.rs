@@ -1,7 +1,7 @@
 //! An API server that asks Charter, configured as the manual says.
 
 use super::site::{PATIENCE, SETTINGS, Site};
-use charter_services::free_port;
+use charter_test_services::free_port;
 use charter_tests::{Background, DatabaseKind, Installation, documented_file, eventually};
 use serde_json::json;
 use std::time::Instant;

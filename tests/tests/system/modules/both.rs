@@ -1,7 +1,7 @@
 //! The suite that both modules pass.
 
 use super::*;
-use charter_services::signal;
+use charter_test_services::signal;
 
 macro_rules! with_both_modules {
     ($($name:ident),+) => {$(

@@ -42,7 +42,7 @@ async fn module_takes_over_a_catalog_and_runs_only_the_installed_bytes() {
 #[tokio::test(flavor = "multi_thread")]
 async fn module_that_hangs_is_restarted() {
     let (site, olga) = Site::with_server("echo", 1).await;
-    charter_services::signal(site.processes("")[0], "STOP").unwrap();
+    charter_test_services::signal(site.processes("")[0], "STOP").unwrap();
     site.call(&olga, "GET echo", Value::Null, 502).await;
     site.until_printed("audit", "does not pass its health check").await;
     site.until_printed("module ls", "running").await;

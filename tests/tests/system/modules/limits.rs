@@ -80,7 +80,7 @@ async fn protected_server_stays_and_the_files_of_a_deleted_one_can_be_removed() 
 #[tokio::test(flavor = "multi_thread")]
 async fn games_stay_within_their_quota_and_the_reserve_and_no_start_waits_for_another() {
     let (site, olga) = Site::with_server("minetest", 1).await;
-    let game = charter_services::installed("minetestserver").unwrap();
+    let game = charter_test_services::installed("minetestserver").unwrap();
     let program = site.script(&GAME.replace("minetestserver", &format!("'{}'", game.display())));
     let ports = fs::read_to_string(site.data().join("host.toml")).unwrap();
     let settings = format!("{ports}program = '{program}'\ngames_per_owner = 1\n");

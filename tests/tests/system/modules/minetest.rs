@@ -58,7 +58,7 @@ async fn module_restarts_a_crashed_game_and_stops_a_deleted_one() {
     let first = site.processes("minetestserver");
     site.call(&olga, "POST servers/survival/restart", json!({}), 200).await;
     assert_ne!(site.processes("minetestserver"), first);
-    charter_services::signal(site.processes("minetestserver")[0], "KILL").unwrap();
+    charter_test_services::signal(site.processes("minetestserver")[0], "KILL").unwrap();
     site.until_printed("audit --actor module:minetest", "the Minetest module restarted server survival")
         .await;
     site.until_game_answers().await;

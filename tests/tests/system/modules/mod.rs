@@ -27,7 +27,7 @@ fn host_settings_from(port: u16) -> String {
         return ports;
     }
     // An earlier build only looks for the game where Debian has it.
-    let game = charter_services::installed("minetestserver").unwrap();
+    let game = charter_test_services::installed("minetestserver").unwrap();
     format!("{ports}program = '{}'\n", game.display())
 }
 
@@ -41,8 +41,11 @@ struct Site {
 impl Site {
     /// Starts one server on SQLite, or several on PostgreSQL with one module folder.
     async fn new(module: &'static str, servers: usize) -> Self {
-        let tool =
-            if module == "echo" { charter_services::Tool::GO } else { charter_services::Tool::MINETEST };
+        let tool = if module == "echo" {
+            charter_test_services::Tool::GO
+        } else {
+            charter_test_services::Tool::MINETEST
+        };
         tool.require().unwrap();
         let kind = if servers == 1 { DatabaseKind::Sqlite } else { DatabaseKind::Postgres };
         let folder = tempfile::tempdir().unwrap();
@@ -59,7 +62,7 @@ impl Site {
     async fn with_server(module: &'static str, servers: usize) -> (Self, Caller) {
         let site = Self::new(module, servers).await;
         site.cli(&format!("module install {}", site.program()));
-        let port = charter_services::free_port().unwrap();
+        let port = charter_test_services::free_port().unwrap();
         fs::write(site.data().join("host.toml"), host_settings_from(port)).unwrap();
         let olga = site.user("olga").await;
         // Only this build's Minetest module has a permission for Charter's own host.

@@ -7,7 +7,7 @@ use super::{
     copy_data_folder,
     site::{Files, PATIENCE_SECONDS, Site},
 };
-use charter_services::free_port;
+use charter_test_services::free_port;
 use charter_tests::{Background, Caller, companion, eventually};
 use serde_json::{Value, json};
 use std::{fs, os::unix::fs::symlink, process::Command, time::SystemTime};

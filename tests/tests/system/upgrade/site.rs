@@ -1,7 +1,7 @@
 //! A server on the data of 7371cec, with a copy of the files that belong to it.
 
 use super::Fixture;
-use charter_deploys::Digest;
+use charter_deploy_bucket::Digest;
 use charter_tests::{ADMIN, Caller, Installation, PASSWORD, Server, eventually};
 use serde_json::Value;
 use std::{

@@ -7,7 +7,7 @@ use crate::{
 use charter_acl::{Applied, Declaration, Effect, Location, Permission, Plan, Right, Set, Target};
 use charter_acl_windows::{Settings, WindowsTarget};
 use charter_security_descriptor::{Descriptor, ObjectKind};
-use charter_services::Samba;
+use charter_test_services::Samba;
 use tempfile::TempDir;
 
 pub(crate) const TREE: [&str; 5] = [

@@ -5,7 +5,7 @@ use crate::{
     server::users,
 };
 use charter_security_descriptor::{AceFlags, Acl, Descriptor, Error, Sid};
-use charter_services::{Tool, installed};
+use charter_test_services::{Tool, installed};
 use std::{
     collections::BTreeMap,
     io::{Seek, Write},

@@ -1,7 +1,7 @@
 //! A second client of smbd, which shares no code with the target: it creates objects and asks what a user may do.
 
 use charter_security_descriptor::{Descriptor, ObjectKind, Sid, Token, rights};
-use charter_services::Samba;
+use charter_test_services::Samba;
 use smb2::{
     CompoundOp, SmbClient, Tree,
     msg::{

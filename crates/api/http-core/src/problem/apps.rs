@@ -2,8 +2,8 @@
 
 use super::Problem;
 use axum::http::StatusCode;
-use charter_apps::AppError;
-use charter_deploys::Error;
+use charter_deploy_bucket::Error;
+use charter_deploy_host::AppError;
 
 impl Problem {
     /// The server has no bucket.

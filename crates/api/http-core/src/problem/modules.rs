@@ -2,7 +2,7 @@
 
 use super::{Problem, RETRY_SECONDS};
 use axum::http::{StatusCode, header};
-use charter_modules::ModuleError;
+use charter_module_host::ModuleError;
 
 impl From<ModuleError> for Problem {
     fn from(ModuleError { status, code, detail }: ModuleError) -> Self {

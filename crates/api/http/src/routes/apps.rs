@@ -5,7 +5,7 @@ use crate::views::{
     apps::{self as views, DEPLOY, READ, has_permission, path_app},
 };
 use charter_api_types as dto;
-use charter_deploys::{ActorName, AppName, ClassName, VersionId};
+use charter_deploy_bucket::{ActorName, AppName, ClassName, VersionId};
 use charter_events::{Scope, names::APP};
 use charter_http_core::{
     body::Body,
@@ -131,7 +131,7 @@ pub(crate) async fn check(
     body: Body<dto::ActorCheckRequest>,
 ) -> ApiResult<dto::ActorCheck> {
     let (question, policy) = (body.value, &request.policy);
-    let invalid = |field, error: charter_deploys::Error| {
+    let invalid = |field, error: charter_deploy_bucket::Error| {
         Problem::invalid_member("invalid_value", field, error.to_string())
     };
     let class: ClassName = question.class.parse().map_err(|error| invalid("class", error))?;

@@ -4,9 +4,9 @@ use crate::views::apps::{self as views, DEPLOY, path_app, path_name};
 use axum::{extract::Request, http::StatusCode};
 use base64::{Engine, prelude::BASE64_STANDARD};
 use charter_api_types::{self as dto, DEPLOY_COMPONENTS_BYTES_MAX};
-use charter_apps::{Apps, Change, SwitchRequest};
 use charter_control::Permits;
-use charter_deploys::{AppName, CLASSES_MAX, ClassName, Deploy, Error, VALUES_MAX, Values};
+use charter_deploy_bucket::{AppName, CLASSES_MAX, ClassName, Deploy, Error, VALUES_MAX, Values};
+use charter_deploy_host::{Apps, Change, SwitchRequest};
 use charter_events::Hash;
 use charter_http_core::{
     body::{self, Body},

@@ -13,7 +13,7 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     response::POLICY_VERSION,
 };
-use charter_modules::{ForwardedRequest, HttpRequest, HttpResponse};
+use charter_module_host::{ForwardedRequest, HttpRequest, HttpResponse};
 
 const REQUEST_HEADERS: [&str; 5] =
     ["accept", "accept-language", "content-type", "idempotency-key", "if-none-match"];

@@ -2,8 +2,8 @@
 
 use super::object_ref;
 use charter_api_types::{self as dto, AppDifferenceKind as Kind};
-use charter_apps::Switched;
-use charter_deploys::{App, AppName, Difference, VersionId};
+use charter_deploy_bucket::{App, AppName, Difference, VersionId};
+use charter_deploy_host::Switched;
 use charter_events::{Scope, Timestamp};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 
@@ -54,7 +54,7 @@ pub(crate) async fn version(app: &App, id: &VersionId) -> Result<dto::AppVersion
     let manifest = app.manifest(id).await?;
     let values = match app.values(id, &manifest).await {
         // The rules and the nodes' problems are needed most when a version is damaged.
-        Err(error @ charter_deploys::Error::Damaged { .. }) => {
+        Err(error @ charter_deploy_bucket::Error::Damaged { .. }) => {
             tracing::warn!(%error, "a version is shown without the names of its values");
             Default::default()
         }

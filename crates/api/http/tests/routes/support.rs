@@ -138,8 +138,8 @@ impl Api {
         let code = started.setup_code.map(|code| code.expose().to_owned());
         let control = started.control;
         let bucket = tempfile::tempdir().unwrap();
-        let opened = charter_deploys::Bucket::open(bucket.path().to_str().unwrap(), None).unwrap();
-        let apps = Some(charter_apps::Apps::new(control.clone(), opened, 10));
+        let opened = charter_deploy_bucket::Bucket::open(bucket.path().to_str().unwrap(), None).unwrap();
+        let apps = Some(charter_deploy_host::Apps::new(control.clone(), opened, 10));
         let router = router(control.clone(), HttpConfig { apps, ..HttpConfig::default() });
         Self { router, control, store, bucket, setup_code: code, admin: String::new() }
     }

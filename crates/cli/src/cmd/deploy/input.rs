@@ -3,7 +3,7 @@
 use crate::exit::{Failure, Outcome};
 use base64::{Engine, prelude::BASE64_STANDARD};
 use charter_api_types::{DEPLOY_COMPONENTS_BYTES_MAX, DeployRequest, Secret};
-use charter_deploys::{AccessRule, ClassName, Values, read_component};
+use charter_deploy_bucket::{AccessRule, ClassName, Values, read_component};
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},

@@ -11,7 +11,7 @@ use crate::{
     help::example,
 };
 use charter_api_types::{DeployRequest, DeployResult, RollbackRequest};
-use charter_deploys::AppName;
+use charter_deploy_bucket::AppName;
 use std::path::PathBuf;
 use verbs::{lines, printable};
 

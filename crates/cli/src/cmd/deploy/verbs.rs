@@ -11,7 +11,7 @@ use crate::{
     output::{TableLayout, as_sent, as_table, column, text_of},
 };
 use charter_api_types::{AppDetails, AppDifference, AppVersion, CollectRequest, CollectResult, List};
-use charter_deploys::{AppName, VersionId};
+use charter_deploy_bucket::{AppName, VersionId};
 use serde_json::Value;
 
 const APP: TableLayout = TableLayout {

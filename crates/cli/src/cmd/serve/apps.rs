@@ -1,9 +1,9 @@
 //! The options for apps: their bucket, and how much of each app stays in it.
 
 use crate::exit::{Failure, Outcome};
-use charter_apps::Apps;
 use charter_control::ControlPlane;
-use charter_deploys::{Bucket, Error};
+use charter_deploy_bucket::{Bucket, Error};
+use charter_deploy_host::Apps;
 use std::time::Duration;
 
 /// How long the start waits for the probe of the bucket.

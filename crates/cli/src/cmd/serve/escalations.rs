@@ -4,7 +4,7 @@ use crate::{
     cmd::{duration::parse_seconds, store::SecretArg},
     exit::{Failure, Outcome},
 };
-use charter_webhook::Endpoint;
+use charter_escalation_host::Endpoint;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct EscalationArgs {

@@ -6,7 +6,7 @@ use crate::{
     exit::{Outcome, ResultExt},
 };
 use charter_control::ControlPlane;
-use charter_modules::{Modules, ModulesConfig};
+use charter_module_host::{Modules, ModulesConfig};
 use std::{net::SocketAddr, path::PathBuf};
 
 #[derive(Debug, clap::Args)]

@@ -12,7 +12,7 @@ use crate::{
     sync::within,
     version::{ActorClass, RunningVersion},
 };
-use charter_deploys::{Admission, Error};
+use charter_deploy_bucket::{Admission, Error};
 use std::sync::Arc;
 
 pub(super) struct Actor {

@@ -10,7 +10,7 @@ use crate::{
     image::{DATABASE_BYTES_MAX, Image, PAGE_BYTES},
 };
 use bytes::Bytes;
-use charter_deploys::{ActorName, App, Digest, Error, NodeId, Revision};
+use charter_deploy_bucket::{ActorName, App, Digest, Error, NodeId, Revision};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

@@ -16,7 +16,7 @@ use crate::{
     sync::within,
     version::ActorClass,
 };
-use charter_deploys::{AccessRule, Digest, Values};
+use charter_deploy_bucket::{AccessRule, Digest, Values};
 use std::{
     sync::Arc,
     time::{Duration, Instant},
@@ -231,9 +231,9 @@ impl Resident {
     }
 }
 
-fn not_stored(event: &Admitted<'_>, error: &charter_deploys::Error) -> Refusal {
+fn not_stored(event: &Admitted<'_>, error: &charter_deploy_bucket::Error) -> Refusal {
     match error {
-        charter_deploys::Error::Conflict => {
+        charter_deploy_bucket::Error::Conflict => {
             tracing::warn!(actor = %event.address, "another node has taken the actor")
         }
         error => tracing::warn!(actor = %event.address, "an event could not be stored: {error}"),

@@ -7,7 +7,7 @@ use crate::{
     follower::Status,
     sync::{lock, within},
 };
-use charter_deploys::{App, Error, Heartbeat, NodeId, Peer};
+use charter_deploy_bucket::{App, Error, Heartbeat, NodeId, Peer};
 use std::{
     sync::Mutex,
     time::{Duration, Instant},

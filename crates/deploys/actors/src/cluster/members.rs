@@ -3,7 +3,7 @@
 
 use super::lease::Lease;
 use crate::sync::lock;
-use charter_deploys::{App, Error, Heartbeat, NodeId};
+use charter_deploy_bucket::{App, Error, Heartbeat, NodeId};
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, OnceLock},
@@ -20,7 +20,7 @@ pub(crate) struct Members {
 }
 
 pub(crate) struct Member {
-    pub(crate) peer: charter_deploys::Peer,
+    pub(crate) peer: charter_deploy_bucket::Peer,
     client: OnceLock<reqwest::Client>,
 }
 

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::event::{Event, Output, SocketId};
 use anyhow::{Context, Result, anyhow};
-use charter_deploys::{Digest, NodeId, Peer};
+use charter_deploy_bucket::{Digest, NodeId, Peer};
 use charter_http_server::Tls;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{sync::Arc, time::Duration};

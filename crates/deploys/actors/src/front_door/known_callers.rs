@@ -4,7 +4,7 @@
 //! all but these callers. Being known admits no request: the event still asks.
 
 use crate::{event::Address, sync::lock};
-use charter_deploys::Digest;
+use charter_deploy_bucket::Digest;
 use std::{collections::HashSet, sync::Mutex};
 
 const CALLERS_MAX: usize = 100_000;

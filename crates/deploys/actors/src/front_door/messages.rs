@@ -45,7 +45,7 @@ impl Target {
         let name = percent_decode_str(name)
             .decode_utf8()
             .map_err(|_| invalid("the actor's name is not UTF-8".into()))?;
-        let name = name.parse().map_err(|error: charter_deploys::Error| invalid(error.to_string()))?;
+        let name = name.parse().map_err(|error: charter_deploy_bucket::Error| invalid(error.to_string()))?;
         let class =
             percent_decode_str(class).decode_utf8_lossy().parse().map_err(|_| Refusal::NoSuchClass)?;
         let (mut headers, mut credential) = (Vec::new(), None);

@@ -16,7 +16,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{any, get},
 };
-use charter_deploys::Admission;
+use charter_deploy_bucket::Admission;
 use futures_util::StreamExt;
 use known_callers::KnownCallers;
 use messages::{Problem, Target};

@@ -5,7 +5,7 @@ use crate::{
     bindings::{Message, Request, Response, actors, alarm, env, host, sockets, storage, types},
     event::{Address, BODY_BYTES_MAX, CALL_DEPTH_MAX, Dispatch, Event, Kind, Output, SocketId, Source, now},
 };
-use charter_deploys::Values;
+use charter_deploy_bucket::Values;
 use std::{collections::BTreeSet, sync::Arc, time::Instant};
 use tokio::runtime::Handle;
 

@@ -1,7 +1,7 @@
 //! What a server checks of a component before a deploy, against what a node does with it.
 
 use crate::guest::engine::Engine;
-use charter_deploys::{actor_functions, check_actor};
+use charter_deploy_bucket::{actor_functions, check_actor};
 use std::collections::BTreeSet;
 
 const COUNTER: &[u8] = include_bytes!("../../examples/counter.wasm");

@@ -23,7 +23,7 @@ macro_rules! cases {
 
         #[tokio::test(flavor = "multi_thread")]
         async fn every_case_holds_on_s3() {
-            let server = charter_services::S3::start().unwrap();
+            let server = charter_test_services::S3::start().unwrap();
             $(
                 println!("{}", stringify!($case));
                 Box::pin($module::$case(&World::on_s3(&server, stringify!($case)).await)).await;

@@ -2,7 +2,7 @@
 
 use super::world::{World, deploy_of, probe, until};
 use crate::{Node, faults::Point};
-use charter_deploys::Current;
+use charter_deploy_bucket::Current;
 
 async fn problem_with(node: &Node, text: &str) {
     until(&format!("the node reports `{text}`"), async || {

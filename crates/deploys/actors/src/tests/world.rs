@@ -2,8 +2,8 @@
 
 use crate::{Node, Options, faults::Mutant};
 use bytes::Bytes;
-use charter_deploys::{App, Bucket, Current, Deploy, Values};
-use charter_services::S3;
+use charter_deploy_bucket::{App, Bucket, Current, Deploy, Values};
+use charter_test_services::S3;
 use clap::Parser;
 use serde_json::Value;
 use std::{

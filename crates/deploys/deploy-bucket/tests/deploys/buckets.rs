@@ -2,7 +2,7 @@
 
 use crate::{X, app_in_folder, deploy, flags, refusal};
 use bytes::Bytes;
-use charter_deploys::{App, Bucket, Error, Values};
+use charter_deploy_bucket::{App, Bucket, Error, Values};
 use futures_util::future::try_join_all;
 
 on_every_bucket!(
@@ -78,7 +78,7 @@ async fn listing_returns_the_names_that_were_written(app: App) {
         bucket.replace(key, None, key.into()).await.unwrap();
         assert_eq!(content(bucket, key).await.unwrap(), key);
     }
-    let names = |entries: Vec<charter_deploys::Entry>| {
+    let names = |entries: Vec<charter_deploy_bucket::Entry>| {
         entries.into_iter().map(|entry| entry.name).collect::<Vec<_>>()
     };
 

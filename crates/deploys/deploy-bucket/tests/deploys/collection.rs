@@ -1,7 +1,7 @@
 //! Which versions a collection deletes. The order of its requests is tested in `s3`.
 
 use crate::{X, Y, app_in_folder, component, deploy, id, key, objects, refusal, roll_back, uploaded};
-use charter_deploys::{App, Collection, Digest, Error, Heartbeat, NodeId, Peer, Retention, VersionId};
+use charter_deploy_bucket::{App, Collection, Digest, Error, Heartbeat, NodeId, Peer, Retention, VersionId};
 use chrono::{TimeDelta, Utc};
 use std::time::SystemTime;
 

@@ -1,7 +1,7 @@
 //! Files of values as people, editors and shells save them.
 
 use crate::{app_in_folder, deploy, refusal};
-use charter_deploys::{VALUES_BYTES_MAX, Values};
+use charter_deploy_bucket::{VALUES_BYTES_MAX, Values};
 
 const FILE: &str = "# Texts\nGREETING=Grüß dich 👩‍💻\nURL=\"https://example.org/?a=1#b\"\nLIMIT=10\n";
 const CANONICAL: &str = "GREETING='Grüß dich 👩‍💻'\nLIMIT='10'\nURL='https://example.org/?a=1#b'\n";

@@ -1,7 +1,7 @@
 //! Objects that are not what they have to be.
 
 use crate::{A, HELLO, X, component, deploy, flags, key, lines, refusal, roll_back, stored};
-use charter_deploys::{App, COMPONENT_BYTES_MAX, Digest, Error, Manifest};
+use charter_deploy_bucket::{App, COMPONENT_BYTES_MAX, Digest, Error, Manifest};
 
 on_every_bucket!(
     version_with_a_damaged_object_is_refused_whole,

@@ -1,7 +1,7 @@
 //! Which version follows which, the sequence and the marker, also when deploys meet.
 
 use crate::{A, HELLO, X, Y, deploy, id, lines, objects, roll_back, stored, uploaded};
-use charter_deploys::{App, Error};
+use charter_deploy_bucket::{App, Error};
 
 on_every_bucket!(
     same_classes_after_others_get_a_new_directory,

@@ -10,7 +10,7 @@
 /// Makes each case a test on a folder. `run_on_s3` runs them all on one server, which takes seconds to start.
 macro_rules! on_every_bucket {
     ($($case:ident),* $(,)?) => {
-        pub(crate) async fn run_on_s3(server: &charter_services::S3) {
+        pub(crate) async fn run_on_s3(server: &charter_test_services::S3) {
             $($case(crate::s3::open(server, server.port(), stringify!($case))).await;)*
         }
 
@@ -39,7 +39,7 @@ mod proxy;
 mod s3;
 
 use bytes::Bytes;
-use charter_deploys::{App, Bucket, Deploy, Plan, Values, VersionId};
+use charter_deploy_bucket::{App, Bucket, Deploy, Plan, Values, VersionId};
 use proptest::test_runner::{Config, RngSeed};
 use tempfile::TempDir;
 
@@ -94,7 +94,7 @@ async fn deploy(app: &App, given: &[&str]) -> Plan {
     plan
 }
 
-async fn roll_back(app: &App, allow_reopen: bool) -> charter_deploys::Result<Plan> {
+async fn roll_back(app: &App, allow_reopen: bool) -> charter_deploy_bucket::Result<Plan> {
     let plan = app.plan_rollback(allow_reopen).await?;
     app.upload(&plan).await?;
     app.switch(&plan).await.map(|()| plan)
@@ -125,7 +125,7 @@ fn lines(items: &[impl ToString]) -> Vec<String> {
 
 /// Returns the message of a result that has to be an error.
 #[track_caller]
-fn refusal<T>(result: charter_deploys::Result<T>) -> String {
+fn refusal<T>(result: charter_deploy_bucket::Result<T>) -> String {
     result.map(drop).unwrap_err().to_string()
 }
 

@@ -1,7 +1,7 @@
 //! The stored texts, byte for byte: manifests, `.config` objects and `current`.
 
 use crate::{A, B, HELLO, X, app_in_folder, deploy, flags, id, objects, refusal, stored};
-use charter_deploys::{AccessRule, Current, Digest, Manifest, Values};
+use charter_deploy_bucket::{AccessRule, Current, Digest, Manifest, Values};
 
 fn manifest(previous: Option<&str>, given: &[&str]) -> Manifest {
     Manifest { previous: previous.map(id), classes: flags(given).apply_to(&[].into()).unwrap() }

@@ -1,7 +1,7 @@
 //! Rules, deploys and rollbacks against a naive model, which knows rules only as texts and history only as a stack.
 
 use crate::{app_in_folder, component, flags, roll_back, seeded};
-use charter_deploys::{AccessRule, Admission, App, Error};
+use charter_deploy_bucket::{AccessRule, Admission, App, Error};
 use proptest::{
     collection::{btree_map, vec},
     prelude::*,

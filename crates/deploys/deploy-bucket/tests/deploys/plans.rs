@@ -1,7 +1,7 @@
 //! What a deploy or a rollback keeps, prints, warns about and refuses.
 
 use crate::{B, X, app_in_folder, component, deploy, flags, lines, objects, refusal, roll_back, stored};
-use charter_deploys::{
+use charter_deploy_bucket::{
     AccessRule, ActorName, App, AppName, CLASSES_MAX, COMPONENT_BYTES_MAX, ClassName, Deploy, Error,
     LISTED_NAMES_MAX, Warning, check_component,
 };

@@ -1,7 +1,7 @@
 //! Generated texts: what is written is read back, and nothing else is accepted.
 
 use crate::{id, seeded};
-use charter_deploys::{AccessRule, Class, Current, Digest, Manifest, Values};
+use charter_deploy_bucket::{AccessRule, Class, Current, Digest, Manifest, Values};
 use proptest::{
     collection::{btree_map, btree_set, vec},
     option,

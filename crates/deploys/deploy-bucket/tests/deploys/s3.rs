@@ -7,8 +7,8 @@ use crate::{
     proxy::{Proxy, Reply},
     refusal, stored, uploaded,
 };
-use charter_deploys::{App, Bucket, Collection, Error, Values};
-use charter_services::S3;
+use charter_deploy_bucket::{App, Bucket, Collection, Error, Values};
+use charter_test_services::S3;
 use std::future::ready;
 
 pub(crate) fn open(server: &S3, port: u16, prefix: &str) -> App {

@@ -85,7 +85,7 @@ impl Cerbos {
             let file = json!({"apiVersion": "api.cerbos.dev/v1", "resourcePolicy": policy});
             std::fs::write(policies.join(format!("{kind}.json")), file.to_string())?;
         }
-        let (port, grpc_port) = (charter_services::free_port()?, charter_services::free_port()?);
+        let (port, grpc_port) = (charter_test_services::free_port()?, charter_test_services::free_port()?);
         let (http, grpc) = (format!("127.0.0.1:{port}"), format!("127.0.0.1:{grpc_port}"));
         let settings = json!({
             "server": {"httpListenAddr": http, "grpcListenAddr": grpc},

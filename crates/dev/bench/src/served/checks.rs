@@ -90,7 +90,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
          {COMPARED_QUESTIONS} questions, alone and in batches."
     ));
 
-    let port = charter_services::free_port()?;
+    let port = charter_test_services::free_port()?;
     let mut command = Command::new(std::env::current_exe()?);
     let bare = Process::start(command.args(["bare", &port.to_string()]), port, &singles[0])?;
     let mut contenders = vec![

@@ -57,7 +57,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let folder = world.private_folder()?;
     let mut bare = BareLog::create(&folder.path().join("bare.db"))?;
     let mut grants = grants(world, &server.administrator_token);
-    let port = charter_services::free_port()?;
+    let port = charter_test_services::free_port()?;
     let mut command = Command::new(std::env::current_exe()?);
     command.args(["bare-commands", &port.to_string()]).arg(folder.path().join("served.db"));
     let bare_server = Process::start(&mut command, port, &grants.next().unwrap_or_default())?;

@@ -51,7 +51,7 @@ impl Process {
 
     /// Asks it to end, and waits for that.
     pub(super) fn stop(mut self) -> anyhow::Result<()> {
-        charter_services::signal(self.child.id(), "TERM")?;
+        charter_test_services::signal(self.child.id(), "TERM")?;
         ensure!(self.child.wait()?.success(), "a server ended with an error:\n{}", self.output()?);
         Ok(())
     }

@@ -89,7 +89,7 @@ pub(super) fn object_name(rbac: &RbacW, number: usize) -> String {
 
 /// Starts a server on a data folder, with its defaults except for the given options.
 pub(super) fn serve(data: &Path, options: &[&str]) -> anyhow::Result<Process> {
-    let port = charter_services::free_port()?;
+    let port = charter_test_services::free_port()?;
     let mut command = charter(data)?;
     command.arg("serve").args(options).arg("--listen");
     Process::start(command.arg(format!("127.0.0.1:{port}")), port, &request("/readyz", "", None))

@@ -8,12 +8,12 @@ use std::process::ExitCode;
 #[command(name = "charter-services")]
 struct Cli {
     #[command(flatten)]
-    arguments: charter_services::Arguments,
+    arguments: charter_test_services::Arguments,
 }
 
 #[expect(clippy::print_stderr, reason = "a command prints its results")]
 fn main() -> ExitCode {
-    charter_services::run(&Cli::parse().arguments).unwrap_or_else(|error| {
+    charter_test_services::run(&Cli::parse().arguments).unwrap_or_else(|error| {
         eprintln!("error: {}", error.chain().map(ToString::to_string).collect::<Vec<_>>().join(": "));
         ExitCode::FAILURE
     })

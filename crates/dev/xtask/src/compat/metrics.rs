@@ -6,8 +6,12 @@ use crate::tree::Tree;
 use charter_testkit::Surface;
 
 /// The folders whose source records these metrics.
-const FOLDERS: &[&str] =
-    &["crates/sdk/bus-nats/src/", "crates/sdk/follower/src/", "crates/api/http/src/", "crates/escalation/kubernetes/src/"];
+const FOLDERS: &[&str] = &[
+    "crates/sdk/bus-nats/src/",
+    "crates/sdk/follower/src/",
+    "crates/api/http/src/",
+    "crates/escalation/kubernetes/src/",
+];
 const PREFIXES: &[&str] =
     &["charter_escalation", "charter_follower_", "charter_kubernetes_", "kube_escalate_"];
 

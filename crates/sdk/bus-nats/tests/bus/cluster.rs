@@ -3,7 +3,7 @@
 use crate::support::*;
 use async_nats::jetstream::{message::PublishMessage, stream::Config};
 use charter_bus_nats::{Consumer, NatsConfig, connect, message_id, stream_name, subject};
-use charter_services::{Nats, NatsSettings};
+use charter_test_services::{Nats, NatsSettings};
 use std::{net::TcpListener, path::Path, time::Duration};
 
 /// How long a new cluster may take until it has all its members.
@@ -123,8 +123,8 @@ async fn publishing_survives_changes_of_leader_on_the_newest_version() {
 
 #[tokio::test]
 async fn publishing_survives_changes_of_leader_on_the_oldest_version() {
-    charter_services::Tool::OLDEST_NATS.require().unwrap();
-    let program = charter_services::installed("oldest-nats-server").unwrap();
+    charter_test_services::Tool::OLDEST_NATS.require().unwrap();
+    let program = charter_test_services::installed("oldest-nats-server").unwrap();
     publishing_survives_changes_of_leader(Some(&program)).await;
 }
 

@@ -2,7 +2,7 @@
 
 use crate::support::config;
 use charter_bus_nats::{BusError, NatsConfig, connect, connect_later};
-use charter_services::{Nats, NatsSettings};
+use charter_test_services::{Nats, NatsSettings};
 use std::io::{BufRead, BufReader, Write};
 
 fn start_server(config: &str) -> Nats {

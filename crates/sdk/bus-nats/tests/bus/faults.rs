@@ -2,8 +2,8 @@
 
 use crate::support::*;
 use charter_bus_nats::{BusError, Fork, Publisher, PublisherOptions, stream_name};
-use charter_services::Nats;
 use charter_store::LogStore;
+use charter_test_services::Nats;
 use std::{path::Path, sync::Arc, time::Duration};
 use tokio::sync::watch;
 
@@ -171,7 +171,7 @@ async fn fork_is_found_after_a_store_outage() {
     let options = PublisherOptions { lead_every: Duration::from_secs(600), ..publisher_options() };
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, options).await;
     until_last(&nats.url(), 10).await;
-    let signal = |name| charter_services::signal(nats.pid().unwrap(), name).unwrap();
+    let signal = |name| charter_test_services::signal(nats.pid().unwrap(), name).unwrap();
 
     // A foreign message, then ten of our own that are not acknowledged yet.
     let subject = charter_bus_nats::subject(LOG, "grant.issued");

@@ -3,8 +3,8 @@
 use crate::support::*;
 use async_nats::jetstream::stream::Config;
 use charter_bus_nats::{Consumer, connect_later, stream_name, subject};
-use charter_services::Nats;
 use charter_store::{ServerStore, Task};
+use charter_test_services::Nats;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 
 fn value(handle: &PrometheusHandle, name: &str) -> Option<f64> {

@@ -2,7 +2,7 @@
 
 use crate::support::*;
 use charter_bus_nats::{BusError, Consumer, Publisher, stream_name};
-use charter_services::{Nats, NatsSettings};
+use charter_test_services::{Nats, NatsSettings};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::watch;
 

@@ -3,8 +3,8 @@
 use crate::support::*;
 use async_nats::jetstream::stream::{DiscardPolicy, RetentionPolicy, StorageType};
 use charter_bus_nats::{Publisher, connect_later, stream_name, subjects};
-use charter_services::{Nats, NatsSettings};
 use charter_store::{LogStore, MemoryStore};
+use charter_test_services::{Nats, NatsSettings};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::watch;
 

@@ -4,8 +4,8 @@ use crate::support::*;
 use async_nats::jetstream::stream::Config;
 use charter_bus_nats::{Consumer, ConsumerOptions, stream_name, subject, subjects};
 use charter_events::{EventJson, StoredEvent};
-use charter_services::Nats;
 use charter_store::{LogStore, MemoryStore};
+use charter_test_services::Nats;
 use std::{
     sync::{Arc, atomic::Ordering},
     time::Duration,

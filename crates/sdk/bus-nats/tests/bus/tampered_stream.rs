@@ -6,8 +6,8 @@ use crate::{
 };
 use charter_bus_nats::{Consumer, ConsumerError, ConsumerOptions, EventSource, stream_name, subject};
 use charter_events::{Hash, Offset, StoredEvent};
-use charter_services::Nats;
 use charter_store::{BoxError, Fault, FaultKind};
+use charter_test_services::Nats;
 use std::{sync::Arc, time::Duration};
 
 #[tokio::test]

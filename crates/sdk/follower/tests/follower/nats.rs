@@ -9,7 +9,7 @@ use charter_control::{ControlPlane, NewUser, RequestMeta};
 use charter_events::{Offset, Profile, UserKind, Via};
 use charter_follower::{Follower, FollowerConfig, Source};
 use charter_policy::Caller;
-use charter_services::Nats;
+use charter_test_services::Nats;
 use charter_testkit::rng::Rng;
 use serde_json::json;
 use std::time::Duration;

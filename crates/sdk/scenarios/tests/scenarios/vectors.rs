@@ -15,7 +15,7 @@ use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};
 
 fn files() -> Vec<PathBuf> {
-    charter_services::Tool::VECTORS.require().unwrap();
+    charter_test_services::Tool::VECTORS.require().unwrap();
     let directory = std::env::var_os("CHARTER_VECTORS").unwrap();
     let entries = std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
     let files: Vec<_> =

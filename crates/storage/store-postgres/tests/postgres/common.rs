@@ -1,13 +1,13 @@
 //! Helpers of the PostgreSQL store's tests.
 
 use charter_events::{Offset, StoredEvent};
-use charter_services::Database;
 use charter_store::{
     LogStore, StoreError,
     conformance::{EventWriter, batch_of},
     verify::{self, ScanResult},
 };
 use charter_store_postgres::{Access, PostgresStore, SecretUrl, migrate};
+use charter_test_services::Database;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use std::{sync::Arc, time::Duration};
 

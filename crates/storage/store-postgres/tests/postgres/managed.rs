@@ -1,9 +1,9 @@
 //! Databases as providers run them: no superuser, a private certificate authority, and writes stopped on a full disk.
 
 use crate::common::{Db, append, end_connections, wait_for};
-use charter_services::Postgres;
 use charter_store::{LogStore, causes};
 use charter_store_postgres::{Access, PostgresStore};
+use charter_test_services::Postgres;
 use std::{
     fs,
     os::unix::fs::{MetadataExt, PermissionsExt, chown},

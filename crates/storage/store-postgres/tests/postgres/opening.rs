@@ -5,13 +5,13 @@ use crate::{
     proxy::Proxy,
 };
 use charter_events::Offset;
-use charter_services::Database;
 use charter_store::{
     FaultKind, LogStore, SecretStore, SecretWrite, Snapshot, SnapshotFilter, SnapshotHeader, SnapshotStore,
     StoreError, causes,
     conformance::{EventWriter, batch_of},
 };
 use charter_store_postgres::{Access, PostgresStore, SecretUrl};
+use charter_test_services::Database;
 
 fn password(url: &str) -> &str {
     url.split_once('@').unwrap().0.rsplit_once(':').unwrap().1

@@ -1,9 +1,9 @@
 //! Behind a connection pooler.
 
 use crate::common::{Db, append};
-use charter_services::PgBouncer;
 use charter_store::{ServerStore, StoreError, Task};
 use charter_store_postgres::{Access, PostgresStore, schema_version};
+use charter_test_services::PgBouncer;
 use sqlx::{ConnectOptions, Row, postgres::PgConnectOptions};
 use std::time::Duration;
 

@@ -1,9 +1,9 @@
 //! Privileges: what the servers' role may and may not do, and that the log refuses changes even by its owner.
 
 use crate::common::{Db, append, on_database, run_as, scan};
-use charter_services::Database;
 use charter_store::{SecretStore, SecretWrite, StoreError, UserKey};
 use charter_store_postgres::{Access, PostgresStore, migrate};
+use charter_test_services::Database;
 
 const CHANGES: [&str; 6] = [
     "UPDATE log.events SET reason = 'other' WHERE \"offset\" = 1",

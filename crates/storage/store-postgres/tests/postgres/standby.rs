@@ -4,9 +4,9 @@ use crate::{
     common::{Db, append, scan},
     proxy::Proxy,
 };
-use charter_services::{Postgres, PostgresSettings};
 use charter_store::{LogStore, ServerStore, StoreError};
 use charter_store_postgres::{Access, PostgresStore};
+use charter_test_services::{Postgres, PostgresSettings};
 use std::{fs, path::Path, process::Command, time::Duration};
 
 /// Starts a standby of a server.

@@ -12,7 +12,7 @@ struct SmallFileSystem<'a>(&'a Path);
 
 impl<'a> SmallFileSystem<'a> {
     fn mount(dir: &'a Path) -> Self {
-        charter_services::Tool::MOUNT.require().unwrap();
+        charter_test_services::Tool::MOUNT.require().unwrap();
         let done = Command::new("mount").args(["-t", "tmpfs", "-o", "size=4m", "tmpfs"]).arg(dir).output();
         assert!(done.as_ref().unwrap().status.success(), "{done:?}");
         Self(dir)

@@ -5,7 +5,7 @@
 
 use super::clients::Credential;
 use crate::deploy_cli::site::{Ran, Site};
-use charter_deploys::Digest;
+use charter_deploy_bucket::Digest;
 use std::{collections::BTreeMap, fs, time::Instant};
 
 pub(super) const CLASSES: [&str; 2] = ["hall", "room"];

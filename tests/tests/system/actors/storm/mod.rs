@@ -12,7 +12,7 @@ mod steps;
 use super::node::{Node, PATIENCE_SECONDS};
 use crate::deploy_cli::{closed::EMPTY_COMPONENT, proxy::Proxy, site::Site};
 use charter_events::Actor;
-use charter_services::S3;
+use charter_test_services::S3;
 use charter_testkit::Rng;
 use charter_tests::eventually;
 use clients::Clients;

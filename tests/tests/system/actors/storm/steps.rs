@@ -11,8 +11,8 @@ use crate::{
         site::Site,
     },
 };
-use charter_deploys::{Error, Values};
-use charter_services::signal;
+use charter_deploy_bucket::{Error, Values};
+use charter_test_services::signal;
 use charter_testkit::Rng;
 use charter_tests::eventually;
 use std::{

@@ -6,7 +6,7 @@ mod outages;
 mod runtime;
 
 use super::*;
-use charter_services::signal;
+use charter_test_services::signal;
 use std::{
     io::Write,
     process::{Child, Command, Stdio},
@@ -29,7 +29,7 @@ impl Node {
         for program in ["charter-agent", "charter-runtime-minetest"] {
             fs::copy(companion(program).unwrap(), node.folder.join(program)).unwrap();
         }
-        let port = charter_services::free_port().unwrap();
+        let port = charter_test_services::free_port().unwrap();
         fs::write(node.data().join("host.toml"), host_settings_from(port) + host_settings).unwrap();
         node
     }

@@ -30,7 +30,7 @@ impl Story {
         );
         let mut node =
             Node::new(&site, &launcher, &format!("address = '{NODE_ADDRESS}'\nprogram = './game'"));
-        let program = charter_services::installed("minetestserver").unwrap();
+        let program = charter_test_services::installed("minetestserver").unwrap();
         let script = GAME.replace("minetestserver", &format!("'{}'", program.display()));
         fs::write(node.data().join("game"), script).unwrap();
         for path in [&node.data().join("game"), site.folder.path()] {
@@ -93,7 +93,7 @@ impl Story {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
-    charter_services::Tool::NETWORK_NAMESPACES.require().unwrap();
+    charter_test_services::Tool::NETWORK_NAMESPACES.require().unwrap();
     let mut story = Story::begin().await;
     story.site.call(&story.olga, "POST servers/survival/start", json!({}), 200).await;
     story.site.call(&story.olga, "POST servers/survival/restart", json!({}), 200).await;
