@@ -49,7 +49,8 @@ pub async fn fold_to(
     end: &Head,
     mut progress: impl FnMut(Progress) + Send,
 ) -> Result<Policy, ToolError> {
-    let (mut policy, mut verifier) = (Policy::new(), Verifier::from_start(end.log_id));
+    let mut policy = Policy::new();
+    let mut verifier = Verifier::from_start(end.log_id);
     let mut pages = Pages::new(log, Offset::ZERO, end.offset);
     while policy.version() < end.offset {
         let Some(page) = pages.next().await? else {

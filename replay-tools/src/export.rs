@@ -52,7 +52,8 @@ pub async fn export_as(
     let head = log.head().await?;
     match format {
         Format::Charter => {
-            let (format, log_id) = (FORMAT.to_owned(), head.log_id);
+            let format = FORMAT.to_owned();
+            let log_id = head.log_id;
             let first = Header { format, log_id, head: head.offset, head_hash: head.hash };
             write_json(out, &first)?;
             out.write_all(b"\n")?;

@@ -202,7 +202,8 @@ impl<'a> FileReader<'a> {
     }
 
     fn check_end(&self) -> Result<(), ToolError> {
-        let (head, (end, hash)) = (self.verifier.head(), self.end);
+        let head = self.verifier.head();
+        let (end, hash) = self.end;
         let why = if head.offset < end {
             format!("the file was cut here: it ends at offset {}, not at {end} as it says", head.offset)
         } else if head.offset > end {

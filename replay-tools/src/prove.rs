@@ -50,7 +50,8 @@ pub async fn prove(
     };
     // Events that were appended meanwhile are verified too.
     let size = known.as_ref().map_or(tree.size(), |checkpoint| checkpoint.size);
-    let (root, ours) = (tree.root(), origin(head.log_id));
+    let root = tree.root();
+    let ours = origin(head.log_id);
     let note = match (by, known) {
         (ProofCheckpoint::Existing(note), Some(checkpoint)) if checkpoint.root == root => note.clone(),
         (ProofCheckpoint::Existing(_), _) => {

@@ -121,7 +121,8 @@ pub fn verify_file(
     let mut state = FileState::first(&lines.line).map_err(|fault| lines.bad(fault))?;
     let mut verifier = CheckpointVerifier::new(state.first.log_id, checkpoints)?;
     let mut policy = Some(Policy::new());
-    let (mut events, mut fold_error) = (0_u64, None);
+    let mut events = 0_u64;
+    let mut fold_error = None;
     while lines.read()? {
         let event = state.line(&lines.line).map_err(|fault| lines.bad(fault))?;
         verifier.event(&event);

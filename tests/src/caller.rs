@@ -103,7 +103,9 @@ impl Caller {
             |name: &str| response.headers().get(name).and_then(|v| v.to_str().ok()).map(str::to_owned);
         let number = |name: &str| header(name).and_then(|v| v.parse().ok());
         let status = response.status().as_u16();
-        let (version, stale, etag) = (number("policy-version"), number("policy-stale"), header("etag"));
+        let version = number("policy-version");
+        let stale = number("policy-stale");
+        let etag = header("etag");
         let text = response.text().await?;
         let body = match text.as_str() {
             "" => Value::Null,

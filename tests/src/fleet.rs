@@ -23,7 +23,8 @@ impl Fleet {
     /// Fails if a server does not start.
     pub async fn start(installation: Installation, count: usize) -> anyhow::Result<Self> {
         let ports = (0..count).map(|_| free_port()).collect::<anyhow::Result<Vec<_>>>()?;
-        let (mut servers, mut admin) = (Vec::new(), None);
+        let mut servers = Vec::new();
+        let mut admin = None;
         for (number, port) in ports.iter().enumerate() {
             let server = Server::start_nth(&installation, number, *port).await?;
             if admin.is_none() {
@@ -126,7 +127,8 @@ impl Fleet {
         let running = self.servers.iter().flatten().next().context("all servers are down")?;
         let log = Log::read(&self.admin.with_url(&running.url), last).await?;
         log.check_commands(&acknowledged, load.name())?;
-        let (head, digest) = (log.head(), log.state_digest()?);
+        let head = log.head();
+        let digest = log.state_digest()?;
         for server in self.servers.iter().flatten() {
             let state = server_state_digest(&self.admin.with_url(&server.url), head).await?;
             ensure!(

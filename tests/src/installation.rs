@@ -197,8 +197,8 @@ impl Installation {
     /// Fails if the command does. The error has its output.
     pub fn run_ok(&self, arguments: &[&str]) -> anyhow::Result<String> {
         let output = self.run(arguments)?;
-        let (stdout, stderr) =
-            (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        let stderr = String::from_utf8_lossy(&output.stderr);
         ensure!(
             output.status.success(),
             "`charter {}`: {}\n{stdout}{stderr}",

@@ -56,7 +56,8 @@ impl Provider {
             .spawn()
             .context("`node` can't be started: Node.js is needed")?;
         self.child = Some(child);
-        let (http, keys_url) = (crate::caller::client(), format!("{}/jwks", self.issuer()));
+        let http = crate::caller::client();
+        let keys_url = format!("{}/jwks", self.issuer());
         eventually("the provider answers", READY_SECONDS_MAX, async || {
             http.get(&keys_url).send().await.is_ok()
         })
@@ -261,7 +262,8 @@ impl Browser {
         let is_redirect = response.status().is_redirection() && response.status() != StatusCode::NOT_MODIFIED;
         let location = response.headers().get(header::LOCATION).filter(|_| is_redirect);
         let location = location.and_then(|value| value.to_str().ok()).map(str::to_owned);
-        let (status, headers) = (response.status().as_u16(), response.headers().clone());
+        let status = response.status().as_u16();
+        let headers = response.headers().clone();
         Ok(Page { status, location, headers, text: response.text().await? })
     }
 

@@ -78,7 +78,8 @@ pub(crate) fn example(lines: &[&str]) -> StyledStr {
 
 /// Lists the verbs by group.
 fn overview(command: &Command) -> StyledStr {
-    let (header, literal) = (command.get_styles().get_header(), command.get_styles().get_literal());
+    let header = command.get_styles().get_header();
+    let literal = command.get_styles().get_literal();
     let width = command.get_subcommands().map(|verb| verb.get_name().len()).max().unwrap_or(0);
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     for (group, heading) in (FIRST..).zip(HEADINGS) {
@@ -133,8 +134,9 @@ fn with_tips(mut error: Error) -> Error {
         Some(ContextValue::StyledStr(text)) => text.to_string(),
         _ => String::new(),
     };
-    let (usage, argument, verb) =
-        (text(ContextKind::Usage), text(ContextKind::InvalidArg), text(ContextKind::InvalidSubcommand));
+    let usage = text(ContextKind::Usage);
+    let argument = text(ContextKind::InvalidArg);
+    let verb = text(ContextKind::InvalidSubcommand);
     let tip = match error.kind() {
         ErrorKind::InvalidSubcommand => NO_VERBS
             .iter()

@@ -54,7 +54,8 @@ impl std::fmt::Display for Timestamp {
         let Some(time) = DateTime::<Utc>::from_timestamp_micros(self.0) else {
             return write!(f, "{}us", self.0);
         };
-        let (micros, time) = (time.timestamp_subsec_micros(), time.naive_utc());
+        let micros = time.timestamp_subsec_micros();
+        let time = time.naive_utc();
         let mut text = *b"0000-00-00T00:00:00.000000Z";
         let mut put = |digits: std::ops::Range<usize>, mut number: u32| {
             for digit in text.get_mut(digits).unwrap_or_default().iter_mut().rev() {

@@ -69,7 +69,8 @@ fn measure(name: &str, size: Size) {
 
 fn fold(workload: &RbacW) -> Policy {
     let mut policy = Policy::new();
-    let (mut events, mut folding) = (0_usize, std::time::Duration::ZERO);
+    let mut events = 0_usize;
+    let mut folding = std::time::Duration::ZERO;
     let mut source = workload.events();
     loop {
         let chunk: Vec<(EventMeta, Event)> = source.by_ref().take(50_000).collect();

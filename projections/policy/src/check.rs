@@ -39,7 +39,8 @@ impl Policy {
     ) -> Decision {
         // A check mostly waits for memory. In this order it waits for the object and the user at the same time, and
         // finds the key meanwhile.
-        let (object, user) = (self.look_up_target(scope), self.users.ids.look_up(user.as_uuid()));
+        let object = self.look_up_target(scope);
+        let user = self.users.ids.look_up(user.as_uuid());
         let requested = self.registered_permission(key);
         let target = self.finish_target(object);
         match user.finish().and_then(|user| self.active_principal_by_ix(UserIx(user))) {

@@ -377,7 +377,8 @@ mod tests {
         let orders: [Box<dyn Fn(u32) -> u32>; 3] =
             [Box::new(|n| n), Box::new(|n| 49_999 - n), Box::new(|n| (n * 7_919) % 50_000)];
         for order in orders {
-            let (mut sorted, mut model) = (PersistentSet::default(), BTreeSet::new());
+            let mut sorted = PersistentSet::default();
+            let mut model = BTreeSet::new();
             for number in 0..50_000 {
                 assert!(sorted.insert(order(number)));
                 model.insert(order(number));

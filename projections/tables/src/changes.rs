@@ -227,7 +227,8 @@ impl Changes {
         values: impl Iterator<Item = ValueRef<'a>>,
     ) {
         let packed = Arc::make_mut(&mut self.packed);
-        let (first_byte, first_text) = (packed.bytes.len(), packed.texts.len());
+        let first_byte = packed.bytes.len();
+        let first_text = packed.texts.len();
         values.for_each(|value| packed.push(value));
         let bytes = first_byte..packed.bytes.len();
         self.entries.push(Entry { table, action, key_columns, bytes, first_text });

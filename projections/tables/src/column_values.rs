@@ -32,7 +32,8 @@ pub(crate) fn push_searchable(out: &mut String, text: &str) {
         out.get_mut(start..).into_iter().for_each(str::make_ascii_lowercase);
         return;
     }
-    let (lower, key) = (text.to_lowercase(), search_key(text));
+    let lower = text.to_lowercase();
+    let key = search_key(text);
     out.push_str(&key);
     if lower != key {
         out.push('\n');

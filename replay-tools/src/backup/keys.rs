@@ -60,7 +60,8 @@ pub async fn write_keys(
         head_hash: hash,
         made_at,
     })?;
-    let (mut after, mut keys) = (None, 0_u64);
+    let mut after = None;
+    let mut keys = 0_u64;
     loop {
         let page = store.user_keys_after(after, EXPORT_ROWS_MAX).await?;
         let Some((last, _)) = page.last() else { break };

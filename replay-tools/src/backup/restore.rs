@@ -188,7 +188,8 @@ impl RestoreWriter<'_> {
         self.events(&mut record(self.data)?).await?;
         let users_without_key = self.users_without_key();
         let encrypted_users = users_without_key.iter().copied().take(LISTED_USERS_MAX).collect();
-        let (head, contents) = (self.append.head(), self.data.contents);
+        let head = self.append.head();
+        let contents = self.data.contents;
         Ok(Restored {
             contents,
             head,
@@ -259,7 +260,8 @@ fn record(data: &RestoreData<'_>) -> Result<Vec<StoredEvent>, BackupError> {
     let Contents { head, digest, .. } = data.contents;
     let refused = |why: String| BackupError::Record(why);
     let restored = BackupRestored { head: head.offset, hash: head.hash, digest };
-    let (caller, limits) = (Caller::System, Limits::default());
+    let caller = Caller::System;
+    let limits = Limits::default();
     let mut ids = Uuid::now_v7;
     let now = data.now.max(head.recorded_at);
     let mut context = Context::new(&caller, now, &mut ids, &limits);

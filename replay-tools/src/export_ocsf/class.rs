@@ -157,7 +157,8 @@ fn groups(before: &Policy, event: GroupEvent<'_>) -> ClassifiedEvent {
 
 fn accounts(before: &Policy, event: UserEvent<'_>) -> ClassifiedEvent {
     let known = |id| user(before, id);
-    let (enable, disable) = (activity(2, "Enable"), activity(5, "Disable"));
+    let enable = activity(2, "Enable");
+    let disable = activity(5, "Disable");
     match event {
         UserEvent::Invited(e) => account(CREATE, new_user(e.user, e.kind)),
         UserEvent::Registered(e) if before.user(e.user).is_some() => {

@@ -162,7 +162,8 @@ impl GenerationBuilder {
         if self.at.offset == self.end.offset {
             return Ok(());
         }
-        let (target, from) = (self.target(), self.at);
+        let target = self.target();
+        let from = self.at;
         let to = Checkpoint { log_id: from.log_id, offset: self.end.offset, hash: self.end.hash };
         let changes = std::mem::take(&mut self.changes);
         self.at = to;

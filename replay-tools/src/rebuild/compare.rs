@@ -86,10 +86,11 @@ pub(super) async fn rows(
     live: (&dyn TableStore, GenerationRef),
     rebuilt: (&dyn TableStore, GenerationRef),
 ) -> Result<TableComparison, ToolError> {
-    let (mut differences, mut more) = (Vec::new(), 0_u64);
+    let mut differences = Vec::new();
+    let mut more = 0_u64;
     for (index, table) in live.1.spec.tables.iter().enumerate() {
-        let (mut live, mut rebuilt) =
-            (Rows::new(live, index, table.key), Rows::new(rebuilt, index, table.key));
+        let mut live = Rows::new(live, index, table.key);
+        let mut rebuilt = Rows::new(rebuilt, index, table.key);
         while let Some(difference) = next(table, &mut live, &mut rebuilt).await? {
             if differences.len() < DIFFERENCES_LISTED_MAX {
                 differences.push(difference);

@@ -160,7 +160,8 @@ impl SimulatedCommand {
                     (None, Some(keys)) => Content::Keys(keys),
                     _ => return Err("a grant names a `role` or `permissions`, and not both".to_owned()),
                 };
-                let (subject, scope) = (names.subject(&subject)?, names.scope(&scope)?);
+                let subject = names.subject(&subject)?;
+                let scope = names.scope(&scope)?;
                 IssueGrant { subject, content, scope, effect, not_before, expires_at, affects, child_types }
                     .into()
             }

@@ -79,7 +79,8 @@ pub fn simulate(
     commands: &[(u64, SimulatedLine)],
     bounds: DiffBounds,
 ) -> Result<Simulation, ToolError> {
-    let (now, limits) = (base.version.now, Limits::default());
+    let now = base.version.now;
+    let limits = Limits::default();
     let mut after = base.policy.clone();
     let mut ids = SequentialIds(0);
     let mut lines = Vec::with_capacity(commands.len());

@@ -143,7 +143,8 @@ async fn restored_log_equals_the_backup_and_records_the_restore() {
 
     let done = restored(&copy, &file, &options).await.unwrap();
 
-    let (before, mut after) = (events(&store).await, events(&copy).await);
+    let before = events(&store).await;
+    let mut after = events(&copy).await;
     let record = after.pop().unwrap();
     assert_eq!(after, before);
     assert_eq!(copy.head().await.unwrap(), done.head);
@@ -291,7 +292,8 @@ async fn restore_needs_an_empty_store_and_matching_keys() {
     assert!(matches!(keys, BackupError::OtherKeys { .. }), "{keys}");
     assert!(is_empty(&copy).await);
     let verified = || verify(&mut &file[..], &mut |_| true).unwrap();
-    let (options, mut input) = (Options::default(), Cursor::new(&file));
+    let options = Options::default();
+    let mut input = Cursor::new(&file);
     let stopped = restore(&copy, (&mut input, verified()), &options, now(), &mut |_| false).await;
     assert!(matches!(stopped.unwrap_err(), BackupError::Cancelled));
     assert!(is_empty(&copy).await);
@@ -312,7 +314,9 @@ async fn cancelled_restore_leaves_an_empty_store() {
     let file = backup(&store).await;
     let copy = empty();
     let verified = || verify(&mut &file[..], &mut |_| true).unwrap();
-    let (options, mut input, mut reports) = (Options::default(), Cursor::new(&file), 0);
+    let options = Options::default();
+    let mut input = Cursor::new(&file);
+    let mut reports = 0;
     let mut second = |_| {
         reports += 1;
         reports < 2
@@ -462,7 +466,8 @@ async fn restored_copy_does_not_replace_the_key_file() {
 #[tokio::test]
 async fn backups_of_different_histories_have_different_names() {
     let root = tempfile::tempdir().unwrap();
-    let (ours, drills) = (root.path().join("users.keys"), root.path().join("drill.keys"));
+    let ours = root.path().join("users.keys");
+    let drills = root.path().join("drill.keys");
     let folder = BackupFolder::new(root.path().to_owned(), Some(ours));
     let store = installation().await;
     let first = take_backup(&folder, &store).await.unwrap();

@@ -166,7 +166,8 @@ async fn store_with_another_log_is_not_changed() {
 #[tokio::test]
 async fn older_export_is_not_reported_as_truncated() {
     let store = log().await;
-    let (text, head) = (exported(&store).await, store.head().await.unwrap().offset.get());
+    let text = exported(&store).await;
+    let head = store.head().await.unwrap().offset.get();
     charter_store::conformance::append_command(&store, 1).await;
     let refused = import_text(&store, &text).await.unwrap_err();
     let expected = format!("the store ends at offset {}, beyond this file, which ends at {head}", head + 1);

@@ -74,7 +74,8 @@ async fn with_secrets() -> MemoryStore {
 }
 
 async fn exported(store: &MemoryStore) -> (Vec<u8>, String) {
-    let (mut log, mut out) = (Vec::new(), Vec::new());
+    let mut log = Vec::new();
+    let mut out = Vec::new();
     let head = export::export(store, &mut log, |_| ()).await.unwrap();
     assert_eq!(secrets::export(store, &head, &mut out).await.unwrap(), 5);
     (log, String::from_utf8(out).unwrap())

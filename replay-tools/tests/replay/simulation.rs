@@ -96,7 +96,8 @@ fn simulate_lines(base: &HistoricalPolicy, lines: &str) -> Result<Simulation, To
 #[tokio::test]
 async fn simulated_commands_build_on_each_other() {
     let base = installed().await;
-    let (admin, bob) = (ids::user("admin"), ids::user("bob"));
+    let admin = ids::user("admin");
+    let bob = ids::user("bob");
     let server = ids::object("server", "s");
     let lines = format!(
         r#"{{"command": "group.add_member", "group": "team", "user": "{bob}", "as": "{admin}"}}

@@ -23,11 +23,13 @@ fn secret(body: &Value) -> String {
 /// refusals.
 async fn send_at_once(caller: &Caller, path: &str, body: Option<Value>) -> (Vec<Value>, usize) {
     let tries = (0..CONCURRENT_CALLERS).map(|_| {
-        let (caller, request) = (caller.clone(), caller.request(Method::POST, path));
+        let request = caller.request(Method::POST, path);
+        let caller = caller.clone();
         let request = if let Some(body) = &body { request.json(body) } else { request };
         tokio::spawn(async move { caller.send(request).await.unwrap() })
     });
-    let (mut successful, mut refused) = (Vec::new(), 0);
+    let mut successful = Vec::new();
+    let mut refused = 0;
     for one in tries.collect::<Vec<_>>() {
         let response = one.await.unwrap();
         if response.status < 300 { successful.push(response.body) } else { refused += 1 }
@@ -158,7 +160,8 @@ async fn check_unfinished_requests(server: &Server, ada: &Caller) {
     create(ada, "/api/v1/users", json!({"username": "sender", "password": PASSWORD})).await;
     let sender = server.sign_in("sender", PASSWORD).await.unwrap();
     let secret = sender.secret().unwrap();
-    let (memory_before, address) = (resident_memory(server.pid()), server.url.trim_start_matches("http://"));
+    let memory_before = resident_memory(server.pid());
+    let address = server.url.trim_start_matches("http://");
     for (path, secret) in
         [("/api/v1/check", Some(secret)), ("/api/v1/user/me/tokens", Some(secret)), ("/api/v1/session", None)]
     {

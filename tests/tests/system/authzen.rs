@@ -97,8 +97,8 @@ impl SuiteServer {
     /// Registers the permissions and object types, with the suite's names of actions as aliases.
     async fn create_catalog(&mut self, scenario: &Value) {
         for (suite_name, scenario_name) in object(&self.names["resources"]) {
-            let (kind, of) =
-                (suite_name.split_once(':').unwrap().0, text(scenario_name).split_once(':').unwrap().0);
+            let kind = suite_name.split_once(':').unwrap().0;
+            let of = text(scenario_name).split_once(':').unwrap().0;
             self.types.insert(of.to_owned(), kind.to_owned());
         }
         let keys = list(&scenario["catalog"]);
@@ -154,8 +154,10 @@ impl SuiteServer {
             .map(|(suite_name, scenario_name)| (text(scenario_name).to_owned(), suite_name.clone()))
             .collect();
         for entry in list(&scenario["objects"]) {
-            let (of, name) = (text(&entry["type"]), text(&entry["name"]));
-            let (scenario_name, kind) = (format!("{of}:{name}"), self.type_of(of));
+            let of = text(&entry["type"]);
+            let name = text(&entry["name"]);
+            let scenario_name = format!("{of}:{name}");
+            let kind = self.type_of(of);
             let suite_name =
                 suite_names.get(&scenario_name).cloned().unwrap_or_else(|| scenario_name.clone());
             let id = suite_name.split_once(':').unwrap().1;

@@ -200,7 +200,8 @@ fn certificate_reloads_on_sighup_and_readable_key_is_refused() {
     let generated = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let configured = ConfiguredInstallation::with_file("");
     let folder = configured.installation.data_folder(0);
-    let (certificate, key) = (folder.join("certificate.pem"), folder.join("key.pem"));
+    let certificate = folder.join("certificate.pem");
+    let key = folder.join("key.pem");
     std::fs::write(&certificate, generated.cert.pem()).unwrap();
     std::fs::write(&key, generated.signing_key.serialize_pem()).unwrap();
     let text = format!(

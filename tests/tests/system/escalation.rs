@@ -100,7 +100,8 @@ async fn nothing_is_allowed_after_the_end_on_servers_an_hour_apart() {
         let watch = async |user: &Caller| {
             let mut last_allowed = None;
             loop {
-                let (sent, decision) = (SystemClock.now(), post(user, "check", check.clone()).await);
+                let sent = SystemClock.now();
+                let decision = post(user, "check", check.clone()).await;
                 assert!(
                     time(&decision["at"]) >= sent.saturating_add_micros(-1_000),
                     "the server is behind the database"
@@ -132,7 +133,8 @@ async fn nothing_is_allowed_after_the_end_on_servers_an_hour_apart() {
 #[tokio::test(flavor = "multi_thread")]
 async fn open_stream_on_another_server_gets_nothing_after_the_end() {
     let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
-    let ((nina, lea), admin) = (team(&fleet).await, fleet.admin(0).unwrap());
+    let (nina, lea) = team(&fleet).await;
+    let admin = fleet.admin(0).unwrap();
     let nina = nina.with_url(&fleet.server(1).unwrap().url);
     for end in ["expiry", "revocation", "suspension"] {
         let escalation = escalate(&nina, if end == "expiry" { 4 } else { 600 }, true).await;
@@ -169,8 +171,8 @@ async fn open_stream_on_another_server_gets_nothing_after_the_end() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn alarm_reaches_people_and_a_webhook_that_was_down_while_the_server_died() {
-    let (mail, (installation, receiver)) =
-        (crate::secret_leaks::MailServer::start().await, with_webhook(DatabaseKind::Postgres, "http").await);
+    let mail = crate::secret_leaks::MailServer::start().await;
+    let (installation, receiver) = with_webhook(DatabaseKind::Postgres, "http").await;
     let installation = installation
         .with_env("CHARTER_WEBHOOK_ALLOW_PRIVATE", "true")
         .with_env("CHARTER_WEBHOOK_SECOND_SECRET", SECOND_SECRET)
@@ -257,7 +259,8 @@ async fn metrics_outlast_a_crash_and_feed_the_dashboard_and_the_alerts() {
     let installation =
         with_webhook(DatabaseKind::Sqlite, "http").await.0.with_env("CHARTER_WEBHOOK_ALLOW_PRIVATE", "true");
     let mut fleet = Fleet::start(installation.with_env("CHARTER_ESCALATION_MAX", "20m"), 1).await.unwrap();
-    let ((nina, lea), admin) = (team(&fleet).await, fleet.admin(0).unwrap());
+    let (nina, lea) = team(&fleet).await;
+    let admin = fleet.admin(0).unwrap();
     escalate(&nina, 1, true).await;
     eventually("the expiry is recorded", 60, async || {
         admin.get_text("/api/v1/events").await.unwrap().contains("escalation.expired")

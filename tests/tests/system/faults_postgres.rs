@@ -28,7 +28,9 @@ async fn check_permission(caller: &Caller) -> Response {
 /// Checks a server from the time at which the database stopped. Its responses say how old their data is, it is not
 /// ready, and after a while it refuses to answer.
 async fn check_stale_responses(admin: &Caller) {
-    let (stopped, mut stale, mut not_ready) = (Instant::now(), 0, 0);
+    let stopped = Instant::now();
+    let mut stale = 0;
+    let mut not_ready = 0;
     let last = loop {
         let response = check_permission(admin).await;
         if response.status == 503 {
@@ -61,7 +63,8 @@ async fn checks_continue_for_a_limited_time_without_database() {
     assert_eq!(check_permission(&fleet.admin(0).unwrap()).await.expect(200).unwrap().stale, None);
 
     postgres.stop(StopMode::Immediate).unwrap();
-    let (first, second) = (fleet.admin(0).unwrap(), fleet.admin(1).unwrap());
+    let first = fleet.admin(0).unwrap();
+    let second = fleet.admin(1).unwrap();
     tokio::join!(check_stale_responses(&first), check_stale_responses(&second));
     for admin in [&first, &second] {
         let command = admin.post("/api/v1/groups", &json!({"slug": "no", "name": "no"})).await.unwrap();

@@ -21,7 +21,8 @@ struct TwoServers {
 impl TwoServers {
     async fn start() -> Self {
         let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
-        let (admin_a, admin_b) = (fleet.admin(0).unwrap(), fleet.admin(1).unwrap());
+        let admin_a = fleet.admin(0).unwrap();
+        let admin_b = fleet.admin(1).unwrap();
         Self { fleet, admin_a, admin_b }
     }
 }

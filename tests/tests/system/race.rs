@@ -179,7 +179,8 @@ async fn head_locked_by_another_server_delays_only_commands() {
     ensure_two_administrators(&racers).await;
     let holder = shared.store().await;
     let append = holder.append().await.unwrap();
-    let (control, slug) = (racers[0].control().clone(), "waits".parse().unwrap());
+    let control = racers[0].control().clone();
+    let slug = "waits".parse().unwrap();
     let command = request(Caller::of(user("one")), CreateGroup { slug, name: shown("Waits") });
     let waiting = tokio::spawn({
         let control = control.clone();

@@ -41,7 +41,8 @@ async fn append(store: &dyn Store, steps: &[Step]) {
     let mut chain = Chain::new(append.head());
     for step in steps.iter().filter(|step| !step.events.is_empty()) {
         let command_id = CommandId::new(Uuid::now_v7());
-        let (actor, via) = (Actor::System, Via::Import);
+        let actor = Actor::System;
+        let via = Via::Import;
         let meta = CommandMeta { command_id, actor, via, request_id: None, reason: None };
         let events = chain.extend(&meta, &step.events, step.at, &mut Uuid::now_v7).unwrap();
         append.write(&Batch { events, ..Batch::default() }).await.unwrap();
@@ -124,7 +125,8 @@ async fn rebuilt_projections_equal_updated_ones_on_postgres() {
         let database = Database::fresh("history").unwrap();
         let owner = database.owner_url.parse().unwrap();
         charter_store_postgres::migrate(&owner, Some(&database.server_role)).await.unwrap();
-        let (folder, url) = (tempfile::tempdir().unwrap(), database.server_url.parse().unwrap());
+        let folder = tempfile::tempdir().unwrap();
+        let url = database.server_url.parse().unwrap();
         let open = PostgresStore::open(&url, folder.path(), charter_store_postgres::Access::Server);
         let store = open.await.unwrap();
         check_rebuilt_projections(seed, store.clone()).await;

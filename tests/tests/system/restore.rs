@@ -56,7 +56,8 @@ fn installation_with_backups(kind: DatabaseKind, backups: &Path, nats: &str) -> 
 }
 
 async fn restored_log_is_reported_as_fork_of_the_stream(first: Installation) {
-    let (nats, backups) = (Nats::start().unwrap(), tempfile::tempdir().unwrap());
+    let nats = Nats::start().unwrap();
+    let backups = tempfile::tempdir().unwrap();
     let kind = first.kind();
     drop(first);
     let first = installation_with_backups(kind, backups.path(), &nats.url());

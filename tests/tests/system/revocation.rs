@@ -28,7 +28,8 @@ struct TwoServers {
 impl TwoServers {
     async fn start() -> Self {
         let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
-        let (admin_a, admin_b) = (fleet.admin(0).unwrap(), fleet.admin(1).unwrap());
+        let admin_a = fleet.admin(0).unwrap();
+        let admin_b = fleet.admin(1).unwrap();
         admin_a.post("/api/v1/users", &json!({"username": "alice"})).await.unwrap().expect(201).unwrap();
         Self { fleet, admin_a, admin_b }
     }
@@ -61,7 +62,8 @@ impl TwoServers {
 
 /// Revokes a permission repeatedly and checks it until it is denied. Returns the 99th percentile of the times.
 async fn measure_p99(servers: &TwoServers) -> Duration {
-    let (mut times, mut polls) = (Vec::with_capacity(ROUNDS), 0_usize);
+    let mut times = Vec::with_capacity(ROUNDS);
+    let mut polls = 0_usize;
     for round in 0..ROUNDS {
         let grant = servers.grant().await;
         servers.revoke(&grant).await;

@@ -31,7 +31,8 @@ pub(crate) struct MailServer {
 impl MailServer {
     pub(crate) async fn start() -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let (port, messages) = (listener.local_addr().unwrap().port(), Arc::new(Mutex::new(String::new())));
+        let port = listener.local_addr().unwrap().port();
+        let messages = Arc::new(Mutex::new(String::new()));
         let received = Arc::clone(&messages);
         tokio::spawn(async move {
             let mut refused = false;
@@ -44,7 +45,8 @@ impl MailServer {
 
     async fn serve(stream: tokio::net::TcpStream, received: &Mutex<String>, refused: &mut bool) {
         let (read, mut write) = stream.into_split();
-        let (mut lines, mut in_message) = (tokio::io::BufReader::new(read).lines(), false);
+        let mut lines = tokio::io::BufReader::new(read).lines();
+        let mut in_message = false;
         let mut reply = "220 ready".to_owned();
         loop {
             if write.write_all(format!("{reply}\r\n").as_bytes()).await.is_err() {
@@ -476,12 +478,14 @@ fn private_key_is_never_printed() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let folder = installation.data_folder(0);
     let generate = || rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).unwrap();
-    let (one, other) = (generate(), generate());
+    let one = generate();
+    let other = generate();
     let pem = one.signing_key.serialize_pem();
     let lines: Vec<&str> = pem.lines().filter(|line| !line.starts_with("-----")).collect();
     let mut canaries: Vec<Canary> = lines.iter().map(|line| Canary::new("private key", line)).collect();
     canaries.push(Canary::from_bytes("private key", one.signing_key.serialized_der()));
-    let (key, certificate) = (folder.join("key.pem"), folder.join("certificate.pem"));
+    let key = folder.join("key.pem");
+    let certificate = folder.join("certificate.pem");
     let cut = pem[..pem.len() / 2].to_owned();
     let broken = pem.replace(&lines[0][..8], "!!!!!!!!");
     for (certificate_pem, key_pem, starts) in [

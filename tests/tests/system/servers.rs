@@ -54,7 +54,8 @@ async fn follower_stays_current_without_nats_and_afterwards() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn command_repeated_on_another_server_runs_once() {
     let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
-    let (a, b) = (fleet.admin(0).unwrap(), fleet.admin(1).unwrap());
+    let a = fleet.admin(0).unwrap();
+    let b = fleet.admin(1).unwrap();
     let post = |caller: &Caller, slug: &str| {
         let request =
             caller.request(reqwest::Method::POST, "/api/v1/groups").header("idempotency-key", "once");
@@ -97,7 +98,8 @@ async fn administrators_suspending_each_other_leave_one_active() {
             ada.post("/api/v1/users/bob/suspend", &nothing),
             bob.post("/api/v1/users/ada/suspend", &nothing),
         );
-        let (by_ada, by_bob) = (by_ada.unwrap(), by_bob.unwrap());
+        let by_ada = by_ada.unwrap();
+        let by_bob = by_bob.unwrap();
         let done = [by_ada.status, by_bob.status].into_iter().filter(|status| *status < 300).count();
         assert_eq!(done, 1, "round {round}: {by_ada:?} {by_bob:?}");
 
@@ -136,7 +138,8 @@ async fn link_used_on_two_servers_at_once_works_once() {
         let link = invited.expect(201).unwrap().text("secret").unwrap().to_owned();
         let clients: Vec<_> = (0..CLIENTS)
             .map(|client| {
-                let (anonymous, link) = (Caller::new(&urls[client % 2], None), link.clone());
+                let anonymous = Caller::new(&urls[client % 2], None);
+                let link = link.clone();
                 tokio::spawn(async move {
                     let body =
                         json!({"secret": link, "password": format!("the password of client {client}")});

@@ -279,8 +279,10 @@ async fn server_with_changed_log_serves_no_tile(installation: Installation) {
 async fn checkpoint_is_valid_after_move_to_another_store(installation: Installation) {
     let SavedCheckpoint { checkpoint, key, .. } = create_log(&installation).await;
     let data = installation.data_folder(0);
-    let (log, secrets) = (data.join("moved.log"), data.join("moved.secrets"));
-    let (log, secrets) = (log.to_str().unwrap(), secrets.to_str().unwrap());
+    let log = data.join("moved.log");
+    let secrets = data.join("moved.secrets");
+    let log = log.to_str().unwrap();
+    let secrets = secrets.to_str().unwrap();
     installation.run_ok(&["replay", "export", "--out", log, "--secrets", secrets]).unwrap();
     let checkpoint = checkpoint.to_str().unwrap();
     installation

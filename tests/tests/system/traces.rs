@@ -35,7 +35,8 @@ impl Collector {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let collector = Self { url, connections: Arc::default(), bodies: Arc::default() };
-        let (connections, bodies) = (Arc::clone(&collector.connections), Arc::clone(&collector.bodies));
+        let connections = Arc::clone(&collector.connections);
+        let bodies = Arc::clone(&collector.bodies);
         std::thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
                 connections.fetch_add(1, Ordering::SeqCst);
@@ -173,7 +174,9 @@ async fn request_continues_trace_and_spans_have_no_secret() {
     let id =
         me.body.pointer("/id").or_else(|| me.body.pointer("/user/id")).unwrap().as_str().unwrap().to_owned();
 
-    let (read, wrote, missed) = ("a".repeat(32), "b".repeat(32), "c".repeat(32));
+    let read = "a".repeat(32);
+    let wrote = "b".repeat(32);
+    let missed = "c".repeat(32);
     let path = format!("/api/v1/users/{id}");
     let found =
         admin.send(traced_request(&admin, "GET", &path, &read, "01")).await.unwrap().expect(200).unwrap();
@@ -207,7 +210,8 @@ async fn request_continues_trace_and_spans_have_no_secret() {
     let named = |name: &str| {
         spans.iter().find(|span| span.name == name).unwrap_or_else(|| panic!("{name}: {spans:?}"))
     };
-    let (request, command) = (named("POST /api/v1/groups"), named("command"));
+    let request = named("POST /api/v1/groups");
+    let command = named("command");
     assert_eq!(hex(&request.parent_span_id), PARENT);
     assert_eq!(command.parent_span_id, request.span_id);
     assert_eq!(named("decide").parent_span_id, command.span_id);
@@ -237,7 +241,8 @@ async fn request_continues_trace_and_spans_have_no_secret() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn spans_are_sent_only_if_configured_and_sampled() {
-    let (foreign, silent) = (Collector::new(true), Collector::new(true));
+    let foreign = Collector::new(true);
+    let silent = Collector::new(true);
     let without = Installation::new(DatabaseKind::Sqlite)
         .unwrap()
         .with_env("OTEL_EXPORTER_OTLP_ENDPOINT", &foreign.url)

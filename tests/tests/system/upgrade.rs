@@ -97,7 +97,8 @@ impl Fixture {
 
 fn copy_data_folder(fixture: &Fixture) -> Installation {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
-    let (data, snapshots) = (installation.data_folder(0), installation.data_folder(0).join("snapshots"));
+    let data = installation.data_folder(0);
+    let snapshots = installation.data_folder(0).join("snapshots");
     fs::copy(fixture.path("charter.sqlite"), data.join("charter.db")).unwrap();
     fs::create_dir(&snapshots).unwrap();
     let snapshot = format!("{:020}.snapshot", fixture.head);
@@ -141,8 +142,10 @@ fn check_log_and_state(installation: &Installation, fixture: &Fixture) {
 fn check_idempotency_record(installation: &Installation) {
     let data = installation.data_folder(0);
     fs::create_dir_all(&data).unwrap();
-    let (log, secrets) = (data.join("log"), data.join("secrets"));
-    let (log, secrets) = (log.to_str().unwrap(), secrets.to_str().unwrap());
+    let log = data.join("log");
+    let secrets = data.join("secrets");
+    let log = log.to_str().unwrap();
+    let secrets = secrets.to_str().unwrap();
     installation.run_ok(&["replay", "export", "--out", log, "--secrets", secrets]).unwrap();
     let rows = fs::read_to_string(secrets).unwrap();
     let records: Vec<_> = rows.lines().filter(|line| line.contains("\"answer\"")).collect();

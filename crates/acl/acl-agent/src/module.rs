@@ -39,7 +39,8 @@ impl Module for AclModule {
         let ("POST", ["targets", id]) = (request.method.as_str(), &request.segments()[..]) else {
             return Err(Error::no_route());
         };
-        let (host, wanted) = (&request.host, request.json::<remote::Request>()?);
+        let host = &request.host;
+        let wanted = request.json::<remote::Request>()?;
         let object = host.require(PLAN, &format!("{OBJECT_TYPE}:{id}")).await?;
         // Only the external id names the target: choosing one takes a platform-wide permission, unlike a name.
         let Some((node, target)) = object.external_id.rsplit_once('.') else {

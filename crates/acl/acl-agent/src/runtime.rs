@@ -65,14 +65,17 @@ impl AclRuntime {
     async fn begin(&self, target: &str, pseudonym: &str, request: Request) -> Result<String> {
         let mut operations = self.operations.lock().await;
         make_room(&mut operations, pseudonym)?;
-        let (id, (sender, reply)) = (Uuid::new_v4().to_string(), watch::channel(None));
+        let id = Uuid::new_v4().to_string();
+        let (sender, reply) = watch::channel(None);
         operations.push_back(Operation {
             id: id.clone(),
             target: target.to_owned(),
             pseudonym: pseudonym.to_owned(),
             reply,
         });
-        let (targets, target, handle) = (self.targets.clone(), target.to_owned(), Handle::current());
+        let targets = self.targets.clone();
+        let target = target.to_owned();
+        let handle = Handle::current();
         // Planning computes for long, and the journal is written with blocking calls.
         self.tasks.spawn_blocking(move || {
             let result = handle.block_on(targets.perform(&target, request));

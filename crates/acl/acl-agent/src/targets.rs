@@ -100,7 +100,8 @@ impl Targets {
     }
 
     fn read(&self, file: &Path) -> Result<String, Error> {
-        let (mut text, what) = (String::new(), format!("can't read `{}`", file.display()));
+        let mut text = String::new();
+        let what = format!("can't read `{}`", file.display());
         let opened = fs::File::open(self.folder.join(file));
         let count = opened.and_then(|file| file.take(SETTINGS_BYTES_MAX + 1).read_to_string(&mut text));
         if count.map_err(|error| failed(&what, error))? as u64 > SETTINGS_BYTES_MAX {
@@ -150,7 +151,8 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn share_is_planned_applied_and_undone_with_the_password_of_the_node() {
-        let (samba, folder) = (Samba::start().unwrap(), tempfile::tempdir().unwrap());
+        let samba = Samba::start().unwrap();
+        let folder = tempfile::tempdir().unwrap();
         fs::create_dir(samba.shared_folder().join("lab")).unwrap();
         let settings =
             format!("[lab]\naddress = '{}'\npassword_file = 'secret'", samba.address("admin", "setup"));

@@ -90,7 +90,8 @@ mod compact {
     }
 
     pub(super) fn serialize<S: Serializer>(steps: &[Step], serializer: S) -> Result<S::Ok, S::Error> {
-        let (mut stored, mut positions) = (Stored::default(), HashMap::new());
+        let mut stored = Stored::default();
+        let mut positions = HashMap::new();
         for step in steps {
             let [before, after] = [&step.before, &step.after].map(|descriptor| {
                 if !positions.contains_key(descriptor) {

@@ -73,7 +73,8 @@ impl WindowsTarget {
         set: &'a Set,
         accounts: &mut Accounts,
     ) -> Result<BTreeMap<&'a str, Sid>, Error> {
-        let (mut sids, mut unknown) = (BTreeMap::new(), BTreeMap::<&str, &Location>::new());
+        let mut sids = BTreeMap::new();
+        let mut unknown = BTreeMap::<&str, &Location>::new();
         for declaration in &set.declarations {
             let named =
                 declaration.permissions.iter().map(|permission| (&permission.identity, &permission.location));
@@ -121,7 +122,8 @@ impl WindowsTarget {
         set: &'a Set,
         scanner: &mut Scanner<'_>,
     ) -> Result<BTreeMap<ObjectPath, &'a Declaration>, Error> {
-        let (others, mut declarations) = (self.journal.paths_of_others(&set.name)?, BTreeMap::new());
+        let others = self.journal.paths_of_others(&set.name)?;
+        let mut declarations = BTreeMap::new();
         for declaration in &set.declarations {
             let invalid = |cause| Error::invalid(&declaration.location, cause);
             let path = self.resolve(scanner, &declaration.target).await?.map_err(invalid)?;
@@ -191,7 +193,8 @@ impl Target for WindowsTarget {
     }
 
     async fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> Result<Applied, Error> {
-        let (_lock, accounts) = (self.journal.lock()?, self.accounts.clone());
+        let _lock = self.journal.lock()?;
+        let accounts = self.accounts.clone();
         self.writer(&plan.set, reason)?.apply(plan, accounts).await
     }
 
@@ -223,7 +226,8 @@ impl Target for WindowsTarget {
         let mut scanner = Scanner::new(&self.volume);
         scanner.enters_protected = true;
         let root = self.resolve(&mut scanner, path).await?.map_err(Error::Failed)?;
-        let (tree, mut accounts) = (scanner.scan([&root]).await?, self.accounts.clone());
+        let tree = scanner.scan([&root]).await?;
+        let mut accounts = self.accounts.clone();
         self.volume.add_accounts(&mut accounts, &tree.sids()).await?;
         let inside = tree.nodes.iter().filter(|(_, node)| !node.is_outside);
         Ok(Pulled {

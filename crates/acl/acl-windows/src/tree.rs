@@ -97,7 +97,8 @@ impl<'a> Scanner<'a> {
 
     /// Finds each name in the list of its folder. So an object has one spelling, and no link is followed unnoticed.
     pub(crate) async fn resolve(&mut self, written: &ObjectPath) -> Result<Resolved, Error> {
-        let (mut path, mut kind) = (ObjectPath::default(), ObjectKind::Folder);
+        let mut path = ObjectPath::default();
+        let mut kind = ObjectKind::Folder;
         for name in written.names() {
             if kind == ObjectKind::File {
                 return Ok(Resolved::Nothing);

@@ -64,15 +64,18 @@ impl Descriptor {
             offset => bytes.get(offset..).map(Some).ok_or(CUT_OFF),
         };
         let sid = |bytes: Option<&[u8]>| bytes.map(|bytes| Ok(Sid::from_bytes(bytes)?.0)).transpose();
-        let (owner, group) = (sid(part()?)?, sid(part()?)?);
-        let (sacl, dacl) = (SACL.read(control, part()?)?, DACL.read(control, part()?)?);
+        let owner = sid(part()?)?;
+        let group = sid(part()?)?;
+        let sacl = SACL.read(control, part()?)?;
+        let dacl = DACL.read(control, part()?)?;
         let other_control = control & !(SELF_RELATIVE | DACL.of(dacl.as_ref()) | SACL.of(sacl.as_ref()));
         Ok(Self { owner, group, dacl, sacl, other_control })
     }
 
     /// Returns the self-relative form. It fails if a list is too large.
     pub fn to_bytes(&self) -> Result<Vec<u8>, Error> {
-        let (dacl, sacl) = (self.dacl.as_ref(), self.sacl.as_ref());
+        let dacl = self.dacl.as_ref();
+        let sacl = self.sacl.as_ref();
         let list =
             |acl: Option<&Acl>| acl.and_then(|acl| acl.entries.as_deref()).map(write_entries).transpose();
         let mut body = Vec::new();
@@ -81,7 +84,8 @@ impl Descriptor {
             body.extend(part.unwrap_or_default());
             u32::try_from(offset).map_err(|_| Error::TooLarge(offset))
         };
-        let (sacl_at, dacl_at) = (append(list(sacl)?)?, append(list(dacl)?)?);
+        let sacl_at = append(list(sacl)?)?;
+        let dacl_at = append(list(dacl)?)?;
         let owner_at = append(self.owner.map(|sid| sid.to_bytes()))?;
         let group_at = append(self.group.map(|sid| sid.to_bytes()))?;
         let mut bytes = vec![1, 0];

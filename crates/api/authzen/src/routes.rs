@@ -97,8 +97,8 @@ pub async fn request_access(
     body: Body<Submission>,
 ) -> ApiResult<TaskResponse> {
     let urls = discovery::configuration(&request.app.config, uri.authority(), &request.headers);
-    let (command, endpoint) =
-        (access_requests::command(&request, body.value)?, urls?.access_request_endpoint);
+    let command = access_requests::command(&request, body.value)?;
+    let endpoint = urls?.access_request_endpoint;
     let receipt = request.submit(command, body.hash).await?;
     let response = access_requests::task(
         &request.after_version(receipt.last).await?,

@@ -63,7 +63,8 @@ pub struct RateLimit {
 impl RateLimit {
     /// Creates a limit. Returns `None`, which means no limit, if a number is 0.
     pub fn new(per_second: u32, burst: u32) -> Option<Self> {
-        let (per_second, burst) = (NonZeroU32::new(per_second)?, NonZeroU32::new(burst)?);
+        let per_second = NonZeroU32::new(per_second)?;
+        let burst = NonZeroU32::new(burst)?;
         Some(Self { per_second, burst, counts_decisions: true })
     }
 

@@ -142,7 +142,8 @@ mod tests {
 
     #[test]
     fn cursors_differ_by_list_filter_and_caller() {
-        let (texts, mut seen) = (texts(), std::collections::HashMap::new());
+        let texts = texts();
+        let mut seen = std::collections::HashMap::new();
         for one in &texts {
             for other in &texts {
                 for caller in [1, 256] {

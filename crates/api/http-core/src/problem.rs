@@ -503,7 +503,8 @@ impl From<DiffError> for Problem {
 
 impl From<AsOfError> for Problem {
     fn from(error: AsOfError) -> Self {
-        let (code, detail) = (error.code(), error.to_string());
+        let code = error.code();
+        let detail = error.to_string();
         match error {
             AsOfError::BeyondHead { .. } | AsOfError::BeforeFirstEvent { .. } => {
                 Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, detail).with_field("as_of")

@@ -26,7 +26,8 @@ impl Params {
         let mut params = Vec::new();
         for pair in query.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            let (name, value) = (decode(name)?, decode(value)?);
+            let name = decode(name)?;
+            let value = decode(value)?;
             if is_secret(&name, &value) {
                 return Err(Problem::credential_in_query(&escaped(&name)));
             }

@@ -54,8 +54,8 @@ fn forwarded_addresses(headers: &HeaderMap, header_name: Option<&HeaderName>) ->
             if *name == header::FORWARDED { parse_forwarded_for } else { parse_address },
         );
     }
-    let (plain, standard) =
-        (elements("x-forwarded-for", parse_address), elements("forwarded", parse_forwarded_for));
+    let plain = elements("x-forwarded-for", parse_address);
+    let standard = elements("forwarded", parse_forwarded_for);
     match (plain.is_empty(), standard.is_empty()) {
         (false, true) => plain,
         (true, false) => standard,

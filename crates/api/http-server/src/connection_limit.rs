@@ -111,7 +111,8 @@ mod tests {
 
     #[test]
     fn limit_applies_per_address_or_ipv6_network() {
-        let (limiter, mut permits) = (limiter(2, &[]), Vec::new());
+        let limiter = limiter(2, &[]);
+        let mut permits = Vec::new();
         for (from, accepted) in [
             ("192.0.2.1", true),
             ("192.0.2.1", true),
@@ -129,7 +130,8 @@ mod tests {
 
     #[test]
     fn customer_with_many_ipv6_networks_is_limited() {
-        let (limiter, mut permits) = (limiter(2, &[]), Vec::new());
+        let limiter = limiter(2, &[]);
+        let mut permits = Vec::new();
         let from = |network: usize| format!("2001:db8:1:{network:x}::1");
         let attempts = (0..16).flat_map(|network| [from(network), from(network)]);
         let accepted: Vec<bool> = attempts.map(|from| acquires(&limiter, &from, &mut permits)).collect();
@@ -142,7 +144,8 @@ mod tests {
 
     #[test]
     fn closed_connection_leaves_no_count() {
-        let (limiter, mut permits) = (limiter(1, &[]), Vec::new());
+        let limiter = limiter(1, &[]);
+        let mut permits = Vec::new();
         for _ in 0..3 {
             assert!(acquires(&limiter, "192.0.2.1", &mut permits));
             assert!(!acquires(&limiter, "192.0.2.1", &mut permits));
@@ -154,7 +157,8 @@ mod tests {
     #[test]
     fn trusted_proxy_and_missing_limit_are_not_counted() {
         let mut permits = Vec::new();
-        let (proxied, unbounded) = (limiter(1, &["10.0.0.0/8"]), limiter(0, &[]));
+        let proxied = limiter(1, &["10.0.0.0/8"]);
+        let unbounded = limiter(0, &[]);
         for _ in 0..10 {
             assert!(acquires(&proxied, "10.1.2.3", &mut permits));
             assert!(acquires(&proxied, "::ffff:10.1.2.3", &mut permits));

@@ -130,7 +130,9 @@ async fn serve_with_timeout(
         };
         let stream = WriteTimeout::new(stream, Duration::from_secs(STALL_SECONDS_MAX));
         let peer = Peer { address, encrypted: tls.is_some() };
-        let (handler, watcher, tls) = (handler.clone(), graceful.watcher(), tls.clone());
+        let handler = handler.clone();
+        let watcher = graceful.watcher();
+        let tls = tls.clone();
         tokio::spawn(async move {
             match tls {
                 None => handler.serve(stream, peer, watcher).await,

@@ -46,7 +46,8 @@ use utoipa::openapi::OpenApi;
 /// Builds the router that serves the API of a control plane.
 pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
     let app = App::new(control, config, openapi().to_json().unwrap_or_default().into());
-    let (mut served, mut previewed) = (Router::new(), Router::new());
+    let mut served = Router::new();
+    let mut previewed = Router::new();
     let routes = access_table::routes();
     for route in &routes {
         previewed = previewed.route(route.rule.path, route.previewed(&app));

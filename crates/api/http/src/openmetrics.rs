@@ -39,7 +39,9 @@ fn push_line(output: &mut String, line: std::fmt::Arguments<'_>) {
 
 fn parse_metadata_line(line: &str) -> Option<(&str, &str, &str)> {
     let mut parts = line.strip_prefix("# ")?.splitn(3, ' ');
-    let (kind, name, rest) = (parts.next()?, parts.next()?, parts.next()?);
+    let kind = parts.next()?;
+    let name = parts.next()?;
+    let rest = parts.next()?;
     matches!(kind, "TYPE" | "HELP").then_some((kind, name, rest))
 }
 

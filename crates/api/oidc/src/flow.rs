@@ -72,7 +72,8 @@ mod tests {
 
     #[test]
     fn flow_values_are_unique_and_hidden_in_debug_output() {
-        let (one, other) = (Flow::new().unwrap(), Flow::new().unwrap());
+        let one = Flow::new().unwrap();
+        let other = Flow::new().unwrap();
         let values = [&one.state, &one.nonce, &one.verifier, &other.state, &other.nonce, &other.verifier];
         for (at, value) in values.iter().enumerate() {
             assert_eq!(value.expose().len(), 43);

@@ -216,7 +216,8 @@ mod tests {
         }
         if kind == &rcgen::PKCS_RSA_SHA256 {
             // SEQUENCE of the modulus, of 256 bytes and one for its sign, and of the exponent, 65537.
-            let (modulus, exponent) = (&raw[9..9 + 256], &raw[raw.len() - 3..]);
+            let modulus = &raw[9..9 + 256];
+            let exponent = &raw[raw.len() - 3..];
             return json!({"kty": "RSA", "n": coded(modulus), "e": coded(exponent)});
         }
         let half = (raw.len() - 1) / 2;
@@ -338,7 +339,8 @@ mod tests {
 
     #[test]
     fn token_without_a_valid_signature_is_rejected() {
-        let (pair, other) = (Pair::of(Algorithm::ES256), Pair::of(Algorithm::ES256));
+        let pair = Pair::of(Algorithm::ES256);
+        let other = Pair::of(Algorithm::ES256);
         let token = other.sign(Algorithm::ES256, &claims());
         assert_eq!(validate(&token, &pair.keys), Err(TokenFault::Signature));
         let good = pair.sign(Algorithm::ES256, &claims());

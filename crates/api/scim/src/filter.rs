@@ -468,7 +468,8 @@ mod tests {
     fn terms_and_depth(filter: &Filter) -> (usize, usize) {
         match filter {
             Filter::And(one, other) | Filter::Or(one, other) => {
-                let (one, other) = (terms_and_depth(one), terms_and_depth(other));
+                let one = terms_and_depth(one);
+                let other = terms_and_depth(other);
                 (one.0 + other.0, one.1.max(other.1) + 1)
             }
             Filter::Not(of) | Filter::Has(_, of) => (terms_and_depth(of).0, terms_and_depth(of).1 + 1),

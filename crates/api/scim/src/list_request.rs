@@ -73,7 +73,8 @@ impl ListRequest {
             None | Some(Value::Null) => Ok(None),
             Some(value) => value.as_i64().map(Some).ok_or_else(|| not_a_number(name)),
         };
-        let (start, count) = (message.take("startindex"), message.take("count"));
+        let start = message.take("startindex");
+        let count = message.take("count");
         let included = attribute_list("attributes", message.take("attributes"))?;
         let excluded = attribute_list("excludedAttributes", message.take("excludedattributes"))?;
         if let Some((name, _)) = message.into_rest().first() {

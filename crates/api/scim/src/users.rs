@@ -68,7 +68,8 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     let attributes = attributes(&request)?;
     let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account()?;
     let meta = request.meta(message.hash).await?;
-    let (accounts, login_name) = (request.app.control.accounts(), new.login_name.clone());
+    let accounts = request.app.control.accounts();
+    let login_name = new.login_name.clone();
     let receipt = accounts.provision_user(request.caller.clone(), new, meta).await?;
     let after = request.after_version(receipt.last).await?;
     let restored = || accounts.user_by_login_name(&after.policy, &login_name);

@@ -65,7 +65,8 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let written = fill(app, &opened, &args).await;
     let head = opened.store.head().await;
     opened.close().await;
-    let (written, head) = (written?, head.map_err(|error| store_failure(&error))?);
+    let written = written?;
+    let head = head.map_err(|error| store_failure(&error))?;
     let location = location.to_string();
     let value = json!({"events": written, "store": location, "log_id": head.log_id, "head_hash": head.hash});
     app.out.value(&value, || format!("{written} events in {location}"))?;

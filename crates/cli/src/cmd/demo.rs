@@ -183,7 +183,8 @@ async fn create_users_and_groups(
     users: Vec<User>,
     groups: Vec<Group>,
 ) -> Outcome<()> {
-    let (user_count, group_count) = (users.len(), groups.len());
+    let user_count = users.len();
+    let group_count = groups.len();
     for User { username, display_name, kind } in users {
         let body = UserCreate {
             username,

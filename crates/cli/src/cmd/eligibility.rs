@@ -54,8 +54,8 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
 }
 
 pub(super) fn rules_text(rules: &EscalationRules) -> String {
-    let (set, approvals) =
-        (|number: u32| Some(number).filter(|number| *number > 0), rules.approvals.unwrap_or_default());
+    let set = |number: u32| Some(number).filter(|number| *number > 0);
+    let approvals = rules.approvals.unwrap_or_default();
     let parts = [
         rules.break_glass.then(|| "break-glass".to_owned()),
         rules.max_seconds.map(|seconds| format!("up to {}", duration_text(seconds))),

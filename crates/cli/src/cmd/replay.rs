@@ -168,7 +168,8 @@ async fn write_log_and_secrets(app: &App, opened: &OpenStore, args: &Export) -> 
 }
 
 async fn write_log(app: &App, opened: &OpenStore, args: &Export) -> Outcome<Head> {
-    let (path, format) = (args.out.as_path(), args.format.into());
+    let path = args.out.as_path();
+    let format = args.format.into();
     let total = opened.store.head().await.map_err(|error| store_failure(&error))?.offset;
     let bar = app.out.progress("exporting", Some(total.get()));
     let progress = |Progress { at, .. }| bar.set_position(at.get());

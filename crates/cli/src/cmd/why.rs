@@ -58,7 +58,8 @@ async fn require_external_id(client: &Client, object: &str) -> Outcome<()> {
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
-    let (user, as_of) = (args.user.unwrap_or_else(|| "me".to_owned()), args.as_of);
+    let user = args.user.unwrap_or_else(|| "me".to_owned());
+    let as_of = args.as_of;
     if let Some(permission) = args.permission {
         return explain(app, Check { user, permission, object: args.object, as_of }).await;
     }

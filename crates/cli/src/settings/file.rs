@@ -85,7 +85,8 @@ impl SettingsFile {
             vec![Fault { line: line_of(text, at), message: one_line(error.message()) }]
         })?;
         let known = options();
-        let (mut entries, mut faults) = (Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut faults = Vec::new();
         for (key, value) in table.get_ref() {
             let line = line_of(text, key.span().start);
             match parse_entry(&known, key.get_ref(), value) {

@@ -63,7 +63,8 @@ mod tests {
         assert!(known.len() > 20);
         for name in &known {
             let bytes = name.as_bytes();
-            let (last, before) = (bytes[bytes.len() - 1] as char, bytes[bytes.len() - 2] as char);
+            let last = bytes[bytes.len() - 1] as char;
+            let before = bytes[bytes.len() - 2] as char;
             let short = &name[..name.len() - 1];
             let swapped = format!("{}{last}{before}", &name[..name.len() - 2]);
             for typo in

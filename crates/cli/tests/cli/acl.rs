@@ -126,7 +126,8 @@ fn allowed(home: &Home) -> BTreeSet<String> {
 fn plans_foretell_who_gains_and_loses_and_undo_restores_it() {
     let (_data, _server, home) = demo();
     let mut dice = Dice(16);
-    let (mut before, mut foretold) = (allowed(&home), 0);
+    let mut before = allowed(&home);
+    let mut foretold = 0;
     for round in 0..9 {
         let declared = OBJECTS.iter().enumerate().filter(|(index, _)| *index != round % 5);
         let text: String = declared.map(|(_, object)| dice.declaration(object)).collect();
@@ -135,7 +136,8 @@ fn plans_foretell_who_gains_and_loses_and_undo_restores_it() {
         for (side, actual) in [("gains", &after - &before), ("loses", &before - &after)] {
             let mut planned = BTreeSet::new();
             for row in plan["access"].as_array().unwrap() {
-                let (user, path) = (row["user"].as_str().unwrap(), row["path"].as_str().unwrap());
+                let user = row["user"].as_str().unwrap();
+                let path = row["path"].as_str().unwrap();
                 if USERS.contains(&user) && OBJECTS.contains(&path) {
                     planned.extend(texts(&row[side]).map(|key| format!("{user} {path} {key}")));
                 }

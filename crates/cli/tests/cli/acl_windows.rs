@@ -16,8 +16,10 @@ fn walkthrough() -> Vec<(&'static str, &'static str)> {
 
 #[test]
 fn walkthrough_of_the_manual_works_on_a_share() {
-    let (samba, home) = (Samba::start().unwrap(), Home::new());
-    let (share, password) = (samba.address("admin", "files"), [("CHARTER_SMB_PASSWORD", &*samba.password)]);
+    let samba = Samba::start().unwrap();
+    let home = Home::new();
+    let share = samba.address("admin", "files");
+    let password = [("CHARTER_SMB_PASSWORD", &*samba.password)];
     let smbclient =
         |user, share, commands| finish(samba.smbclient(user, share).args(["-c", commands]), "figures");
     let may_read = |user| {

@@ -91,7 +91,8 @@ fn replay_prints_like_the_server_and_reads_one_log() {
     ada.run("demo").done();
     ada.run_with(&["user", "create", "kim", "--password-stdin"], crate::support::PASSWORD).done();
     ada.run(&format!("grant allow kim -p {RESTART} --on server:survival")).done();
-    let (granted, kim) = (head(&ada), ada.run("user get kim -o json").done().json()["id"].clone());
+    let granted = head(&ada);
+    let kim = ada.run("user get kim -o json").done().json()["id"].clone();
     let kim = kim.as_str().unwrap();
     let file = data.path("log.jsonl").display().to_string();
     let folder = data.path("data").display().to_string();

@@ -55,10 +55,12 @@ fn folder_backup_restores_with_and_without_names() {
     assert_eq!(server.stop("-TERM"), 0);
     let taken = home.run(&format!("backup --offline --data {data} --reason nightly")).done();
     let folder = home.path("data/backups");
-    let (file, keys) = (only_file(&folder, "backup"), only_file(&folder, "keys"));
+    let file = only_file(&folder, "backup");
+    let keys = only_file(&folder, "keys");
     assert!(taken.stdout.contains(&file.display().to_string()), "{taken:?}");
     assert!(taken.stdout.contains("the keys of 2 users in `"), "{taken:?}");
-    let (file, keys) = (file.display(), keys.display());
+    let file = file.display();
+    let keys = keys.display();
     let verified = home.run(&format!("backup verify {file} --keys {keys} -o json")).done().json();
     assert_eq!((&verified["users_with_key"], &verified["users_without_key"]), (&2.into(), &0.into()));
     assert!(taken.stdout.contains(verified["sha256"].as_str().unwrap()));
@@ -88,13 +90,16 @@ fn folder_backup_restores_with_and_without_names() {
 #[test]
 fn database_backup_restores_into_another_database() {
     let home = Home::new();
-    let (from, to) = (migrated_database(&home), Database::fresh("restored").unwrap());
+    let from = migrated_database(&home);
+    let to = Database::fresh("restored").unwrap();
     let data = tempfile::tempdir().unwrap();
     let server = start_filled_server(data.path(), &database_variables(&from));
     home.run_in(&database_variables(&from), "backup --offline").fails(2, "use `--backups FOLDER`");
     home.run_in(&database_variables(&from), "backup --offline --backups kept").done();
-    let (file, keys) = (only_file(&home.path("kept"), "backup"), only_file(&home.path("kept"), "keys"));
-    let (file, keys) = (file.display(), keys.display());
+    let file = only_file(&home.path("kept"), "backup");
+    let keys = only_file(&home.path("kept"), "keys");
+    let file = file.display();
+    let keys = keys.display();
     let refused = home.run_in(&database_variables(&from), &format!("restore {file}"));
     refused.fails(5, "the store is not empty: it holds log ");
     home.run_in(&database_variables(&to), &format!("restore {file} --keys {keys}")).done();
@@ -107,8 +112,8 @@ fn damaged_or_foreign_backup_is_refused() {
     let home = Home::new();
     assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);
     home.run("backup --offline --data data").done();
-    let (file, keys) =
-        (only_file(&home.path("data/backups"), "backup"), only_file(&home.path("data/backups"), "keys"));
+    let file = only_file(&home.path("data/backups"), "backup");
+    let keys = only_file(&home.path("data/backups"), "keys");
     let whole = std::fs::read(&file).unwrap();
     std::fs::write(home.path("cut"), &whole[..whole.len() - 40]).unwrap();
     let mut altered = whole.clone();
@@ -138,8 +143,8 @@ fn keys_file_is_not_replaced_by_store_without_keys() {
     let home = Home::new();
     assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);
     home.run("backup --offline --data data").done();
-    let (file, keys) =
-        (only_file(&home.path("data/backups"), "backup"), only_file(&home.path("data/backups"), "keys"));
+    let file = only_file(&home.path("data/backups"), "backup");
+    let keys = only_file(&home.path("data/backups"), "keys");
     let before = std::fs::read(&keys).unwrap();
     home.run(&format!("restore {} --data there", file.display())).done();
     let refused = home.run("backup --offline --data there --backups data/backups");

@@ -144,7 +144,8 @@ fn decision_is_unknown_without_confirmed_state() {
 #[test]
 fn follow_is_interruptible_before_first_response() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let (home, token) = (Home::new(), format!("cht_{}", "A".repeat(43)));
+    let home = Home::new();
+    let token = format!("cht_{}", "A".repeat(43));
     let mut command = home.command();
     command.env("CHARTER_SERVER", format!("http://{}", silent.local_addr().unwrap()));
     let child = command.arg("follow").env("CHARTER_TOKEN", token).stdout(Stdio::piped()).spawn().unwrap();

@@ -39,7 +39,8 @@ fn undo_needs_confirmation_and_can_be_undone() {
     assert_eq!(head(&ada), at);
 
     let undone = ada.run(&format!("undo {at} --yes")).done();
-    let (first, last) = (at - 2, at + 3);
+    let first = at - 2;
+    let last = at + 3;
     let message = format!(
         "Undid events {first} to {at} with events {} to {last}. `charter undo {last}` reverses this.\n",
         at + 1
@@ -87,7 +88,9 @@ fn exports_and_rebuilds(variables: &[(&str, &str)], data: &Path) {
             .fails(2, "can't be imported");
         assert!(!secrets.exists());
     }
-    let (own, clouds, ocsf) = (lines("charter"), lines("cloudevents"), lines("ocsf"));
+    let own = lines("charter");
+    let clouds = lines("cloudevents");
+    let ocsf = lines("ocsf");
     assert!(own.len() > 50);
     assert_eq!((clouds.len(), ocsf.len()), (own.len() - 1, own.len() - 1));
     for ((event, cloud), ocsf) in own[1..].iter().zip(&clouds).zip(&ocsf) {

@@ -116,7 +116,8 @@ fn invited_user_signs_in_and_resets_password() {
 fn link_is_printed_once_without_mail() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(data.path());
-    let (ada, grace) = (server.set_up(), Home::at(&server));
+    let ada = server.set_up();
+    let grace = Home::at(&server);
     let ran = ada.run("user invite grace --email grace@example.org").done();
     let secret = ran.stdout.trim().to_owned();
     assert!(secret.starts_with("chi_") && ran.stderr.contains("It is shown once"), "{ran:?}");

@@ -19,8 +19,8 @@ impl Drop for Connector<'_> {
 #[test]
 fn installation_works_as_printed() {
     let cluster = Kubernetes::start().unwrap();
-    let (page, folder) =
-        (Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kubernetes.md")), cluster.folder());
+    let page = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kubernetes.md"));
+    let folder = cluster.folder();
     let text = fs::read_to_string(page).unwrap();
     fs::write(folder.join("prod.yaml"), text.split("```").nth(1).unwrap().trim_start_matches("yaml"))
         .unwrap();

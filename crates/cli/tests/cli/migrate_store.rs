@@ -66,8 +66,10 @@ fn assert_usable(store: &TestStore<'_>, token: &str) {
 }
 
 fn move_installation(home: &Home, from: &TestStore<'_>, to: &TestStore<'_>, name: &str) {
-    let (log, secrets) = (home.path(&format!("{name}.ndjson")), home.path(&format!("{name}.secrets")));
-    let (log, secrets) = (log.display(), secrets.display());
+    let log = home.path(&format!("{name}.ndjson"));
+    let secrets = home.path(&format!("{name}.secrets"));
+    let log = log.display();
+    let secrets = secrets.display();
     from.run(home, &format!("replay export --out {log} --secrets {secrets}")).done();
     to.run(home, &format!("replay import {log} --secrets {secrets}")).done();
     let again = to.run(home, &format!("replay import {log} --secrets {secrets}")).done();
@@ -193,8 +195,10 @@ fn import_without_secrets_warns_and_takes_them_later() {
     let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let [first, second] = [0, 1].map(|n| TestStore { variables: vec![], data: folders[n].path() });
     let token = fill(&first);
-    let (log, secrets) = (home.path("log"), home.path("secrets"));
-    let (log, secrets) = (log.display(), secrets.display());
+    let log = home.path("log");
+    let secrets = home.path("secrets");
+    let log = log.display();
+    let secrets = secrets.display();
     first.run(&home, &format!("replay export --out {log} --secrets {secrets}")).done();
     let ran = second.run(&home, &format!("replay import {log}")).done();
     assert!(ran.stderr.contains("stay encrypted, and no user can sign in"), "{ran:?}");

@@ -241,7 +241,8 @@ fn walkthroughs_work_as_printed() {
 #[test]
 fn actor_is_deployed_hardened_and_rolled_back_as_printed() {
     charter_test_services::Tool::UTILITIES.require().unwrap();
-    let (root, home) = (Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")), Home::new());
+    let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
+    let home = Home::new();
     std::os::unix::fs::symlink(root.join("crates"), home.path("crates")).unwrap();
     let bucket = home.path("target/bucket").display().to_string();
     let terminal = Terminal::in_home(home, &[("CHARTER_BUCKET", &bucket)]);

@@ -67,7 +67,8 @@ fn require_may_enroll(policy: &Policy, ctx: &Context<'_>) -> Result<UserId, Refu
 
 impl Decide for IssueBootstrapToken {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let (issued_by, name) = (require_may_enroll(policy, ctx)?, self.name.clone());
+        let issued_by = require_may_enroll(policy, ctx)?;
+        let name = self.name.clone();
         if name.as_str() == LOCAL_NODE || name.as_str().parse::<AgentId>().is_ok() {
             return Err(Refusal::for_field(
                 Code::ReservedName,

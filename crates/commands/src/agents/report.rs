@@ -67,7 +67,8 @@ pub struct RecordSupersededUse {
 impl Decide for ReportAgent {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_system(ctx)?;
-        let (known, agent) = (existing(policy, self.agent)?, self.agent);
+        let known = existing(policy, self.agent)?;
+        let agent = self.agent;
         let held = known
             .authenticate(self.fingerprint, ctx.now)
             .map_err(|fault| Refusal::new(Code::InvalidCredential, fault.to_string()))?;

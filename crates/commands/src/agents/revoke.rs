@@ -24,7 +24,9 @@ pub struct RevokeAgent {
 impl Decide for RevokeAgent {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_global(policy, ctx, "core.agent.revoke")?;
-        let (known, agent, mut events) = (existing(policy, self.agent)?, self.agent, Vec::new());
+        let known = existing(policy, self.agent)?;
+        let agent = self.agent;
+        let mut events = Vec::new();
         if known.token.is_some() {
             events.push(AgentBootstrapRevoked { agent }.into());
         }

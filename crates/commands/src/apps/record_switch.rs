@@ -22,7 +22,8 @@ pub struct RecordSwitch {
 
 impl Decide for RecordSwitch {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let (known, object) = (policy.app(self.app.as_str()), policy.app_object(self.app.as_str()));
+        let known = policy.app(self.app.as_str());
+        let object = policy.app_object(self.app.as_str());
         let started = known.and_then(|known| {
             let mut candidates = known.started_for(&self.switch.version, self.switch.sequence);
             candidates.find(|started| Some(started.offset) == self.switch.started)

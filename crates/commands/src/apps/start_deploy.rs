@@ -78,7 +78,8 @@ impl StartDeploy {
         policy: &Policy,
         ctx: &mut Context<'_>,
     ) -> Result<(ObjectId, CommandEvents), Refusal> {
-        let (mut staged, mut registration) = (policy.clone(), None);
+        let mut staged = policy.clone();
+        let mut registration = None;
         match policy.object_type(APP).map(|known| known.namespace) {
             Some(namespace) if namespace.is_core() => {}
             Some(namespace) => {

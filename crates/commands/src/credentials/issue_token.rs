@@ -139,7 +139,8 @@ impl IssueToken {
         let is_included = |item: &Pattern| {
             permissions.is_none_or(|permissions| permissions.iter().any(|m| m.covers(item) || item.covers(m)))
         };
-        let (owner, duration) = (Caller::of(self.user), RequiredDuration::Until(self.expires_at));
+        let owner = Caller::of(self.user);
+        let duration = RequiredDuration::Until(self.expires_at);
         for grant in effective_grants(policy, self.user) {
             if grant.effect == Effect::Deny || !grant.is_active(ctx.now) {
                 continue;

@@ -59,7 +59,8 @@ impl Decide for ActOnEscalation {
         let it = visible(policy, ctx, self.escalation)?;
         let by = ctx.caller.user().ok_or_else(|| Refusal::new(Code::Forbidden, "only a user can do this"))?;
         self.authorize(policy, ctx, &it.request, by)?;
-        let (reason, state) = (single_line("reason", &self.reason, REASON_CHARS_MAX)?, it.state(ctx.now));
+        let reason = single_line("reason", &self.reason, REASON_CHARS_MAX)?;
+        let state = it.state(ctx.now);
         let events = match (self.action, state) {
             (EscalationAction::Approve | EscalationAction::Deny, State::Pending) => {
                 self.vote(policy, ctx, it, (by, reason))?
@@ -145,7 +146,8 @@ impl ActOnEscalation {
         it: &Escalation,
         (by, reason): (UserId, String),
     ) -> Result<Vec<Event>, Refusal> {
-        let (escalation, rules) = (it.id, &it.request.rules);
+        let escalation = it.id;
+        let rules = &it.request.rules;
         for other in it.approvals.iter().chain(&it.denials).filter_map(|vote| vote.by) {
             if other == by {
                 return Err(invalid_state(

@@ -42,7 +42,8 @@ pub(super) fn activate(
     escalation: EscalationId,
     request: &EscalationRequest,
 ) -> Vec<Event> {
-    let (grant, expires_at) = (ctx.ids.next().into(), end_if_activated(policy, request, ctx.now));
+    let grant = ctx.ids.next().into();
+    let expires_at = end_if_activated(policy, request, ctx.now);
     let mut events = vec![
         escalation_grant(grant, request.user, request.role, request.scope, expires_at).into(),
         EscalationActivated { escalation, grant, expires_at }.into(),

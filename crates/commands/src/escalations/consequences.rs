@@ -36,7 +36,8 @@ pub(crate) fn end_dependent_escalations(
     if before.eligibilities().next().is_none() || !may_remove_basis(before, events) {
         return Ok(());
     }
-    let (decided, mut outcome) = (std::mem::take(events), Outcome { after: before.clone(), events });
+    let decided = std::mem::take(events);
+    let mut outcome = Outcome { after: before.clone(), events };
     outcome.add(decided, ctx)?;
     let dangling: BTreeSet<_> = outcome
         .events
@@ -84,7 +85,8 @@ pub(crate) fn require_few_derived(policy: &Policy, ctx: &Context<'_>, scope: Sco
 }
 
 pub(crate) fn early_end(it: &Escalation, ctx: &Context<'_>, reason: String) -> Event {
-    let (escalation, by) = (it.id, ctx.caller.user());
+    let escalation = it.id;
+    let by = ctx.caller.user();
     match it.activation {
         Some(_) => EscalationRevoked { escalation, by, reason }.into(),
         None => EscalationCancelled { escalation, by, reason }.into(),

@@ -204,7 +204,8 @@ fn unmet_in_state(
     earlier: Option<&Escalation>,
     now: Timestamp,
 ) -> Vec<Refusal> {
-    let (rules, mut unmet) = (&request.rules, Vec::new());
+    let rules = &request.rules;
+    let mut unmet = Vec::new();
     // Ordinary requests never use up those for an emergency.
     let own =
         || policy.escalations_of(request.user).filter(|it| it.request.rules.break_glass == rules.break_glass);

@@ -48,7 +48,8 @@ pub struct IssueGrant {
 impl Decide for IssueGrant {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         self.validate(ctx)?;
-        let (reach, duration) = (self.reach(), RequiredDuration::Until(self.expires_at));
+        let reach = self.reach();
+        let duration = RequiredDuration::Until(self.expires_at);
         let object = require_manage_over(policy, ctx, self.scope, reach, duration)?;
         self.require_reach_fits(object.as_ref())?;
         let (content, required) = self.valid_content(policy, ctx, object.as_ref())?;

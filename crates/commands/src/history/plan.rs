@@ -270,8 +270,8 @@ impl UndoContext<'_> {
                 let external = view.external_id.cloned();
                 let external_id = (external_id.before != external_id.after)
                     .then(|| external_id.value_to_restore(&external).cloned());
-                let (name, external_id) =
-                    (changed_value(name, later.name)?, changed_value(external_id, later.external_id)?);
+                let name = changed_value(name, later.name)?;
+                let external_id = changed_value(external_id, later.external_id)?;
                 if name.is_none() && external_id.is_none() {
                     return Err(StepPlan::NotNeeded(NotUndoableReason::Already));
                 }
@@ -320,7 +320,8 @@ impl UndoContext<'_> {
                 if kind.before == UserKind::Service && known.has_password {
                     return Err(StepPlan::Impossible(NotUndoableReason::Superseded));
                 }
-                let (kind, profile) = (Some(kind.before), Some(profile.before.clone()));
+                let kind = Some(kind.before);
+                let profile = Some(profile.before.clone());
                 Ok(run(EditUser { user: *user, kind, profile, changed: changed.clone() }))
             }
             Inverse::Suspended { user } => match view(user)?.status {

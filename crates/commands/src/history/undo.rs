@@ -74,11 +74,14 @@ impl Undo {
     /// Returns [`NotUndoable`] if one of the events can never be undone.
     pub fn of(before: &Policy, first: Offset, events: &[Event]) -> Result<Self, NotUndoable> {
         let effects = CommandEffects::of(events);
-        let (mut inverses, mut impossible, mut not_undone) = (Vec::new(), Vec::new(), Vec::new());
+        let mut inverses = Vec::new();
+        let mut impossible = Vec::new();
+        let mut not_undone = Vec::new();
         let mut last = first;
         for (index, event) in (0_u64..).zip(events) {
             last = first.plus(index).unwrap_or(Offset::MAX);
-            let (offset, type_name) = (last, event.type_name());
+            let offset = last;
+            let type_name = event.type_name();
             match effects.undoability(before, event) {
                 Undoability::Undo(inverse) => {
                     inverses.push(UndoableEvent {
@@ -163,7 +166,9 @@ impl Undo {
     fn steps(&self, policy: &Policy, now: Timestamp) -> Result<Vec<(&UndoableEvent, UndoStep)>, NotUndoable> {
         let Self { first, last, effects, .. } = self;
         let context = UndoContext { policy, now, effects, first: *first, last: *last };
-        let (mut steps, mut impossible, mut not_needed) = (Vec::new(), Vec::new(), Vec::new());
+        let mut steps = Vec::new();
+        let mut impossible = Vec::new();
+        let mut not_needed = Vec::new();
         for undone in self.inverses.iter().rev() {
             match context.plan(&undone.inverse, &undone.later) {
                 StepPlan::Run(step) => steps.push((undone, *step)),
@@ -193,7 +198,8 @@ impl Decide for Undo {
             return Err(Refusal::for_field(Code::Stale, "offset", detail));
         }
         let steps = self.steps(policy, ctx.now).map_err(|not| not_undoable(&not))?;
-        let (mut staged, mut recreated) = (StagedPolicy::new(policy), RecreatedIds::default());
+        let mut staged = StagedPolicy::new(policy);
+        let mut recreated = RecreatedIds::default();
         for (undone, step) in steps {
             let command = recreated.with_new_ids(&step.command);
             let new_id = staged.decide_next(&command, ctx).map_err(|refusal| with_event(undone, refusal))?;

@@ -62,7 +62,8 @@ impl Decide for AssignModule {
 impl Decide for ReportModule {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_system(ctx)?;
-        let (current, module) = (installed(policy, &self.module)?, self.module.clone());
+        let current = installed(policy, &self.module)?;
+        let module = self.module.clone();
         require_current(current.host.as_ref().is_some_and(|host| host.server == self.server))?;
         require_current(current.release.digest == self.digest)?;
         let requested =

@@ -102,10 +102,8 @@ impl CreateObject {
         if ctx.caller.user().is_none_or(|user| policy.escalations_behind(user, ctx.now).next().is_none()) {
             return Ok(());
         }
-        let (scope, reach) = (
-            self.parent.map_or(Scope::Global, Scope::Object),
-            Reach { affects: Affects::SelfOnly, ..Reach::ALL },
-        );
+        let scope = self.parent.map_or(Scope::Global, Scope::Object);
+        let reach = Reach { affects: Affects::SelfOnly, ..Reach::ALL };
         require_held(policy, ctx, &[create.clone().into()], scope, reach, RequiredDuration::Until(None))
             .map_err(|refusal| Refusal {
                 detail: "you would own the object for good, and may create it only for a time".to_owned(),

@@ -62,7 +62,8 @@ pub(super) fn require_widening_held(
     before: &InheritedGrants,
     after: &InheritedGrants,
 ) -> Result<(), Refusal> {
-    let (mut allows, mut denies) = (BTreeSet::new(), BTreeSet::new());
+    let mut allows = BTreeSet::new();
+    let mut denies = BTreeSet::new();
     for (grant, items) in widening_grants(policy, ctx.now, object, before, after) {
         match grant.effect {
             Effect::Allow => allows.extend(items),
@@ -100,7 +101,8 @@ pub(crate) fn widening_grants<'p>(
     let mut widening = Vec::new();
     let folders: BTreeSet<_> = before.distances.keys().chain(after.distances.keys()).collect();
     for folder in folders {
-        let (old, new) = (before.distances.get(folder).copied(), after.distances.get(folder).copied());
+        let old = before.distances.get(folder).copied();
+        let new = after.distances.get(folder).copied();
         for grant in uses_of_scope(policy, Scope::Object(*folder)).filter(|grant| !grant.has_ended(now)) {
             let widens = match grant.effect {
                 Effect::Allow => starts_to_apply(grant.reach, object, old, new),

@@ -57,7 +57,8 @@ impl Decide for ConfirmIdentity {
         if is_trusted(AccountCredential::Identity) {
             return Ok(CommandEvents::unchanged());
         }
-        let (kind, profile) = (user.kind, profile.clone());
+        let kind = user.kind;
+        let profile = profile.clone();
         let changed = vec![ProfileField::Identity];
         Ok(CommandEvents::single(UserProfileChanged { user: user.id, kind, profile, changed }))
     }

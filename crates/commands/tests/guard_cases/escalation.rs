@@ -211,7 +211,8 @@ cases! {
     fn break_glass_overlaps_and_stays_open_until_another_person_reviews_it() {
         let mut w = world(unattended());
         w.ok("root", give("fixer", EscalationRules { break_glass: true, ..unattended() }));
-        let (ordinary, emergency) = (w.request(ask(60)), ask_for("fixer", true, 60));
+        let ordinary = w.request(ask(60));
+        let emergency = ask_for("fixer", true, 60);
         let padded = format!("a{}b", " ".repeat(40));
         w.refused("a", RequestEscalation { reason: padded, ..emergency.clone() }, Code::UnmetCondition);
         let id = w.request(emergency);

@@ -183,7 +183,8 @@ cases! {
         w.ok("root", give("administrator", unattended()));
         w.refused("root", SendResetLink { user: user("a"), show_link: false }, Code::InvalidState);
         w.request(ask_for("administrator", false, 3_600));
-        let (token, expires_at) = (ids::token("t"), Some(w.now.plus_seconds(60)));
+        let token = ids::token("t");
+        let expires_at = Some(w.now.plus_seconds(60));
         let lasting: [Command; 6] = [
             IssueToken { token, user: user("bot"), name: parsed("t"), expires_at, permissions: None }.into(),
             give("administrator", EscalationRules { extensions: 99, ..unattended() }).into(),
@@ -202,7 +203,8 @@ cases! {
         let mut w = world(unattended());
         let standing = ["core.grant.manage", "srv.server.read"];
         w.given(|h| allow(h, "a", &standing).role("reader", "both", ["srv.server.read"]));
-        let (first, expires_at) = (w.request(ask(600)), Some(w.now.plus_seconds(600)));
+        let first = w.request(ask(600));
+        let expires_at = Some(w.now.plus_seconds(600));
         let to = |name, role| pass_on(Subject::User(user(name)), role, expires_at);
         let middle = w.ok("a", to("d", "fixer")).created.unwrap().into();
         w.ok("d", to("x", "fixer"));
@@ -222,7 +224,9 @@ cases! {
 
     fn end_of_an_escalation_takes_nothing_outside_its_scope() {
         let mut w = world(unattended());
-        let (subject, scope, end) = (Subject::User(user("x")), on_folder("f"), Some(w.now.plus_seconds(60)));
+        let subject = Subject::User(user("x"));
+        let scope = on_folder("f");
+        let end = Some(w.now.plus_seconds(60));
         w.ok("root", GiveEligibility { subject, scope, ..give("fixer", unattended()) });
         let narrow = w.ok("x", ask(600)).created.unwrap().into();
         w.ok("x", IssueGrant { scope, ..pass_on(Subject::User(user("a")), "fixer", end) });

@@ -26,10 +26,11 @@ fn random_eligibility(rng: &mut Rng) -> GiveEligibility {
 }
 
 fn random_command(w: &World, rng: &mut Rng) -> Option<(&'static str, Command)> {
-    let (who, other, role) =
-        (*rng.pick(&USERS), user(rng.pick::<&str>(&USERS)), *rng.pick(&["fixer", "administrator"]));
-    let (group, seconds) =
-        (ids::group(rng.pick::<&str>(&["ops", "leads"])), *rng.pick(&[60, 300, 900, 9_000]));
+    let who = *rng.pick(&USERS);
+    let other = user(rng.pick::<&str>(&USERS));
+    let role = *rng.pick(&["fixer", "administrator"]);
+    let group = ids::group(rng.pick::<&str>(&["ops", "leads"]));
+    let seconds = *rng.pick(&[60, 300, 900, 9_000]);
     let open = rng.any(&w.policy.unfinished_escalations().map(|it| it.id).collect::<Vec<_>>());
     let anyone = if rng.percent(50) { "root" } else { who };
     Some(match rng.below(28) {
@@ -123,7 +124,9 @@ impl Running {
 fn no_access_outlasts_the_escalations_that_it_comes_from() {
     let mut seen = BTreeMap::<_, usize>::new();
     for seed in 0..3_000 {
-        let (mut w, mut rng, mut running) = (world(rules()), Rng::new(seed), Running::default());
+        let mut w = world(rules());
+        let mut rng = Rng::new(seed);
+        let mut running = Running::default();
         w.given(|h| h.joined("ops", "b"));
         (0..3).for_each(|_| drop(w.ok("root", random_eligibility(&mut rng))));
         let mut model = model::World::of(w.log());

@@ -102,7 +102,9 @@ cases! {
                 h = h.object("server", &name, None, Some("b"));
                 for offset in number * 60..(number + 1) * 60 {
                     let grant = to_user("a").keys(["srv.server.start"]).on("server", &name);
-                    let (hour, minute, second) = (12 + offset / 3_600, offset / 60 % 60, offset % 60);
+                    let hour = 12 + offset / 3_600;
+                    let minute = offset / 60 % 60;
+                    let second = offset % 60;
                     let end = format!("2026-03-03T{hour}:{minute:02}:{second:02}Z");
                     h = h.grant(&format!("g{offset}"), grant.until(&end));
                 }

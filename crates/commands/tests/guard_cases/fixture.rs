@@ -57,7 +57,8 @@ pub(crate) struct World {
 /// Returns the first events of an installation. The ids of the roles derive from their slugs.
 fn installation() -> History {
     let mut history = History::empty().event(InstallationCreated { name: ids::shown("Test") });
-    let (core, revision) = (Namespace::core(), Some(core_catalog::REVISION));
+    let core = Namespace::core();
+    let revision = Some(core_catalog::REVISION);
     let types = vec![core_catalog::folder_type().unwrap()];
     history = history.event(ObjectTypesRegistered { namespace: core.clone(), types });
     let permissions = core_catalog::permissions().unwrap();

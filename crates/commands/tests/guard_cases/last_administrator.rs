@@ -23,7 +23,8 @@ fn removals() -> (Vec<Command>, Vec<Command>) {
             ChangePassword { user: user(who), has_password: false }.into(),
         ]
     };
-    let (mut first, mut second) = (of_account("first"), of_account("second"));
+    let mut first = of_account("first");
+    let mut second = of_account("second");
     first.push(revoke("first").into());
     first.push(take_from_role("all1", &["*"]).into());
     first.push(DeleteRole { role: ids::role("all1") }.into());
@@ -109,7 +110,8 @@ cases! {
             let h = h.revoked("administrator:root").role("all", "global", ["*"]).group("admins", ["root"]);
             h.grant("admins", to_group("admins").role("all"))
         });
-        let (group, role) = (ids::group("admins"), ids::role("all"));
+        let group = ids::group("admins");
+        let role = ids::role("all");
         w.refused("root", suspend("root"), Code::LastAdministrator);
         w.refused("root", schedule("root", TOMORROW), Code::LastAdministrator);
         w.refused("root", revoke("admins"), Code::LastAdministrator);

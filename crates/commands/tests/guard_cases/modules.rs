@@ -70,7 +70,9 @@ cases! {
 
     fn action_is_recorded_only_with_its_permission() {
         let mut w = installed();
-        let (module, permission, action) = (parsed("srv"), key("srv.server.start"), ids::shown("started"));
+        let module = parsed("srv");
+        let permission = key("srv.server.start");
+        let action = ids::shown("started");
         let record = RecordModuleAction { acted: ModuleActed { module, permission, scope: on_server("o"), action } };
         w.accepts("b", record.clone());
         w.accepts("module:srv", record.clone());

@@ -214,7 +214,8 @@ impl CommandGenerator {
         };
         let effect = if self.rng.percent(30) { Effect::Deny } else { Effect::Allow };
         let content = self.content(scope, effect);
-        let (not_before, mut expires_at) = (self.random_time(), self.random_time());
+        let not_before = self.random_time();
+        let mut expires_at = self.random_time();
         if not_before >= expires_at && not_before.is_some() {
             expires_at = None;
         }

@@ -346,7 +346,8 @@ cases! {
     fn large_catalog_is_split_into_events() {
         let mut w = World::new();
         let mut large = document();
-        let (one, long) = (large.permissions[0].clone(), "é".repeat(128));
+        let one = large.permissions[0].clone();
+        let long = "é".repeat(128);
         large.permissions.extend((0..5_000).map(|number| charter_events::PermissionDefinition {
             key: parsed(&format!("srv.server.{number:0>100}")),
             description: ids::shown(&long),

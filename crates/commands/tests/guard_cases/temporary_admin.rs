@@ -89,7 +89,9 @@ cases! {
     fn temporary_admin_opens_no_lasting_way_into_an_account() {
         let mut w = with_temporary_administrator(|h| h.suspended("d").service("robot").event(password("c")));
         w.ok("root", schedule("x", TOMORROW));
-        let (new, profile, kind) = (user("new"), ids::profile("new"), UserKind::Person);
+        let new = user("new");
+        let profile = ids::profile("new");
+        let kind = UserKind::Person;
         let register = |has_password| RegisterUser { user: new, kind, profile: profile.clone(), has_password };
         let lasting: [Command; 9] = [
             register(true).into(),

@@ -37,7 +37,8 @@ impl LoggedCommand {
 
 /// Runs a command that must be accepted.
 pub(crate) fn execute(w: &mut World, who: &str, command: impl Into<Command>) -> LoggedCommand {
-    let (before, first) = (w.policy.clone(), w.policy.version().plus(1).unwrap());
+    let before = w.policy.clone();
+    let first = w.policy.version().plus(1).unwrap();
     let events = w.ok(who, command).events;
     assert!(!events.is_empty(), "the command has no events");
     LoggedCommand { before, first, events }
@@ -50,7 +51,8 @@ pub(crate) fn record(w: &mut World, events: Vec<Event>) -> LoggedCommand {
 
 /// Records events as one command of the given actor, without checking any guard.
 pub(crate) fn record_as(w: &mut World, actor: &Actor, events: Vec<Event>) -> LoggedCommand {
-    let (before, first) = (w.policy.clone(), w.policy.version().plus(1).unwrap());
+    let before = w.policy.clone();
+    let first = w.policy.version().plus(1).unwrap();
     events.iter().for_each(|event| w.apply_by(event, actor));
     LoggedCommand { before, first, events }
 }

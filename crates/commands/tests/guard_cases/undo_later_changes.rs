@@ -117,7 +117,8 @@ cases! {
         let group = |name: &str| RenameGroup { group: ids::group("g"), name: ids::shown(name) };
         refuses_undo_after(&mut w, group("one"), vec![group("two").into(), group("one").into()]);
         let role = |name: &str| {
-            let (add, remove) = (Vec::new(), Vec::new());
+            let add = Vec::new();
+            let remove = Vec::new();
             ChangeRole { role: ids::role("r"), name: Some(ids::shown(name)), add, remove }
         };
         refuses_undo_after(&mut w, role("one"), vec![role("two").into(), role("one").into()]);
@@ -177,9 +178,11 @@ cases! {
         let mut undo = removed.undo();
         w.ok("root", join("g", "d"));
         w.ok("root", leave("g", "d"));
-        let (policy, now) = (w.policy.clone(), w.now);
+        let policy = w.policy.clone();
+        let now = w.now;
         let decided = |undo: &Undo| {
-            let (caller, limits) = (caller("root"), Limits::default());
+            let caller = caller("root");
+            let limits = Limits::default();
             let mut ids = uuid::Uuid::nil;
             let mut ctx = Context::new(&caller, now, &mut ids, &limits);
             decide(&policy, &undo.clone().into(), &mut ctx).map_err(|refusal| refusal.code)

@@ -213,7 +213,8 @@ cases! {
 
     fn event_about_unknown_target_cannot_be_undone() {
         let w = with_log_readers(|h| h);
-        let (before, first) = (w.policy.clone(), w.policy.version());
+        let before = w.policy.clone();
+        let first = w.policy.version();
         let logged = |event: Event| LoggedCommand { before: before.clone(), first, events: vec![event] };
         assert_eq!(
             logged(GrantRevoked { grant: ids::grant("none") }.into()).permanent_reasons(),
@@ -241,7 +242,8 @@ fn decisions(places: &Policy, policy: &Policy) -> Vec<bool> {
 
 #[test]
 fn immediate_undo_restores_every_decision() {
-    let (mut accepted, mut undone) = (0, 0);
+    let mut accepted = 0;
+    let mut undone = 0;
     for seed in 0..120 {
         let mut generator = CommandGenerator::new(seed);
         for number in 0..40 {

@@ -7,7 +7,8 @@ use charter_events::{ObjectId, Scope};
 cases! {
     fn hidden_object_is_reported_as_not_found() {
         let mut w = World::with(|h| server_of_b(h).object("server", "own", None, Some("a")));
-        let (hidden, missing) = (server("o"), server("missing"));
+        let hidden = server("o");
+        let missing = server("missing");
         let about = |object: ObjectId| -> Vec<charter_commands::Command> {
             vec![
                 rename(object, "x").into(),

@@ -61,7 +61,8 @@ impl Accounts {
                 (self.link_expiry(user, LinkPurpose::Reset).await?, None)
             }
             Delivery::ByEmail(slot, to) => {
-                let (policy, server) = (self.engine.policy(), self.config.public_url.as_deref());
+                let policy = self.engine.policy();
+                let server = self.config.public_url.as_deref();
                 let (subject, text) = email_templates::admin_password_reset(LinkMessage {
                     installation: policy.installation(),
                     server,

@@ -216,8 +216,8 @@ impl AttemptLimiter {
     /// as they can still leave attempts to others.
     fn take_from_address(&self, from: ClientKey, overall: FullAt, now: i64) -> Result<FullAt, u64> {
         let full_at = self.addresses.get(&from).unwrap_or_default();
-        let (taken_overall, taken) =
-            (self.overall_bucket.taken(overall, now), self.per_address.taken(full_at, now));
+        let taken_overall = self.overall_bucket.taken(overall, now);
+        let taken = self.per_address.taken(full_at, now);
         let left = self.overall_bucket.burst - taken_overall;
         if taken_overall > self.overall_bucket.burst / 2 && taken >= left {
             return Err(seconds(self.per_address.refill_micros));

@@ -19,7 +19,8 @@ fn audience(
     it: &Escalation,
     event: EscalationEvent<'_>,
 ) -> Option<(BTreeSet<UserId>, &'static str, &'static str)> {
-    let (rules, requester) = (&it.request.rules, [it.request.user].into());
+    let rules = &it.request.rules;
+    let requester = [it.request.user].into();
     let members = rules.approvers.into_iter().flat_map(|group| policy.members(group));
     let approvers =
         members.filter(|user| policy.user(*user).is_some_and(|user| user.is_active())).take(RECIPIENTS_MAX);

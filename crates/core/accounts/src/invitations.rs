@@ -119,7 +119,8 @@ impl Accounts {
             }
             Delivery::ByEmail(slot, to) => {
                 let names = self.profile(user).await;
-                let (policy, server) = (self.engine.policy(), self.config.public_url.as_deref());
+                let policy = self.engine.policy();
+                let server = self.config.public_url.as_deref();
                 let by_password = *self.password_users() == PasswordUsers::All;
                 let (subject, text) = email_templates::invitation(
                     LinkMessage {

@@ -31,7 +31,8 @@ impl Listener for Accounts {
         let notices = security_notices::for_events(before, caller, events, at);
         let escalation_events: Vec<_> =
             events.iter().filter(|event| matches!(event.area(), Area::Escalation(_))).cloned().collect();
-        let (version, actor) = (before.version().plus(events.len() as u64)?, caller.user());
+        let version = before.version().plus(events.len() as u64)?;
+        let actor = caller.user();
         Some(Box::new(move || {
             if !escalation_events.is_empty() {
                 self.engine.spawn(Arc::clone(&self).send_escalation_notices(
@@ -62,7 +63,8 @@ impl Accounts {
         let address = |names: Option<&charter_events::Profile>| names.and_then(|names| names.email.clone());
         let mut addresses = vec![address(names.as_ref()), address(previous.as_ref())];
         addresses.dedup();
-        let (policy, server) = (self.engine.policy(), self.config.public_url.as_deref());
+        let policy = self.engine.policy();
+        let server = self.config.public_url.as_deref();
         for to in addresses.into_iter().flatten() {
             let Ok(slot) = self.mail.reserve_for_notice(ClientKey::User(notice.user)) else {
                 log_dropped_notice(notice.user);

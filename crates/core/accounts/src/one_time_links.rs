@@ -205,7 +205,8 @@ impl Accounts {
     pub async fn pending_invitation(&self, user: UserId) -> Result<Option<PendingLink>, StoreError> {
         let rows = self.store.credentials_of(user, CredentialKind::Invitation).await?;
         let names = self.profile(user).await;
-        let (policy, now) = (self.engine.policy(), self.engine.now());
+        let policy = self.engine.policy();
+        let now = self.engine.now();
         let user = policy.user(user);
         let is_valid = |row: &CredentialRow| {
             !has_expired(&policy, row, now)
@@ -265,7 +266,8 @@ impl Accounts {
             CommandError::Unavailable { reason: "this server does not know the link yet: try again" };
         let policy = self.engine.wait_for_version(row.created_at_version).await.map_err(|_| not_reached)?;
         let user = policy.user(row.user).ok_or(IdentityError::InvalidLink)?;
-        let (now, shown) = (self.engine.now(), was_shown(&row));
+        let now = self.engine.now();
+        let shown = was_shown(&row);
         let is_invalid = has_expired(&policy, &row, now)
             || user.sessions_ended_at.is_some_and(|ended| ended > row.created_at_version)
             || link_exceeds_issuer(&policy, row.user, shown, now)

@@ -50,7 +50,8 @@ impl Accounts {
         let attempt = self.reset_email_limiter.attempt(tag.as_bytes(), from, self.engine.time());
         attempt.map_err(|retry_after_seconds| IdentityError::TooManyAttempts { retry_after_seconds })?;
         let slot = self.mail.reserve(from).map_err(|_| IdentityError::MailQueueFull)?;
-        let (accounts, name) = (self.clone(), name.to_owned());
+        let accounts = self.clone();
+        let name = name.to_owned();
         self.engine.spawn(async move {
             if let Err(error) = accounts.send_reset_email(&name, slot).await {
                 tracing::error!(error = %causes(&error), "a password reset could not be started");

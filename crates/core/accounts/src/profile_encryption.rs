@@ -56,7 +56,8 @@ impl ProfileCipher {
 
     /// The tag of an identity at a provider.
     pub(crate) fn identity_tag(&self, identity: &Identity) -> NameTag {
-        let (issuer, subject) = (identity.issuer.as_str().as_bytes(), identity.subject.as_str().as_bytes());
+        let issuer = identity.issuer.as_str().as_bytes();
+        let subject = identity.subject.as_str().as_bytes();
         let length = (issuer.len() as u64).to_be_bytes();
         hmac(&self.tag_key, &[b"charter-identity\0", &length, issuer, subject])
     }

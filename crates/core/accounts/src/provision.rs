@@ -244,7 +244,9 @@ impl Accounts {
         let accounts = self.clone();
         let work = async move {
             for _ in 1..EDIT_ATTEMPTS_MAX {
-                let (caller, change, meta) = (caller.clone(), change.clone(), meta.clone());
+                let caller = caller.clone();
+                let change = change.clone();
+                let meta = meta.clone();
                 let has_expected_version = change.expected_version.is_some();
                 match accounts.change_account_once(caller, user, change, meta).await {
                     Err(error) if error.code() == Code::Stale.as_str() && !has_expected_version => {}

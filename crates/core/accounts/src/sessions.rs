@@ -29,7 +29,8 @@ impl Accounts {
     /// When the store can't be read.
     pub async fn sessions(&self, user: UserId) -> Result<Vec<SessionInfo>, StoreError> {
         let rows = self.store.sessions_of(user).await?;
-        let (policy, now) = (self.engine.policy(), self.engine.now());
+        let policy = self.engine.policy();
+        let now = self.engine.now();
         let is_active = |row: &&CredentialRow| {
             !has_expired(&policy, row, now)
                 && !self.is_idle(row, row.last_used, now)

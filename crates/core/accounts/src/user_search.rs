@@ -91,7 +91,8 @@ impl Accounts {
                 UserOrder::Name => {
                     let name = |user: &UserView<'_>| names.get(&user.id).map(|entry| entry.name.as_str());
                     found.sort_by(|one, other| {
-                        let (first, second) = (name(one), name(other));
+                        let first = name(one);
+                        let second = name(other);
                         let named = second.is_some().cmp(&first.is_some());
                         named.then(first.cmp(&second)).then(one.position.cmp(&other.position))
                     });
@@ -116,7 +117,9 @@ impl Accounts {
         text: &str,
         users_max: usize,
     ) -> Result<Vec<UserId>, NameSearchError> {
-        let (names, text, policy) = (self.indexed_users(policy).await?, search_key(text), Arc::clone(policy));
+        let names = self.indexed_users(policy).await?;
+        let text = search_key(text);
+        let policy = Arc::clone(policy);
         spawn_blocking(move || {
             let present =
                 policy.users().filter(|user| matches!(user.status, UserStatus::Active | UserStatus::Invited));
@@ -156,7 +159,8 @@ impl Accounts {
         policy: &Arc<Policy>,
     ) -> Result<HashMap<UserId, Arc<IndexedUser>>, NameSearchError> {
         let _one = self.profiles.name_index.decrypting.lock().await;
-        let (accounts, shared_policy) = (self.clone(), Arc::clone(policy));
+        let accounts = self.clone();
+        let shared_policy = Arc::clone(policy);
         let missing = spawn_blocking(move || {
             let users = shared_policy.users().filter(|user| user.profile.is_some()).count();
             let fits = users <= NAMED_USERS_MAX;
@@ -168,13 +172,15 @@ impl Accounts {
         });
         for users in missing.await??.chunks(SECRET_WRITES_MAX) {
             let keys = self.store.user_keys(users).await?;
-            let (accounts, shared_policy) = (self.clone(), Arc::clone(policy));
+            let accounts = self.clone();
+            let shared_policy = Arc::clone(policy);
             spawn_blocking(move || {
                 keys.into_iter().for_each(|(user, key)| accounts.index_user(&shared_policy, user, &key))
             })
             .await?;
         }
-        let (accounts, shared_policy) = (self.clone(), Arc::clone(policy));
+        let accounts = self.clone();
+        let shared_policy = Arc::clone(policy);
         spawn_blocking(move || accounts.profiles.name_index.entries_of(&shared_policy)).await
     }
 

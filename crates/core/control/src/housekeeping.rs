@@ -24,7 +24,8 @@ const ROUNDS_PER_CLEANUP: u32 = 30;
 const ERASED_PER_ROUND_MAX: usize = 100;
 
 pub(crate) async fn run(control: ControlPlane) {
-    let (every, stop) = (control.inner.config.housekeeping_every, control.stop_signal());
+    let every = control.inner.config.housekeeping_every;
+    let stop = control.stop_signal();
     let mut round: u32 = 0;
     while stop.run_until_cancelled(tokio::time::sleep(every)).await.is_some() {
         control.housekeeping(round.is_multiple_of(ROUNDS_PER_CLEANUP)).await;

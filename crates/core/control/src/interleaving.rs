@@ -69,7 +69,8 @@ impl Racer {
     /// Submits a command, and returns once it has reached the first step.
     pub async fn submit(&mut self, request: Request) {
         self.hooks.armed.store(true, Ordering::SeqCst);
-        let (control, hooks) = (self.control.clone(), Arc::clone(&self.hooks));
+        let control = self.control.clone();
+        let hooks = Arc::clone(&self.hooks);
         tokio::spawn(async move {
             let answer = control.submit(request).await;
             hooks.armed.store(false, Ordering::SeqCst);
@@ -109,7 +110,8 @@ impl Racer {
 /// answered. A server that waits for the head can't take a step, so its turns go to the other one.
 pub async fn interleave(racers: &mut [Racer; 2], mut order: u32) {
     let [one, other] = racers;
-    let (mut one_waits, mut other_waits) = (false, false);
+    let mut one_waits = false;
+    let mut other_waits = false;
     while !(one.is_answered() && other.is_answered()) {
         let is_first_turn = order & 1 == 0;
         order >>= 1;

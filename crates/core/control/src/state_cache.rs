@@ -102,7 +102,8 @@ mod tests {
 
     #[test]
     fn least_recently_used_state_is_removed_first() {
-        let (mut cache, now) = (StateCache::new(3, ENTRIES_MAX), Instant::now());
+        let mut cache = StateCache::new(3, ENTRIES_MAX);
+        let now = Instant::now();
         for offset in [10, 20, 30] {
             cache.insert(state(offset), now);
         }
@@ -117,7 +118,8 @@ mod tests {
 
     #[test]
     fn fewer_large_states_are_cached_but_always_the_last_used() {
-        let (mut cache, now) = (StateCache::new(4, 10), Instant::now());
+        let mut cache = StateCache::new(4, 10);
+        let now = Instant::now();
         for offset in [10, 20, 30] {
             cache.insert(of_users(offset, 5), now);
         }
@@ -132,14 +134,16 @@ mod tests {
 
     #[test]
     fn state_of_another_history_is_not_found() {
-        let (mut cache, now) = (StateCache::new(3, ENTRIES_MAX), Instant::now());
+        let mut cache = StateCache::new(3, ENTRIES_MAX);
+        let now = Instant::now();
         cache.insert(state(10), now);
         assert!(cache.get(&Head { hash: Hash::new([1; 32]), ..head(10) }, now).is_none());
     }
 
     #[test]
     fn idle_states_are_removed() {
-        let (mut cache, started_at) = (StateCache::new(3, ENTRIES_MAX), Instant::now());
+        let mut cache = StateCache::new(3, ENTRIES_MAX);
+        let started_at = Instant::now();
         cache.insert(state(10), started_at);
         cache.insert(state(20), started_at);
         assert!(cache.get(&head(10), started_at + IDLE_MAX / 2).is_some());

@@ -64,7 +64,8 @@ fn known_kinds() -> Vec<String> {
 
 impl Servers {
     pub(crate) fn new(config: &EngineConfig, started_at: Timestamp) -> Self {
-        let (id, build) = (Uuid::now_v7(), config.server.build.clone());
+        let id = Uuid::now_v7();
+        let build = config.server.build.clone();
         metrics::gauge!("charter_server_info", "server" => id.to_string(), "build" => build.clone()).set(1.0);
         Self {
             id,
@@ -235,7 +236,8 @@ mod tests {
             event_types: knows,
             expires_at: began,
         };
-        let (own, old) = (lease(servers.id, known_kinds()), lease(Uuid::from_u128(7), Vec::new()));
+        let own = lease(servers.id, known_kinds());
+        let old = lease(Uuid::from_u128(7), Vec::new());
         let at = |seconds| BootInstant::now().later(Duration::from_secs(seconds));
         let waits = || !servers.all_read_all_kinds.load(Ordering::Relaxed);
         servers.record_renewal(vec![own.clone(), old], &config, at(0));

@@ -172,7 +172,8 @@ async fn fold_until(
     let (to_verifier, stored_pages) = mpsc::channel(QUEUED_PAGES_MAX);
     let (to_policy, mut decoded_pages) = mpsc::channel(QUEUED_PAGES_MAX);
     let verifying = tokio::task::spawn_blocking(move || verify_pages(verifier, stored_pages, &to_policy));
-    let (progress, total) = (progress.cloned(), head.offset);
+    let progress = progress.cloned();
+    let total = head.offset;
     let applying = tokio::task::spawn_blocking(move || {
         while let Some(page) = decoded_pages.blocking_recv() {
             for (meta, event) in &page {
@@ -366,7 +367,8 @@ mod tests {
 
     #[tokio::test]
     async fn fold_reports_the_first_fault_whichever_stage_finds_it() {
-        let (world, of_no_group) = (world(), [group_renamed(u128::MAX, "Nobody")]);
+        let world = world();
+        let of_no_group = [group_renamed(u128::MAX, "Nobody")];
         for (first, second) in [(None, Some("future.happened")), (Some("future.happened"), None)] {
             let store: &dyn Store = &MemoryStore::default();
             append(store, &world, None).await;

@@ -272,7 +272,8 @@ impl Operations {
     /// # Errors
     /// [`OperationError::NotFound`], [`OperationError::NotRunning`], and those of [`Self::list`].
     pub async fn cancel(&self, id: Uuid) -> Result<Operation, OperationError> {
-        let (running, cancelled) = (OperationState::Running, OperationState::Cancelled);
+        let running = OperationState::Running;
+        let cancelled = OperationState::Cancelled;
         if !self.move_operation(id, running, cancelled).await? {
             let state = operation_state(self.get(id).await?.state);
             return Err(OperationError::NotRunning { state });
@@ -302,7 +303,8 @@ impl Operations {
         if let Some(why) = why {
             return Err(OperationError::NotResumable { why });
         }
-        let (cancelled, running) = (OperationState::Cancelled, OperationState::Running);
+        let cancelled = OperationState::Cancelled;
+        let running = OperationState::Running;
         if !self.move_operation(id, cancelled, running).await? {
             return Err(OperationError::NotResumable { why: "it was not cancelled" });
         }

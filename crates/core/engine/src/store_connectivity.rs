@@ -80,7 +80,8 @@ impl StoreConnectivity {
 
     /// Returns for how long there has been no contact. None while there is.
     pub(crate) fn unavailable_for(&self) -> Option<Duration> {
-        let (now, last) = (self.millis(), self.last_contact_millis.load(Ordering::Relaxed));
+        let now = self.millis();
+        let last = self.last_contact_millis.load(Ordering::Relaxed);
         let since = match (*self.failing(), self.silence_max) {
             // No other server writes, so this one had the whole log until the store failed.
             (failing, None) => failing?,

@@ -280,7 +280,8 @@ impl Projector {
         let unneeded = match &started {
             Err(_) => vec![number],
             Ok(_) => {
-                let (all, operations) = (self.store.generations().await?, self.store.operations().await?);
+                let all = self.store.generations().await?;
+                let operations = self.store.operations().await?;
                 targets::abandoned(&all, &operations, spec.name)
             }
         };

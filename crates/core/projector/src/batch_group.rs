@@ -187,8 +187,9 @@ impl BatchGroup {
     fn prepare_next_batch(&mut self, projector: &Arc<Projector>, goal: &Arc<State>) {
         let behind = goal.head.offset.get().saturating_sub(self.state.head.offset.get());
         if behind > projector.config.tables_batch_events_max as u64 {
-            let (batch, projector, goal) =
-                (self.empty_batch(projector), Arc::clone(projector), Arc::clone(goal));
+            let batch = self.empty_batch(projector);
+            let projector = Arc::clone(projector);
+            let goal = Arc::clone(goal);
             let is_paced = self.is_paced;
             let task = tokio::spawn(async move { fill(&projector, batch, &goal, is_paced).await });
             self.next = Some(NextBatch { members: self.members.clone(), task: AbortOnDropHandle::new(task) });
@@ -256,7 +257,8 @@ async fn write(
     before: &State,
     part: GenerationBatch,
 ) -> Result<bool, StoreError> {
-    let (from, to) = (checkpoint(&before.head), checkpoint(&part.head));
+    let from = checkpoint(&before.head);
+    let to = checkpoint(&part.head);
     if from != to {
         projector.store.change_rows(member.target(), from, to, &part.changes).await?;
     }
@@ -275,7 +277,8 @@ async fn record_fault(
     member: GroupMember,
     fault: TableFault,
 ) -> Result<(), StoreError> {
-    let (projection, generation) = (member.projection.spec().name, member.number);
+    let projection = member.projection.spec().name;
+    let generation = member.number;
     let TableFault { offset, why } = &fault;
     tracing::error!(projection, generation, %offset, why, "a projection stopped at an event that it can't apply");
     projector.store.set_fault(member.target(), Some(fault)).await

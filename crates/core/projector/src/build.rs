@@ -125,7 +125,8 @@ impl ProjectionRunner {
 
     /// Whether the generation is at the head of the log, and in the same group as the active one if that advances.
     fn has_caught_up(&self, context: &BuildContext, goal: &State) -> bool {
-        let (name, number) = (context.name(), context.number());
+        let name = context.name();
+        let number = context.number();
         let group = self.group_of(name, number).filter(|group| group.accepts_members());
         group.is_some_and(|group| group.state.head.offset >= goal.head.offset)
             && self.comparable_active(context).is_none_or(|read| self.in_same_group(name, number, read))
@@ -215,7 +216,8 @@ impl ProjectionRunner {
             Phase::ReadyToSwitch
         } else if let Ok(slot) = Arc::clone(&self.task_slots).try_acquire_owned() {
             self.pause(context.name(), context.number());
-            let (store, target) = (Arc::clone(&self.projector.store), context.target());
+            let store = Arc::clone(&self.projector.store);
+            let target = context.target();
             Phase::Indexing(self.spawn(async move {
                 let _slot = slot;
                 store.index_generation(target).await
@@ -248,7 +250,8 @@ impl ProjectionRunner {
             }
             Err(error) => Err(error.into()),
             Ok(()) => {
-                let (projection, generation) = (context.name(), context.number());
+                let projection = context.name();
+                let generation = context.number();
                 tracing::info!(
                     projection,
                     generation,
@@ -323,7 +326,9 @@ impl ProjectionRunner {
 /// Logs that the rows of a new generation differ from the active ones, and returns how.
 fn report_difference(context: &BuildContext, at: &Checkpoint, [built, read]: [&RowsDigest; 2]) -> String {
     metrics::counter!("charter_projection_differences_total", "projection" => context.name()).increment(1);
-    let (projection, generation, offset) = (context.name(), context.number(), at.offset);
+    let projection = context.name();
+    let generation = context.number();
+    let offset = at.offset;
     tracing::error!(projection, generation, %offset, "rebuilt tables differ from those in use");
     format!(
         "at offset {offset} its {} rows have digest {}, and the {} rows in use have {}",

@@ -182,7 +182,8 @@ pub(crate) fn find_faulty_event(
 ) -> Result<Offset, LoadError> {
     let mut folding = Folding::new(policy, head);
     let spec = projection.spec();
-    let (mut misfit, mut touches) = (None, None);
+    let mut misfit = None;
+    let mut touches = None;
     for stored in command {
         folding.fold_with(stored, |before: &Policy, event: &Event| {
             let mut changes = Changes::default();

@@ -93,7 +93,8 @@ impl ProjectionRunner {
             match self.projector.store.drop_generation(context.name(), one.number).await {
                 // A view that a user created depends on the tables. This operation is not affected.
                 Err(error @ StoreError::Refused(_)) => {
-                    let (projection, number) = (context.name(), one.number);
+                    let projection = context.name();
+                    let number = one.number;
                     tracing::warn!(projection, number, error = %causes(&error), "unneeded tables can't be removed");
                 }
                 dropped => dropped?,

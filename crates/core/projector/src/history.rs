@@ -75,7 +75,8 @@ impl ProjectionRunner {
     pub(crate) async fn discard_other_histories(&mut self) -> Result<bool, RunnerError> {
         let mut found = false;
         for one in self.generations.clone() {
-            let (name, number) = (one.projection.as_str(), one.number);
+            let name = one.projection.as_str();
+            let number = one.number;
             let is_known = self.group_of(name, number).is_some() || self.projection(name).is_none();
             if one.active && !is_known && head_at(&self.projector, one.checkpoint).await?.is_none() {
                 self.discard_generation(name, number, one.checkpoint.offset).await?;

@@ -99,7 +99,8 @@ impl Projector {
         listed: Option<RowPage>,
     ) -> Result<Option<RowPage>, StoreError> {
         let Some(listed) = listed else { return Ok(None) };
-        let (tables, name) = (&self.tables, query.spec.name);
+        let tables = &self.tables;
+        let name = query.spec.name;
         if tables.is_of_this_log(name, listed.generation) {
             return Ok(Some(listed));
         }

@@ -207,13 +207,15 @@ impl ProjectionRunner {
             else {
                 continue;
             };
-            let (name, number) = (&one.projection, one.number);
+            let name = &one.projection;
+            let number = one.number;
             tracing::info!(projection = name, generation = number, offset = %fault.offset, "an event is skipped");
             self.projector.store.set_fault(GroupMember { projection, number }.target(), None).await?;
             let builder = newest_operation(&self.operations, name);
             if let Some(builder) = builder.filter(|last| targets::generation_of(last) == Some((name, number)))
             {
-                let (from, to) = (OperationState::Cancelled, OperationState::Running);
+                let from = OperationState::Cancelled;
+                let to = OperationState::Running;
                 self.projector
                     .store
                     .change_operation_state(builder.id, from, to, self.projector.engine.time())
@@ -232,7 +234,8 @@ impl ProjectionRunner {
             let Some(last) = newest_operation(&self.operations, name) else { continue };
             let read = active(&self.generations, name).map(|active| (name, active.number));
             if last.state == OperationState::Cancelled && targets::generation_of(last) == read {
-                let (from, to) = (OperationState::Cancelled, OperationState::Running);
+                let from = OperationState::Cancelled;
+                let to = OperationState::Running;
                 changed |= self
                     .projector
                     .store
@@ -327,7 +330,8 @@ impl ProjectionRunner {
             self.record_joined(member);
             return Ok(());
         }
-        let (name, number) = (member.projection.spec().name, member.number);
+        let name = member.projection.spec().name;
+        let number = member.number;
         let what = targets::target(name, number);
         match self.state_at(from).await {
             Ok(StateLookup::Ready(state)) => {

@@ -43,9 +43,11 @@ impl Follower {
     /// Fails if the flags contradict what is deployed, or if that can't be known.
     pub(crate) async fn new(app: &App, options: &Options) -> Result<Self> {
         let builder = Arc::new(Builder::new(options)?);
-        let (mut status, mut wanted) = (Status::default(), None);
+        let mut status = Status::default();
+        let mut wanted = None;
         if options.app.is_none() {
-            let (builder, options) = (Arc::clone(&builder), options.clone());
+            let builder = Arc::clone(&builder);
+            let options = options.clone();
             let built = tokio::task::spawn_blocking(move || builder.build_from_files(&options)).await??;
             status.running = Some(Arc::new(built));
         } else {
@@ -53,7 +55,8 @@ impl Follower {
             check_flags(app, wanted.as_ref(), &builder)?;
         }
         let app = options.app.is_some().then(|| app.clone());
-        let (status, wanted) = (watch::Sender::new(status), watch::Sender::new(Ok(wanted)));
+        let status = watch::Sender::new(status);
+        let wanted = watch::Sender::new(Ok(wanted));
         Ok(Self { app, builder, status, wanted, hurry: Notify::new() })
     }
 
@@ -90,7 +93,9 @@ impl Follower {
     /// Applies what [`Follower::look`] finds. It is a task of its own, so that compiling delays no heartbeat.
     pub(crate) async fn run(&self, first_pause: Duration, faults: &Faults) {
         let Some(app) = &self.app else { return };
-        let (mut wanted, mut pause, mut read_failures) = (self.wanted.subscribe(), first_pause, 0);
+        let mut wanted = self.wanted.subscribe();
+        let mut pause = first_pause;
+        let mut read_failures = 0;
         loop {
             let current = wanted.borrow_and_update().clone();
             faults.pass(Point::Load).await;

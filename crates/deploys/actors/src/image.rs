@@ -65,7 +65,8 @@ mod tests {
         /// Each state is a list of pages, and each page is filled with one byte.
         #[test]
         fn image_gives_back_every_state(states in prop::collection::vec(prop::collection::vec(0..2_u8, 0..40), 1..8)) {
-            let (mut image, mut before) = (Image::default(), Vec::new());
+            let mut image = Image::default();
+            let mut before = Vec::new();
             for state in states {
                 let database = state.iter().map(|byte| [*byte; PAGE_BYTES]).collect::<Vec<_>>().concat();
                 let updated = image.updated_to(&database);

@@ -58,7 +58,8 @@ struct Listener {
 
 impl Listener {
     fn start(listener: TcpListener, tls: Option<Tls>, routes: axum::Router, stop: CancellationToken) -> Self {
-        let (task, options) = (TaskTracker::new(), ServerOptions { tls, ..ServerOptions::default() });
+        let task = TaskTracker::new();
+        let options = ServerOptions { tls, ..ServerOptions::default() };
         task.spawn(serve_with(listener, options, routes, stop.clone().cancelled_owned()));
         task.close();
         Self { stop: stop.drop_guard(), task }
@@ -82,14 +83,16 @@ impl Node {
         drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
         let files = options.tls_certificate.as_deref().zip(options.tls_key.as_deref());
         let tls = files.map(|(certificate, key)| Tls::from_files(certificate, key)).transpose()?;
-        let (clients, peers) = (bind(options.listen).await?, bind(options.peer_listen).await?);
+        let clients = bind(options.listen).await?;
+        let peers = bind(options.peer_listen).await?;
         let address = clients.local_addr()?;
         let url = format!("{}://{address}", if tls.is_some() { "https" } else { "http" });
         let shared = Arc::new(share(options, address, peers.local_addr()?).await?);
         shared.lease.renew(&shared.follower.status()).await?;
 
         let [stop_clients, stop_peers, stop_actors] = std::array::from_fn(|_| CancellationToken::new());
-        let (router, sockets) = (Router::new(Arc::clone(&shared), stop_actors.clone()), TaskTracker::new());
+        let router = Router::new(Arc::clone(&shared), stop_actors.clone());
+        let sockets = TaskTracker::new();
         let front_door = front_door::routes(Arc::clone(&router), stop_clients.clone(), sockets.clone());
         let peer_routes = peer_listener::routes(Arc::clone(&router));
         Ok(Self {
@@ -151,8 +154,10 @@ async fn share(options: Options, clients: SocketAddr, peers: SocketAddr) -> Resu
 }
 
 fn periodic_work(router: &Arc<Router>) -> JoinSet<()> {
-    let (mut tasks, Options { heartbeat, lease, .. }) = (JoinSet::new(), &router.shared.options);
-    let (heartbeat, lease) = (*heartbeat, *lease);
+    let mut tasks = JoinSet::new();
+    let Options { heartbeat, lease, .. } = &router.shared.options;
+    let heartbeat = *heartbeat;
+    let lease = *lease;
     let shared = Arc::clone(&router.shared);
     tasks.spawn(async move { shared.follower.run(heartbeat, &shared.faults).await });
     let shared = Arc::clone(&router.shared);

@@ -63,7 +63,8 @@ impl OpenSockets {
 
     /// Queues outputs, and returns the sockets that are not open.
     pub(crate) fn deliver(&self, outputs: Vec<(SocketId, Output)>) -> Vec<SocketId> {
-        let (mut queues, mut gone) = (lock(&self.queues), Vec::new());
+        let mut queues = lock(&self.queues);
+        let mut gone = Vec::new();
         for (socket, output) in outputs {
             let queued = queues.get(&socket).and_then(|(queue, space)| {
                 let bytes = output.bytes().try_into().ok()?;

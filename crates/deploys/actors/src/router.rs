@@ -59,7 +59,8 @@ impl Router {
 
     /// Waits long enough for the lease of a dead owner to end.
     pub(crate) async fn dispatch(&self, event: Event) -> Reply {
-        let (event, options) = (Arc::new(event), &self.shared.options);
+        let event = Arc::new(event);
+        let options = &self.shared.options;
         let deadline = Instant::now() + options.lease + options.heartbeat * 3 + CATCH_UP_TIME_MAX;
         for attempt in 1.. {
             let owner = lock(&self.owners).get(&event.to).cloned();

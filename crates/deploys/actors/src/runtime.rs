@@ -43,7 +43,8 @@ impl Runtime for ActorsRuntime {
 }
 
 async fn supervise(stop: CancellationToken) {
-    let (mut nodes, mut reported) = (BTreeMap::new(), Vec::new());
+    let mut nodes = BTreeMap::new();
+    let mut reported = Vec::new();
     while !stop.is_cancelled() {
         let problems = match read_file() {
             Ok(wanted) => follow(wanted, &mut nodes).await,

@@ -119,7 +119,8 @@ impl App {
 
     /// Reads a whole version.
     pub async fn load(&self, id: &VersionId) -> Result<Version> {
-        let (manifest, mut components) = (self.manifest(id).await?, BTreeMap::new());
+        let manifest = self.manifest(id).await?;
+        let mut components = BTreeMap::new();
         for (name, class) in &manifest.classes {
             components.insert(name.clone(), self.component(id, name, &class.component).await?);
         }

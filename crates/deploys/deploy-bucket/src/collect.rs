@@ -60,7 +60,8 @@ impl App {
     }
 
     async fn not_kept(&self, current: &VersionId, retention: Retention) -> Result<Vec<VersionId>> {
-        let (mut kept, mut others) = (self.lineage(current, retention.previous_versions).await?, Vec::new());
+        let mut kept = self.lineage(current, retention.previous_versions).await?;
+        let mut others = Vec::new();
         kept.extend(self.heartbeats().await?.into_iter().filter_map(|(_, heartbeat, _)| heartbeat.version));
         for version in self.stored_versions().await? {
             let is_kept = kept.contains(&version.id) || version.written_at >= retention.written_before;

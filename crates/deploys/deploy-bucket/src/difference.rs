@@ -52,7 +52,8 @@ impl Difference {
     pub(crate) fn between(before: Side<'_>, after: Side<'_>) -> Vec<Self> {
         let names: BTreeSet<_> =
             before.manifest.classes.keys().chain(after.manifest.classes.keys()).collect();
-        let (mut all, none) = (Vec::new(), Values::default());
+        let mut all = Vec::new();
+        let none = Values::default();
         for name in names {
             match (before.manifest.classes.get(name).cloned(), after.manifest.classes.get(name).cloned()) {
                 (None, Some(new)) => all.push(Self::ClassAdded(name.clone(), new.access)),

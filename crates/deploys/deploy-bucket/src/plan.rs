@@ -232,7 +232,8 @@ impl App {
         if plan.changes_nothing() {
             return Ok(());
         }
-        let (key, text) = (self.key("current"), plan.target.to_string());
+        let key = self.key("current");
+        let text = plan.target.to_string();
         match self.bucket().replace(&key, plan.revision.as_ref(), text.into()).await {
             Err(Error::Conflict) if self.was_built_upon(plan).await? => Ok(()),
             replaced => replaced.map(drop),

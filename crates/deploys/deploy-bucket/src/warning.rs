@@ -40,7 +40,8 @@ impl Warning {
     }
 
     pub(crate) fn about_classes(differences: &[Difference]) -> Vec<Self> {
-        let (mut removed, mut added) = (Vec::new(), Vec::new());
+        let mut removed = Vec::new();
+        let mut added = Vec::new();
         for difference in differences {
             match difference {
                 Difference::ClassRemoved(class, rule) if *rule != AccessRule::Open => {

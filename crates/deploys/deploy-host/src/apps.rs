@@ -99,7 +99,8 @@ impl Apps {
             (location.trim_end_matches('/'), options.map(|(_, options)| options))
         }
         let own = self.bucket.to_string();
-        let (own, other) = (parts(&own), parts(address));
+        let own = parts(&own);
+        let other = parts(address);
         own.0 == other.0 && (other.1.is_none() || own.1 == other.1)
     }
 

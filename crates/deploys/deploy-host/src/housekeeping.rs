@@ -44,7 +44,8 @@ impl Apps {
         (previous_versions, age_seconds): (usize, u32),
         dry_run: bool,
     ) -> Result<Collection> {
-        let (app, _no_deploy) = (self.app(name), self.lock_of(name).write_owned().await);
+        let app = self.app(name);
+        let _no_deploy = self.lock_of(name).write_owned().await;
         let now = DateTime::from_timestamp_micros(self.control.now().as_micros()).unwrap_or_default();
         let written_before = now - TimeDelta::seconds(age_seconds.into());
         // A rollback on another server may be about to switch to the version before the current one.

@@ -83,7 +83,8 @@ impl Apps {
     }
 
     async fn run(&self, request: &SwitchRequest, change: Change) -> Result<Switched> {
-        let (app, rollback) = (self.app(&request.name), matches!(change, Change::Rollback { .. }));
+        let app = self.app(&request.name);
+        let rollback = matches!(change, Change::Rollback { .. });
         let upload_turns = self.lock_of(&request.name).read_owned().await;
         self.sync().await?;
         self.require_may_deploy(&request.caller, &request.name)?;
@@ -180,7 +181,8 @@ impl Apps {
 
     /// Sends the command that permits the switch, and returns the offset of its event, unless nothing changes.
     async fn begin(&self, request: &SwitchRequest, plan: &Plan, rollback: bool) -> Result<Option<Offset>> {
-        let (version, sequence) = (plan.target.version.to_string(), plan.target.sequence);
+        let version = plan.target.version.to_string();
+        let sequence = plan.target.sequence;
         let switch = (!plan.changes_nothing()).then(|| PlannedSwitch {
             version: version.clone(),
             previous: previous_of(plan),
@@ -241,7 +243,8 @@ impl Apps {
         };
         let Some(started) = self.started_by(&receipt).await? else { return Ok(Some(unchanged)) };
         let Some(recorded) = self.switch_for(&request.name, &started).await? else { return Ok(None) };
-        let (version, sequence) = (recorded.switch.version.parse()?, recorded.switch.sequence);
+        let version = recorded.switch.version.parse()?;
+        let sequence = recorded.switch.sequence;
         let previous = recorded.switch.previous;
         let differences = known_differences(app, previous.as_deref(), &version).await?;
         let base_sequence = sequence.saturating_sub(1);

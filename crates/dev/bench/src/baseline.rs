@@ -146,7 +146,8 @@ impl Baseline {
         let groups = &self.groups[groups];
         if object != GLOBAL {
             let is_folder = self.is_folder[object as usize];
-            let (mut here, mut distance) = (object, 0);
+            let mut here = object;
+            let mut distance = 0;
             while here != NONE {
                 if let Some(allowed) = self.scope(here as usize, user, groups, key, distance, is_folder, now)
                 {
@@ -186,7 +187,8 @@ impl Baseline {
         is_folder: bool,
         now: i64,
     ) -> Option<bool> {
-        let (mut own, mut through) = (None, None);
+        let mut own = None;
+        let mut through = None;
         for index in range(&self.starts, scope) {
             let entry = self.entries[index];
             let to_group = entry.what & TO_GROUP != 0;
@@ -284,7 +286,8 @@ fn bits(facts: &Facts, words: usize) -> (Vec<u64>, Vec<u64>) {
     let mut wild = bits.clone();
     for content in 0..length(&facts.contents) {
         for key in 0..length(&facts.keys) {
-            let (word, mask) = (content as usize * words + (key / 64) as usize, 1 << (key % 64));
+            let word = content as usize * words + (key / 64) as usize;
+            let mask = 1 << (key % 64);
             if facts.holds(content, key) {
                 bits[word] |= mask;
             }

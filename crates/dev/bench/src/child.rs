@@ -44,7 +44,10 @@ pub(crate) fn checks(snapshot: &Path, questions: &Path, rounds: usize) -> anyhow
 fn parse(line: &str) -> anyhow::Result<(UserId, PermissionKey, Scope, Timestamp)> {
     let mut words = line.split(' ');
     let mut word = || words.next().context("a question has four words");
-    let (user, key, object, now) = (word()?, word()?, word()?, word()?);
+    let user = word()?;
+    let key = word()?;
+    let object = word()?;
+    let now = word()?;
     Ok((user.parse()?, key.parse()?, Scope::Object(object.parse()?), now.parse()?))
 }
 

@@ -177,13 +177,15 @@ impl Facts {
     }
 
     fn join(&mut self, group: Uuid, user: Uuid) {
-        let (group, user) = (self.group_numbers[&group], self.user_numbers[&user]);
+        let group = self.group_numbers[&group];
+        let user = self.user_numbers[&user];
         self.groups_of[user as usize].push(group);
         self.members[group as usize].push(user);
     }
 
     fn leave(&mut self, group: Uuid, user: Uuid) {
-        let (group, user) = (self.group_numbers[&group], self.user_numbers[&user]);
+        let group = self.group_numbers[&group];
+        let user = self.user_numbers[&user];
         self.groups_of[user as usize].retain(|g| *g != group);
         self.members[group as usize].retain(|u| *u != user);
     }

@@ -70,10 +70,12 @@ pub(crate) fn in_each_database(
             return Ok(());
         }
     };
-    let (database, snapshots) = (postgres.database("bench")?, tempfile::tempdir_in(&world.folder)?);
+    let database = postgres.database("bench")?;
+    let snapshots = tempfile::tempdir_in(&world.folder)?;
     runtime.block_on(async {
         migrate(&database.owner_url.parse()?, Some(&database.server_role)).await?;
-        let (url, access) = (database.server_url.parse()?, charter_store_postgres::Access::Server);
+        let url = database.server_url.parse()?;
+        let access = charter_store_postgres::Access::Server;
         let store: Arc<dyn Store> = PostgresStore::open(&url, snapshots.path(), access).await?;
         let events = write(store.as_ref(), world.workload().events()).await.context("write the log")?;
         // Otherwise the database writes the new log to disk during the first measurement.

@@ -152,7 +152,8 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Start => served::start::run(&mut report, world)?,
                 Part::Summaries => served::summaries::run(&mut report, world)?,
                 Part::Process => {
-                    let (folder, name) = (&world.folder, &world.name);
+                    let folder = &world.folder;
+                    let name = &world.name;
                     commands.push((name, size::run(&mut report, folder, name, world.size, options.seed)?));
                 }
             }
@@ -196,7 +197,8 @@ fn conflict(report: &mut Report, options: &Options) -> anyhow::Result<()> {
     let questions = workload.questions(&facts, seed, CONFLICT_QUESTIONS)?;
     let baseline = Baseline::new(&facts);
     let index = Index::new(&facts, workload.now());
-    let (cedar, casbin) = (Cedar::new(&index)?, Casbin::new(&index)?);
+    let cedar = Cedar::new(&index)?;
+    let casbin = Casbin::new(&index)?;
     let engines =
         Engines { policy: &policy, baseline: &baseline, cedar: &cedar, casbin: &casbin, index: &index };
     let counts = Counts { all: CONFLICT_QUESTIONS, cedar: 5_000, casbin: 2_000 };

@@ -29,7 +29,8 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
 async fn measure(report: &mut Report, world: &World<'_>, log: &Log) -> anyhow::Result<()> {
     let store = log.store.as_ref();
     let rate = |nanos: f64| log.events as f64 / nanos * 1e9;
-    let (mut read, mut replayed) = (Vec::new(), Vec::new());
+    let mut read = Vec::new();
+    let mut replayed = Vec::new();
     for _ in 0..world.options.repeats {
         let (events, nanos) = timed(read_and_decode(&log.location)).await?;
         anyhow::ensure!(events == log.events, "the bare loop read {events} of {} events", log.events);
@@ -37,14 +38,16 @@ async fn measure(report: &mut Report, world: &World<'_>, log: &Log) -> anyhow::R
         replayed.push(rate(timed(async { Ok(fold_log(store, None).await?) }).await?.1));
     }
     let share = Spread::of_ratios(&replayed, &read);
-    let (read, replayed) = (Spread::of(read), Spread::of(replayed));
+    let read = Spread::of(read);
+    let replayed = Spread::of(replayed);
     report.head(&[&format!("{}, {} events", log.name(), log.events), "events/s"]);
     report.row(&["a bare loop on one thread: one query, decoding".to_owned(), read.text(count)]);
     report.row(&["replay: reading, checking the chain, decoding, applying".to_owned(), replayed.text(count)]);
     report.row(&["replay ÷ bare loop".to_owned(), share.text(ratio)]);
     report.paragraph("");
     if world.size == Size::M {
-        let (measured, met) = (replayed.text(count), replayed.median >= EVENTS_PER_SECOND_GOAL);
+        let measured = replayed.text(count);
+        let met = replayed.median >= EVENTS_PER_SECOND_GOAL;
         report.goal(&format!("replay from {}", log.name()), "≥ 300,000 events/s", &measured, met);
     }
     Ok(())
@@ -61,9 +64,11 @@ async fn read_and_decode(location: &Location) -> anyhow::Result<u64> {
 fn from_sqlite(database: &Path) -> anyhow::Result<u64> {
     let connection = rusqlite::Connection::open(database)?;
     let mut statement = connection.prepare("SELECT * FROM events ORDER BY \"offset\"")?;
-    let (mut rows, mut events) = (statement.query([])?, 0);
+    let mut rows = statement.query([])?;
+    let mut events = 0;
     while let Some(row) = rows.next()? {
-        let (type_name, payload) = (row.get_ref(TYPE)?.as_str()?, row.get_ref(PAYLOAD)?.as_blob()?);
+        let type_name = row.get_ref(TYPE)?.as_str()?;
+        let payload = row.get_ref(PAYLOAD)?.as_blob()?;
         black_box(Event::decode(type_name, row.get(SCHEMA)?, payload)?);
         events += 1;
     }

@@ -30,7 +30,8 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
 
 async fn measure(report: &mut Report, world: &World<'_>, log: &Log) -> anyhow::Result<()> {
     let store = log.store.as_ref();
-    let (mut built, mut bare) = (Vec::new(), Vec::new());
+    let mut built = Vec::new();
+    let mut bare = Vec::new();
     for _ in 0..world.options.repeats.min(REPEATS_MAX) {
         for generation in store.generations().await? {
             store.retire_generation(&generation.projection, generation.number).await?;
@@ -104,7 +105,8 @@ async fn all_rows(store: &dyn Store) -> anyhow::Result<Vec<bare::Table>> {
             charter_tables::projection(&generation.projection).context("an unknown projection")?.spec();
         let target = GenerationRef { spec, number: generation.number };
         for (index, table) in spec.tables.iter().enumerate() {
-            let (mut rows, mut after) = (Changes::default(), None::<Row>);
+            let mut rows = Changes::default();
+            let mut after = None::<Row>;
             loop {
                 let page = store.scan_rows(target, index, after.as_ref(), TABLE_ROWS_MAX).await?;
                 let Some(last) = page.last() else { break };

@@ -229,7 +229,9 @@ mod tests {
     #[test]
     fn killed_server_restarts_with_its_port_and_folder() {
         let server = Nats::start().unwrap();
-        let (url, folder, pid) = (server.url(), server.folder(), server.pid());
+        let url = server.url();
+        let folder = server.folder();
+        let pid = server.pid();
         server.kill().unwrap();
         assert!(!server.is_listening());
         assert!(folder.exists());

@@ -177,7 +177,8 @@ impl Postgres {
             command.arg("--no-sync");
         }
         let output = command.output().context("initdb could not be started")?;
-        let (folder, stderr) = (self.folder.path().display(), String::from_utf8_lossy(&output.stderr));
+        let folder = self.folder.path().display();
+        let stderr = String::from_utf8_lossy(&output.stderr);
         let hint = if stderr.contains("ermission denied") && self.owner.is_some() {
             " (it runs as the user 65534, who has to reach that folder: choose another one, or set TMPDIR)"
         } else {

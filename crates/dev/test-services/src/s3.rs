@@ -61,7 +61,8 @@ impl S3 {
         let program = find::seaweedfs()?;
         for _ in 0..PORT_TRIES_MAX {
             let mut server = Self::spawn(&program)?;
-            let (log, ports) = (server.folder.path().join("log"), server.ports);
+            let log = server.folder.path().join("log");
+            let ports = server.ports;
             if process::wait_ready(&mut server.child, || is_ready(&log, ports))? {
                 return Ok(server);
             }
@@ -133,7 +134,8 @@ impl S3 {
 /// Creates the bucket and its first volume by a write to the filer, which needs no signature. The log is read first,
 /// because until then a port may belong to another program.
 fn is_ready(log: &Path, [_, _, [filer, _], [s3, _]]: [[u16; 2]; 4]) -> bool {
-    let (log, file) = (std::fs::read_to_string(log).unwrap_or_default(), format!("/buckets/{BUCKET}/ready"));
+    let log = std::fs::read_to_string(log).unwrap_or_default();
+    let file = format!("/buckets/{BUCKET}/ready");
     READY_LINES.iter().all(|line| log.contains(line))
         && [(s3, "GET", "/healthz", ""), (filer, "PUT", &file, "ready"), (filer, "DELETE", &file, "")]
             .iter()
@@ -179,7 +181,8 @@ mod tests {
     #[test]
     fn server_refuses_unsigned_requests_and_leaves_nothing_behind() {
         let server = S3::start().unwrap();
-        let (pid, folder) = (server.pid(), server.folder.path().to_path_buf());
+        let pid = server.pid();
+        let folder = server.folder.path().to_path_buf();
 
         let status = status_line(server.port(), "PUT", "/charter/a", "text").unwrap();
         drop(server);

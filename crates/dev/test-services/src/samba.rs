@@ -53,7 +53,8 @@ impl Samba {
         Tool::ROOT.require()?;
         // Paths of sockets are short, so the folder is not in the checkout.
         let folder = tempfile::Builder::new().prefix("charter-samba-").tempdir()?;
-        let (base, password) = (folder.path(), process::password()?);
+        let base = folder.path();
+        let password = process::password()?;
         let watchdogs = [Watchdog::start("TERM", Some(base))?, Watchdog::start("TERM", None)?];
         for name in ["private", "state", "share"] {
             fs::create_dir(base.join(name))?;
@@ -77,7 +78,8 @@ impl Samba {
 
     /// Starts the program that answers lookups of accounts. Started by smbd, it would outlive the test.
     fn start_helper(&mut self) -> anyhow::Result<()> {
-        let (base, log) = (self.folder.path(), self.folder.path().join("output"));
+        let base = self.folder.path();
+        let log = self.folder.path().join("output");
         let mut command = daemon(base, "samba-dcerpcd");
         command.arg("--no-process-group").arg(installed("rpcd_lsad")?);
         let helper = self.helper.insert(process::spawn(&mut command, &log)?);

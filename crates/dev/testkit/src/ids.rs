@@ -117,7 +117,8 @@ mod tests {
     #[test]
     fn sequential_ids_are_valid_uuid_v7() {
         let mut ids = SequentialIds::new();
-        let (one, two) = (ids.next(), ids.next());
+        let one = ids.next();
+        let two = ids.next();
         assert!(one < two);
         assert_eq!((one.get_version_num(), two.get_version_num()), (7, 7));
         assert_eq!(one.get_variant(), uuid::Variant::RFC4122);

@@ -100,7 +100,8 @@ fn definition<'a>(modules: &'a BTreeMap<Path, Vec<Path>>, path: &'a Path) -> &'a
 }
 
 fn reachable<'a>(edges: &'a BTreeMap<String, BTreeSet<String>>, from: &'a str) -> BTreeSet<&'a str> {
-    let (mut found, mut open) = (BTreeSet::new(), vec![from]);
+    let mut found = BTreeSet::new();
+    let mut open = vec![from];
     while let Some(module) = open.pop() {
         open.extend(
             edges.get(module).into_iter().flatten().map(String::as_str).filter(|next| found.insert(*next)),

@@ -151,8 +151,9 @@ pub(crate) struct Timer {
 
 impl From<Job> for Timer {
     fn from(job: Job) -> Self {
-        let (metadata, spec, status) =
-            (job.metadata, job.spec.unwrap_or_default(), job.status.unwrap_or_default());
+        let metadata = job.metadata;
+        let spec = job.spec.unwrap_or_default();
+        let status = job.status.unwrap_or_default();
         let is_reported = !metadata.finalizers.iter().flatten().any(|name| name == FINALIZER);
         let has_ended = status.conditions.iter().flatten().any(|condition| condition.status == "True");
         let counts = spec.suspend != Some(true) && spec.ttl_seconds_after_finished == Some(0);

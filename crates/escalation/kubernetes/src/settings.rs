@@ -195,7 +195,9 @@ impl Settings {
             "`lease` must be from 6s to 1h"
         );
         ensure!(!self.user_prefix.starts_with("system:"), "Kubernetes reserves the prefix `system:`");
-        let (targets, mut roles, mut places) = (self.targets(), BTreeMap::new(), BTreeSet::new());
+        let targets = self.targets();
+        let mut roles = BTreeMap::new();
+        let mut places = BTreeSet::new();
         ensure!(!targets.is_empty(), "the settings name no role: add `cluster_roles` or `namespaces`");
         for target in &targets {
             let role = &target.role;

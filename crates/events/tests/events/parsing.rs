@@ -81,7 +81,8 @@ proptest! {
     fn covering_pattern_matches_all_keys_of_the_covered_one(
         wide in pattern(), narrow in pattern(), key in "[ab]\\.[ab]\\.[ab]",
     ) {
-        let (wide, narrow): (Pattern, Pattern) = (wide.parse().unwrap(), narrow.parse().unwrap());
+        let wide: Pattern = wide.parse().unwrap();
+        let narrow: Pattern = narrow.parse().unwrap();
         let key: PermissionKey = key.parse().unwrap();
         prop_assert!(wide.covers(&wide));
         if wide.covers(&narrow) && narrow.matches(&key) {

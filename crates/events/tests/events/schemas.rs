@@ -28,7 +28,8 @@ fn versions() -> impl Iterator<Item = (&'static str, u16, String)> {
 
 /// Removes the space between the tokens of a JSON text, and keeps the order of its members.
 fn compact(text: &str) -> String {
-    let (mut in_string, mut escaped) = (false, false);
+    let mut in_string = false;
+    let mut escaped = false;
     text.chars()
         .filter(|&c| {
             let kept = in_string || !c.is_whitespace();

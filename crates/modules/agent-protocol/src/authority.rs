@@ -58,7 +58,8 @@ impl Authority {
         public_key: [u8; 32],
         valid: Range<Duration>,
     ) -> io::Result<Certificate> {
-        let (mut params, epoch) = (named(subject), date_time_ymd(1970, 1, 1));
+        let mut params = named(subject);
+        let epoch = date_time_ymd(1970, 1, 1);
         (params.not_before, params.not_after) = (epoch + valid.start, epoch + valid.end);
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         params.signed_by(&PublicKey(public_key), &self.issuer).map_err(io::Error::other)
@@ -70,8 +71,8 @@ impl Authority {
     }
 
     fn server_config(&self) -> Result<ServerConfig, TlsError> {
-        let (provider, key) =
-            (Arc::new(aws_lc_rs::default_provider()), KeyPair::generate_for(&PKCS_ED25519)?);
+        let provider = Arc::new(aws_lc_rs::default_provider());
+        let key = KeyPair::generate_for(&PKCS_ED25519)?;
         let mut params = CertificateParams::new([SERVER_NAME.to_owned()])?;
         params.distinguished_name.push(DnType::CommonName, "Charter server");
         // It is valid at any time, so a node with a wrong clock can connect.
@@ -126,8 +127,8 @@ mod tests {
             roots(&authority.public_key).into(),
             aws_lc_rs::default_provider().into(),
         );
-        let (name, now) =
-            (SERVER_NAME.try_into().unwrap(), UnixTime::since_unix_epoch(Duration::from_secs(1)));
+        let name = SERVER_NAME.try_into().unwrap();
+        let now = UnixTime::since_unix_epoch(Duration::from_secs(1));
         let refusal = servers.build().unwrap().verify_server_cert(certificate.der(), &[], &name, &[], now);
         assert!(format!("{refusal:?}").contains("InvalidPurpose"), "{refusal:?}");
     }

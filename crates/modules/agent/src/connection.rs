@@ -34,7 +34,8 @@ pub(crate) struct Agent {
 impl Agent {
     /// Tries the servers in turn. It never gives up: even a revoked node can be enrolled again while its games run.
     pub(crate) async fn stay_connected(&self) -> Infallible {
-        let (mut attempt, mut pause) = (0, FIRST_PAUSE);
+        let mut attempt = 0;
+        let mut pause = FIRST_PAUSE;
         loop {
             let began = Instant::now();
             let result = self.attempt(attempt).await;
@@ -72,14 +73,16 @@ impl Agent {
     }
 
     async fn work_until_rotation(&self, server: &str, mut client: Client) -> Result<()> {
-        let (process, runtimes) = (self.process, Arc::clone(&self.runtimes));
+        let process = self.process;
+        let runtimes = Arc::clone(&self.runtimes);
         let heartbeats = IntervalStream::new(interval(HEARTBEAT_EVERY)).map(move |_| Heartbeat {
             process: process.to_string(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             runtimes: runtimes.capabilities(),
         });
         let mut stream = answered(client.attach(heartbeats)).await.map_err(explained)?;
-        let (mut calls, mut is_first) = (JoinSet::new(), true);
+        let mut calls = JoinSet::new();
+        let mut is_first = true;
         loop {
             let message =
                 timeout(SILENCE_MAX, stream.message()).await.ok().context("the server is silent")?;

@@ -64,7 +64,8 @@ pub(crate) fn is_rotating(state: &StateFolder) -> Result<bool> {
 
 /// Enrolls at the first server that accepts the token, and returns the name of the node.
 pub(crate) async fn enroll(state: &StateFolder, servers: Vec<String>, token: Token) -> Result<String> {
-    let (key, mut failures) = (pending_key(state, ENROLLMENT_KEY)?, Vec::new());
+    let key = pending_key(state, ENROLLMENT_KEY)?;
+    let mut failures = Vec::new();
     for server in servers.clone() {
         let request = CertificateRequest { public_key: key.public_key(), secret: token.secret.into() };
         let attempt = async {

@@ -47,7 +47,8 @@ impl Jobs {
         if !self.taken.lock().await.insert(job.id.clone()) {
             return;
         }
-        let (jobs, client) = (Arc::clone(self), client.clone());
+        let jobs = Arc::clone(self);
+        let client = client.clone();
         self.tasks.spawn(async move {
             if let Err(error) = jobs.work_on(client, &job).await {
                 tracing::warn!(job = job.id, "a job stays open: {error:#}");
@@ -92,7 +93,8 @@ impl Jobs {
         let claim = self.record(job, Outcome::Cancelled, "the node was interrupted before it began")?;
         answered(client.claim(claim)).await.map_err(explained)?;
         self.record(job, Outcome::Unknown, "the agent stopped while the job was running")?;
-        let (task, (steps, mut unsent)) = (job.task.clone().unwrap_or_default(), mpsc::channel(STEPS_MAX));
+        let task = job.task.clone().unwrap_or_default();
+        let (steps, mut unsent) = mpsc::channel(STEPS_MAX);
         tracing::info!(job = job.id, action = task.action, object = task.object, "a job runs");
         // Steps are sent as far as possible, and never hold up the record of the outcome.
         let progress = async {

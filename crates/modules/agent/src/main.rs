@@ -73,7 +73,8 @@ async fn main() -> ExitCode {
 
 async fn enroll(state: PathBuf, servers: Vec<String>) -> Result<()> {
     anyhow::ensure!(!servers.is_empty(), "name a server with `--server HOST:PORT`");
-    let (state, mut text) = (StateFolder::open(&state)?, Vec::new());
+    let state = StateFolder::open(&state)?;
+    let mut text = Vec::new();
     if io::stdin().is_terminal() {
         text = rpassword::prompt_password("Bootstrap token: ")?.into();
     } else {
@@ -93,7 +94,8 @@ async fn run(state: PathBuf, servers: Vec<String>, programs: Option<PathBuf>) ->
         .with_target(false)
         .init();
     let state = StateFolder::open(&state)?;
-    let (_lock, identity) = (state.lock()?, identity::Identity::read(&state)?);
+    let _lock = state.lock()?;
+    let identity = identity::Identity::read(&state)?;
     tracing::info!(node = identity.node, "the agent starts");
     if rustix::process::geteuid().is_root() {
         tracing::warn!("the agent and all that it deploys run as root: give it a user of its own");

@@ -76,7 +76,8 @@ impl CallContext<'_> {
             }
             Call::RecordAction(call) => {
                 let permission = self.key(&call.permission)?;
-                let (scope, action) = (self.require(&permission, &call.scope)?, parse(&call.action)?);
+                let scope = self.require(&permission, &call.scope)?;
+                let action = parse(&call.action)?;
                 self.submit(RecordModuleAction {
                     acted: ModuleActed { module: self.module.clone(), permission, scope, action },
                 })

@@ -122,7 +122,8 @@ impl Instance {
         while let Some(call) = calls.message().await? {
             // The place for the reply limits how many calls run at once.
             let Ok(place) = replies.clone().reserve_owned().await else { break };
-            let (instance, id) = (Arc::clone(&self), call.id);
+            let instance = Arc::clone(&self);
+            let id = call.id;
             tokio::spawn(async move {
                 let refused =
                     |error: ModuleError| HostReply { problem: Some(error.into()), ..HostReply::default() };
@@ -139,7 +140,8 @@ impl Instance {
         }
         let call =
             call.call.ok_or_else(|| ModuleError::invalid_value("this server does not know the call"))?;
-        let (control, policy) = (&self.control, self.control.policy());
+        let control = &self.control;
+        let policy = self.control.policy();
         CallContext {
             control,
             nodes: &self.nodes,

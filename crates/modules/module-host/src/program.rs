@@ -71,7 +71,8 @@ pub(crate) async fn copy(path: &str, folder: &Path) -> Result<(TempPath, Hash), 
         return Err(ModuleError::invalid_module(detail));
     }
     create_folder(folder)?;
-    let (from, to) = (PathBuf::from(path), folder.to_owned());
+    let from = PathBuf::from(path);
+    let to = folder.to_owned();
     let copied = tokio::task::spawn_blocking(move || copy_and_hash(&from, &to)).await;
     copied.unwrap_or_else(|panic| Err(panic.into())).map_err(|error| {
         ModuleError::invalid_module(format!("the program can't be read on the server's host: {error}"))
@@ -89,8 +90,10 @@ fn copy_and_hash(from: &Path, folder: &Path) -> io::Result<(TempPath, Hash)> {
     if let Some((_, fault)) = faults.into_iter().find(|(applies, _)| *applies) {
         return Err(io::Error::other(fault));
     }
-    let (mut source, mut copy) = (File::open(from)?.take(PROGRAM_BYTES_MAX), NamedTempFile::new_in(folder)?);
-    let (mut digest, mut chunk) = (Sha256::new(), Vec::new());
+    let mut source = File::open(from)?.take(PROGRAM_BYTES_MAX);
+    let mut copy = NamedTempFile::new_in(folder)?;
+    let mut digest = Sha256::new();
+    let mut chunk = Vec::new();
     while source.by_ref().take(1 << 20).read_to_end(&mut chunk)? > 0 {
         digest.update(&chunk);
         copy.write_all(&chunk)?;

@@ -12,7 +12,8 @@ pub(crate) fn admit(
     user: &Authenticated,
     name: &str,
 ) -> Result<InstalledModule, ModuleError> {
-    let (policy, now) = (shared.control.policy(), shared.control.now());
+    let policy = shared.control.policy();
+    let now = shared.control.now();
     let has =
         |key: &PermissionKey| user.caller.token_allows(key) && policy.allows_anywhere(user.user, key, now);
     let module = match policy.module(name) {

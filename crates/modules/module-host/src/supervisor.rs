@@ -33,7 +33,8 @@ pub(crate) struct Supervisor {
 impl Supervisor {
     /// Runs until the module is uninstalled or the server stops.
     pub(crate) async fn run(self) {
-        let (shared, mut pause) = (&self.shared, FIRST_PAUSE);
+        let shared = &self.shared;
+        let mut pause = FIRST_PAUSE;
         while let Some(module) = shared.module(&self.name).filter(|_| !shared.stop.is_cancelled()) {
             let began = Instant::now();
             let result = self.step(&module).await;
@@ -186,7 +187,8 @@ impl Supervisor {
     }
 
     async fn report(&self, module: &InstalledModule, report: ModuleReport) -> Result {
-        let (server, digest) = (self.shared.control.server_id(), module.release.digest);
+        let server = self.shared.control.server_id();
+        let digest = module.release.digest;
         self.submit(ReportModule { module: self.name.clone(), server, digest, report }).await
     }
 

@@ -100,7 +100,8 @@ impl Host {
 
     /// Returns all objects of a type on which a permission is allowed.
     pub async fn allowed_objects(&self, permission: &str, object_type: &str) -> Result<Vec<Object>> {
-        let (mut objects, mut after) = (Vec::new(), String::new());
+        let mut objects = Vec::new();
+        let mut after = String::new();
         loop {
             let call =
                 AllowedObjects { permission: permission.into(), object_type: object_type.into(), after };

@@ -61,7 +61,8 @@ impl<R: Runtime> runtime_server::Runtime for Service<R> {
     }
 
     async fn run(&self, request: Request<Task>) -> Reply<Self::RunStream> {
-        let (runtime, (updates, stream)) = (self.started()?, mpsc::channel(UNSENT_STEPS_MAX));
+        let runtime = self.started()?;
+        let (updates, stream) = mpsc::channel(UNSENT_STEPS_MAX);
         // The agent may have stopped listening, which changes nothing for the task.
         tokio::spawn(async move {
             let progress =

@@ -97,7 +97,8 @@ impl<M: Module> module_server::Module for Service<M> {
     async fn handle(&self, request: tonic::Request<HttpRequest>) -> Reply<HttpResponse> {
         let HttpRequest { method, path, query, headers, body, caller } = request.into_inner();
         let caller = caller.ok_or_else(|| Status::invalid_argument("the request has no caller"))?;
-        let (module, host) = (self.started()?, self.host.for_user(caller.delegation.clone()));
+        let module = self.started()?;
+        let host = self.host.for_user(caller.delegation.clone());
         let request = Request { method, path, query, headers, body, caller, host };
         // In a task of its own, a timeout can't cut the work in half, and a panic ends only this request.
         let handled = tokio::spawn(async move { module.handle(request).await }).await;

@@ -59,7 +59,8 @@ async fn deliver(
     call: Assignment,
     user: Option<UserId>,
 ) -> Result<TaskResult, Problem> {
-    let (id, (caller, result)) = (call.id.clone(), oneshot::channel());
+    let id = call.id.clone();
+    let (caller, result) = oneshot::channel();
     let mut sessions = shared.sessions.lock().await;
     let session = sessions.get_mut(&connection).ok_or_else(offline)?;
     session.waiting.retain(|_, caller| !caller.is_closed());

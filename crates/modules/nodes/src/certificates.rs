@@ -16,7 +16,8 @@ const LIFETIME_MICROS: i64 = 90 * DAY_MICROS;
 pub(crate) async fn identify(shared: &Shared, fingerprint: Option<Hash>) -> Result<Identity, Status> {
     let fingerprint =
         fingerprint.ok_or_else(|| Status::unauthenticated("this needs a client certificate"))?;
-    let (policy, now) = (shared.newest_policy().await?, shared.control.now());
+    let policy = shared.newest_policy().await?;
+    let now = shared.control.now();
     let agent =
         policy.agents().find(|agent| agent.authenticate(fingerprint, now) != Err(CertificateFault::Unknown));
     Ok(Identity { agent: agent.ok_or_else(|| refused(CertificateFault::Unknown))?.id, fingerprint })
@@ -35,8 +36,9 @@ pub(crate) async fn enroll(shared: &Shared, request: CertificateRequest) -> Resu
         count_refusal("token");
         Status::unauthenticated("the bootstrap token is used, expired or revoked: ask for a new one")
     };
-    let (key, token_hash, policy) =
-        (public_key(&request)?, sha256(&request.secret), shared.newest_policy().await?);
+    let key = public_key(&request)?;
+    let token_hash = sha256(&request.secret);
+    let policy = shared.newest_policy().await?;
     let mut tokens = policy.agents().filter_map(|agent| Some((agent.id, agent.token.as_ref()?)));
     if let Some((agent, token)) = tokens.find(|(_, token)| token.hash == token_hash) {
         let command = EnrollAgent { agent, token_hash, certificate: sign(shared, agent, key).await? };

@@ -71,9 +71,10 @@ impl<K: Eq + Hash> Connections<K> {
 
 /// Dropping the future closes all connections.
 pub(crate) async fn run(shared: Arc<Shared>, listener: TcpListener, tls: TlsAcceptor) -> Infallible {
-    let (mut admissions, mut anonymous) =
-        (JoinSet::new(), Connections::new(ANONYMOUS_PER_ADDRESS_MAX, ANONYMOUS_MAX));
-    let (mut served, mut agents) = (JoinSet::new(), Connections::new(CONNECTIONS_PER_AGENT_MAX, usize::MAX));
+    let mut admissions = JoinSet::new();
+    let mut anonymous = Connections::new(ANONYMOUS_PER_ADDRESS_MAX, ANONYMOUS_MAX);
+    let mut served = JoinSet::new();
+    let mut agents = Connections::new(CONNECTIONS_PER_AGENT_MAX, usize::MAX);
     loop {
         tokio::select! {
             accepted = listener.accept() => match accepted {

@@ -62,7 +62,8 @@ impl Nodes {
             let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
             socket.set_reuseaddr(true)?;
             socket.bind(address)?;
-            let (bound, tls) = (socket.local_addr()?, self.0.authority().await?.acceptor()?);
+            let bound = socket.local_addr()?;
+            let tls = self.0.authority().await?.acceptor()?;
             self.0.address.get_or_init(|| bound);
             tasks.spawn(stop.clone().run_until_cancelled_owned(listener::run(
                 Arc::clone(&self.0),

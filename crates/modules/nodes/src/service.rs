@@ -94,7 +94,8 @@ impl Control for Service {
     }
 
     async fn answer(&self, request: Request<CallResult>) -> Reply<Empty> {
-        let (identity, CallResult { call, result }) = (self.authenticated().await?, request.into_inner());
+        let identity = self.authenticated().await?;
+        let CallResult { call, result } = request.into_inner();
         let mut sessions = self.shared.sessions.lock().await;
         let mut own = sessions.values_mut().filter(|session| session.agent == identity.agent);
         let delivered = own

@@ -47,8 +47,9 @@ struct Session {
 
 impl Session {
     async fn run(self, mut heartbeats: Streaming<Heartbeat>) {
-        let (shared, agent, (calls, queued_calls)) =
-            (&self.shared, self.identity.agent, mpsc::channel(CALLS_MAX));
+        let shared = &self.shared;
+        let agent = self.identity.agent;
+        let (calls, queued_calls) = mpsc::channel(CALLS_MAX);
         // Housekeeping ends a recorded connection that has no handle, so the handle comes first.
         let handle =
             SessionHandle { agent, calls, permits: PermitPool::new(CALLS_MAX), waiting: HashMap::new() };
@@ -117,8 +118,10 @@ impl Session {
     }
 
     async fn send_work(&self, mut calls: mpsc::Receiver<Assignment>) -> Result<Infallible, Status> {
-        let (mut versions, mut sent, mut due, mut call) =
-            (self.shared.control.versions(), Work::default(), Instant::now(), None);
+        let mut versions = self.shared.control.versions();
+        let mut sent = Work::default();
+        let mut due = Instant::now();
+        let mut call = None;
         loop {
             versions.mark_unchanged();
             let work = self.work()?;

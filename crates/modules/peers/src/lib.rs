@@ -79,7 +79,8 @@ impl Peers {
 
     async fn start_listening(&self) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind(self.listen).await?;
-        let (address, routes) = (listener.local_addr()?, self.routes.lock().await.clone());
+        let address = listener.local_addr()?;
+        let routes = self.routes.lock().await.clone();
         let served = charter_plugin::serve(Listener::Tcp(listener), self.tls().await?.clone(), routes);
         self.control.spawn(self.control.stop_signal().clone().run_until_cancelled_owned(served));
         Ok(address)
@@ -106,7 +107,8 @@ impl Peers {
             Address::Tcp(host.address.as_deref().unwrap_or_default().parse().map_err(io::Error::other)?);
         let channel =
             timeout(CONNECT_TIMEOUT, charter_plugin::connect(&address, self.tls().await?)).await??;
-        let (mut channels, running) = (self.channels.lock().await, self.control.servers());
+        let mut channels = self.channels.lock().await;
+        let running = self.control.servers();
         channels.retain(|server, _| running.iter().any(|lease| lease.server == *server));
         channels.insert(host.server, channel.clone());
         Ok(channel)

@@ -93,7 +93,8 @@ mod tests {
         let identity = Identity::from_seed(&[7; 32]).unwrap();
         let unix = line(1, Path::new("/s/plugin"), identity.certificate());
         let tcp = unix.replace("unix|/s/plugin", "tcp|127.0.0.1:9");
-        let (mut rng, mut accepted) = (Rng::new(1), 0);
+        let mut rng = Rng::new(1);
+        let mut accepted = 0;
         for _ in 0..20_000 {
             let mut bytes = rng.pick(&[&unix, &tcp]).as_bytes().to_vec();
             for _ in 0..rng.between(1, 3) {

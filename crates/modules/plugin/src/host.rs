@@ -113,7 +113,8 @@ impl Plugin {
 
 impl Process {
     async fn spawn(launch: Launch<'_>, identity: &Identity) -> io::Result<Self> {
-        let (group, protocol) = (ProcessGroup::new()?, launch.protocol);
+        let group = ProcessGroup::new()?;
+        let protocol = launch.protocol;
         let mut command = Command::new(launch.program);
         command
             .env_clear()

@@ -70,8 +70,8 @@ impl Identity {
             key: public_key(other)?,
             algorithms: provider.signature_verification_algorithms,
         });
-        let (chain, key) =
-            (vec![self.certificate().clone()], PrivateKeyDer::Pkcs8(self.key.serialize_der().into()));
+        let chain = vec![self.certificate().clone()];
+        let key = PrivateKeyDer::Pkcs8(self.key.serialize_der().into());
         let mut client = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()?
             .dangerous()

@@ -87,7 +87,8 @@ pub async fn connect_over(
 /// Serves the holder of the trusted key. Dropping the future closes all connections.
 pub async fn serve(listener: Listener, tls: MutualTls, routes: Routes) -> Infallible {
     let service = TowerToHyperService::new(routes.prepare());
-    let (mut handshakes, mut connections) = (JoinSet::new(), JoinSet::new());
+    let mut handshakes = JoinSet::new();
+    let mut connections = JoinSet::new();
     let mut unfinished = VecDeque::<AbortHandle>::new();
     loop {
         tokio::select! {
@@ -110,7 +111,8 @@ pub async fn serve(listener: Listener, tls: MutualTls, routes: Routes) -> Infall
                     tracing::debug!("a connection without the trusted key was closed");
                     continue;
                 };
-                let (server, service) = (auto::Builder::new(TokioExecutor::new()).http2_only(), service.clone());
+                let server = auto::Builder::new(TokioExecutor::new()).http2_only();
+                let service = service.clone();
                 connections.spawn(server.serve_connection(TokioIo::new(stream), service).into_owned());
             }
             Some(result) = connections.join_next() => tracing::debug!(?result, "a connection ended"),

@@ -75,7 +75,8 @@ fn open_descriptors() -> usize {
 
 #[tokio::test]
 async fn ten_thousand_failed_starts_name_their_reason_and_leak_nothing() {
-    let (home, cases) = (tempfile::tempdir().unwrap(), cases().await);
+    let home = tempfile::tempdir().unwrap();
+    let cases = cases().await;
     // The first start opens what the runtime keeps.
     refusal(home.path(), "exit 0", PATIENT).await;
     let before = open_descriptors();

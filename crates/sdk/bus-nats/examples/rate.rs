@@ -44,9 +44,11 @@ async fn main() -> Result<()> {
 
 async fn plain(nats: &Nats, events: u64, body: &[u8]) -> Result<Duration> {
     let context = jetstream::new(async_nats::connect(nats.url()).await?);
-    let (name, subjects) = ("PLAIN".to_owned(), vec!["plain.>".to_owned()]);
+    let name = "PLAIN".to_owned();
+    let subjects = vec!["plain.>".to_owned()];
     context.create_stream(Config { name, subjects, ..Config::default() }).await?;
-    let (began, mut sent) = (Instant::now(), FuturesOrdered::new());
+    let began = Instant::now();
+    let mut sent = FuturesOrdered::new();
     for _ in 0..events {
         if sent.len() >= IN_FLIGHT_MESSAGES {
             sent.next().await.transpose()?;
@@ -62,7 +64,8 @@ async fn log(nats: &Nats, store: MemoryStore, events: u64) -> Result<(Duration, 
     let bus = connect(&NatsConfig::new(nats.url().parse()?, "rate")).await?;
     let (_versions, versions) = watch::channel(head.offset);
     let publisher = Publisher::new(bus.clone(), Arc::new(store), head.log_id, versions);
-    let (stop, began) = (CancellationToken::new(), Instant::now());
+    let stop = CancellationToken::new();
+    let began = Instant::now();
     let publishing = tokio::spawn(publisher.run(stop.clone(), |_| ()));
     let context = jetstream::new(async_nats::connect(nats.url()).await?);
     loop {

@@ -120,7 +120,8 @@ impl Bus {
         let jetstream = jetstream::ContextBuilder::new()
             .timeout(Duration::from_secs(REQUEST_SECONDS_MAX))
             .build(client.clone());
-        let (url, replicas) = (config.url.to_string(), config.replicas.max(1));
+        let url = config.url.to_string();
+        let replicas = config.replicas.max(1);
         let credential_source = credential_source(config);
         Ok(Self { shared: Arc::new(Shared { client, jetstream, url, replicas, credential_source, status }) })
     }

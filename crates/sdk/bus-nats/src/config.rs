@@ -79,7 +79,8 @@ impl FromStr for NatsUrl {
     type Err = InvalidNatsUrl;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let (mut servers, mut secret) = (Vec::<ServerAddr>::new(), Secret::None);
+        let mut servers = Vec::<ServerAddr>::new();
+        let mut secret = Secret::None;
         let mut redacted = Vec::new();
         for address in text.split(',').map(str::trim) {
             let (scheme, rest) = address.split_once("://").unwrap_or(("nats", address));

@@ -37,7 +37,8 @@ impl Bus {
         // The duplicate window only matters when the stream is created.
         let stream = LogStream::new(self.clone(), log_id, Duration::ZERO);
         let Some(info) = stream.info().await? else { return Ok(None) };
-        let (first, last) = (info.state.first_sequence, info.state.last_sequence);
+        let first = info.state.first_sequence;
+        let last = info.state.last_sequence;
         let stored = if info.state.messages > 0 { stream.stored_message(last).await? } else { None };
         Ok(Some(StreamState {
             first,

@@ -86,7 +86,8 @@ impl LogStream {
     /// Raises the number of replicas to the configured one. It is never lowered: a server with the default of one must
     /// not take away what an operator has set. Publishing continues if the cluster refuses.
     pub(crate) async fn add_replicas(&self, found: &Config) -> Result<(), BusError> {
-        let (stream, replicas) = (self.name.as_str(), self.bus.replicas());
+        let stream = self.name.as_str();
+        let replicas = self.bus.replicas();
         if replicas > found.num_replicas {
             let raised = Config { num_replicas: replicas, ..found.clone() };
             match self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{stream}"), &raised).await? {
@@ -248,7 +249,8 @@ fn changes(found: &Config, required: &Config) -> Vec<String> {
         Ok(serde_json::Value::Object(members)) => members,
         _ => serde_json::Map::new(),
     };
-    let (found, required) = (members(found), members(required));
+    let found = members(found);
+    let required = members(required);
     let mut names: Vec<String> =
         required.iter().filter(|(n, v)| found.get(*n) != Some(v)).map(|(n, _)| n.clone()).collect();
     names.extend(found.keys().filter(|name| !required.contains_key(*name)).cloned());

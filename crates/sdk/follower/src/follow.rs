@@ -95,7 +95,8 @@ async fn poll(shared: &Shared) -> Result<(), FollowerError> {
 /// Follows the stream on NATS while it can be read, and the log over HTTP otherwise.
 async fn over_nats(shared: &Arc<Shared>, nats: &NatsConfig) -> StoppedError {
     let mut backoff = Backoff::new(shared.config.retry_first, shared.config.retry_max);
-    let (mut nats_timeout, mut pause) = (NATS_FIRST, Duration::ZERO);
+    let mut nats_timeout = NATS_FIRST;
+    let mut pause = Duration::ZERO;
     loop {
         let (bus, mut consumer) = {
             let mut opening = pin!(open(shared, nats, &mut backoff, pause));
@@ -151,7 +152,8 @@ async fn consume(
     consumer: &mut Consumer,
     backoff: &mut Backoff,
 ) -> FollowerError {
-    let (began, mut gaps) = (Instant::now(), 0);
+    let began = Instant::now();
+    let mut gaps = 0;
     let mut stream_checks = interval(STREAM_CHECK_EVERY);
     stream_checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     shared.stalled_checks.send_replace(0);

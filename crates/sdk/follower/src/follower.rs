@@ -69,7 +69,8 @@ impl Follower {
         }
         let stop = CancellationToken::new();
         let mut tasks = vec![tokio::spawn({
-            let (shared, stop) = (Arc::clone(&shared), stop.clone());
+            let shared = Arc::clone(&shared);
+            let stop = stop.clone();
             async move {
                 let metrics = head_check::record_metrics(&shared);
                 tokio::select! {

@@ -34,7 +34,8 @@ pub(crate) struct ServerHead {
 impl Shared {
     /// Requests the server's head and compares it with the local state. Stops the follower if there are two histories.
     pub(crate) async fn fetch_head(&self, wait: Duration) -> Result<ServerHead, FollowerError> {
-        let (before, requested_at) = (self.fold_head(), Instant::now());
+        let before = self.fold_head();
+        let requested_at = Instant::now();
         let (head, stale) = self.api.head(wait).await?;
         if head.log_id != before.log_id {
             return Err(self

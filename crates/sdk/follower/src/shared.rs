@@ -93,7 +93,8 @@ impl Shared {
 
     pub(crate) fn status(&self) -> Status {
         let stopped = self.freshness.stopped().cloned();
-        let (age, head) = (self.freshness.age(), self.state.load().head);
+        let age = self.freshness.age();
+        let head = self.state.load().head;
         self.tracker().status(head, age, stopped)
     }
 

@@ -16,7 +16,8 @@ pub fn read_csv(kind: &Columns, text: &str) -> Result<Vec<RawLine>, InvalidFile>
         .flexible(true)
         .trim(csv::Trim::All)
         .from_reader(text.as_bytes());
-    let (mut columns, mut lines) = (None, Vec::new());
+    let mut columns = None;
+    let mut lines = Vec::new();
     for record in reader.records() {
         let record = record.map_err(|error| InvalidFile::new(error.to_string()))?;
         let number = line_number(text, &record);

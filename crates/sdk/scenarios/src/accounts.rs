@@ -14,7 +14,8 @@ impl EventWriter {
             if self.names.users.insert(entry.name.clone(), user).is_some() {
                 return Err(Problem::item("users", index, format!("user `{}` is listed twice", entry.name)));
             }
-            let (kind, profile) = (UserKind::Person, profile(user));
+            let kind = UserKind::Person;
+            let profile = profile(user);
             match entry.status {
                 Status::Invited => self.push(UserInvited { user, kind, profile }),
                 _ => self.push(UserRegistered { user, kind, profile }),

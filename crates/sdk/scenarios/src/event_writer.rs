@@ -135,7 +135,9 @@ impl EventWriter {
             self.names.roles.insert(slug.clone(), role);
             self.role_scopes.insert(slug.clone(), entry.scope);
             let permissions = permissions.into_iter().collect();
-            let (slug, name, scope) = (slug.clone(), self.display(slug), entry.scope);
+            let name = self.display(slug);
+            let slug = slug.clone();
+            let scope = entry.scope;
             self.push(RoleCreated { role, slug, name, scope, permissions, seeded: None });
         }
         Ok(())

@@ -76,7 +76,8 @@ impl fmt::Display for Report {
             }
             Outcome::Invalid(refused) => write!(f, "refused {refused}"),
             Outcome::Failed(differences) => {
-                let (wrong, question_count) = (differences.len(), self.question_count);
+                let wrong = differences.len();
+                let question_count = self.question_count;
                 write!(f, "differs {}: {} ({wrong} of {question_count} differ)", self.file, self.scenario)?;
                 for difference in differences {
                     let at =

@@ -100,7 +100,8 @@ impl QuestionRunner<'_> {
 
     /// Returns the compared parts of a decision: the expected and the actual ones.
     fn compared(&self, q: &Check, decision: &Decision) -> (Vec<String>, Vec<String>) {
-        let (mut expected, mut got) = (Vec::new(), Vec::new());
+        let mut expected = Vec::new();
+        let mut got = Vec::new();
         if let Some(verdict) = q.expect.verdict {
             expected.push(if verdict == Verdict::Allow { "allow" } else { "deny" }.to_owned());
             got.push(self.verdict(decision).to_owned());
@@ -186,7 +187,9 @@ impl QuestionRunner<'_> {
     fn effective(&self, q: &Effective) -> Option<Mismatch> {
         let entries =
             self.built.policy.effective(self.user(q.user.as_str()), self.scope(q.on.as_ref()), self.built.at);
-        let (mut expected, mut got, mut wrong) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let mut expected = Vec::new();
+        let mut got = Vec::new();
+        let mut wrong = BTreeSet::new();
         for (word, state, keys) in [
             ("allowed", EffectiveState::Allowed, &q.expect.allowed),
             ("denied", EffectiveState::Denied, &q.expect.denied),
@@ -214,7 +217,8 @@ impl QuestionRunner<'_> {
 
     fn holds(&self, q: &Holds) -> Option<Mismatch> {
         let reach = Reach { affects: q.affects, child_types: q.child_types };
-        let (user, scope) = (self.user(q.user.as_str()), self.scope(q.on.as_ref()));
+        let user = self.user(q.user.as_str());
+        let scope = self.scope(q.on.as_ref());
         let missing = self.built.policy.missing(user, &q.content, scope, reach, self.built.at);
         let got: BTreeSet<&Pattern> = missing.iter().collect();
         let expected: BTreeSet<&Pattern> = q.expect.missing.iter().collect();

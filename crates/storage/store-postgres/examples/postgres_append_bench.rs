@@ -25,7 +25,8 @@ fn main() {
         println!("{events} events at most, medians of {repeats} [lowest to highest]");
         for batch in BATCHES {
             let count = (if batch == 1 { events / 10 } else { events }) / batch * batch;
-            let (mut plain, mut store) = (Vec::new(), Vec::new());
+            let mut plain = Vec::new();
+            let mut store = Vec::new();
             for _ in 0..repeats {
                 plain.push(plain_inserts(&database, count, batch).await);
                 store.push(appends(&database, count, batch).await);

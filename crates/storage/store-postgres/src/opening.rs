@@ -140,7 +140,9 @@ pub(crate) async fn connect(
 }
 
 fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
-    let (server, role, database) = (url.server(), url.role(), url.database());
+    let server = url.server();
+    let role = url.role();
+    let database = url.database();
     let message = error::first_line(&error);
     let tls_failed = |why: &dyn std::fmt::Display| {
         format!(

@@ -31,7 +31,8 @@ impl LogStore for PostgresStore {
     async fn read(&self, after: Offset, limit: usize) -> Result<Vec<StoredEvent>, StoreError> {
         let Some(statement) = page(after, Offset::MAX, limit)? else { return Ok(Vec::new()) };
         // In a task of its own, a page arrives also while its caller works on the one before. Dropping the set ends it.
-        let (readers, mut task) = (Arc::clone(&self.readers), JoinSet::new());
+        let readers = Arc::clone(&self.readers);
+        let mut task = JoinSet::new();
         task.spawn(async move {
             match small_events(&readers, after, limit).await? {
                 Some(events) => Ok(events),

@@ -164,8 +164,9 @@ async fn raw_version(connection: &mut PgConnection, url: &SecretUrl) -> Result<i
     let Some(row) = sqlx::query(SQL).fetch_optional(&mut *connection).await.map_err(map)? else {
         return Ok(0);
     };
-    let (usable, tables, ours): (bool, i64, bool) =
-        (row.try_get(0).map_err(map)?, row.try_get(1).map_err(map)?, row.try_get(2).map_err(map)?);
+    let usable: bool = row.try_get(0).map_err(map)?;
+    let tables: i64 = row.try_get(1).map_err(map)?;
+    let ours: bool = row.try_get(2).map_err(map)?;
     match (ours, tables) {
         (false, 0) => return Ok(0),
         (false, _) => {

@@ -59,7 +59,8 @@ async fn write_in_steps(session: &Session, batch: &Batch) -> Result<(), StoreErr
         let events = events.to_vec();
         session.run_blocking(move |log| insert::events(log, &events)).await?;
     }
-    let (records, secrets) = (batch.idempotency_records.clone(), batch.secrets.clone());
+    let records = batch.idempotency_records.clone();
+    let secrets = batch.secrets.clone();
     session
         .run_blocking(move |log| {
             insert::records(log, &records).and_then(|()| credentials::write_all(log, &secrets))

@@ -47,7 +47,9 @@ mod tests {
 
     #[test]
     fn network_file_systems_differ_from_local_ones() {
-        let (nfs, cifs, ext4) = (0x6969, 0xff53_4d42, 0xef53);
+        let nfs = 0x6969;
+        let cifs = 0xff53_4d42;
+        let ext4 = 0xef53;
         assert_eq!([nfs, cifs, ext4].map(network_file_system), [Some("NFS"), Some("SMB"), None]);
     }
 }

@@ -123,7 +123,8 @@ impl SecretStore for SqliteStore {
         if writes.is_empty() {
             return Ok(());
         }
-        let (after, writes) = (credentials::after_commit(writes), writes.to_vec());
+        let after = credentials::after_commit(writes);
+        let writes = writes.to_vec();
         writer.once(after, move |log| credentials::write_all(log, &writes)).await
     }
 

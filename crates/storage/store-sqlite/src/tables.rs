@@ -123,7 +123,8 @@ impl Tables {
     async fn ready_writer(&self) -> Result<&Arc<Pool>, StoreError> {
         let writer = self.writer.as_ref().ok_or(StoreError::ReadOnly)?;
         let open = || async {
-            let (log_id, data_dir) = (crate::read::head_row(&self.log).await?.log_id, self.data_dir.clone());
+            let log_id = crate::read::head_row(&self.log).await?.log_id;
+            let data_dir = self.data_dir.clone();
             let opened = tokio::task::spawn_blocking(move || file::open(&data_dir, log_id)).await;
             writer.add(opened.map_err(|e| StoreError::unavailable(file::OPENING, e))??);
             Ok::<_, StoreError>(())
@@ -140,7 +141,8 @@ impl Tables {
         priority: Priority,
         work: impl Fn(&Connection) -> Result<T, Failure> + Send + Sync + 'static,
     ) -> Result<T, StoreError> {
-        let (writer, work) = (self.ready_writer().await?, Arc::new(work));
+        let writer = self.ready_writer().await?;
+        let work = Arc::new(work);
         let attempt = |priority| {
             let work = Arc::clone(&work);
             writer.transaction(priority, move |connection: &Connection| work(connection))

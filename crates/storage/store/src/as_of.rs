@@ -172,7 +172,8 @@ async fn last_complete_command(
     while at > Offset::ZERO {
         let event = event_at(log, at).await?;
         if event.ends_command() {
-            let (hash, recorded_at) = (event.hash, event.recorded_at);
+            let hash = event.hash;
+            let recorded_at = event.recorded_at;
             return Ok(Some(Head { log_id: end.log_id, offset: at, hash, recorded_at }));
         }
         let begins = at.get().saturating_sub(u64::from(event.command_index));

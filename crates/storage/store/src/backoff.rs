@@ -52,7 +52,8 @@ mod tests {
 
     #[test]
     fn pauses_double_up_to_the_limit_and_can_be_reset() {
-        let (first, max) = (Duration::from_millis(100), Duration::from_millis(350));
+        let first = Duration::from_millis(100);
+        let max = Duration::from_millis(350);
         let mut backoff = Backoff::new(first, max);
         for full in [100, 200, 350, 350] {
             let wait = backoff.next_random_pause();

@@ -87,7 +87,8 @@ pub fn consecutive_hashes(
     after: Offset,
     rows: impl Iterator<Item = Result<(Offset, Hash), StoreError>>,
 ) -> Result<Vec<Hash>, StoreError> {
-    let (mut at, mut hashes) = (after, Vec::new());
+    let mut at = after;
+    let mut hashes = Vec::new();
     for row in rows {
         let next = at.plus(1).unwrap_or(Offset::MAX);
         match row {

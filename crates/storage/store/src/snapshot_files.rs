@@ -122,7 +122,8 @@ impl SnapshotFiles {
             if filter.at_most.is_some_and(|most| offset > most) {
                 continue;
             }
-            let (file, own_filter) = (path.clone(), filter.clone());
+            let file = path.clone();
+            let own_filter = filter.clone();
             let read = blocking(move || load(&file, log_id, &own_filter)).await?;
             let why = match read {
                 Ok(snapshot) if is_anchored(log, &snapshot.header).await? => {
@@ -254,7 +255,8 @@ fn read_body(from: &mut (impl Read + Send), length: u64) -> io::Result<(Snapshot
                 }
             }
         })?;
-        let (mut body, mut sum) = (SnapshotBody::default(), Sha256::new());
+        let mut body = SnapshotBody::default();
+        let mut sum = Sha256::new();
         for block in blocks {
             let block = block?;
             sum.update(&block);

@@ -27,7 +27,8 @@ pub(crate) struct ChangedObject {
 impl<'p> PolicyPair<'p> {
     /// Returns users who are active in only one of the states, or whose groups differ.
     pub(super) fn changed_users(self) -> impl Iterator<Item = UserIx> {
-        let (before, after) = (&self.before.policy.users.nodes, &self.after.policy.users.nodes);
+        let before = &self.before.policy.users.nodes;
+        let after = &self.after.policy.users.nodes;
         before.unshared_indexes(after).map(|at| UserIx(at as u32)).filter(move |ix| {
             let groups_in = |side: Side| {
                 let node = self.get(side).policy.users.node(*ix).filter(|node| node.active);
@@ -60,10 +61,12 @@ impl<'p> PolicyPair<'p> {
     /// Returns the rows of the catalog that differ, for keys that are registered in either state.
     pub(crate) fn changed_keys(self) -> Vec<ChangedKey> {
         let nothing = KeyRow::default();
-        let (before, after) = (&self.before.policy.catalog.rows, &self.after.policy.catalog.rows);
+        let before = &self.before.policy.catalog.rows;
+        let after = &self.after.policy.catalog.rows;
         let mut changed = Vec::new();
         for at in before.unshared_indexes(after) {
-            let (one, two) = (before.get(at).unwrap_or(&nothing), after.get(at).unwrap_or(&nothing));
+            let one = before.get(at).unwrap_or(&nothing);
+            let two = after.get(at).unwrap_or(&nothing);
             let key = KeyIx(at as u32);
             if one.registered != two.registered {
                 changed.push(ChangedKey::Registration(key));
@@ -82,7 +85,8 @@ impl<'p> PolicyPair<'p> {
 
     /// Returns objects that were created, deleted or moved, or whose inheritance changed.
     pub(crate) fn changed_objects(self) -> impl Iterator<Item = ChangedObject> {
-        let (before, after) = (&self.before.policy.objects.nodes, &self.after.policy.objects.nodes);
+        let before = &self.before.policy.objects.nodes;
+        let after = &self.after.policy.objects.nodes;
         let links = |node: &Node| (node.parent, node.inherits);
         before.unshared_indexes(after).map(|at| ObjectIx(at as u32)).filter_map(move |object| {
             let one = self.before.policy.objects.node(object).map(links);
@@ -95,7 +99,8 @@ impl<'p> PolicyPair<'p> {
 
 /// Returns the keys that each role gained or lost, and the keys that were registered or removed.
 pub(crate) fn by_role(changed: Vec<ChangedKey>) -> (BTreeMap<RoleIx, Vec<KeyIx>>, Vec<KeyIx>) {
-    let (mut of_roles, mut registrations) = (BTreeMap::<RoleIx, Vec<KeyIx>>::new(), Vec::new());
+    let mut of_roles = BTreeMap::<RoleIx, Vec<KeyIx>>::new();
+    let mut registrations = Vec::new();
     for key in changed {
         match key {
             ChangedKey::Registration(key) => registrations.push(key),

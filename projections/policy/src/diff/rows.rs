@@ -114,7 +114,8 @@ impl<'p> UserInState<'p> {
 
     /// Makes the same decision as [`Policy::check`].
     fn evaluate(&mut self, key: KeyIx, object: ObjectIx) -> Decision {
-        let (policy, now) = (self.evaluator.policy, self.evaluator.now);
+        let policy = self.evaluator.policy;
+        let now = self.evaluator.now;
         let Some(principal) = self.principal else {
             return policy.denied(DecisionReason::InactiveSubject, now);
         };
@@ -239,7 +240,8 @@ impl<'p, 'b> UserComparison<'p, 'b> {
         object: ObjectIx,
         change: Option<DiffChange>,
     ) -> Result<Option<DiffRow>, DiffBound> {
-        let (before, after) = (self.before.evaluate(key, object), self.after.evaluate(key, object));
+        let before = self.before.evaluate(key, object);
+        let after = self.after.evaluate(key, object);
         self.budget.spend(self.before.take_visited().saturating_add(self.after.take_visited()))?;
         let change = change.or(match (before.verdict, after.verdict) {
             (Verdict::Deny, Verdict::Allow) => Some(DiffChange::Gained),

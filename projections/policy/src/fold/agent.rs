@@ -23,7 +23,8 @@ impl Fold<'_> {
                 (held.rotation_requested, held.suspended) = (true, false);
             }),
             AgentEvent::CredentialRotated(e) => self.change_certificates(e.agent, |held| {
-                let (fingerprint, overlap_until) = (held.certificate.fingerprint, e.overlap_until);
+                let fingerprint = held.certificate.fingerprint;
+                let overlap_until = e.overlap_until;
                 // The holder of a copied key could be the one who rotates, so an alarm stays.
                 let misused = held.superseded.is_some_and(|old| old.misused);
                 let superseded = SupersededCertificate { fingerprint, overlap_until, misused };

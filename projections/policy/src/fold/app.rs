@@ -32,7 +32,8 @@ impl Fold<'_> {
     }
 
     fn switched(&mut self, app: &ExternalId, switch: &AppSwitch) {
-        let (offset, recorded_at) = (self.meta.offset, self.meta.recorded_at);
+        let offset = self.meta.offset;
+        let recorded_at = self.meta.recorded_at;
         let deploys = self.deploys_of(app);
         deploys.last =
             Some(LastSwitch { version: switch.version.clone(), sequence: switch.sequence, recorded_at });

@@ -9,7 +9,9 @@ use std::sync::Arc;
 
 impl Fold<'_> {
     pub(super) fn escalation_event(&mut self, event: EscalationEvent<'_>) -> FoldResult {
-        let (now, before, state) = (self.meta.recorded_at, self.policy.version, &mut self.policy.escalations);
+        let now = self.meta.recorded_at;
+        let before = self.policy.version;
+        let state = &mut self.policy.escalations;
         let note =
             |by: Option<UserId>, reason: &str| EscalationNote { by, at: now, reason: reason.to_owned() };
         state.unnotified = match event {
@@ -74,7 +76,9 @@ impl Fold<'_> {
     }
 
     fn escalation_requested(&mut self, e: &EscalationRequested) -> FoldResult {
-        let (policy, request, now) = (&*self.policy, e.request.clone(), self.meta.recorded_at);
+        let policy = &*self.policy;
+        let request = e.request.clone();
+        let now = self.meta.recorded_at;
         if policy.escalation(e.escalation).is_some() {
             return Err(self.already_exists("escalation", &e.escalation));
         }

@@ -63,7 +63,8 @@ impl Fold<'_> {
     }
 
     pub(super) fn group_member_added(&mut self, e: &GroupMemberAdded) -> FoldResult {
-        let (group, user) = (self.group(e.group)?, self.user(e.user)?);
+        let group = self.group(e.group)?;
+        let user = self.user(e.user)?;
         if !self.policy.set_membership(group, user, true) {
             return Err(self.contradiction(&e.group, "the user is already a member"));
         }
@@ -72,7 +73,8 @@ impl Fold<'_> {
     }
 
     pub(super) fn group_member_removed(&mut self, e: &GroupMemberRemoved) -> FoldResult {
-        let (group, user) = (self.group(e.group)?, self.user(e.user)?);
+        let group = self.group(e.group)?;
+        let user = self.user(e.user)?;
         if !self.policy.set_membership(group, user, false) {
             return Err(self.contradiction(&e.group, "the user is not a member"));
         }

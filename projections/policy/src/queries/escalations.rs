@@ -145,10 +145,8 @@ impl Policy {
             |role| self.role(role).is_some_and(|role| role.permissions.iter().any(|item| item.matches(key)));
 
         let would_allow = |it: &&Eligibility| {
-            let (mut after, grant) = (
-                self.clone(),
-                escalation_grant(Uuid::max().into(), user, it.role, it.scope, now.plus_seconds(1)),
-            );
+            let mut after = self.clone();
+            let grant = escalation_grant(Uuid::max().into(), user, it.role, it.scope, now.plus_seconds(1));
             after.apply(&meta, &grant.into()).is_ok() && after.check(user, key, scope, now).allowed()
         };
         self.usable_eligibilities_of(user, now)

@@ -148,7 +148,8 @@ impl Policy {
     }
 
     pub(crate) fn object_view(&self, ix: ObjectIx) -> Option<ObjectView<'_>> {
-        let (node, facts) = (self.objects.node(ix)?, self.objects.get(ix)?);
+        let node = self.objects.node(ix)?;
+        let facts = self.objects.get(ix)?;
         Some(ObjectView {
             id: self.object_id(ix),
             object_type: &self.catalog.type_facts(node.object_type())?.name,

@@ -36,7 +36,8 @@ pub(super) struct Lists {
 
 impl Lists {
     pub(super) fn read(blocks: &mut BlockReader<'_>) -> Result<Self, SnapshotError> {
-        let (objects, grants) = (read_ids(blocks)?, read_ids(blocks)?);
+        let objects = read_ids(blocks)?;
+        let grants = read_ids(blocks)?;
         let intern = || Interner::from_ids(objects).zip(Interner::from_ids(grants)).ok_or(DUPLICATE_ID);
         let ((object_ids, grant_ids), lists) = in_parallel(intern, || Self::read_records(blocks))?;
         if object_ids.len() != lists.nodes.len() || grant_ids.len() != lists.grants.len() {
@@ -67,8 +68,9 @@ impl Lists {
     /// Completes a policy that has everything else.
     pub(super) fn add_to(self, policy: &mut Policy) -> Result<(), SnapshotError> {
         let Self { object_ids, nodes, object_facts, grant_ids, grants, grant_facts } = self;
-        let (users, groups, roles) =
-            (policy.users.ids.len(), policy.groups.ids.len(), policy.roles.ids.len());
+        let users = policy.users.ids.len();
+        let groups = policy.groups.ids.len();
+        let roles = policy.roles.ids.len();
         let by_subject = || grants_by_subject(&grants, users, groups).ok_or(UNKNOWN_REFERENCE);
         let others = || {
             policy.objects = Objects::from_lists(object_ids, nodes, object_facts);

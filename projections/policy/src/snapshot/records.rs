@@ -72,7 +72,9 @@ impl DefinitionRecord {
 
     pub(super) fn into_definition(self, name: ObjectType) -> (ObjectTypeDefinition, Namespace) {
         let aliases = self.aliases.into_iter().map(|(alias, key)| AliasDefinition { alias, key }).collect();
-        let (read, create, manage) = (self.read, self.create, self.manage);
+        let read = self.read;
+        let create = self.create;
+        let manage = self.manage;
         (ObjectTypeDefinition { name, read, create, manage, aliases }, self.namespace)
     }
 }

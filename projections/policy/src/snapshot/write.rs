@@ -130,7 +130,8 @@ pub(super) fn objects(policy: &Policy) -> impl Iterator<Item = Option<ObjectReco
 }
 
 fn object(policy: &Policy, ix: ObjectIx) -> Option<ObjectRecord<'_>> {
-    let (node, facts) = (policy.objects.node(ix)?, policy.objects.get(ix)?);
+    let node = policy.objects.node(ix)?;
+    let facts = policy.objects.get(ix)?;
     Some(ObjectRecord {
         type_ix: node.type_ix,
         parent: node.parent,

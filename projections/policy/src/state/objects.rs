@@ -160,7 +160,9 @@ impl Objects {
     /// Adds an object whose id has just been interned.
     pub(crate) fn push(&mut self, node: Node, facts: Option<ObjectFacts>) {
         let ix = ObjectIx(self.nodes.len() as u32);
-        let (exists, parent, object_type) = (node.exists(), node.parent, node.object_type());
+        let exists = node.exists();
+        let parent = node.parent;
+        let object_type = node.object_type();
         self.nodes.push(node);
         let external = facts.as_ref().and_then(|facts| facts.external_id.clone());
         self.facts.push(facts);
@@ -176,7 +178,8 @@ impl Objects {
     /// Removes an object from every list. It must have no children and no grants.
     pub(crate) fn delete(&mut self, ix: ObjectIx) {
         let Some(node) = self.nodes.get_mut(ix.as_usize()) else { return };
-        let (parent, object_type) = (node.parent, node.object_type());
+        let parent = node.parent;
+        let object_type = node.object_type();
         *node = Node { type_ix: node.type_ix, ..Node::default() };
         self.remove_child(ix, parent);
         self.update_type_index(ix, object_type, false);

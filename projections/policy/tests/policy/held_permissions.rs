@@ -163,7 +163,9 @@ fn permission_that_ends_too_early_is_missing() {
     let no = || to_user("ann").keys(["a.x.read"]).deny().on("folder", "f");
     let forever = RequiredDuration::Until(None);
     let until = |time| RequiredDuration::Until(Some(at(time)));
-    let (held, missing_now, held_too_short) = (None, Some(false), Some(true));
+    let held = None;
+    let missing_now = Some(false);
+    let held_too_short = Some(true);
     let table = [
         ("without end", world().grant("g", ann()), forever, held),
         (

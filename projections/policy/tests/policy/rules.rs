@@ -204,7 +204,8 @@ fn scope_chain_ends_where_inheritance_is_off() {
 
 #[test]
 fn grant_is_active_from_its_begin_until_before_its_end() {
-    let (begin, end) = ("2026-03-01T12:00:00Z", "2026-03-01T12:00:01Z");
+    let begin = "2026-03-01T12:00:00Z";
+    let end = "2026-03-01T12:00:01Z";
     let policy = folded(&world().grant("g", to_user("ann").keys([USE]).from(begin).until(end)));
     for (now, allowed) in [
         ("2026-03-01T11:59:59.999999Z", false),
@@ -322,12 +323,16 @@ fn pages_form_the_whole_list_despite_new_items() {
         history = history.object("server", name, Some("top"), None);
     }
     let history = history.grant("team", to_group("team").keys([USE]).on("folder", "top"));
-    let (policy, now) = (folded(&history), at(NOW));
+    let policy = folded(&history);
+    let now = at(NOW);
     let more =
         folded(&history.user("late").joined("team", "late").object("server", "late", Some("top"), None));
-    let (key, on) = (parsed(USE), Scope::Object(ids::folder("top")));
-    let (mut users, mut objects) = (Vec::new(), Vec::new());
-    let (mut page, mut current) = (Page::first(4), &policy);
+    let key = parsed(USE);
+    let on = Scope::Object(ids::folder("top"));
+    let mut users = Vec::new();
+    let mut objects = Vec::new();
+    let mut page = Page::first(4);
+    let mut current = &policy;
     loop {
         let result = current.who_can(&key, on, now, page);
         users.extend(result.users.into_iter().map(|holder| holder.user));
@@ -352,7 +357,8 @@ fn pages_form_the_whole_list_despite_new_items() {
 #[test]
 fn administrator_gets_all_objects_in_pages() {
     let policy = folded(&world().administrator("ann"));
-    let (key, now) = (parsed(USE), at(NOW));
+    let key = parsed(USE);
+    let now = at(NOW);
     let first = policy.allowed_objects(ids::user("ann"), &key, "server", now, Page::first(1));
     assert_eq!((first.all, first.objects), (true, vec![ids::object("server", "s")]));
     let rest = Page { after: first.next, limit: 9 };

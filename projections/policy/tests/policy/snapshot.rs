@@ -125,7 +125,8 @@ fn loaded_snapshot_equals_the_policy_before_and_after_events() {
 
 #[test]
 fn loaded_snapshot_makes_the_same_decisions() {
-    let (rbac, conflict) = (RbacW::new(Size::Xs, 5), Conflict::new(5));
+    let rbac = RbacW::new(Size::Xs, 5);
+    let conflict = Conflict::new(5);
     let mut questions: Vec<_> = rbac.questions(2).take(500).map(|q| (q.user, q.key, q.scope)).collect();
     let worlds = [rbac.events().collect::<Vec<_>>(), conflict.events().collect::<Vec<_>>()];
     for events in worlds {

@@ -105,7 +105,8 @@ fn role_named(id: &str, slug: &str) -> Event {
 }
 
 fn moved_into_server() -> Event {
-    let (object, parent) = (ids::object("server", "t"), Some(ids::object("server", "s")));
+    let object = ids::object("server", "t");
+    let parent = Some(ids::object("server", "s"));
     charter_events::ObjectMoved { object, parent }.into()
 }
 
@@ -140,7 +141,8 @@ fn event_after_a_gap_is_rejected() {
 
 #[test]
 fn clone_never_sees_later_events() {
-    let (before, events) = (folded(&world()), world().suspended("ann").revoked("g2").into_events());
+    let before = folded(&world());
+    let events = world().suspended("ann").revoked("g2").into_events();
     let digest = before.digest();
     let mut after = before.clone();
     for (meta, event) in events.iter().filter(|(meta, _)| meta.offset > before.version()) {

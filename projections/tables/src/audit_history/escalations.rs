@@ -18,8 +18,8 @@ impl Entry<'_> {
                 "escalation",
             ),
         };
-        let (summary, id) =
-            (format!("the {noun} {}", event.summary()), event.escalation().map(|id| id.to_string()));
+        let summary = format!("the {noun} {}", event.summary());
+        let id = event.escalation().map(|id| id.to_string());
         entry
             .search_term(id.as_deref().unwrap_or_default())
             .optional_new_value("escalation", id)

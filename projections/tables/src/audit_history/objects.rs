@@ -39,7 +39,8 @@ impl<'a> Entry<'a> {
             let name = e.name.as_str();
             entry = entry.old_value("name", view.name.as_str()).new_value("name", name).search_term(name);
         }
-        let (old, new) = (view.external_id, e.external_id.as_ref());
+        let old = view.external_id;
+        let new = e.external_id.as_ref();
         if old != new {
             entry = entry
                 .optional_old_value("external_id", old.map(ExternalId::as_str))
@@ -51,7 +52,8 @@ impl<'a> Entry<'a> {
 
     pub(super) fn object_moved(self, e: &ObjectMoved) -> Result<Self, ApplyError> {
         let from = self.existing_object(e.object)?.parent;
-        let (old_name, new_name) = (self.folder_name(from), self.folder_name(e.parent));
+        let old_name = self.folder_name(from);
+        let new_name = self.folder_name(e.parent);
         let entry = self
             .object(e.object)
             .old_value("parent", from.map(|id| id.to_string()))

@@ -82,7 +82,8 @@ impl<'a> Entry<'a> {
     }
 
     pub(super) fn group_created(self, e: &GroupCreated) -> Self {
-        let (slug, name) = (e.slug.as_str(), e.name.as_str());
+        let slug = e.slug.as_str();
+        let name = e.name.as_str();
         self.named_group(e.group, slug, name).new_value("slug", slug).new_value("name", name)
     }
 
@@ -107,7 +108,8 @@ impl<'a> Entry<'a> {
 
     pub(super) fn group_external_id(self, e: &GroupExternalIdChanged) -> Result<Self, ApplyError> {
         let view = self.before.group(e.group).ok_or_else(|| missing("group", e.group))?;
-        let (old, new) = (view.external_id, e.external_id.as_ref());
+        let old = view.external_id;
+        let new = e.external_id.as_ref();
         let entry = self.group(e.group).optional_old_value("external_id", old.map(ExternalId::as_str));
         let entry = entry.optional_new_value("external_id", new.map(ExternalId::as_str));
         Ok(new.into_iter().fold(entry, |entry, id| entry.search_term(id.as_str())))

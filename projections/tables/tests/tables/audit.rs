@@ -51,8 +51,10 @@ fn audit_entry_has_actor_target_time_and_reason() {
 
 #[test]
 fn audit_entry_of_a_change_has_old_and_new_values() {
-    let (tom, anna) = (ids::user("tom").to_string(), ids::user("anna").to_string());
-    let (games, old) = (ids::folder("Games").to_string(), ids::folder("Old").to_string());
+    let tom = ids::user("tom").to_string();
+    let anna = ids::user("anna").to_string();
+    let games = ids::folder("Games").to_string();
+    let old = ids::folder("Old").to_string();
     for (event_type, before, after) in [
         ("role.renamed", json!({"name": "runner"}), json!({"name": "Runs Servers"})),
         (
@@ -131,7 +133,8 @@ fn long_list_in_an_audit_entry_is_cut_and_counted() {
 
 #[test]
 fn audit_entry_of_a_system_act_has_the_requesting_user() {
-    let (anna, rebuilt) = (ids::user("anna").to_string(), entry("operations.projection_rebuilt"));
+    let anna = ids::user("anna").to_string();
+    let rebuilt = entry("operations.projection_rebuilt");
     assert_eq!((&rebuilt["asked_by_id"], &rebuilt["new_value"]["asked_by"]), (&json!(anna), &json!(anna)));
     let suspended = entry("user.suspended");
     assert_eq!(suspended["asked_by_id"], suspended["actor_id"]);

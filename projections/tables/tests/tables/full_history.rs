@@ -40,7 +40,8 @@ fn add_examples(history: History) -> History {
 }
 
 fn add_users(history: History) -> History {
-    let (tom, job) = (ids::user("tom"), ids::user("job"));
+    let tom = ids::user("tom");
+    let job = ids::user("job");
     history
         .event(UserInvited { user: tom, kind: UserKind::Person, profile: profile("tom") })
         .event(UserRegistered { user: tom, kind: UserKind::Person, profile: profile("tom") })
@@ -107,7 +108,8 @@ fn add_resources(history: History) -> History {
 }
 
 fn add_deletions(history: History) -> History {
-    let (anna, tom) = (ids::user("anna"), ids::user("tom"));
+    let anna = ids::user("anna");
+    let tom = ids::user("tom");
     history
         .at("2026-02-11T00:00:00Z")
         .event(GrantExpired { grant: ids::grant("two keys") })
@@ -205,7 +207,8 @@ fn rows_never_contain_profile_data() {
 fn event_about_a_missing_resource_is_an_error() {
     let policy = Policy::new();
     let meta = EventMeta { offset: offset(1), recorded_at: at("2026-02-01T08:00:00Z"), actor: Actor::System };
-    let (user, group) = (ids::user("nobody"), ids::group("none"));
+    let user = ids::user("nobody");
+    let group = ids::group("none");
     let cases: Vec<(&str, Event)> = vec![
         ("directory", UserSuspended { user }.into()),
         ("directory", GroupMemberAdded { group, user }.into()),

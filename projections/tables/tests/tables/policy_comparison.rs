@@ -56,7 +56,8 @@ fn users(policy: &Policy) -> Vec<Row> {
 
 fn groups(policy: &Policy) -> Vec<Row> {
     sorted(policy.groups().map(|group| {
-        let (slug, name) = (group.slug.as_str(), group.name.as_str());
+        let slug = group.slug.as_str();
+        let name = group.name.as_str();
         vec![
             uuid(group.id.as_uuid()),
             text(slug),
@@ -88,7 +89,8 @@ fn members(policy: &Policy, events: &[(EventMeta, Event)]) -> Vec<Row> {
 
 fn roles(policy: &Policy) -> Vec<Row> {
     sorted(policy.roles().map(|role| {
-        let (slug, name) = (role.slug.as_str(), role.name.as_str());
+        let slug = role.slug.as_str();
+        let name = role.name.as_str();
         vec![
             uuid(role.id.as_uuid()),
             text(slug),

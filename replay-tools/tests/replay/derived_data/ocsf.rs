@@ -70,8 +70,8 @@ async fn lines_match_the_ocsf_schema() {
         for (at, line) in exported(&store, Format::Ocsf).await.iter().enumerate() {
             is_valid(&schema, line);
             assert_eq!(line["metadata"]["sequence"], json!(at + 1));
-            let (class, activity) =
-                (line["class_uid"].as_u64().unwrap(), line["activity_id"].as_u64().unwrap());
+            let class = line["class_uid"].as_u64().unwrap();
+            let activity = line["activity_id"].as_u64().unwrap();
             assert_eq!(line["type_uid"], json!(class * 100 + activity));
             seen.insert(class);
         }

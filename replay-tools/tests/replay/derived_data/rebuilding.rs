@@ -71,10 +71,8 @@ async fn changed_row_is_reported() {
 
 #[tokio::test]
 async fn tables_that_are_behind_are_compared_at_their_version() {
-    let (long, short) = (
-        History::long(13, 800),
-        History { steps: History::long(13, 800).steps[..400].to_vec(), ..History::long(13, 800) },
-    );
+    let long = History::long(13, 800);
+    let short = History { steps: History::long(13, 800).steps[..400].to_vec(), ..History::long(13, 800) };
     let store = fresh();
     append(&store, &short, 0).await;
     let projection = projection("grant_sets").unwrap();

@@ -186,7 +186,8 @@ async fn each_changed_envelope_member_is_detected() {
     let mut tried = std::collections::BTreeMap::new();
     for at in 1..lines.len() - 1 {
         let read = |line: &[u8]| serde_json::from_slice::<serde_json::Value>(line).unwrap();
-        let (own, next) = (read(lines[at]), read(lines[at + 1]));
+        let own = read(lines[at]);
+        let next = read(lines[at + 1]);
         for member in members {
             // The next event's value is well formed but wrong here. All events have the same schema, so that is
             // increased.

@@ -20,7 +20,8 @@ const LOG: LogId = LogId::from_u128(0x7A3F);
 async fn log_of(count: usize) -> MemoryStore {
     let store = MemoryStore::new(LOG);
     let mut append = store.append().await.unwrap();
-    let (mut chain, mut ids) = (Chain::new(append.head()), IdCounter::after(1 << 40));
+    let mut chain = Chain::new(append.head());
+    let mut ids = IdCounter::after(1 << 40);
     for (number, step) in (0_u128..).zip(History::long(11, count).steps) {
         let user = UserId::from_u128(number);
         let actors =

@@ -31,7 +31,8 @@ fn save_apps(site: &Site, text: &str) {
 }
 
 async fn start_site(s3: &S3) -> Site {
-    let (address, credentials) = (s3.address("agent"), Values::from_pairs(s3.credentials()).unwrap());
+    let address = s3.address("agent");
+    let credentials = Values::from_pairs(s3.credentials()).unwrap();
     let bucket = Bucket::open(&address, Some(&credentials)).unwrap();
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_agents(1).unwrap();
     let installation = credentials.iter().fold(installation, |it, (name, value)| it.with_env(name, value));
@@ -52,8 +53,8 @@ async fn start_agent(site: &Site) -> Background {
         command.env_clear().args([verb, "--state", "agent"]).current_dir(site.path("."));
         command
     };
-    let (server, token) =
-        (&site.fleet.installation().agent_addresses()[0], fs::File::open(site.path("token")));
+    let server = &site.fleet.installation().agent_addresses()[0];
+    let token = fs::File::open(site.path("token"));
     assert!(agent("enroll").args(["--server", server]).stdin(token.unwrap()).status().unwrap().success());
     let log = fs::File::create(site.path("agent.log")).unwrap();
     Background(agent("run").args(["--runtimes", "programs"]).stderr(log).spawn().unwrap())

@@ -81,7 +81,8 @@ pub(super) async fn values_stay_out_of_the_log_and_secrets_out_of_the_bucket(sit
     // Another tool switches back to a version whose values are damaged, which the node logs as its problem.
     site.write("room.env", "GREETING=deployed-value-3\n");
     site.deploy("--config room=room.env").await.done();
-    let (app, version) = (site.stored(), site.current().await.version);
+    let app = site.stored();
+    let version = site.current().await.version;
     site.deploy("--access room=open --wait").await.done();
     let key = format!("apps/{}/{version}/room.config", site.app);
     app.bucket().put(&key, "GREETING='deployed-value-4\n".into()).await.unwrap();

@@ -30,7 +30,8 @@ impl Node {
     }
 
     pub(super) fn spawn(site: &Site, bucket: &str, flags: &str) -> Self {
-        let (port, mut command) = (free_port().unwrap(), Command::new(program("actors")));
+        let port = free_port().unwrap();
+        let mut command = Command::new(program("actors"));
         let log = site.path(&format!("node-{port}.log"));
         command.env_clear().envs(credentials(site)).current_dir(site.path("."));
         command.args(["serve", "--app", &site.app, "--bucket", bucket, "--heartbeat", "300ms"]);
@@ -143,7 +144,8 @@ impl Answer {
         let response = request.send().await?;
         let header = |name: &str| Some(response.headers().get(name)?.to_str().unwrap().to_owned());
         let sequence = header("charter-sequence").map(|number| number.parse().unwrap());
-        let (status, decided_by) = (response.status().as_u16(), header("charter-version").zip(sequence));
+        let status = response.status().as_u16();
+        let decided_by = header("charter-version").zip(sequence);
         let text = response.text().await?;
         Ok(Self { status, decided_by, body: serde_json::from_str(&text).unwrap_or_else(|_| text.into()) })
     }

@@ -73,7 +73,8 @@ async fn allow(site: &Site, scope: &str) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_request_is_decided_by_the_server() {
     let mut game = Game::start().await;
-    let (fitting, other) = (game.token(RESTART).await, game.token("minecraft.server.read").await);
+    let fitting = game.token(RESTART).await;
+    let other = game.token("minecraft.server.read").await;
     let ended = game.site.fleet.server(0).unwrap().sign_in("bob", PASSWORD).await.unwrap();
     ended.delete("/api/v1/session").await.unwrap().expect(204).unwrap();
     for node in game.nodes.each_ref().map(|node| &node.client) {
@@ -123,7 +124,8 @@ async fn each_request_is_decided_by_the_server() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn revocation_closes_open_sockets_with_1008() {
     let mut game = Game::start().await;
-    let ([first, second], session) = (game.nodes.each_ref().map(|node| &node.client), &game.session);
+    let [first, second] = game.nodes.each_ref().map(|node| &node.client);
+    let session = &game.session;
     let as_header = Some(("authorization", format!("Bearer {session}")));
     let as_protocol = Some(("sec-websocket-protocol", format!("charter, {session}")));
     assert_eq!(Socket::open(first, "server/survival", None).await.err(), Some(401));

@@ -45,8 +45,8 @@ pub(super) async fn revocation_during_the_upload_stops_the_deploy(site: &Site) {
             service.secret().unwrap(),
             BODY.len()
         );
-        let (mut stream, mut status) =
-            (BufReader::new(TcpStream::connect(address).await.unwrap()), String::new());
+        let mut stream = BufReader::new(TcpStream::connect(address).await.unwrap());
+        let mut status = String::new();
         stream.write_all(head.as_bytes()).await.unwrap();
         stream.read_line(&mut status).await.unwrap();
         (stream, status)

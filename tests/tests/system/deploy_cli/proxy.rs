@@ -34,7 +34,8 @@ impl Proxy {
         let mode = Arc::clone(&proxy.mode);
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
-                let (mut modes, relay) = (mode.subscribe(), relay(client, target, Arc::clone(&mode)));
+                let mut modes = mode.subscribe();
+                let relay = relay(client, target, Arc::clone(&mode));
                 let cut = async move { modes.wait_for(|mode| *mode == Mode::Cut).await.is_ok() };
                 tokio::spawn(select(Box::pin(cut), Box::pin(relay)).map(drop));
             }
@@ -49,7 +50,9 @@ impl Proxy {
 
 async fn relay(mut client: TcpStream, target: u16, mode: Arc<watch::Sender<Mode>>) -> std::io::Result<()> {
     let mut server = TcpStream::connect(("127.0.0.1", target)).await?;
-    let (mut request, mut response, mut is_lost) = (vec![0; 65_536], vec![0; 65_536], false);
+    let mut request = vec![0; 65_536];
+    let mut response = vec![0; 65_536];
+    let mut is_lost = false;
     loop {
         tokio::select! {
             read = client.read(&mut request) => {

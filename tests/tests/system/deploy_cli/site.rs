@@ -79,8 +79,8 @@ impl Site {
     pub(crate) async fn on_folder() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let address = folder.path().join("bucket").display().to_string();
-        let (bucket, installation) =
-            (Bucket::open(&address, None).unwrap(), Installation::new(DatabaseKind::Sqlite));
+        let bucket = Bucket::open(&address, None).unwrap();
+        let installation = Installation::new(DatabaseKind::Sqlite);
         Self::start(installation.unwrap(), (address, bucket, None), folder).await
     }
 
@@ -235,7 +235,8 @@ impl Site {
                 Event::AppRolledBack(e) => (e.app, e.switch, true),
                 _ => return None,
             };
-            let (actor, reason) = (stored.command.actor, stored.command.reason);
+            let actor = stored.command.actor;
+            let reason = stored.command.reason;
             (app.as_str() == self.app).then_some(Recorded { switch, rollback, actor, reason })
         });
         switches.collect()

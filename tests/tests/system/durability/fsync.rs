@@ -20,7 +20,8 @@ async fn count_responses_before_sync(shimmed: ShimmedInstallation) -> usize {
     shim.delay(50);
     let shim = Arc::new(shim);
     let callers = (0..CALLERS).map(|caller| {
-        let (admin, shim) = (admin.clone(), Arc::clone(&shim));
+        let admin = admin.clone();
+        let shim = Arc::clone(&shim);
         tokio::spawn(async move {
             let mut ahead = 0;
             for number in 0..COMMANDS_EACH {
@@ -61,7 +62,8 @@ async fn command_is_invisible_while_the_disk_hangs(database: DatabaseKind) {
         shim.hold();
         let mark = shim.mark();
         let command = tokio::spawn({
-            let (admin, slug) = (admin.clone(), slug.clone());
+            let admin = admin.clone();
+            let slug = slug.clone();
             async move { admin.post("/api/v1/groups", &group(&slug)).await.unwrap() }
         });
         shim.wait_for_entry("begin", mark).await;

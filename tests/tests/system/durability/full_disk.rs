@@ -39,7 +39,8 @@ async fn full_postgres_disk_loses_nothing_and_server_recovers() {
     load.wait_for_count(100, LOAD_SECONDS_MAX).await.unwrap();
 
     let ballast = disk.fill();
-    let (server, admin) = (fleet.server(0).unwrap(), fleet.admin(0).unwrap());
+    let server = fleet.server(0).unwrap();
+    let admin = fleet.admin(0).unwrap();
     assert!(refused_within(&admin, COMMANDS_THAT_FIT_MAX).await, "there was space: nothing was tested");
     let question = json!({"user": "ada", "permission": "core.user.read"});
     admin.post("/api/v1/check", &question).await.unwrap().expect(200).unwrap();

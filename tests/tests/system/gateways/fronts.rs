@@ -63,8 +63,9 @@ impl Front {
             _ => Tool::TRAEFIK,
         };
         tool.require().unwrap();
-        let (folder, port, application) =
-            (tempfile::tempdir().unwrap(), free_port().unwrap(), application().await);
+        let folder = tempfile::tempdir().unwrap();
+        let port = free_port().unwrap();
+        let application = application().await;
         let documented = |name| {
             let text = documented_file("gateways.md", name).unwrap().replace(":8000", &format!(":{port}"));
             text.replace("127.0.0.1:7403", charter).replace("127.0.0.1:8080", &application)
@@ -126,8 +127,8 @@ impl Front {
                 let host = if has_host { String::new() } else { format!("Host: app.example.org:{port}\r\n") };
                 let lines = lines.replace(":8000", &format!(":{port}"));
                 let head = format!("{request} HTTP/1.1\r\n{host}{lines}Connection: close\r\n\r\n");
-                let (mut stream, mut text) =
-                    (TcpStream::connect(("127.0.0.1", *port)).await.unwrap(), String::new());
+                let mut stream = TcpStream::connect(("127.0.0.1", *port)).await.unwrap();
+                let mut text = String::new();
                 stream.write_all(head.as_bytes()).await.unwrap();
                 stream.read_to_string(&mut text).await.unwrap();
                 // A long body may come as a chunk.

@@ -82,7 +82,8 @@ async fn gateway_enforces(program: &str) {
     let narrow = bearer_token(&alice, json!(["minecraft.console.*"])).await;
     let session = sign_in::browser_signs_in(&mut front, &alice).await;
     let cookies = format!("theme=dark; {session}; cart=1");
-    let (by_token, by_cookie) = (("Authorization", &*token), ("Cookie", &*cookies));
+    let by_token = ("Authorization", &*token);
+    let by_cookie = ("Cookie", &*cookies);
 
     // The application learns the user and the version, and never the credential.
     let me = alice.get("/api/v1/user/me").await.unwrap();
@@ -235,7 +236,8 @@ async fn token_of_the_provider_counts_for_its_audience_and_a_linked_account() {
             caller.send(request.body(format!("grant_type=client_credentials&resource={audience}")));
         response.await.unwrap().expect(200).unwrap().text("access_token").unwrap().to_owned()
     };
-    let (right, for_another) = (token("https://app.example").await, token("https://other.example").await);
+    let right = token("https://app.example").await;
+    let for_another = token("https://other.example").await;
     assert_eq!(ask(&address, &right).await, 403);
 
     let identity = json!({"issuer": provider.issuer(), "subject": "robot"});
@@ -301,7 +303,8 @@ async fn routes_are_checked_at_the_start_and_explained() {
     // A user can't read a route that does not let them pass, whether its object exists or not.
     let route =
         async |path: &str| alice.get(&format!("/api/v1/gateway/route?request=GET%20{path}")).await.unwrap();
-    let (existing, missing) = (route("/servers/creative").await, route("/servers/missing").await);
+    let existing = route("/servers/creative").await;
+    let missing = route("/servers/missing").await;
     assert_eq!((existing.status, &existing.body), (403, &missing.body));
     assert!(!existing.body.to_string().contains("minecraft"), "{existing:?}");
 

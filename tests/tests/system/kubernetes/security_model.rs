@@ -111,7 +111,8 @@ async fn least_privilege_operator() {
     );
     for metadata in site.managed("rolebindings").iter().map(|binding| &binding["metadata"]) {
         let patch = json!({"metadata": {"ownerReferences": null}});
-        let (name, namespace) = (&metadata["name"], &metadata["namespace"]);
+        let name = &metadata["name"];
+        let namespace = &metadata["namespace"];
         let script = format!("kubectl patch rolebinding {name} -n {namespace} --type merge -p '{patch}'");
         site.refused("connector", &script, "keeps its user and its Job");
     }
@@ -282,7 +283,8 @@ async fn escalated_user_cannot_prolong_their_access() {
     site.connector = None;
     // A Job waits for its pods, and a finalizer keeps a pod.
     for job in site.managed("jobs").iter().filter(|job| job["metadata"]["namespace"] == "payments") {
-        let (name, uid) = (&job["metadata"]["name"], &job["metadata"]["uid"]);
+        let name = &job["metadata"]["name"];
+        let uid = &job["metadata"]["uid"];
         let create = |mut metadata: Value| {
             (metadata["generateName"], metadata["finalizers"]) = (json!("stays-"), json!(["a.b/c"]));
             let spec = json!({"containers": [{"name": "a", "image": "a"}]});

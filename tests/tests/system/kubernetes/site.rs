@@ -50,14 +50,16 @@ impl Site {
             admin.post("/api/v1/users", &body).await.unwrap().expect(201).unwrap();
             server.sign_in(name, PASSWORD).await.unwrap()
         };
-        let (alice, bob) = (user("alice").await, user("bob").await);
+        let alice = user("alice").await;
+        let bob = user("bob").await;
         let read = |name: &str| fs::read_to_string(cluster.folder().join(name)).unwrap();
         let api = read("admin.kubeconfig").split('"').nth(1).unwrap().to_owned();
         let identity = reqwest::Identity::from_pem((read("alice.crt") + &read("alice.key")).as_bytes());
         let as_alice = reqwest::Client::builder()
             .tls_certs_only([reqwest::Certificate::from_pem(read("ca.crt").as_bytes()).unwrap()])
             .identity(identity.unwrap());
-        let (as_alice, metrics_port) = (as_alice.no_proxy().build().unwrap(), free_port().unwrap());
+        let as_alice = as_alice.no_proxy().build().unwrap();
+        let metrics_port = free_port().unwrap();
         let server = Some(server);
         let site = Self {
             connector: None,
@@ -144,7 +146,8 @@ impl Site {
 
     /// Escalates alice in the namespace and cluster-wide. Returns the ids, and when the first one ends.
     pub(super) async fn request(&self, seconds: u64) -> (Vec<String>, Instant) {
-        let (mut ids, end) = (Vec::new(), Instant::now() + Duration::from_secs(seconds));
+        let mut ids = Vec::new();
+        let end = Instant::now() + Duration::from_secs(seconds);
         for (role, scope) in TARGETS {
             let body = json!({"role": role, "scope": scope, "seconds": seconds, "reason": "INC-42"});
             let response = self.alice.post("/api/v1/escalations", &body).await.unwrap().expect(201).unwrap();
@@ -228,8 +231,8 @@ impl Site {
 
     /// Waits until the connector's metrics have a line.
     pub(super) async fn metric(&self, line: &str) {
-        let (metrics, mut text) =
-            (Caller::new(&format!("http://127.0.0.1:{}", self.metrics_port), None), String::new());
+        let metrics = Caller::new(&format!("http://127.0.0.1:{}", self.metrics_port), None);
+        let mut text = String::new();
         let found = eventually(line, PATIENCE, async || {
             text = metrics.get_text("/metrics").await.unwrap_or_default();
             text.lines().any(|known| known == line)

@@ -46,7 +46,8 @@ async fn every_call_is_limited_by_both_the_user_and_the_module() {
         .unwrap();
     let narrow = Caller::new(olga.url(), token.text("secret").map(str::to_owned));
     let used = site.call(&site.admin, "GET echo", Value::Null, 200).await["request"]["caller"].take();
-    let (key, object) = ("echo.server.start", "echo-server:survival");
+    let key = "echo.server.start";
+    let object = "echo-server:survival";
     // Each call with its status for finn, and what an administrator gets.
     let calls = [
         ("require", json!({"permission": key, "scope": object}), 403, "survival"),

@@ -23,7 +23,8 @@ with_both_modules!(from_install_to_uninstall, crashes_leave_no_process, one_of_t
 
 async fn from_install_to_uninstall(module: &'static str) {
     let (site, olga) = Site::with_server(module, 1).await;
-    let (friend, stranger) = (site.user("finn").await, site.user("sam").await);
+    let friend = site.user("finn").await;
+    let stranger = site.user("sam").await;
     site.call(&olga, "POST servers/survival/start", json!({}), 200).await;
     site.until_game_answers().await;
 

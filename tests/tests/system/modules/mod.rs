@@ -148,7 +148,8 @@ impl Site {
         let answers = async || {
             let server = self.try_call(&self.admin, "GET servers/survival", Value::Null).await;
             let Some(address) = server.text("address") else { return false };
-            let (socket, mut reply) = (player(), [0; 512]);
+            let socket = player();
+            let mut reply = [0; 512];
             socket.set_read_timeout(Some(Duration::from_secs(1))).unwrap();
             socket.send_to(HELLO, address).unwrap();
             socket.recv(&mut reply).is_ok() && reply[..4] == HELLO[..4]

@@ -25,7 +25,9 @@ pub(crate) fn compare(tree: &Tree, accounts: &Accounts, plan: &mut Plan) {
     // Most objects of a tree have the same descriptors as many others.
     let mut computed = HashMap::new();
     let mut differences: HashMap<&ObjectPath, Rc<[Difference]>> = HashMap::new();
-    let (mut first, mut repeated, mut total) = (Vec::new(), Vec::new(), 0);
+    let mut first = Vec::new();
+    let mut repeated = Vec::new();
+    let mut total = 0;
     for (path, node) in tree.nodes.iter().filter(|(_, node)| !node.is_outside) {
         let parent = tree.parent(path);
         let key = (&node.before, &node.after, parent.map(|parent| (&parent.before, &parent.after)));

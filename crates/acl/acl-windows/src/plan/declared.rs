@@ -119,7 +119,8 @@ impl PathPlanner<'_> {
     }
 
     fn wanted(&mut self, inherited: &[Ace], existing: &[Explicit]) -> Result<Vec<Explicit>, Error> {
-        let (declaration, mut wanted) = (self.declaration, Vec::new());
+        let declaration = self.declaration;
+        let mut wanted = Vec::new();
         for permission in &declaration.permissions {
             let sid = self.sid(&permission.identity)?;
             if declaration.ensure == Ensure::Present {
@@ -153,7 +154,8 @@ impl PathPlanner<'_> {
         for sid in wanted.iter().map(|ace| ace.sid) {
             let denies = wanted.iter().filter(|ace| ace.sid == sid && ace.kind.denies());
             let denied = denies.fold(0, |mask, ace| mask | ace.mask);
-            let (declared, kept) = (allowed(wanted, sid), allowed(inherited, sid) & !denied);
+            let declared = allowed(wanted, sid);
+            let kept = allowed(inherited, sid) & !denied;
             if declared != 0 && declared & !kept == 0 && declared != kept && !narrowed.contains(&sid) {
                 let surplus = access_names(kept & !declared).join(", ");
                 self.plan.warnings.push(Warning::narrowing(&self.path, &self.accounts.name(&sid), &surplus));

@@ -100,7 +100,8 @@ pub(super) fn entries_of(
     kind: ObjectKind,
     dialect: Dialect,
 ) -> Result<Vec<Ace>, String> {
-    let (mut mask, mut list) = (0, 0);
+    let mut mask = 0;
+    let mut list = 0;
     for right in &permission.rights {
         *if *right == Right::List { &mut list } else { &mut mask } |=
             mask_of(right, permission.effect, dialect)?;

@@ -60,7 +60,8 @@ async fn an_explicit_allow_wins_over_an_inherited_deny() {
 #[tokio::test]
 async fn absent_and_purge_leave_inherited_entries() {
     let lab = Lab::start().await;
-    let (mut target, parent) = (lab.target().await, acl("/temp", [allow("tim", &[Modify])]));
+    let mut target = lab.target().await;
+    let parent = acl("/temp", [allow("tim", &[Modify])]);
     let inherited = "(A;OICIID;0x1301bf;;;tim)(A;OICIID;FA;;;BA)";
     lab.setup.set(FOLDER, sddl("D:AI(D;;FW;;;tim)(A;;FR;;;tim)(A;;FR;;;bob)(A;OICIID;FA;;;BA)")).await;
 
@@ -87,7 +88,8 @@ async fn absent_and_purge_leave_inherited_entries() {
 #[tokio::test]
 async fn dialects_differ_in_write_deny_order_and_protection() {
     let lab = Lab::start().await;
-    let (mut target, tim) = (lab.target().await, lab.client("tim").await);
+    let mut target = lab.target().await;
+    let tim = lab.client("tim").await;
     let declared = |dialect| {
         let permissions = [allow("admin", &[Full]), deny("tim", &[Read]), allow("staff", &[Write])];
         set([Declaration { dialect, inherit_parent_permissions: Some(false), ..acl(FILE, permissions) }])
@@ -149,8 +151,8 @@ async fn a_file_of_accounts_adds_the_members_of_a_domain() {
     let file = lab.state.path().join("accounts.csv");
     let rows = "name,sid,type,member_of\nCORP\\ops,S-1-5-21-9-9-9-700,group,\nCORP\\ann,S-1-5-21-9-9-9-701,user,ops\n";
     std::fs::write(&file, rows).unwrap();
-    let (address, settings) =
-        (lab.samba.address("admin", "files"), Settings { accounts: Some(file), ..lab.settings() });
+    let address = lab.samba.address("admin", "files");
+    let settings = Settings { accounts: Some(file), ..lab.settings() };
     let mut target =
         WindowsTarget::connect(address.parse().unwrap(), &lab.samba.password, &settings).await.unwrap();
     assert_eq!(users(&mut target).await, [r"CORP\ann", r"LAB\bob", r"LAB\зоя"]);

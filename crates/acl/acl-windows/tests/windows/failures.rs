@@ -23,7 +23,8 @@ use std::{
 #[tokio::test]
 async fn wrong_declarations_are_refused_with_their_place() {
     let lab = Lab::start().await;
-    let (mut target, tim) = (lab.target().await, || [allow("tim", &[Read])]);
+    let mut target = lab.target().await;
+    let tim = || [allow("tim", &[Read])];
     let for_children = Permission { affects: Affects::ChildrenOnly, ..allow("tim", &[Read]) };
     for (declaration, message) in [
         (acl("/temp", [allow("tom", &[Read])]), "acl.pp:2:20: unknown identity `tom`"),
@@ -102,7 +103,8 @@ async fn links_are_neither_changed_nor_followed() {
 #[tokio::test]
 async fn a_file_with_two_names_is_changed_once() {
     let lab = Lab::start().await;
-    let (folder, tim) = (lab.samba.shared_folder(), || [allow("tim", &[Read])]);
+    let folder = lab.samba.shared_folder();
+    let tim = || [allow("tim", &[Read])];
     std::fs::hard_link(folder.join("temp/tempfile.txt"), folder.join("temp/twin.txt")).unwrap();
     let mut target = lab.target().await;
     let twice = set([acl("/temp/tempfile.txt", tim()), acl("/temp/twin.txt", tim())]);
@@ -113,7 +115,8 @@ async fn a_file_with_two_names_is_changed_once() {
 #[tokio::test]
 async fn a_plan_is_refused_when_the_state_has_moved() {
     let lab = Lab::start().await;
-    let (mut target, declared) = (lab.target().await, set([acl("/temp", [allow("開発", &[Read])])]));
+    let mut target = lab.target().await;
+    let declared = set([acl("/temp", [allow("開発", &[Read])])]);
     let plan = target.plan(&declared).await.unwrap();
     lab.setup.set(TREE[4], sddl("D:AI(A;;FR;;;bob)(A;ID;FA;;;BA)")).await;
     let before = lab.descriptors(&TREE).await;
@@ -190,8 +193,9 @@ fn proxy(server: u16, writes_left: Arc<AtomicI32>) -> u16 {
         for mut client in listener.incoming().map(Result::unwrap) {
             let mut server = TcpStream::connect(("127.0.0.1", server)).unwrap();
             [&client, &server].iter().for_each(|stream| stream.set_nodelay(true).unwrap());
-            let (mut from, mut to, writes_left) =
-                (server.try_clone().unwrap(), client.try_clone().unwrap(), writes_left.clone());
+            let mut from = server.try_clone().unwrap();
+            let mut to = client.try_clone().unwrap();
+            let writes_left = writes_left.clone();
             std::thread::spawn(move || std::io::copy(&mut client, &mut server));
             std::thread::spawn(move || -> std::io::Result<()> {
                 loop {
@@ -215,7 +219,8 @@ async fn after_a_lost_connection_the_plan_resumes_or_is_undone_or_replaced() {
     let lab = Lab::start().await;
     let writes_left = Arc::new(AtomicI32::new(0));
     let address = format!("smb://admin@127.0.0.1:{}/files", proxy(lab.samba.port, writes_left.clone()));
-    let (declared, before) = (set([acl("/temp", [allow("tim", &[Read])])]), lab.descriptors(&TREE).await);
+    let declared = set([acl("/temp", [allow("tim", &[Read])])]);
+    let before = lab.descriptors(&TREE).await;
     for way_out in ["resume", "undo", "new plan"] {
         let mut target = lab.target_at(&address).await;
         let plan = target.plan(&declared).await.unwrap();

@@ -66,7 +66,8 @@ async fn a_binary_descriptor_keeps_its_conditions_and_audit_entries() {
     let mut before = sddl("O:SYD:P(A;;FR;;;WD)(A;;FA;;;BA)S:(AU;SA;FA;;;WD)");
     let conditional = &mut before.dacl.as_mut().unwrap().entries.as_mut().unwrap()[0];
     (conditional.kind, conditional.data) = (AceType::new(9).unwrap(), b"artx".to_vec());
-    let (bytes, folder) = (before.to_bytes().unwrap(), tempfile::tempdir().unwrap());
+    let bytes = before.to_bytes().unwrap();
+    let folder = tempfile::tempdir().unwrap();
     for (is_text, saved) in [(true, format!("0x{}\n", hex::encode(&bytes)).into()), (false, bytes)] {
         let mut target = open(folder.path(), &saved, ACCOUNTS.as_bytes()).unwrap();
         let (plan, _) = apply(&mut target, &staff_may_modify("/")).await;
@@ -124,11 +125,14 @@ async fn rows_that_repeat_their_folder_are_left_out_first() {
 
 #[tokio::test]
 async fn damaged_files_are_refused_or_can_be_planned() {
-    let (folder, mut planned) = (tempfile::tempdir().unwrap(), 0);
+    let folder = tempfile::tempdir().unwrap();
+    let mut planned = 0;
     for seed in 0..1000 {
-        let (mut random, mut files) = (Random(seed), [SAVED, ACCOUNTS].map(Vec::from));
+        let mut random = Random(seed);
+        let mut files = [SAVED, ACCOUNTS].map(Vec::from);
         let file = &mut files[random.below(2)];
-        let (position, any) = (random.below(file.len()), random.below(256) as u8);
+        let position = random.below(file.len());
+        let any = random.below(256) as u8;
         file[position] = random.pick(&[0, b'\n', b'\\', b';', b'"', b'.', any, any]);
         let Ok(mut target) = open(folder.path(), &files[0], &files[1]) else { continue };
         let pulled = target.pull("/").await.unwrap().declarations;
@@ -242,7 +246,8 @@ async fn steps_that_the_plan_does_not_show_are_refused() {
     let folder = tempfile::tempdir().unwrap();
     let mut target = open(folder.path(), saved.as_bytes(), b"").unwrap();
     let honest = target.plan(&set([acl("lab/new", [allow("Users", &[Right::Read])])])).await.unwrap();
-    let (read, later) = ("(A;OICI;FR;;;BU)", "(A;OICI;FR;;;BU)(A;OICIIO;FA;;;BU)");
+    let read = "(A;OICI;FR;;;BU)";
+    let later = "(A;OICI;FR;;;BU)(A;OICIIO;FA;;;BU)";
     let inherited = "FR;;;BU)(A;OICIID;FA;;;BA)";
     for (from, to) in [
         (read.to_owned(), later.to_owned()),

@@ -73,14 +73,16 @@ impl Lab {
 
     /// Asserts that a path has exactly these entries.
     pub(crate) async fn assert_entries(&self, path: &str, entries: &str) {
-        let (found, expected) = (self.setup.get(path).await, sddl(&format!("D:{entries}")));
+        let found = self.setup.get(path).await;
+        let expected = sddl(&format!("D:{entries}"));
         assert_eq!(found.entries(), expected.entries(), "{path} has {:?}", found.to_sddl(None));
     }
 
     /// Creates two to seven objects, from `top` down. Some get random entries, an owner or protection, before the
     /// server creates their children. Returns each path with the descriptor that it was created with.
     pub(crate) async fn random_tree(&self, top: &str, random: &mut Random) -> Vec<(String, Descriptor)> {
-        let (mut created, mut folders) = (Vec::new(), Vec::<String>::new());
+        let mut created = Vec::new();
+        let mut folders = Vec::<String>::new();
         for n in 0..2 + random.below(6) {
             let path = match folders.as_slice() {
                 [] => top.to_owned(),

@@ -30,7 +30,8 @@ const FLAG_TABLE: [(Affects, ChildTypes, [&str; 5]); 13] = [
 #[tokio::test]
 async fn every_strategy_reaches_existing_and_new_objects_alike() {
     let lab = Lab::start().await;
-    let (mut target, tim) = (lab.target().await, lab.client("tim").await);
+    let mut target = lab.target().await;
+    let tim = lab.client("tim").await;
     for (row, (affects, child_types, expected)) in FLAG_TABLE.into_iter().enumerate() {
         // The first tree gets its entries from the target. In the second one, only the top does.
         let new = TREE.map(|path| path.replace("/temp/", "/new/").replace("/new/", &format!("/new{row}/")));
@@ -41,7 +42,8 @@ async fn every_strategy_reaches_existing_and_new_objects_alike() {
         let (plan, _) = apply(&mut target, &declared).await;
         lab.create(&new.iter().skip(1).map(String::as_str).collect::<Vec<_>>()).await;
         for (n, expected) in expected.into_iter().enumerate() {
-            let (flags, is_granted) = (expected.trim_end_matches('+'), expected.ends_with('+'));
+            let flags = expected.trim_end_matches('+');
+            let is_granted = expected.ends_with('+');
             let entry = sddl(&if flags == "-" { "D:".to_owned() } else { format!("D:(A;{flags};FR;;;tim)") });
             for path in [TREE[n], if n == 0 { &top } else { &new[n] }] {
                 let mut found = lab.setup.get(path).await.dacl.unwrap().entries.unwrap();

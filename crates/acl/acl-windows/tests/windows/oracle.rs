@@ -16,7 +16,9 @@ use std::{
 #[test]
 fn access_and_both_forms_agree_with_samba() {
     Tool::SAMBA.require().unwrap();
-    let (mut input, mut cases, users) = (tempfile::tempfile().unwrap(), Vec::new(), users());
+    let mut input = tempfile::tempfile().unwrap();
+    let mut cases = Vec::new();
+    let users = users();
     for seed in 0..count("descriptors", 10_000, 100_000) {
         let mut random = Random(seed);
         let mut entries = random.entries(8);
@@ -24,13 +26,15 @@ fn access_and_both_forms_agree_with_samba() {
             .iter_mut()
             .filter(|_| random.one_in(3))
             .for_each(|ace| ace.flags = ace.flags | AceFlags::INHERITED);
-        let (protected, auto_inherited) = (random.one_in(2), random.one_in(2));
+        let protected = random.one_in(2);
+        let auto_inherited = random.one_in(2);
         let dacl = Acl { protected, auto_inherited, entries: Some(entries), ..Acl::default() };
         let descriptor =
             Descriptor { owner: Some(random.account()), dacl: Some(dacl), ..Descriptor::default() };
         let token = &users[random.below(users.len())].1;
         let sids: Vec<String> = token.iter().map(Sid::to_string).collect();
-        let (text, bytes) = (descriptor.to_sddl(None).unwrap(), descriptor.to_bytes().unwrap());
+        let text = descriptor.to_sddl(None).unwrap();
+        let bytes = descriptor.to_bytes().unwrap();
         input.write_all(format!("{text} {} {}\n", hex::encode(bytes), sids.join(" ")).as_bytes()).unwrap();
         cases.push((descriptor, token));
     }
@@ -61,7 +65,9 @@ fn domain() -> Sid {
 
 #[test]
 fn sddl_gives_the_bytes_that_windows_gives() {
-    let (mut total, mut padded, domain) = (0, 0, domain());
+    let mut total = 0;
+    let mut padded = 0;
+    let domain = domain();
     for name in ["short-ordinary-acls", "short-ordinary-acls-v2", "registry-object-rights", "oversize-acls"] {
         let json = vectors(&format!("{name}.json"));
         for (text, bytes) in serde_json::from_str::<BTreeMap<String, Vec<u8>>>(&json).unwrap() {

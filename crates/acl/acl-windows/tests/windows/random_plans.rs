@@ -68,7 +68,8 @@ async fn plans_predict_what_the_server_grants() {
     let lab = Lab::start().await;
     // On this share no random deny can lock the administrator out.
     let mut target = lab.target_at(&lab.samba.address("admin", "setup")).await;
-    let (mut clients, mut differences) = (Vec::new(), 0);
+    let mut clients = Vec::new();
+    let mut differences = 0;
     for (name, _) in users() {
         clients.push((format!(r"LAB\{name}"), lab.client(name).await));
     }
@@ -83,7 +84,8 @@ async fn plans_predict_what_the_server_grants() {
                 paths.iter().filter(|path| **path == paths[first] || random.one_in(3)).collect();
             let declarations = chosen.iter().rev().map(|path| declaration(path, &mut random)).collect();
             let set = Set { name: "random".to_owned(), declarations };
-            let (descriptors, before) = (lab.descriptors(&paths).await, granted(&clients, &paths).await);
+            let descriptors = lab.descriptors(&paths).await;
+            let before = granted(&clients, &paths).await;
             let plan = target.plan(&set).await.unwrap();
             if let Some(apply) = charter_acl::apply(&mut target, &plan, None, true).unwrap() {
                 applies.push((apply.await.unwrap().id, descriptors));

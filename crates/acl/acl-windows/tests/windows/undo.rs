@@ -9,7 +9,8 @@ use charter_acl::{Declaration, Right, Target};
 #[tokio::test]
 async fn undo_also_reaches_what_was_created_since() {
     let lab = Lab::start().await;
-    let (mut target, before) = (lab.target().await, lab.descriptors(&TREE).await);
+    let mut target = lab.target().await;
+    let before = lab.descriptors(&TREE).await;
     let declared =
         Declaration { owner: Some("bob".into()), ..acl("/temp", [allow("tim", &[Right::Modify])]) };
     let (_, applied) = apply(&mut target, &set([declared.clone()])).await;
@@ -36,7 +37,8 @@ async fn undo_also_reaches_what_was_created_since() {
 #[tokio::test]
 async fn a_direct_change_is_drift_and_no_undo_overrides_it() {
     let lab = Lab::start().await;
-    let (mut target, declared) = (lab.target().await, set([acl("/temp", [allow("tim", &[Right::Read])])]));
+    let mut target = lab.target().await;
+    let declared = set([acl("/temp", [allow("tim", &[Right::Read])])]);
     let (_, applied) = apply(&mut target, &declared).await;
     lab.setup.set(TREE[4], sddl("D:AI(A;ID;FA;;;WD)")).await;
     let changed = lab.descriptors(&TREE).await;

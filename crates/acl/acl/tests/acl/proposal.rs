@@ -34,7 +34,8 @@ fn examples_state_what_the_proposal_says() {
     let reads = "allow tim read, execute, list";
     let modifies = "allow tim modify, write, read, execute, list";
     let administrators = "allow Administrators full";
-    let (temp, another) = ("temp at least", "temp/anotherfolder");
+    let temp = "temp at least";
+    let another = "temp/anotherfolder";
     let file = "temp/tempfile.txt at least: deny tim read, execute; allow bob modify, write, read, execute";
     let domain = r"allow TheNet\bob full; allow S-1-5-18 modify, write, read, execute, list";
     for (text, expected) in [

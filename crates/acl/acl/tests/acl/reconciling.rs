@@ -23,7 +23,8 @@ fn entries(text: &'static str) -> Vec<Short> {
 
 #[test]
 fn each_rule_removes_what_it_says() {
-    let (existing, managed) = (entries("a+w a-x b+r c+r d+r"), entries("c+r"));
+    let existing = entries("a+w a-x b+r c+r d+r");
+    let managed = entries("c+r");
     for (rule, wanted, add, adopt, remove) in [
         (Rule::Present, "a+r b+r", "a+r", "b+r", "a+w c+r"),
         (Rule::Present, "c+r c+r", "", "", ""),

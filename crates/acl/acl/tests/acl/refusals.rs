@@ -7,8 +7,8 @@ use charter_acl::{DECLARATIONS_MAX, FILE_BYTES_MAX, Set, parse};
 #[track_caller]
 fn refused(file: &str, marked: &str, cause: &str) {
     let (before, _) = marked.split_once('^').unwrap();
-    let (line, column) =
-        (before.split('\n').count(), before.rsplit('\n').next().unwrap().chars().count() + 1);
+    let line = before.split('\n').count();
+    let column = before.rsplit('\n').next().unwrap().chars().count() + 1;
     let message = refusal(file, &marked.replacen('^', "", 1));
     assert!(
         message.starts_with(&format!("{file}:{line}:{column}: ")) && message.contains(cause),

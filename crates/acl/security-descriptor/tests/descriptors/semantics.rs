@@ -19,7 +19,8 @@ fn canonical_order_keeps_the_order_of_inherited_entries() {
 
 #[test]
 fn generic_rights_and_creators_are_replaced_only_where_they_apply() {
-    let (parent, child) = ("D:(A;OICIIO;GA;;;CO)(A;CI;GR;;;BU)", "O:SYD:");
+    let parent = "D:(A;OICIIO;GA;;;CO)(A;CI;GR;;;BU)";
+    let child = "O:SYD:";
     assert_eq!(propagated(parent, child, ObjectKind::File), "O:SYD:AI(A;ID;FA;;;SY)");
     assert_eq!(
         propagated(parent, child, ObjectKind::Folder),
@@ -29,7 +30,8 @@ fn generic_rights_and_creators_are_replaced_only_where_they_apply() {
 
 #[test]
 fn propagation_replaces_only_inherited_entries() {
-    let (parent, kind) = ("D:(A;OI;FR;;;BU)", ObjectKind::File);
+    let parent = "D:(A;OI;FR;;;BU)";
+    let kind = ObjectKind::File;
     assert_eq!(
         propagated(parent, "D:(D;;FW;;;BG)(A;ID;FA;;;WD)S:(AU;SA;FA;;;WD)", kind),
         "D:AI(D;;FW;;;BG)(A;ID;FR;;;BU)S:(AU;SA;FA;;;WD)"

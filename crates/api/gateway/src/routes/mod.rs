@@ -131,7 +131,8 @@ impl Routes {
         method::check_extra(&extra_methods).map_err(InvalidRoutes::Form)?;
         let mut routes: Vec<Route> = Vec::new();
         for written in file.routes {
-            let (number, request) = (routes.len() + 1, written.request.clone());
+            let number = routes.len() + 1;
+            let request = written.request.clone();
             let route = Route::new(written, &extra_methods).and_then(|route| reachable(route, &routes));
             routes.push(route.map_err(|cause| InvalidRoutes::Route { number, request, cause })?);
         }

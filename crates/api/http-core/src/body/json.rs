@@ -72,7 +72,8 @@ pub(super) fn parse_unique(bytes: &[u8]) -> Result<Json<'_>, Problem> {
 /// Also limits the number of values, each of which takes far more memory than text.
 pub(super) fn parse_limited(bytes: &[u8], values_max: usize) -> Result<Json<'_>, Problem> {
     refuse_reserved_key(bytes)?;
-    let (syntax_error, values_left) = (RefCell::new(None), Cell::new(values_max));
+    let syntax_error = RefCell::new(None);
+    let values_left = Cell::new(values_max);
     let mut reader = serde_json::Deserializer::from_slice(bytes);
     let unique = UniqueKeys { syntax_error: &syntax_error, values_left: &values_left, depth: 0 };
     let value = unique.deserialize(&mut reader).and_then(|value| reader.end().map(|()| value));
@@ -176,7 +177,8 @@ impl<'de> Visitor<'de> for UniqueKeys<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Json<'de>, A::Error> {
         let below = self.below()?;
-        let (mut object, mut keys) = (Members::new(), BTreeSet::new());
+        let mut object = Members::new();
+        let mut keys = BTreeSet::new();
         while let Some(key) = members.next_key_seed(Key)? {
             let value = members.next_value_seed(below)?;
             let is_duplicate = object.iter().take(COMPARED_KEYS_MAX).any(|(known, _)| *known == key)

@@ -6,7 +6,8 @@ use charter_control::{BackupError, OperationError};
 
 impl From<BackupError> for Problem {
     fn from(error: BackupError) -> Self {
-        let (code, detail) = (error.code(), error.to_string());
+        let code = error.code();
+        let detail = error.to_string();
         match error {
             BackupError::NoFolder | BackupError::Operation(OperationError::Running { .. }) => {
                 Self::new(StatusCode::CONFLICT, code, detail)

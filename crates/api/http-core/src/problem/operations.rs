@@ -6,7 +6,8 @@ use charter_control::{OperationError, ProjectionError};
 
 impl From<OperationError> for Problem {
     fn from(error: OperationError) -> Self {
-        let (code, detail) = (error.code(), error.to_string());
+        let code = error.code();
+        let detail = error.to_string();
         match error {
             OperationError::NotFound => Self::not_found(),
             OperationError::Running { .. }
@@ -20,7 +21,8 @@ impl From<OperationError> for Problem {
 
 impl From<ProjectionError> for Problem {
     fn from(error: ProjectionError) -> Self {
-        let (code, detail) = (error.code(), error.to_string());
+        let code = error.code();
+        let detail = error.to_string();
         let invalid = |field| Self::invalid_member(code, field, detail.clone());
         match error {
             // Callers who get this may rebuild any projection: there is nothing to hide.

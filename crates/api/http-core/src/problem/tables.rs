@@ -6,7 +6,8 @@ use charter_control::{NameSearchError, TablesError};
 
 impl From<TablesError> for Problem {
     fn from(error: TablesError) -> Self {
-        let (code, detail) = (error.code(), error.to_string());
+        let code = error.code();
+        let detail = error.to_string();
         match error {
             TablesError::Store(error) => error.into(),
             TablesError::Behind { .. } | TablesError::NotBuilt => {

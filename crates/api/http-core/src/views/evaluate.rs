@@ -132,7 +132,8 @@ impl<'a> Questions<'a> {
         object: ObjectId,
         field: &str,
     ) -> Result<(QuestionSubject, Decision), Problem> {
-        let (request, scope) = (self.request, Scope::Object(object));
+        let request = self.request;
+        let scope = Scope::Object(object);
         let can_see = || request.policy.object(object).is_some_and(|view| request.can_see(&view));
         let hidden = || Problem::not_found().with_field(field);
         let subject = self.subject_at(scope).map_err(|problem| if can_see() { problem } else { hidden() })?;

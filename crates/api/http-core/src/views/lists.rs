@@ -62,7 +62,8 @@ pub fn allowed_objects<'a>(
     };
     let first = fetch(page.after());
     let all = first.all;
-    let (mut first, mut last) = (Some(first), None);
+    let mut first = Some(first);
+    let mut last = None;
     let rows = std::iter::from_fn(|| {
         let now = match first.take() {
             Some(first) => first,

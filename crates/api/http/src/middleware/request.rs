@@ -119,7 +119,8 @@ fn echoed_id(request: &Request) -> Option<HeaderValue> {
         return None;
     }
     let mut sent = request.headers().get_all(&REQUEST_ID).iter();
-    let (only, other) = (sent.next(), sent.next());
+    let only = sent.next();
+    let other = sent.next();
     only.filter(|_| other.is_none()).cloned()
 }
 

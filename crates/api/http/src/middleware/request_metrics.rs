@@ -56,7 +56,8 @@ mod tests {
 
     #[test]
     fn each_method_and_status_is_counted_in_its_own_series() {
-        let (recorder, route) = (PrometheusBuilder::new().build_recorder(), RequestMetrics::default());
+        let recorder = PrometheusBuilder::new().build_recorder();
+        let route = RequestMetrics::default();
         let requests = [("GET", 404), ("GET", 200), ("HEAD", 200), ("GET", 204), ("GET", 200)];
 
         metrics::with_local_recorder(&recorder, || {

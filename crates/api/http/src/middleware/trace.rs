@@ -88,7 +88,10 @@ fn parent(headers: &HeaderMap) -> Option<TraceParent<'_>> {
     let mut sent = headers.get_all(TRACEPARENT).iter();
     let (Some(value), None) = (sent.next(), sent.next()) else { return None };
     let mut parts = value.to_str().ok()?.split('-');
-    let (version, trace, span, flags) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?);
+    let version = parts.next()?;
+    let trace = parts.next()?;
+    let span = parts.next()?;
+    let flags = parts.next()?;
     let is_whole =
         is_hex(version, 2) && version != "ff" && is_hex(flags, 2) && is_id(trace, 32) && is_id(span, 16);
     // Later versions may have more parts, this version may not.
@@ -98,7 +101,8 @@ fn parent(headers: &HeaderMap) -> Option<TraceParent<'_>> {
 impl TraceParent<'_> {
     /// Converts it without the `tracestate`, which callers can make as long as they like.
     fn context(self) -> Option<SpanContext> {
-        let (trace, span) = (TraceId::from_hex(self.trace).ok()?, SpanId::from_hex(self.span).ok()?);
+        let trace = TraceId::from_hex(self.trace).ok()?;
+        let span = SpanId::from_hex(self.span).ok()?;
         let sampled = TraceFlags::new(u8::from_str_radix(self.flags, 16).ok()?) & TraceFlags::SAMPLED;
         Some(SpanContext::new(trace, span, sampled, true, TraceState::NONE))
     }

@@ -40,7 +40,8 @@ pub(crate) async fn enroll(
     request: AuthenticatedRequest,
     body: Body<dto::AgentEnrollment>,
 ) -> ApiResult<dto::BootstrapTokenIssued> {
-    let (nodes, dto::AgentEnrollment { name, expires_at }) = (request.app.modules.nodes(), body.value);
+    let nodes = request.app.modules.nodes();
+    let dto::AgentEnrollment { name, expires_at } = body.value;
     let (secret, token_hash) = nodes.new_token().await.map_err(|error| {
         tracing::warn!(%error, "a bootstrap token can't be created");
         Problem::unavailable()
@@ -50,8 +51,8 @@ pub(crate) async fn enroll(
     let version = request.app.control.submit(Request { returns_secret: true, ..command }).await?.last;
     let after = request.after_version(version).await?;
     let agent = view(after.policy.find_agent(name.as_str()).ok_or_else(Problem::not_found)?, after.now);
-    let (secret, address) =
-        (dto::Secret::new(secret.expose()), nodes.address().map(|address| address.to_string()));
+    let secret = dto::Secret::new(secret.expose());
+    let address = nodes.address().map(|address| address.to_string());
     Ok(ApiResponse::created(
         version,
         format!("/api/v1/agents/{}", agent.id),

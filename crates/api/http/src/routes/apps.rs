@@ -20,7 +20,8 @@ use std::collections::BTreeSet;
 #[utoipa::path(get, path = "/api/v1/apps", operation_id = "list_apps", tag = "apps",
     responses((status = 200, description = "One page of apps", body = dto::List<dto::AppSummary>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AppSummary>> {
-    let (page, policy) = (request.page_from_query()?, &request.policy);
+    let page = request.page_from_query()?;
+    let policy = &request.policy;
     request.app.require_apps()?;
     let with_object = policy.objects_of_type(APP, None).filter_map(|object| object.external_id);
     let names: BTreeSet<_> =
@@ -62,7 +63,8 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AppDeta
            ("app" = String, Path, description = "The second part of the app's name")),
     responses((status = 200, description = "One page of switches", body = dto::List<dto::AppSwitch>)))]
 pub(crate) async fn history(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AppSwitch>> {
-    let (page, app) = (request.page_from_query()?, path_app(&request, READ)?);
+    let page = request.page_from_query()?;
+    let app = path_app(&request, READ)?;
     let all = request.policy.app(app.name().as_str()).map(|it| it.switches.as_slice()).unwrap_or_default();
     let older = all.iter().rev().filter(|offset| page.after().is_none_or(|last| offset.get() < last.get()));
     let (offsets, next) = page.take_page(older, |offset| Position::new(offset.get()));
@@ -130,7 +132,8 @@ pub(crate) async fn check(
     request: AuthenticatedRequest,
     body: Body<dto::ActorCheckRequest>,
 ) -> ApiResult<dto::ActorCheck> {
-    let (question, policy) = (body.value, &request.policy);
+    let question = body.value;
+    let policy = &request.policy;
     let invalid = |field, error: charter_deploy_bucket::Error| {
         Problem::invalid_member("invalid_value", field, error.to_string())
     };

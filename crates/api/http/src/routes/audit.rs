@@ -221,7 +221,8 @@ fn type_filter(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Problem> {
 
 /// Returns the filters for the requested range. Both ends are included.
 async fn range_filters(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Problem> {
-    let (from, to) = (parse_bound(request, "from")?, parse_bound(request, "to")?);
+    let from = parse_bound(request, "from")?;
+    let to = parse_bound(request, "to")?;
     let is_reversed = match (from, to) {
         (Some(AsOf::Offset(from)), Some(AsOf::Offset(to))) => from > to,
         (Some(AsOf::Time(from)), Some(AsOf::Time(to))) => from > to,

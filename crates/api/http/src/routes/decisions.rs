@@ -27,7 +27,8 @@ pub(crate) async fn check(
     body: Body<dto::CheckRequest>,
 ) -> ApiResult<dto::Decision> {
     let question = body.value;
-    let (user, object) = (question.user.as_deref(), question.object.as_deref());
+    let user = question.user.as_deref();
+    let object = question.object.as_deref();
     let questions = Questions::about(&request, user)?;
     let (_, scope, result) = questions.evaluate(&question.permission, object)?;
     Ok(ApiResponse::ok(request.policy.version(), questions.to_response(&result, &question.permission, scope)))
@@ -75,7 +76,8 @@ pub(crate) async fn explain(
     body: Body<dto::CheckRequest>,
 ) -> ApiResult<dto::Explanation> {
     let question = body.value;
-    let (user, object) = (question.user.as_deref(), question.object.as_deref());
+    let user = question.user.as_deref();
+    let object = question.object.as_deref();
     let questions = Questions::about(&request, user)?;
     let (subject, scope, result) = questions.evaluate(&question.permission, object)?;
     let decision = questions.to_response(&result, &question.permission, scope);

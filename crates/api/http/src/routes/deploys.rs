@@ -76,7 +76,8 @@ pub(crate) async fn collect(
     request: AuthenticatedRequest,
     body: Body<dto::CollectRequest>,
 ) -> ApiResult<dto::CollectResult> {
-    let (apps, app) = (request.app.require_apps()?, path_app(&request, DEPLOY)?);
+    let apps = request.app.require_apps()?;
+    let app = path_app(&request, DEPLOY)?;
     // No command decides this, so a revocation on another server has to be read first.
     apps.require_may_collect(&request.caller, app.name()).await?;
     let keep = body.value.keep.map_or(apps.previous_versions(), usize::from);
@@ -97,7 +98,8 @@ struct Terms {
 
 /// Returns the app of the path and a place among the running deploys, if the caller may deploy it.
 fn admit(request: &AuthenticatedRequest) -> Result<(AppName, Permits), Problem> {
-    let (apps, name) = (request.app.require_apps()?, path_name(request)?);
+    let apps = request.app.require_apps()?;
+    let name = path_name(request)?;
     apps.require_may_deploy(&request.caller, &name)?;
     Ok((name, apps.admit(request.share).ok_or_else(Problem::too_many_deploys)?))
 }
@@ -113,7 +115,8 @@ async fn switch(
         let detail = "this server writes to another bucket: check `--bucket` and `--server`";
         return Err(Problem::new(StatusCode::CONFLICT, "other_bucket", detail).with_field("bucket"));
     }
-    let (caller, meta) = (request.caller.clone(), request.meta(hash).await?);
+    let caller = request.caller.clone();
+    let meta = request.meta(hash).await?;
     let asked = SwitchRequest { name: name.clone(), caller, meta, expected_sequence, dry_run };
     let switched = apps.switch(asked, change, place).await?;
     Ok(ApiResponse::ok(request.app.control.version(), views::result(&name, switched, dry_run)))

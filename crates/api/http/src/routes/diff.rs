@@ -43,7 +43,8 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffRe
     let number = |name: &str| request.params.number::<u32>(name);
     let page = SummaryPage::new(number("lines_from")?, number("lines")?, number("names")?)
         .map_err(|invalid| Problem::invalid_parameter(invalid.name, invalid.detail))?;
-    let (from, to) = (historical_policy(&request, "from").await?, historical_policy(&request, "to").await?);
+    let from = historical_policy(&request, "from").await?;
+    let to = historical_policy(&request, "to").await?;
     let from =
         from.ok_or_else(|| Problem::invalid_parameter("from", "must be an offset or an RFC 3339 time"))?;
     // Policy and head are read together, because other requests append events while the earlier policy is replayed.

@@ -63,8 +63,8 @@ pub(crate) async fn give(
     request: AuthenticatedRequest,
     body: Body<dto::EligibilityCreate>,
 ) -> ApiResult<dto::Eligibility> {
-    let (Body { value: dto::EligibilityCreate { subject, role, scope, rules }, hash }, control) =
-        (body, &request.app.control);
+    let Body { value: dto::EligibilityCreate { subject, role, scope, rules }, hash } = body;
+    let control = &request.app.control;
     let command = GiveEligibility {
         scope: request.scope_ref(&scope, "scope", &RequiredPermission::Core(CONFIGURE))?,
         subject: resolve_subject(&request, &subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),

@@ -24,7 +24,8 @@ use uuid::Uuid;
     tag = "escalations",
     responses((status = 200, description = "One page", body = dto::List<dto::Escalation>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Escalation>> {
-    let (page, state) = (request.page_from_query()?, request.params.text("state"));
+    let page = request.page_from_query()?;
+    let state = request.params.text("state");
     let states = [&["open", "unreviewed"][..], &EscalationState::ALL.map(EscalationState::as_str)].concat();
     if state.is_some_and(|state| !states.contains(&state)) {
         return Err(Problem::invalid_parameter("state", format!("must be one of {}", states.join(", "))));
@@ -98,7 +99,8 @@ pub(crate) async fn dry_run(
     request: AuthenticatedRequest,
     body: Body<dto::EscalationCreate>,
 ) -> ApiResult<dto::EscalationDryRun> {
-    let (policy, limits) = (&request.policy, request.app.control.limits());
+    let policy = &request.policy;
+    let limits = request.app.control.limits();
     let plan = command(&request, body.value)?
         .plan(policy, &Context::new(&request.caller, request.now, &mut Uuid::nil, limits))
         .map_err(CommandError::Refused)?;
@@ -203,7 +205,8 @@ async fn as_of_version(
 
 /// A requester may not see the role or the object yet, so only the command says whether they are eligible.
 fn command(request: &AuthenticatedRequest, new: dto::EscalationCreate) -> Result<RequestEscalation, Problem> {
-    let (control, policy) = (&request.app.control, &request.policy);
+    let control = &request.app.control;
+    let policy = &request.policy;
     let scope = new.scope.map(|text| {
         if text == "global" {
             Scope::Global

@@ -47,8 +47,8 @@ async fn pass_on(context: AuthenticatedRequest, request: Request) -> Result<Resp
     {
         return Err(Problem::not_found());
     }
-    let (method, query) =
-        (context.route.method.to_owned(), request.uri().query().unwrap_or_default().to_owned());
+    let method = context.route.method.to_owned();
+    let query = request.uri().query().unwrap_or_default().to_owned();
     let text = |name: &str| Some((name.to_owned(), context.headers.get(name)?.to_str().ok()?.to_owned()));
     let headers = REQUEST_HEADERS.into_iter().filter_map(text).collect();
     let (body, hash) = if method == "GET" { Default::default() } else { read_bytes(request).await? };

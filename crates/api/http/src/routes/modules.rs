@@ -56,7 +56,8 @@ pub(crate) async fn install(
     // A request with invalid headers must not run the program.
     request.meta(body.hash).await?;
     let (catalog, release) = request.app.modules.inspect(&request.caller, &body.value.path).await?;
-    let (name, host) = (catalog.namespace.clone(), request.app.modules.this_host().await?);
+    let name = catalog.namespace.clone();
+    let host = request.app.modules.this_host().await?;
     let command = InstallModule { catalog, release, host, take_over: body.value.take_over };
     let version = request.submit(command, body.hash).await?.last;
     let module = module(&request.after_version(version).await?, &name).await?;
@@ -92,7 +93,8 @@ pub(crate) async fn upgrade(
     params(("name" = String, Path, description = "The module")),
     responses((status = 200, description = "The preview", body = dto::UninstallPreview)))]
 pub(crate) async fn preview_uninstall(request: AuthenticatedRequest) -> ApiResult<dto::UninstallPreview> {
-    let (name, policy) = (installed(&request, "core.module.uninstall")?, &request.policy);
+    let name = installed(&request, "core.module.uninstall")?;
+    let policy = &request.policy;
     // The lists hide nothing, so they are only for a caller whose command would be accepted.
     let command = RequestUninstall { module: name.clone(), previewed_at: policy.version(), force: false };
     let meta = charter_control::RequestMeta::new(charter_events::Via::Api);

@@ -124,7 +124,8 @@ pub(crate) async fn callback(request: PublicRequest) -> ApiResult<()> {
 }
 
 async fn handle_callback(request: &PublicRequest) -> ApiResult<()> {
-    let (oidc, control) = (request.app.require_oidc()?, &request.app.control);
+    let oidc = request.app.require_oidc()?;
+    let control = &request.app.control;
     let cookie = cookies::read_flow(&request.app.config, &request.headers)?;
     let browser_flow: Option<BrowserFlow> = cookie.and_then(|text| oidc.cipher.decrypt(text, request.now));
     let browser_flow = browser_flow.ok_or_else(Problem::not_this_sign_in)?;
@@ -141,7 +142,8 @@ async fn handle_callback(request: &PublicRequest) -> ApiResult<()> {
     let method =
         if browser_flow.invitation.is_some() { SignInMethod::Link } else { SignInMethod::IdentityProvider };
     if let Some(invited) = browser_flow.invitation {
-        let (secret, name) = (invited.secret(), invited.display_name);
+        let secret = invited.secret();
+        let name = invited.display_name;
         let meta = invitations::link_request_meta(request, Hash::new(id))?;
         control.accounts().accept_invitation_with_identity(&secret, identity.clone(), name, meta).await?;
     }
@@ -197,8 +199,10 @@ pub(crate) async fn finish_device(
     request: PublicRequest,
     body: Body<dto::DeviceTokenRequest>,
 ) -> ApiResult<dto::SessionStarted> {
-    let (oidc, control) = (request.app.require_oidc()?, &request.app.control);
-    let (handle, in_cookie) = (body.value.device_handle.into_inner(), body.value.cookie);
+    let oidc = request.app.require_oidc()?;
+    let control = &request.app.control;
+    let handle = body.value.device_handle.into_inner();
+    let in_cookie = body.value.cookie;
     if in_cookie {
         cookies::require_own_site(&request.app.config, &Method::POST, &request.headers)?;
     }

@@ -238,7 +238,8 @@ struct DecodedEvents {
 
 /// Runs on a blocking thread, because there can be very many events, and each is checked.
 async fn decode_events(sides: &Arc<BeforeAndAfter>, preview: &Preview) -> Result<DecodedEvents, Problem> {
-    let (sides, preview) = (Arc::clone(sides), preview.clone());
+    let sides = Arc::clone(sides);
+    let preview = preview.clone();
     let events = tokio::task::spawn_blocking(move || -> Result<DecodedEvents, Problem> {
         let all = decode_all(&preview.events)?;
         let visible = sides.visible_events(&preview.events, &all, PREVIEW_EVENTS_MAX)?;

@@ -91,8 +91,9 @@ pub(crate) async fn skip(
     body: Body<dto::SkipRequest>,
 ) -> ApiResult<dto::Projection> {
     request.require("core.projection.rebuild", Scope::Global)?;
-    let (control, name, meta) =
-        (&request.app.control, request.path_param("name"), request.meta(body.hash).await?);
+    let control = &request.app.control;
+    let name = request.path_param("name");
+    let meta = request.meta(body.hash).await?;
     let version = control.projector().skip_event(name, body.value.offset, &request.caller, meta).await?;
     Ok(ApiResponse::ok(version, views::projection(control.projector().projection(name).await?)))
 }

@@ -46,7 +46,8 @@ pub(crate) async fn session_created(
     session: SignedIn,
     in_cookie: bool,
 ) -> ApiResult<dto::SessionStarted> {
-    let (app, location) = (&request.app, format!("/api/v1/user/me/sessions/{}", session.session));
+    let app = &request.app;
+    let location = format!("/api/v1/user/me/sessions/{}", session.session);
     let set =
         || cookies::set_session(&app.config, session.secret.expose(), app.control.now(), session.expires_at);
     let cookie = in_cookie.then(set).flatten();

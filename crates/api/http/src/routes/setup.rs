@@ -39,8 +39,8 @@ pub(crate) async fn first_administrator(
         external_id: None,
         identity: None,
     };
-    let (code, password) =
-        (SecretText::new(input.code.into_inner()), SecretText::new(input.password.into_inner()));
+    let code = SecretText::new(input.code.into_inner());
+    let password = SecretText::new(input.password.into_inner());
     let receipt = request.app.control.accounts().setup(&code, profile, password, request.meta(hash)?).await?;
     let id = UserId::new(receipt.created.ok_or_else(Problem::internal)?);
     let user = dto::UserRef {

@@ -193,7 +193,8 @@ pub(crate) async fn link_identity(
 ) -> ApiResult<dto::User> {
     let id = path_user(&request, "core.user.edit")?;
     let Body { value, hash } = body;
-    let (caller, meta) = (request.caller.clone(), request.meta(hash).await?);
+    let caller = request.caller.clone();
+    let meta = request.meta(hash).await?;
     let receipt = request.app.control.accounts().set_identity(caller, id, Some(value.into()), meta).await?;
     respond_with_user(&request, receipt.last, id).await
 }
@@ -206,7 +207,8 @@ pub(crate) async fn link_identity(
     responses((status = 204, description = "The user has no linked identity")))]
 pub(crate) async fn unlink_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let id = path_user(&request, "core.user.edit")?;
-    let (caller, meta) = (request.caller.clone(), request.meta(body.hash).await?);
+    let caller = request.caller.clone();
+    let meta = request.meta(body.hash).await?;
     let receipt = request.app.control.accounts().set_identity(caller, id, None, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }

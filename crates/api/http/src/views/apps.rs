@@ -25,7 +25,8 @@ pub(crate) fn has_permission(request: &AuthenticatedRequest, key: &str, name: &s
 
 /// Returns the app of the path, if the caller has a permission on it. One that they may not see is reported as missing.
 pub(crate) fn path_app(request: &AuthenticatedRequest, key: &str) -> Result<App, Problem> {
-    let (apps, name) = (request.app.require_apps()?, path_name(request)?);
+    let apps = request.app.require_apps()?;
+    let name = path_name(request)?;
     if has_permission(request, key, name.as_str()) {
         Ok(apps.app(&name))
     } else if has_permission(request, READ, name.as_str()) {
@@ -109,7 +110,9 @@ pub(crate) fn difference(difference: &Difference) -> dto::AppDifference {
         Difference::ValueChanged(class, name) => (Kind::ValueChanged, class, text(name), None, None),
         Difference::ValueRemoved(class, name) => (Kind::ValueRemoved, class, text(name), None, None),
     };
-    let (class, reopens, text) = (class.to_string(), difference.reopens(), difference.to_string());
+    let class = class.to_string();
+    let reopens = difference.reopens();
+    let text = difference.to_string();
     dto::AppDifference { kind, class, name, before, after, reopens, text }
 }
 

@@ -32,10 +32,8 @@ pub(crate) async fn render(request: &AuthenticatedRequest) -> Result<String, Pro
 }
 
 fn count(it: &Escalation, user: String, now: Timestamp) {
-    let (labels, state) = (
-        [("user", user), ("role", it.role_name.clone()), ("namespace", it.scope_name.clone())],
-        it.state(now),
-    );
+    let labels = [("user", user), ("role", it.role_name.clone()), ("namespace", it.scope_name.clone())];
+    let state = it.state(now);
     for (name, counts, about) in [
         ("charter_escalations_active", state == State::Active, "Escalations that are active"),
         ("charter_escalations_pending", state == State::Pending, "Requests that wait for approvals"),

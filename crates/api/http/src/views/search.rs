@@ -166,7 +166,9 @@ async fn readable(
     request: &AuthenticatedRequest,
     type_name: Option<&str>,
 ) -> Result<Option<Vec<Uuid>>, Problem> {
-    let (policy, caller, now) = (request.policy.clone(), request.caller.clone(), request.now);
+    let policy = request.policy.clone();
+    let caller = request.caller.clone();
+    let now = request.now;
     let type_name = type_name.map(str::to_owned);
     let work = move || {
         let at = policy.at(now);

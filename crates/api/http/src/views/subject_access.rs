@@ -25,7 +25,8 @@ pub(super) fn permissions(
     subject: Subject,
     explained: bool,
 ) -> Vec<dto::PermissionEntry> {
-    let (policy, scope) = (&request.policy, Scope::Object(object.id));
+    let policy = &request.policy;
+    let scope = Scope::Object(object.id);
     let needs_grants = explained || matches!(subject, Subject::Group(_));
     let grants = if needs_grants { active_grants(request, subject, scope) } else { Vec::new() };
     // A platform-wide wildcard also reaches an object that does not inherit.
@@ -106,7 +107,8 @@ fn group_outcome(
     let by_wildcard: Vec<_> =
         global.iter().filter(|view| matches_key(request, view, key, true)).map(|view| view.id).collect();
     if !by_wildcard.is_empty() {
-        let (state, reason) = (dto::PermissionState::Allowed, DecisionReason::Administrator);
+        let state = dto::PermissionState::Allowed;
+        let reason = DecisionReason::Administrator;
         return Outcome { state, reason, scope: None, grants: by_wildcard };
     }
     let matching: Vec<_> = grants.iter().filter(|view| matches_key(request, view, key, false)).collect();

@@ -68,10 +68,13 @@ async fn hidden_object_looks_missing_on_every_route() {
                 serde_json::from_str(&body.to_string().replace("ID", id)).unwrap()
             };
             let path = path.replace("ID", id);
-            let (api, carol) = (&api, &carol);
+            let api = &api;
+            let carol = &carol;
             async move { api.by(carol, method, &path, body).await }
         };
-        let (existing, missing, other_kind) = (request("s1").await, request("s9").await, request("eu").await);
+        let existing = request("s1").await;
+        let missing = request("s9").await;
+        let other_kind = request("eu").await;
         assert_eq!(existing.status, 404, "{method} {path}: {}", existing.text);
         assert_same_response(&existing, &missing, path);
         assert_same_response(&existing, &other_kind, path);

@@ -121,7 +121,8 @@ fn names_resource(row: &RouteRule) -> bool {
 /// Returns the secrets of two callers who may read nothing that the fixture creates: one has no permissions, the other
 /// has every permission on another object, so that all gates pass.
 async fn unprivileged_callers(fixture: &RouteFixture) -> [String; 2] {
-    let (api, odd) = (&fixture.api, fixture.api.user("odd").await);
+    let api = &fixture.api;
+    let odd = fixture.api.user("odd").await;
     let role = json!({"slug": "odd", "scope": "object", "permissions": ["core.*", "minecraft.*"]});
     api.admin("POST", "/roles", role).await.ok(201);
     let grant = json!({"subject": "user:odd", "role": "odd", "scope": "server:s2"});

@@ -43,7 +43,9 @@ async fn credential_revoked_during_body_upload_changes_nothing() {
     api.grant("user:bob", &["core.group.create", "core.user.create"], "global").await;
     let head = std::sync::Arc::new(std::sync::Mutex::new(api.head()));
     for (path, body) in [("/groups", json!({"slug": "ops"})), ("/users", json!({"username": "eve"}))] {
-        let (control, admin, last_head) = (api.router.clone(), api.admin.clone(), head.clone());
+        let control = api.router.clone();
+        let admin = api.admin.clone();
+        let last_head = head.clone();
         let shared = api.control.clone();
         let late = stream::once(async move {
             for verb in ["reactivate", "suspend"] {

@@ -48,7 +48,8 @@ async fn read_list(api: &Api, secret: &str, path: &str) -> Option<Vec<Value>> {
     if path.starts_with("/api/v1/operations") || path == "/api/v1/modules" || path == "/api/v1/agents" {
         return rows(&api.by(secret, "GET", path, Value::Null).await, "items");
     }
-    let (mut found, mut cursor) = (Vec::new(), String::new());
+    let mut found = Vec::new();
+    let mut cursor = String::new();
     loop {
         let page = format!("{path}{separator}limit=3{cursor}");
         let reply = api.by(secret, "GET", &page, Value::Null).await;
@@ -157,7 +158,8 @@ async fn list_holds_exactly_the_rows_its_caller_may_read() {
             "{list} has a route for a single row"
         );
     }
-    let (mut shown, mut hidden) = (0, 0);
+    let mut shown = 0;
+    let mut hidden = 0;
     for (list, one, sorts) in known {
         let all = read_list(&api, &api.admin, list).await.unwrap();
         assert!(!all.is_empty(), "{list} has rows");

@@ -29,7 +29,8 @@ const ALWAYS_REFUSED: [(&str, &str, &str); 8] = [
 
 /// Asserts the rules that one response must follow, by its row and the column of its caller.
 fn assert_rules(row: &RouteRule, column: usize, reply: &Reply) {
-    let (kind, about) = (COLUMNS[column], format!("{row:?}: {}", reply.text));
+    let kind = COLUMNS[column];
+    let about = format!("{row:?}: {}", reply.text);
     let is_scim = row.path.starts_with("/scim/");
     if reply.status >= 400 {
         let content_type = if is_scim { "application/scim+json" } else { "application/problem+json" };

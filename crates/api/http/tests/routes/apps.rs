@@ -174,7 +174,8 @@ async fn app_lists_its_nodes_without_their_peers_and_its_history_in_pages() {
 async fn actor_check_uses_the_object_of_the_class_and_the_token() {
     const RESTART: &str = "minecraft.server.restart";
     let api = Api::populated().await;
-    let (bob, carol) = (api.user("bob").await, api.user("carol").await);
+    let bob = api.user("bob").await;
+    let carol = api.user("carol").await;
     api.grant("user:bob", &[RESTART], "server:s1").await;
     api.grant("user:carol", &[RESTART, "core.user.read"], "global").await;
     let limited = api.token(api.id_of("carol"), Some(&["core.user.read"])).await;

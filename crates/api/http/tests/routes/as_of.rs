@@ -295,7 +295,8 @@ async fn with_offset_clock() -> (Api, Arc<OffsetClock>, String) {
 async fn erased_user_has_no_name_in_historical_reads() {
     let (api, clock, _) = with_offset_clock().await;
     api.grant("user:bob", &["minecraft.server.restart"], "server:s1").await;
-    let (bob, granted) = (api.id_of("bob"), api.head().get());
+    let bob = api.id_of("bob");
+    let granted = api.head().get();
     let views = [
         ("GET", format!("/users/{bob}"), Value::Null),
         ("GET", format!("/grants?subject=user:{bob}"), Value::Null),

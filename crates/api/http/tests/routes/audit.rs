@@ -125,7 +125,8 @@ async fn system_work_is_found_by_the_user_who_requested_it() {
 async fn pages_are_consistent_while_events_are_appended() {
     let api = Api::populated().await;
     let before = api.head().get();
-    let (mut seen, mut path) = (Vec::new(), "?limit=7".to_owned());
+    let mut seen = Vec::new();
+    let mut path = "?limit=7".to_owned();
     loop {
         let body = read(&api, &path).await;
         seen.extend(offsets(&body));
@@ -200,7 +201,8 @@ async fn unknown_user_or_future_range_is_refused_with_detail() {
             "{query}"
         );
     }
-    let (head, beyond) = (api.head(), format!("from={}", api.head().get() + 1));
+    let head = api.head();
+    let beyond = format!("from={}", api.head().get() + 1);
     for query in
         [beyond.as_str(), "from=2999-01-01T00:00:00Z", "from=9999999999999999999&to=1999-01-01T00:00:00Z"]
     {

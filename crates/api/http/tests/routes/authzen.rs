@@ -208,7 +208,8 @@ async fn search_pages_hold_each_result_once() {
         let expected = results(&gateway.post(path, body.clone()).await.ok(200));
         assert_eq!(expected.len(), count, "{path}");
         for limit in [1, 2, 4, count, count + 1, 1_000_000] {
-            let (mut all, mut token) = (Vec::new(), String::new());
+            let mut all = Vec::new();
+            let mut token = String::new();
             loop {
                 let mut body = body.clone();
                 body["page"] = json!({"limit": limit, "token": token});
@@ -311,7 +312,8 @@ async fn batch_ends_according_to_its_semantic() {
         json!({"subject": {"type": "user", "id": "bob"}, "resource": {"type": "server", "id": "s1"},
                "options": {"evaluations_semantic": semantic, "another": 1}, "evaluations": items})
     };
-    let (yes, no) = ("view", "fly");
+    let yes = "view";
+    let no = "fly";
     for (semantic, actions, expected) in [
         ("execute_all", &[yes, no, yes] as &[_], &[true, false, true] as &[bool]),
         ("deny_on_first_deny", &[yes, no, yes], &[true, false]),

@@ -275,7 +275,8 @@ fn searchable_action_names(kind: &str, key: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn authzen_decisions_agree_with_native_checks() {
-    let (mut permitted_count, mut callers_tested) = (0, 0);
+    let mut permitted_count = 0;
+    let mut callers_tested = 0;
     for seed in 0..SEEDS {
         let installation = RandomInstallation::new(seed).await;
         for caller in &installation.callers {

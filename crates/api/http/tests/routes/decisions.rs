@@ -145,7 +145,8 @@ async fn allowed_objects_agree_with_checks() {
     let all = api.admin("POST", "/allowed-objects", question).await.ok(200);
     assert_eq!((&all.body["all"], all.texts("objects", "external_id").len()), (&json!(true), 2));
     let page = |cursor: Option<&str>| {
-        let (permission, of) = ("minecraft.server.restart", "server");
+        let permission = "minecraft.server.restart";
+        let of = "server";
         json!({"permission": permission, "type": of, "limit": 1, "cursor": cursor})
     };
     let first = api.admin("POST", "/allowed-objects", page(None)).await.ok(200);

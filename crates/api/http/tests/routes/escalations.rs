@@ -29,7 +29,8 @@ pub(crate) async fn make_eligible(
 
 /// Returns the id in the path and the body with which the user `boss` succeeds on a route.
 pub(crate) async fn prepare(api: &Api, boss: &str, path: &str, number: usize) -> (String, Value) {
-    let (name, last) = (format!("e{number}"), path.rsplit('/').next().unwrap());
+    let name = format!("e{number}");
+    let last = path.rsplit('/').next().unwrap();
     let id = |row: Value| row["id"].as_str().unwrap().to_owned();
     let is_own = !matches!(last, "approve" | "deny" | "review");
     let (users, requester) =
@@ -68,7 +69,8 @@ pub(crate) fn submission(user: &str, denial: Value) -> Value {
 #[tokio::test]
 async fn denial_is_requested_by_its_subject_and_lifted_by_an_approval() {
     let api = Api::populated().await;
-    let (nina, omar) = (api.user("nina").await, api.user("omar").await);
+    let nina = api.user("nina").await;
+    let omar = api.user("omar").await;
     let post = async |secret: &str, path: &str, body: &Value| {
         api.call("POST", &format!("/access/v1/{path}"))
             .by(secret)
@@ -119,8 +121,8 @@ async fn denial_is_requested_by_its_subject_and_lifted_by_an_approval() {
 async fn invalid_request_names_its_member() {
     let api = Api::populated().await;
     make_eligible(&api, "fixer", ["ada", "ada"], json!({"approvals": 0})).await;
-    let (head, lengths) =
-        (api.head(), [json!(0), json!(-1), json!("1 month"), json!("NaN"), json!(1.5), json!(1_u64 << 53)]);
+    let head = api.head();
+    let lengths = [json!(0), json!(-1), json!("1 month"), json!("NaN"), json!(1.5), json!(1_u64 << 53)];
     for (member, value) in lengths
         .map(|value| ("seconds", value))
         .into_iter()

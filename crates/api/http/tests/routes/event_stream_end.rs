@@ -37,7 +37,8 @@ impl StreamingUser {
         let issued =
             api.by(&session, "POST", "/user/me/tokens", json!({"name": "reader"})).await.ok(201).body;
         let text = |value: &Value| value.as_str().unwrap().to_owned();
-        let (session_id, token) = (text(&begun["session"]), text(&issued["secret"]));
+        let session_id = text(&begun["session"]);
+        let token = text(&issued["secret"]);
         Self { api, session, session_id, token, token_id: text(&issued["token"]["id"]) }
     }
 

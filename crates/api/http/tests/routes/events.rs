@@ -10,7 +10,8 @@ fn lines(text: &str) -> Vec<Value> {
 #[tokio::test]
 async fn events_are_read_page_by_page_up_to_the_head() {
     let api = Api::populated().await;
-    let (mut after, mut offsets) = (0, Vec::new());
+    let mut after = 0;
+    let mut offsets = Vec::new();
     loop {
         let page = api.admin("GET", &format!("/events?after={after}&limit=7"), Value::Null).await.ok(200);
         assert_eq!(page.header("content-type"), "application/x-ndjson");

@@ -47,10 +47,12 @@ async fn batch_is_previewed_made_repeated_and_undone_as_one_change() {
 #[tokio::test]
 async fn one_refused_step_refuses_the_batch() {
     let api = Api::populated().await;
-    let (_, olga) = (api.user("bob").await, api.user("olga").await);
+    let _ = api.user("bob").await;
+    let olga = api.user("olga").await;
     api.grant("user:olga", &["core.grant.manage", READ], "server:s1").await;
     let elsewhere = api.grant("user:bob", &[READ], "server:s2").await;
-    let (allowed, head) = (to_bob("allow", READ, "server:s1"), api.head());
+    let allowed = to_bob("allow", READ, "server:s1");
+    let head = api.head();
     let send = |batch| api.by(&olga, "POST", "/grants/batch", batch);
 
     send(json!({"issue": [allowed, to_bob("allow", RESTART, "server:s1")]})).await.refused(403, "not_held");
@@ -65,13 +67,15 @@ async fn one_refused_step_refuses_the_batch() {
 #[tokio::test]
 async fn batch_changes_inheritance_and_owner_in_the_same_command() {
     let api = Api::populated().await;
-    let (_, olga) = (api.user("bob").await, api.user("olga").await);
+    let _ = api.user("bob").await;
+    let olga = api.user("olga").await;
     api.grant("user:olga", &["core.grant.manage", READ], "server:s1").await;
     let object = async || {
         let object = api.admin("GET", "/objects/server/s1", Value::Null).await.ok(200).body;
         (object["inherits"].clone(), object["owner"]["username"].clone())
     };
-    let (before, head) = (object().await, api.head());
+    let before = object().await;
+    let head = api.head();
     let inheritance = json!([{"object": "server:s1", "inherits": false}]);
     let transfers = json!([{"object": "server:s1", "owner": "bob"}]);
 
@@ -92,7 +96,8 @@ async fn batch_changes_inheritance_and_owner_in_the_same_command() {
 #[tokio::test]
 async fn batch_is_refused_if_an_object_is_not_as_the_caller_saw_it() {
     let api = Api::populated().await;
-    let (_, olga) = (api.user("bob").await, api.user("olga").await);
+    let _ = api.user("bob").await;
+    let olga = api.user("olga").await;
     let first = api.grant("user:olga", &["core.grant.manage", READ], "server:s2").await;
     let batch = async |object: &str| {
         let row = api.admin("GET", &format!("/objects/server/{object}"), Value::Null).await.ok(200).body;
@@ -104,7 +109,8 @@ async fn batch_is_refused_if_an_object_is_not_as_the_caller_saw_it() {
     api.by(&olga, "POST", "/grants/batch", batch("s2").await).await.ok(403);
     api.by(&olga, "POST", "/grants/batch", batch("s1").await).await.refused(404, "not_found");
 
-    let (before_revocation, before_replacement) = (batch("s2").await, batch("s2").await);
+    let before_revocation = batch("s2").await;
+    let before_replacement = batch("s2").await;
     api.admin("POST", "/grants/batch", json!({"revoke": [first]})).await.ok(200);
     send(before_revocation).await.refused(412, "stale");
     api.grant("user:olga", &[RESTART], "server:s2").await;
@@ -121,7 +127,8 @@ async fn batch_is_refused_if_an_object_is_not_as_the_caller_saw_it() {
 #[tokio::test]
 async fn preview_is_limited_to_rows_or_to_a_permission_of_the_caller() {
     let api = Api::populated().await;
-    let (_, olga) = (api.user("bob").await, api.user("olga").await);
+    let _ = api.user("bob").await;
+    let olga = api.user("olga").await;
     let own = api.grant("user:olga", &["core.grant.manage", READ, RESTART], "server:s1").await;
     let preview = |member: &str, value: Value| {
         let described = json!({"method": "POST", "path": "/api/v1/grants/batch", "body": {"revoke": [own]}, member: value});

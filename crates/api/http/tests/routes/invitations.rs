@@ -146,7 +146,8 @@ async fn forgotten_password_response_does_not_reveal_accounts() {
     let head = api.head();
     let forgotten =
         |name: &str| api.call("POST", "/password/forgotten").json(&json!({"username": name})).send();
-    let (known, unknown) = (forgotten("alice").await.ok(204), forgotten("nobody").await.ok(204));
+    let known = forgotten("alice").await.ok(204);
+    let unknown = forgotten("nobody").await.ok(204);
     assert_eq!(known.text, unknown.text);
     let names =
         |reply: &crate::support::Reply| reply.headers.keys().map(ToString::to_string).collect::<Vec<_>>();
@@ -173,7 +174,8 @@ async fn forgotten_password_without_mail_is_refused_for_every_name() {
     let api = Api::new().await;
     let forgotten =
         |name: &str| api.call("POST", "/password/forgotten").json(&json!({"username": name})).send();
-    let (known, unknown) = (forgotten("ada").await, forgotten("nobody").await);
+    let known = forgotten("ada").await;
+    let unknown = forgotten("nobody").await;
     assert_eq!(known.text, unknown.text);
     known.refused(409, "no_mail");
 }

@@ -110,7 +110,8 @@ async fn batch_check_agrees_with_single_checks_in_any_order() {
         alone.push(one.body["allowed"].clone());
     }
     for turn in 0..allowed.len() {
-        let (mut checks, mut expected) = (allowed.clone(), alone.clone());
+        let mut checks = allowed.clone();
+        let mut expected = alone.clone();
         checks.rotate_left(turn);
         expected.rotate_left(turn);
         checks.push(checks[0].clone());

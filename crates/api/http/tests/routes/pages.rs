@@ -63,7 +63,8 @@ async fn first_load_is_small_and_works_below_any_path() {
     // A German browser also loads its texts.
     for reference in references(&page).into_iter().chain(["./assets/de.js"]) {
         let path = reference.strip_prefix('.').unwrap();
-        let (gzip, mut text) = (compressed(&api, path).await, String::new());
+        let gzip = compressed(&api, path).await;
+        let mut text = String::new();
         flate2::read::GzDecoder::new(gzip.as_slice()).read_to_string(&mut text).unwrap();
         let plain = api.call("GET", path).header("accept-encoding", "gzip;q=0").send().await.ok(200);
         assert!(plain.text == text && plain.header("content-encoding").is_empty(), "{path}");

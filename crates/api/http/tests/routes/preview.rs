@@ -17,7 +17,8 @@ impl Api {
 
     /// Returns everything that a change could affect: the head, the state, and what is stored beside the log.
     async fn stored_state(&self) -> String {
-        let (store, head) = (&self.store, self.control.head());
+        let store = &self.store;
+        let head = self.control.head();
         let keys: Vec<_> =
             store.user_keys_after(None, 1_000).await.unwrap().into_iter().map(|row| row.0).collect();
         let passwords = store.passwords_after(None, 1_000).await.unwrap();
@@ -91,7 +92,8 @@ fn change_rows(changes: &Value) -> BTreeSet<String> {
 
 /// Previews a change, makes it, and asserts that both agree.
 async fn assert_preview_agrees(api: &Api, secret: &str, method: &str, path: &str, body: Value) -> Value {
-    let (before, stored_state) = (api.head().get(), api.stored_state().await);
+    let before = api.head().get();
+    let stored_state = api.stored_state().await;
     let log = format!("{:?}", api.events_after(0).await);
     let previewed = api.preview(secret, method, path, &body).await.ok(200);
     assert_eq!(api.stored_state().await, stored_state, "the preview of {method} {path} stored something");
@@ -111,7 +113,8 @@ async fn assert_preview_agrees(api: &Api, secret: &str, method: &str, path: &str
     assert_eq!(normalize(&expected), normalize(&actual), "{method} {path}");
     let diff = format!("/history/diff?from={before}&to={}&rows=10000", api.head());
     let diff = api.admin("GET", &diff, Value::Null).await.ok(200);
-    let (expected, actual) = (change_rows(&previewed.body["changes"]), change_rows(&diff.body["changes"]));
+    let expected = change_rows(&previewed.body["changes"]);
+    let actual = change_rows(&diff.body["changes"]);
     assert_eq!(expected.len(), actual.len(), "{method} {path}: {expected:?} {actual:?}");
     // A new user has another id each time, but only existing users gain or lose something by these changes.
     assert_eq!(expected, actual, "{method} {path}");

@@ -98,7 +98,8 @@ async fn projection_is_rebuilt_switched_and_rolled_back() {
     let generations = shown["items"][0]["generations"].as_array().unwrap();
     let states: Vec<_> =
         generations.iter().map(|one| (&one["number"], &one["active"], &one["new"])).collect();
-    let (yes, no) = (json!(true), json!(false));
+    let yes = json!(true);
+    let no = json!(false);
     let expected = [(json!(1), &no, &no), (json!(2), &yes, &no), (json!(3), &no, &yes)];
     assert_eq!(states, expected.each_ref().map(|(number, active, new)| (number, *active, *new)));
     let switched = api.admin("POST", "/projections/groups/switch", Value::Null).await;

@@ -4,8 +4,8 @@ use crate::scim::{GROUP, PATCH, SEARCH, USER};
 use serde_json::{Value, json};
 
 pub(crate) fn authzen_body(path: &str, n: usize) -> Value {
-    let (subject, action) =
-        (json!({"type": "user", "id": "nobody"}), json!({"name": "minecraft.server.read"}));
+    let subject = json!({"type": "user", "id": "nobody"});
+    let action = json!({"name": "minecraft.server.read"});
     let resource = json!({"type": "server", "id": format!("t{n}")});
     let question = json!({"subject": subject, "action": action, "resource": resource});
     match path {
@@ -24,7 +24,8 @@ pub(crate) fn authzen_body(path: &str, n: usize) -> Value {
 
 pub(crate) fn scim_body(method: &str, path: &str, n: usize) -> Value {
     let of_users = path.contains("/Users");
-    let (new, name) = (format!("new{n}"), if of_users { "displayName" } else { "externalId" });
+    let new = format!("new{n}");
+    let name = if of_users { "displayName" } else { "externalId" };
     match (method, path.rsplit('/').next().unwrap()) {
         (_, ".search") => json!({"schemas": [SEARCH]}),
         ("PATCH", _) => {

@@ -143,7 +143,8 @@ impl PreparedRequest {
 
 impl RouteFixture {
     pub(crate) async fn new() -> Self {
-        let (clock, mailer) = (Arc::new(OffsetClock::default()), Arc::new(RecordingMailer::default()));
+        let clock = Arc::new(OffsetClock::default());
+        let mailer = Arc::new(RecordingMailer::default());
         let config = Config::default().with(|config| {
             config.engine.clock = clock.clone();
             config.accounts.mailer = Some(mailer.clone());
@@ -158,8 +159,9 @@ impl RouteFixture {
         let boss = api.user("boss").await;
         let grant = json!({"subject": "user:boss", "role": "administrator", "scope": "global"});
         api.admin("POST", "/grants", grant).await.ok(201);
-        let (unprivileged, owner, suspended) =
-            (api.user("nobody").await, api.user("olga").await, api.user("gone").await);
+        let unprivileged = api.user("nobody").await;
+        let owner = api.user("olga").await;
+        let suspended = api.user("gone").await;
         api.admin("POST", "/users/gone/suspend", Value::Null).await.ok(200);
         let expired = issue_expiring_token(
             &api,
@@ -369,7 +371,8 @@ impl RouteFixture {
         if !path.contains("{id}") {
             return;
         }
-        let (api, user) = (&self.api, format!("u{}", prepared.n));
+        let api = &self.api;
+        let user = format!("u{}", prepared.n);
         let kind = if path.contains("/tokens") { "service" } else { "person" };
         api.admin("POST", "/users", json!({"username": user, "kind": kind})).await.ok(201);
         let at = format!("/users/{user}");
@@ -562,7 +565,8 @@ impl RouteFixture {
             "/invitations/accept" => json!({"secret": self.invite(n).await, "password": PASSWORD}),
             "/password/forgotten" => json!({"username": format!("u{n}")}),
             "/password/reset" => {
-                let (user, address) = (format!("u{n}"), format!("u{n}@example.org"));
+                let user = format!("u{n}");
+                let address = format!("u{n}@example.org");
                 let new = json!({"username": user, "email": address, "password": PASSWORD});
                 self.api.admin("POST", "/users", new).await.ok(201);
                 let forgotten = json!({"username": user});

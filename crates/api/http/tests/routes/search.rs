@@ -18,7 +18,8 @@ use std::{
 
 /// Reads all pages of a list, with `limit` rows each, and returns one member of each row.
 async fn read_all_pages(api: &Api, secret: &str, path: &str, limit: usize, member: &str) -> Vec<String> {
-    let (mut found, mut cursor) = (Vec::new(), String::new());
+    let mut found = Vec::new();
+    let mut cursor = String::new();
     loop {
         let page = format!("{path}&limit={limit}{cursor}");
         let page = api.by(secret, "GET", &page, Value::Null).await.ok(200);
@@ -301,7 +302,8 @@ async fn tables_behind_the_requested_version_return_no_rows() {
         limit: 10,
     };
     let head = api.head();
-    let (wanted, mut waited) = (head.plus(1).unwrap(), 0);
+    let wanted = head.plus(1).unwrap();
+    let mut waited = 0;
     let behind = loop {
         match api.control.projector().list_rows(&query, wanted).await.unwrap_err() {
             // The tables may still be catching up with the head.

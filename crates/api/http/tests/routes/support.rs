@@ -246,7 +246,8 @@ impl Api {
 
     /// Gives a user the password as if they had chosen it themselves, so that it is valid for any number of sign-ins.
     pub(crate) async fn set_chosen_password(&self, username: &str) {
-        let (user, password) = (self.id_of(username), SecretText::new(PASSWORD));
+        let user = self.id_of(username);
+        let password = SecretText::new(PASSWORD);
         let meta = RequestMeta::new(Via::Cli);
         self.control.accounts().reset_password(Caller::System, user, &password, meta).await.unwrap();
     }

@@ -162,15 +162,16 @@ impl TokenHolder<'_> {
 
 #[tokio::test]
 async fn every_question_about_oneself_respects_token_permissions() {
-    let (mut allowed_count, mut excluded_count) = (0, 0);
+    let mut allowed_count = 0;
+    let mut excluded_count = 0;
     for seed in 0..SEEDS {
         let installation = RandomInstallation::new(100 + seed).await;
         let api = &installation.api;
         for (index, name) in ["ada", "u0", "u1"].into_iter().enumerate() {
             let permissions = TOKEN_PERMISSIONS[(seed as usize + index) % TOKEN_PERMISSIONS.len()];
             let user = api.id_of(name);
-            let (unrestricted, limited) =
-                (api.token(user, None).await, api.token(user, Some(permissions)).await);
+            let unrestricted = api.token(user, None).await;
+            let limited = api.token(user, Some(permissions)).await;
             let holder = TokenHolder { api, name, unrestricted, limited, permissions };
             for (key, _) in KEYS {
                 let mut results = Vec::new();

@@ -32,7 +32,8 @@ impl Installation {
         for name in names {
             let made =
                 new.request("POST", "/api/v1/users", &new.admin, &json!({"username": name})).await.unwrap();
-            let (user, password) = (made["id"].as_str().unwrap(), SecretText::new(password_of(name)));
+            let user = made["id"].as_str().unwrap();
+            let password = SecretText::new(password_of(name));
             // As if the user had chosen it, so that it is valid for any number of sign-ins.
             let meta = RequestMeta::new(Via::Cli);
             control

@@ -56,7 +56,8 @@ pub(crate) async fn wait_for_response(connection: &mut TcpStream, stream: u8) {
         if connection.read_exact(&mut head).await.is_err() {
             return;
         }
-        let (kind, of_stream) = (head[3], head[8]);
+        let kind = head[3];
+        let of_stream = head[8];
         if kind == GOAWAY || (of_stream == stream && [HEADERS, RST_STREAM].contains(&kind)) {
             return;
         }

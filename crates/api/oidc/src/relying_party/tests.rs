@@ -79,7 +79,8 @@ impl Provider {
                     respond("keys".to_owned(), &state, |state| {
                         let raw = state.key.public_key_raw();
                         let coded = |bytes: &[u8]| URL_SAFE_NO_PAD.encode(bytes);
-                        let (x, y) = (coded(&raw[1..33]), coded(&raw[33..]));
+                        let x = coded(&raw[1..33]);
+                        let y = coded(&raw[33..]);
                         let key = json!({"kty": "EC", "crv": "P-256", "kid": state.kid, "x": x, "y": y});
                         (200, json!({ "keys": [key] }))
                     })
@@ -210,7 +211,8 @@ async fn code_is_exchanged_with_the_verifier() {
 #[tokio::test]
 async fn invalid_callback_is_rejected_before_the_exchange() {
     let provider = Provider::start().await;
-    let (party, flow) = (provider.party(None), flow());
+    let party = provider.party(None);
+    let flow = flow();
     let long = "c".repeat(CODE_BYTES_MAX + 1);
     for (callback, error) in [
         (AuthorizationResponse { issuer: Some("https://evil.example"), ..code("c") }, OidcError::Refused),
@@ -244,7 +246,8 @@ async fn invalid_callback_is_rejected_before_the_exchange() {
 #[tokio::test]
 async fn responses_to_a_code_are_mapped_to_errors() {
     let provider = Provider::start().await;
-    let (party, flow) = (provider.party(Some("s")), flow());
+    let party = provider.party(Some("s"));
+    let flow = flow();
     for (status, body, error) in [
         (400, json!({"error": "invalid_grant"}), OidcError::Refused),
         (401, json!({"error": "invalid_client"}), OidcError::Misconfigured("invalid_client")),
@@ -271,7 +274,8 @@ async fn responses_to_a_code_are_mapped_to_errors() {
 #[tokio::test]
 async fn metadata_and_keys_are_cached_until_they_are_old() {
     let provider = Provider::start().await;
-    let (party, flow) = (provider.party(None), flow());
+    let party = provider.party(None);
+    let flow = flow();
     let sign_in = async |now: i64| {
         provider.set_token_response(200, provider.token(now, Some("n")));
         party.handle_callback(code("c"), &flow, now).await
@@ -288,7 +292,8 @@ async fn metadata_and_keys_are_cached_until_they_are_old() {
 #[tokio::test]
 async fn unknown_key_requests_new_keys_at_most_every_30_seconds() {
     let provider = Provider::start().await;
-    let (party, flow) = (provider.party(None), flow());
+    let party = provider.party(None);
+    let flow = flow();
     let sign_in = async |now: i64| {
         provider.set_token_response(200, provider.token(now, Some("n")));
         party.handle_callback(code("c"), &flow, now).await
@@ -327,7 +332,8 @@ async fn unknown_key_requests_new_keys_at_most_every_30_seconds() {
 async fn unavailable_provider_is_retried_after_a_pause() {
     let provider = Provider::start().await;
     provider.state.lock().unwrap().metadata.0 = 503;
-    let (party, flow) = (provider.party(None), flow());
+    let party = provider.party(None);
+    let flow = flow();
     let unavailable = OidcError::Unavailable(ProviderFault::Status(503));
     assert_eq!(party.authorization_url(&flow, NOW).await, Err(unavailable));
     provider.state.lock().unwrap().metadata.0 = 200;

@@ -122,7 +122,8 @@ pub(super) fn format(app: &App, paths: &[PathBuf], mapping: Option<&Path>, check
         if file == Path::new("-") {
             return Err(Failure::usage("`fmt` rewrites files, and can't read stdin"));
         }
-        let (name, text) = (file.display().to_string(), read_text(&file, FILE_BYTES_MAX as u64)?);
+        let name = file.display().to_string();
+        let text = read_text(&file, FILE_BYTES_MAX as u64)?;
         let formatted = charter_acl::format(&name, &text).map_err(to_failure)?;
         // The encoding and the line ends do not count: Git changes them on Windows.
         if formatted != text {

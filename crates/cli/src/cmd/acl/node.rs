@@ -73,7 +73,8 @@ impl Target for NodeTarget<'_> {
 
     async fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> Result<Applied, Error> {
         // A plan with a lock-out only gets here if its user has insisted.
-        let (allow_lockout, reason) = (!plan.lockouts.is_empty(), reason.map(str::to_owned));
+        let allow_lockout = !plan.lockouts.is_empty();
+        let reason = reason.map(str::to_owned);
         let shown = Some(digest_of_shown(plan)?);
         self.call(Request::Apply { plan: name_of(plan)?, shown, allow_lockout, reason }).await
     }

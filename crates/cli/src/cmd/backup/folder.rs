@@ -167,7 +167,8 @@ mod tests {
 
     #[test]
     fn backup_progress_counts_writing_and_reading_back() {
-        let (mut backup_progress, watch) = (BackupProgress::default(), BackupWatch::default());
+        let mut backup_progress = BackupProgress::default();
+        let watch = BackupWatch::default();
         let mut at = |at: u64| {
             let progress = Progress { at: Offset::new(at).unwrap(), end: Offset::new(10).unwrap() };
             assert!(backup_progress.report(progress, &watch));

@@ -94,9 +94,11 @@ async fn keys_file_is_not_replaced_by_new_store_with_same_log_id() {
 async fn keys_file_is_not_replaced_by_restore_without_keys() {
     let dir = tempfile::tempdir().unwrap();
     let (_, keys) = installation(dir.path()).await;
-    let (file, copy) = (backup_in(dir.path()), MemoryStore::default());
+    let file = backup_in(dir.path());
+    let copy = MemoryStore::default();
     let verified = verify(&mut file.as_slice(), &mut |_| true).unwrap();
-    let (options, now) = (Options::default(), Timestamp::from_micros(2_000_000_000_000_000).unwrap());
+    let options = Options::default();
+    let now = Timestamp::from_micros(2_000_000_000_000_000).unwrap();
     restore(&copy, (&mut Cursor::new(file), verified), &options, now, &mut |_| true).await.unwrap();
     let why = backup_error(&copy, dir.path()).await;
     assert!(why.contains("keys of 1 users that this installation does not have"), "{why}");

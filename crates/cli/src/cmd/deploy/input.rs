@@ -13,9 +13,11 @@ use std::{
 pub(super) fn read(actors: &[String], access: &[String], config: &[PathBuf]) -> Outcome<DeployRequest> {
     let config: Option<Vec<String>> = config.iter().map(|pair| pair.to_str().map(str::to_owned)).collect();
     let config = config.ok_or_else(|| Failure::usage("`--config` takes CLASS=FILE in UTF-8"))?;
-    let (actors, access) = (by_class("--actor", "PATH", actors)?, by_class("--access", "MODE", access)?);
-    let (config, mut request, mut bytes) =
-        (by_class("--config", "FILE", &config)?, DeployRequest::default(), 0);
+    let actors = by_class("--actor", "PATH", actors)?;
+    let access = by_class("--access", "MODE", access)?;
+    let config = by_class("--config", "FILE", &config)?;
+    let mut request = DeployRequest::default();
+    let mut bytes = 0;
     for (class, mode) in access {
         let rule = mode
             .parse::<AccessRule>()

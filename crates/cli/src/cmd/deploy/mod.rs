@@ -72,8 +72,10 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
         (None, Some(verb)) if !args.has_options() => return verbs::run(app, verb).await,
         _ => return Err(Failure::usage("`ls`, `show`, `diff` and `collect` come before their options")),
     };
-    let (dry_run, expected_sequence) = (args.dry_run || app.is_preview(), args.expect_sequence);
-    let (client, bucket) = (app.client()?, args.bucket.as_deref().map(input::bucket_address));
+    let dry_run = args.dry_run || app.is_preview();
+    let expected_sequence = args.expect_sequence;
+    let client = app.client()?;
+    let bucket = args.bucket.as_deref().map(input::bucket_address);
     let response = if args.rollback {
         let body = RollbackRequest { allow_reopen: args.allow_reopen, bucket, expected_sequence, dry_run };
         let body = serde_json::to_vec(&body).context("write JSON")?;

@@ -64,7 +64,8 @@ async fn watch(client: &Client, deployed: &DeployResult, seconds: u32) -> Outcom
             },
         };
         if Instant::now() >= deadline {
-            let (sequence, time) = (deployed.sequence, duration_text(seconds));
+            let sequence = deployed.sequence;
+            let time = duration_text(seconds);
             let failure =
                 Failure::error(format!("not every node has applied sequence {sequence} within {time}"));
             return Err(obstacles.into_iter().fold(failure, Failure::hint));

@@ -94,7 +94,8 @@ async fn print_answer(app: &App, args: &Args, log: &Log) -> Outcome {
 
 /// Prints the version, and how much its policy contained.
 fn print_version(app: &App, historical: &HistoricalPolicy) -> Outcome<()> {
-    let (head, policy) = (historical.version.head, &historical.policy);
+    let head = historical.version.head;
+    let policy = &historical.policy;
     let digest = hex::encode(policy.digest());
     let value = json!({
         "log_id": head.log_id,
@@ -252,7 +253,8 @@ fn print_allowed_users(
 ) -> Outcome {
     let found = historical.policy.who_can(key, scope, historical.version.now, Page::ALL);
     let row = |holder: &charter_policy::AllowedUser| {
-        let (why, grants) = (reason_code(holder.how.because), &holder.how.grants);
+        let why = reason_code(holder.how.because);
+        let grants = &holder.how.grants;
         json!({"user": holder.user, "because": why, "grants": grants})
     };
     app.out.rows(&ALLOWED_USER, &found.users.iter().map(row).collect::<Vec<_>>())?;

@@ -129,7 +129,8 @@ async fn compare(app: &App, args: &DiffArgs, log: &Log) -> Outcome<Comparison> {
             }
             find_object(&to.policy, text).or_else(|_| find_object(&from.policy, text))
         });
-        let (key, every_place) = (args.permission.clone(), args.every_place);
+        let key = args.permission.clone();
+        let every_place = args.every_place;
         Ok(DiffFilter { user: named, scope: scope.transpose()?, key, every_place })
     };
     let bounds = DiffBounds { rows_max: args.rows, steps_max: STEPS_MAX };
@@ -259,7 +260,9 @@ fn line_json(line: &charter_replay_tools::simulate::Simulated) -> Outcome<Value>
         }
         Err(refusal) => {
             let code = refusal.code.as_str();
-            let (field, detail, missing) = (&refusal.field, &refusal.detail, &refusal.missing);
+            let field = &refusal.field;
+            let detail = &refusal.detail;
+            let missing = &refusal.missing;
             ("refused", json!({"code": code, "field": field, "detail": detail, "missing": missing}))
         }
     };

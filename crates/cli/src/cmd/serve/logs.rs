@@ -96,7 +96,8 @@ mod tests {
 
     #[test]
     fn panic_is_logged_with_location_without_message() {
-        let (captured, secret) = (CapturedOutput::default(), "a secret, \u{e9}".to_owned());
+        let captured = CapturedOutput::default();
+        let secret = "a secret, \u{e9}".to_owned();
         let writer = captured.clone();
         let logs = tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone());
         // Panics are logged even if the filter only selects another target.

@@ -168,7 +168,9 @@ mod tests {
         let received = tokio::spawn(async move {
             let (stream, _) = listener.accept().await.unwrap();
             let (read, mut write) = stream.into_split();
-            let (mut lines, mut received, mut in_message) = (BufReader::new(read).lines(), Vec::new(), false);
+            let mut lines = BufReader::new(read).lines();
+            let mut received = Vec::new();
+            let mut in_message = false;
             write.write_all(b"220 here\r\n").await.unwrap();
             while let Ok(Some(line)) = lines.next_line().await {
                 received.push(line.clone());
@@ -243,7 +245,8 @@ mod tests {
 
     #[test]
     fn mail_requires_tls_sender_and_public_url() {
-        let (from, public) = (Some("c@example.org"), Some("https://charter.example"));
+        let from = Some("c@example.org");
+        let public = Some("https://charter.example");
         let refused = |url: &str, from, public| {
             let failure = args(url, from, public).mailer().err().unwrap_or_else(|| panic!("{url} is taken"));
             assert!(!failure.message.contains("hunter2"), "{}", failure.message);

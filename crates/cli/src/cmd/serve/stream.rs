@@ -64,7 +64,8 @@ impl BusConnection {
         control: &ControlPlane,
         bytes_max: Option<NonZeroU64>,
     ) -> Outcome<RunningPublisher> {
-        let (bus, log_id) = (self.bus, control.log_id());
+        let bus = self.bus;
+        let log_id = control.log_id();
         let publisher = Publisher::new(bus.clone(), control.store(), log_id, control.versions())
             .with_stream_bytes_max(bytes_max);
         let error = match self.error {
@@ -78,7 +79,8 @@ impl BusConnection {
             tracing::warn!(code = error.code(), "{}", error_chain(error));
         }
         let stop = CancellationToken::new();
-        let (stopped, alarmed) = (stop.clone(), control.clone());
+        let stopped = stop.clone();
+        let alarmed = control.clone();
         let examined_bus = bus.clone();
         let data_folder = self.data_folder;
         let task = tokio::spawn(publisher.run(stopped, move |fork| {

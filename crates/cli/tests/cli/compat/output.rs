@@ -164,7 +164,8 @@ pub(super) fn describe_outputs(
     for step in steps {
         let (is_list, step) = step.strip_prefix('*').map_or((false, *step), |step| (true, step));
         let (name, arguments) = step.split_once('|').unwrap();
-        let (name, line) = (name.trim(), format!("{name}{arguments}"));
+        let line = format!("{name}{arguments}");
+        let name = name.trim();
         let text = run(home, variables, &line, "json");
         if text.is_empty() {
             // This command only prints a note.

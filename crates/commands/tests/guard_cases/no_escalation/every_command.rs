@@ -148,11 +148,14 @@ impl CommandGenerator {
     }
 
     fn role_or_group_command(&mut self, command: &str) -> Option<Command> {
-        let (group, user, name) = (self.any_group(), self.any_user(), self.name());
+        let group = self.any_group();
+        let user = self.any_user();
+        let name = self.name();
         Some(match command {
             "role.create" => self.new_role().into(),
             "role.change" => {
-                let (add, remove) = (self.items(), self.items());
+                let add = self.items();
+                let remove = self.items();
                 ChangeRole { role: self.role(), name: Some(ids::shown(&name)), add, remove }.into()
             }
             "role.delete" => DeleteRole { role: self.role() }.into(),
@@ -176,7 +179,8 @@ impl CommandGenerator {
     }
 
     fn object_or_grant_command(&mut self, command: &str) -> Option<Command> {
-        let (object, name) = (self.object(), self.name());
+        let object = self.object();
+        let name = self.name();
         Some(match command {
             "object.create" => {
                 let external_id = self.rng.percent(30).then(|| parsed(&name));
@@ -198,8 +202,10 @@ impl CommandGenerator {
     }
 
     fn user_command(&mut self, command: &str) -> Option<Command> {
-        let (user, name) = (self.any_user(), self.name());
-        let (new, profile) = (self.new_or_existing_user(), ids::profile(&name));
+        let user = self.any_user();
+        let name = self.name();
+        let new = self.new_or_existing_user();
+        let profile = ids::profile(&name);
         let kind_of_user = if self.rng.percent(70) { UserKind::Person } else { UserKind::Service };
         let has_password = kind_of_user == UserKind::Person;
         Some(match command {
@@ -265,8 +271,10 @@ impl CommandGenerator {
     }
 
     fn operation_command(&mut self, command: &str) -> Option<Command> {
-        let (projection, head, hash, digest) =
-            (parsed("audit"), self.world.policy.version(), Hash::default(), Hash::default());
+        let projection = parsed("audit");
+        let head = self.world.policy.version();
+        let hash = Hash::default();
+        let digest = Hash::default();
         let asked_by = Some(self.person());
         Some(match command {
             "operations.record_rebuild" => {

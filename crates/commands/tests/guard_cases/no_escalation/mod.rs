@@ -191,7 +191,8 @@ impl WorldRun {
         if self.generator.world.policy.digest() != before {
             return Err(format!("previewing {command:?} of {caller:?} changed the state"));
         }
-        let (preview, result) = (names(preview), names(result));
+        let preview = names(preview);
+        let result = names(result);
         if preview != result {
             return Err(format!(
                 "{caller:?} {command:?}: previewed {preview:?}, but the result is {result:?}"

@@ -19,13 +19,15 @@ pub(super) fn shrink(
     violation: &str,
     columns: &mut Columns,
 ) -> Vec<Event> {
-    let (mut smallest, mut actors) = (world.log().to_vec(), world.actors().to_vec());
+    let mut smallest = world.log().to_vec();
+    let mut actors = world.actors().to_vec();
     // An undo refers to offsets of the log, so it would be another command in another log.
     if matches!(command, Command::Undo(_)) {
         return smallest;
     }
     for at in (0..smallest.len()).rev() {
-        let (mut fewer, mut by) = (smallest.clone(), actors.clone());
+        let mut fewer = smallest.clone();
+        let mut by = actors.clone();
         fewer.remove(at);
         by.remove(at);
         if violation_in(&fewer, &by, world.now, caller, command, columns).as_deref() == Some(violation) {

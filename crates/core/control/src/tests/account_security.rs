@@ -66,7 +66,8 @@ async fn token_changes_no_address_or_identity_of_its_user() {
     let new = NewToken { user, name: shown("an hour"), expires_at: None, permissions: None };
     let token = fixture.control.accounts().issue_token(root.clone(), new, meta()).await.unwrap();
     let auth = fixture.control.accounts().authenticate(token.secret.expose()).await.unwrap();
-    let (head, caller) = (fixture.control.head(), || auth.caller.clone());
+    let head = fixture.control.head();
+    let caller = || auth.caller.clone();
     let changed = fixture.control.accounts().edit_user(
         caller(),
         user,
@@ -212,8 +213,8 @@ async fn security_changes_are_notified_by_email() {
 #[tokio::test]
 async fn own_changes_are_limited_for_each_user() {
     let (fixture, root) = set_up().await;
-    let (alice, bob) =
-        (create_user(&fixture, &root, "alice").await, create_user(&fixture, &root, "bob").await);
+    let alice = create_user(&fixture, &root, "alice").await;
+    let bob = create_user(&fixture, &root, "bob").await;
     let issue = |user: UserId| {
         let control = fixture.control.clone();
         async move {

@@ -34,7 +34,8 @@ async fn append(store: &MemoryStore, steps: &[Step], snapshot_every: Option<usiz
         for (place, step) in chunk.iter().enumerate() {
             let mut ids = (0..).map(|n: u64| Uuid::from_u64_pair(step.at.as_micros() as u64, n));
             let command_id = CommandId::from_u128(((number as u128) << 64) + place as u128 + 1);
-            let (actor, via) = (Actor::System, Via::System);
+            let actor = Actor::System;
+            let via = Via::System;
             let meta = CommandMeta { command_id, actor, via, request_id: None, reason: None };
             let mut id = || ids.next().unwrap();
             let events = chain.extend(&meta, &step.events, step.at, &mut id).unwrap();
@@ -282,7 +283,8 @@ async fn replays_beyond_the_queue_limit_are_refused() {
         .zip([[0; 20], std::array::from_fn(|number| number)].concat())
         .map(|(version, caller)| {
             let client = ClientKey::address(Some([192, 0, 2, u8::try_from(caller).unwrap()].into()));
-            let (control, requested) = (control.clone(), AsOf::Offset(*version));
+            let control = control.clone();
+            let requested = AsOf::Offset(*version);
             tokio::spawn(async move { control.as_of_for(client, requested).await })
         })
         .collect();
@@ -315,7 +317,8 @@ async fn as_of_with_damaged_event_before_it_fails() {
 #[tokio::test]
 async fn name_finds_current_then_historical_user_but_no_erased_one() {
     let (fixture, root) = set_up().await;
-    let (ann, bea) = (create_user(&fixture, &root, "ann").await, create_user(&fixture, &root, "bea").await);
+    let ann = create_user(&fixture, &root, "ann").await;
+    let bea = create_user(&fixture, &root, "bea").await;
     let cleo = create_user(&fixture, &root, "cleo").await;
     let control = &fixture.control;
     let then = control.as_of(AsOf::Offset(control.head().offset)).await.unwrap().policy;

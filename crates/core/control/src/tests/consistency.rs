@@ -13,7 +13,8 @@ async fn accepted_command_is_visible_to_its_caller() {
     let admin = fixture.administrator("root").await;
     let mut callers = JoinSet::new();
     for number in 0..64 {
-        let (fixture, admin) = (Arc::clone(&fixture), admin.clone());
+        let fixture = Arc::clone(&fixture);
+        let admin = admin.clone();
         callers.spawn(async move {
             for round in 0..5 {
                 let slug = format!("g{number}-{round}");
@@ -92,8 +93,8 @@ async fn disconnected_callers_leave_no_partial_command() {
     let fixture = Fixture::new().await;
     let admin = fixture.administrator("root").await;
     for number in 0..2_000_u32 {
-        let (control, request) =
-            (fixture.control.clone(), request(admin.clone(), group(&format!("g{number}"))));
+        let control = fixture.control.clone();
+        let request = request(admin.clone(), group(&format!("g{number}")));
         let task = tokio::spawn(async move { control.submit(request).await });
         for _ in 0..number % 7 {
             tokio::task::yield_now().await;
@@ -114,8 +115,8 @@ async fn full_queue_refuses_commands_and_loses_none() {
     let mut paused = fixture.store.hooks().pause_at(StorePoint::BeforeLock);
     let mut callers = JoinSet::new();
     for number in 0..5_000 {
-        let (control, request) =
-            (fixture.control.clone(), request(admin.clone(), group(&format!("g{number}"))));
+        let control = fixture.control.clone();
+        let request = request(admin.clone(), group(&format!("g{number}")));
         callers.spawn(async move { control.submit(request).await });
     }
     paused.reached().await;

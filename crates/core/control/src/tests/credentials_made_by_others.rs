@@ -48,7 +48,8 @@ async fn temporary_password_is_valid_for_one_sign_in_overall() {
         let control = if number % 2 == 0 { fixture.control.clone() } else { other.clone() };
         tokio::spawn(async move { control.accounts().sign_in("alice", secret(PASSWORD)).await })
     });
-    let (mut succeeded, mut refused) = (Vec::new(), Vec::new());
+    let mut succeeded = Vec::new();
+    let mut refused = Vec::new();
     for attempt in attempts.collect::<Vec<_>>() {
         match attempt.await.unwrap() {
             Ok(signed_in) => succeeded.push(signed_in),

@@ -129,8 +129,8 @@ async fn shutdown_completes_queued_commands_and_refuses_later_ones() {
     let mut paused = fixture.store.hooks().pause_at(StorePoint::BeforeLock);
     let mut answers = Vec::new();
     for number in 0..300 {
-        let (control, command) =
-            (fixture.control.clone(), request(admin.clone(), group(&format!("g{number}"))));
+        let control = fixture.control.clone();
+        let command = request(admin.clone(), group(&format!("g{number}")));
         answers.push(tokio::spawn(async move { control.submit(command).await }));
         if number == 0 {
             paused.reached().await;
@@ -226,7 +226,8 @@ async fn catch_up_behind_queued_commands_is_answered_with_them() {
     let admin = fixture.administrator("root").await;
     let mut paused = fixture.store.hooks().pause_at(StorePoint::BeforeLock);
     let submit = |slug| {
-        let (control, command) = (fixture.control.clone(), request(admin.clone(), group(slug)));
+        let control = fixture.control.clone();
+        let command = request(admin.clone(), group(slug));
         tokio::spawn(async move { control.submit(command).await })
     };
     let one = submit("one");

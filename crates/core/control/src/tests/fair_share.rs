@@ -41,8 +41,8 @@ async fn invalid_links_and_setup_codes_lock_out_no_user() {
     control.accounts().change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
 
     let new_installation = Fixture::new().await;
-    let (code, names) =
-        (new_installation.setup_code.clone().unwrap(), || super::identity::test_profile("root"));
+    let code = new_installation.setup_code.clone().unwrap();
+    let names = || super::identity::test_profile("root");
     for _ in 0..207 {
         let wrong = new_installation
             .control
@@ -118,7 +118,8 @@ async fn disconnecting_client_leaves_queue_space_to_others() {
     let control = start(&store, config).await.unwrap().control;
     let mut paused = store.hooks().pause_at(PausePoint::BeforeCommit);
     let submit = |caller: &Caller, name: String| {
-        let (control, request) = (control.clone(), request(caller.clone(), group(&name)));
+        let control = control.clone();
+        let request = request(caller.clone(), group(&name));
         tokio::spawn(async move { control.submit(request).await })
     };
     let first = submit(&busy, "first".to_owned());

@@ -99,7 +99,8 @@ impl Fixture {
 
     /// Starts another server on a store.
     pub(super) async fn on_store(store: MemoryStore) -> Self {
-        let (clock, hooks) = (ManualClock::new(), Arc::new(ScriptedHooks::default()));
+        let clock = ManualClock::new();
+        let hooks = Arc::new(ScriptedHooks::default());
         let config = quiet_config(clock.clone()).with(|config| config.engine.hooks = Some(hooks.clone()));
         let Started { control, setup_code, .. } = start(&store, config).await.unwrap();
         Self { store, clock, hooks, control, setup_code }

@@ -98,7 +98,8 @@ async fn waiting_writer_does_not_delay_following() {
     let admin = fixture.administrator("root").await;
     let other = passive_server(&fixture.store).await;
     let mut paused = fixture.store.hooks().pause_at(PausePoint::BeforeLock);
-    let (control, command) = (other.clone(), request(admin.clone(), group("waits")));
+    let control = other.clone();
+    let command = request(admin.clone(), group("waits"));
     let waiting = tokio::spawn(async move { control.submit(command).await });
     paused.reached().await;
     let last = fixture.submit(admin, group("ops")).await.unwrap().last;
@@ -207,8 +208,8 @@ async fn servers_list_each_other_until_shutdown() {
         polling(Duration::from_millis(2))
             .with(|config| config.engine.lease_renew_every = Duration::from_millis(2))
     };
-    let (one, other) =
-        (start_server(store.clone(), config()).await, start_server(store.clone(), config()).await);
+    let one = start_server(store.clone(), config()).await;
+    let other = start_server(store.clone(), config()).await;
     eventually("both know both", || one.servers().len() == 2 && other.servers().len() == 2).await;
     let ids: Vec<Uuid> = one.servers().iter().map(|lease| lease.server).collect();
     assert!(ids.contains(&one.server_id()) && ids.contains(&other.server_id()));
@@ -289,7 +290,8 @@ async fn commit_with_lost_answer(
     let admin = one.administrator("root").await;
     let other = Fixture::on_store(one.store.clone()).await;
     let mut committing = one.store.hooks().pause_at(PausePoint::BeforeCommit);
-    let (control, command): (_, Request) = (one.control.clone(), request(admin.clone(), group("ops")));
+    let control = one.control.clone();
+    let command: Request = request(admin.clone(), group("ops"));
     let answer = tokio::spawn(async move { control.submit(command).await });
     committing.reached().await;
     let mut looking = one.store.hooks().pause_at(PausePoint::BeforeLock);

@@ -83,7 +83,8 @@ async fn session_continues_everywhere_after_password_change() {
     let (here, auth) = sign_in(&fixture, "root").await;
     let (elsewhere, _) = sign_in(&fixture, "root").await;
     let authenticate = |text: &SecretText| {
-        let (other, text) = (other.clone(), text.expose().to_owned());
+        let other = other.clone();
+        let text = text.expose().to_owned();
         async move { other.accounts().authenticate(&text).await.map(|auth| auth.user) }
     };
     let id = root.user().unwrap();
@@ -116,7 +117,8 @@ async fn concurrent_password_reset_overrules_own_change() {
     let mut paused = fixture.store.hooks().pause_at(PausePoint::BeforeLock);
     let control = fixture.control.clone();
     let changing = tokio::spawn(async move {
-        let (old, new) = (secret(PASSWORD), secret("the intruder's password"));
+        let old = secret(PASSWORD);
+        let new = secret("the intruder's password");
         control.accounts().change_password(&auth, &old, &new, meta()).await
     });
     paused.reached().await;
@@ -218,7 +220,8 @@ async fn profile_edits_on_two_servers_are_both_kept() {
     let other = start_server(fixture.store.clone(), polling(Duration::from_millis(5))).await;
     let mut paused = fixture.store.hooks().pause_at(PausePoint::BeforeLock);
     let patch = ProfilePatch { external_id: Some(Some("E1".parse().unwrap())), ..ProfilePatch::default() };
-    let (control, by) = (other.clone(), root.clone());
+    let control = other.clone();
+    let by = root.clone();
     let editing = tokio::spawn(async move { control.accounts().edit_user(by, alice, patch, meta()).await });
     paused.reached().await;
     let patch = ProfilePatch { email: Some(Some("new@example.org".to_owned())), ..ProfilePatch::default() };

@@ -41,7 +41,8 @@ async fn cookie_keeps_its_session_in_use_and_ends_with_it() {
     let (fixture, _) = set_up().await;
     let (_, used) = sign_in(&fixture, "root").await;
     let (_, idle) = sign_in(&fixture, "root").await;
-    let (used, idle) = (cookie_for(&fixture, &used).await, cookie_for(&fixture, &idle).await);
+    let used = cookie_for(&fixture, &used).await;
+    let idle = cookie_for(&fixture, &idle).await;
     let mut config = quiet_config(fixture.clock.clone());
     config.accounts.session_idle = Duration::from_secs(3_600);
     let control = start(&fixture.store, config).await.unwrap().control;

@@ -16,7 +16,8 @@ async fn concurrent_equal_requests_have_one_effect() {
         let slug = format!("g{round}");
         let barrier = Arc::new(Barrier::new(2));
         let two = [(); 2].map(|()| {
-            let (control, barrier) = (fixture.control.clone(), Arc::clone(&barrier));
+            let control = fixture.control.clone();
+            let barrier = Arc::clone(&barrier);
             let request = request_with_key(&admin, &slug, 1, group(&slug));
             tokio::spawn(async move {
                 barrier.wait().await;
@@ -24,7 +25,8 @@ async fn concurrent_equal_requests_have_one_effect() {
             })
         });
         let [one, other] = two;
-        let (one, other) = (one.await.unwrap().unwrap(), other.await.unwrap().unwrap());
+        let one = one.await.unwrap().unwrap();
+        let other = other.await.unwrap().unwrap();
         assert!(one.repeated != other.repeated, "{one:?} {other:?}");
         assert_eq!((one.command_id, one.first, one.created), (other.command_id, other.first, other.created));
     }
@@ -45,7 +47,8 @@ async fn repeat_gets_first_answer_from_any_server() {
 #[tokio::test]
 async fn idempotency_key_belongs_to_one_caller_and_request() {
     let fixture = Fixture::new().await;
-    let (root, other) = (fixture.administrator("root").await, fixture.administrator("other").await);
+    let root = fixture.administrator("root").await;
+    let other = fixture.administrator("other").await;
     fixture.control.submit(request_with_key(&root, "k", 1, group("ops"))).await.unwrap();
     let reused = fixture.control.submit(request_with_key(&root, "k", 2, group("dev"))).await;
     assert_eq!(code(reused), "idempotency_key_reused");

@@ -331,7 +331,8 @@ async fn edit_of_disconnected_caller_is_kept_by_the_next() {
     let (fixture, root) = set_up().await;
     let alice = create_user(&fixture, &root, "alice").await;
     let edit = |patch| {
-        let (control, root) = (fixture.control.clone(), root.clone());
+        let control = fixture.control.clone();
+        let root = root.clone();
         tokio::spawn(async move { control.accounts().edit_user(root, alice, patch, meta()).await })
     };
     let mut paused = fixture.store.hooks().pause_at(charter_store::memory::PausePoint::BeforeLock);

@@ -168,7 +168,8 @@ async fn password_guessing_does_not_limit_identity_sign_in() {
 #[tokio::test]
 async fn linking_and_unlinking_end_sessions_everywhere() {
     let (fixture, root) = set_up().await;
-    let (control, other) = (&fixture.control, passive_server(&fixture.store).await);
+    let control = &fixture.control;
+    let other = passive_server(&fixture.store).await;
     let alice = create_user(&fixture, &root, "alice").await;
     set_own_password(&fixture, alice).await;
     let (by_password, _) = sign_in(&fixture, "alice").await;
@@ -232,7 +233,8 @@ async fn invitation_is_accepted_once_with_an_identity() {
     let bob = create_user(&fixture, &root, "bob").await;
     assert_eq!(link(control, &root, bob, Some(identity("b"))).await, "done");
     let invited = control.accounts().invite(root.clone(), test_profile("guest"), meta()).await.unwrap();
-    let (guest, link_secret) = (invited.user, invited.link.unwrap().secret);
+    let guest = invited.user;
+    let link_secret = invited.link.unwrap().secret;
     let name = Some(parsed("The Guest"));
     // The identity of another user is refused, and the link stays valid.
     let taken_identity =
@@ -275,7 +277,8 @@ async fn linked_invitee_can_not_accept_as_another_identity() {
     for by_password in [true, false] {
         let username = if by_password { "one" } else { "two" };
         let invited = control.accounts().invite(root.clone(), test_profile(username), meta()).await.unwrap();
-        let (guest, link_secret) = (invited.user, invited.link.unwrap().secret);
+        let guest = invited.user;
+        let link_secret = invited.link.unwrap().secret;
         // Linking ends the user's sessions and the first link, so the invitation is renewed.
         fixture
             .control

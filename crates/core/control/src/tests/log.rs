@@ -19,8 +19,8 @@ use std::{sync::Arc, time::Duration};
 /// Appends various changes to users and groups.
 async fn append_history(fixture: &Fixture) -> Caller {
     let admin = fixture.administrator("root").await;
-    let (alice, bob) =
-        (fixture.register_person(&admin, "alice").await, fixture.register_person(&admin, "bob").await);
+    let alice = fixture.register_person(&admin, "alice").await;
+    let bob = fixture.register_person(&admin, "bob").await;
     for slug in ["ops", "dev", "gone"] {
         fixture.submit(admin.clone(), group(slug)).await.unwrap();
     }
@@ -145,8 +145,8 @@ async fn accounts_that_cant_be_erased_do_not_block_others() {
     let fixture = Fixture::new().await;
     let admin = fixture.administrator("root").await;
     fixture.submit(admin.clone(), group("ops")).await.unwrap();
-    let (ops, erase_at) =
-        (super::fixture::group_id(&fixture.control, "ops"), charter_testkit::at("2026-03-10T00:00:00Z"));
+    let ops = super::fixture::group_id(&fixture.control, "ops");
+    let erase_at = charter_testkit::at("2026-03-10T00:00:00Z");
     for number in 0..101 {
         let user = fixture.register_person(&admin, &format!("user-{number}")).await;
         // A membership would end with the account, which is one event more than is allowed below.

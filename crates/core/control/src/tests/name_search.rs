@@ -29,7 +29,8 @@ async fn name_search_does_not_block_the_async_thread() {
     is_locked.recv().unwrap();
     let control = fixture.control.clone();
     let search = tokio::spawn(async move {
-        let (kind, status) = (None, None);
+        let kind = None;
+        let status = None;
         let query = UserQuery { search: Some("BO"), kind, status, order: UserOrder::Name, descending: false };
         control.accounts().find_users(&control.policy(), query).await.unwrap()
     });

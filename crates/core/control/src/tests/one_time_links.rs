@@ -100,7 +100,8 @@ pub(super) fn secret_in(email: &Email) -> SecretText {
 pub(super) async fn set_up_with_mail(
     change: impl FnOnce(&mut Config),
 ) -> (Fixture, Arc<FakeMailServer>, Caller) {
-    let (mail_server, store) = (Arc::new(FakeMailServer::default()), MemoryStore::default());
+    let mail_server = Arc::new(FakeMailServer::default());
+    let store = MemoryStore::default();
     let mut fixture = Fixture::on_store(store.clone()).await;
     let mut config = quiet_config(fixture.clock.clone()).with(|config| {
         config.accounts.mailer = Some(mail_server.clone());
@@ -214,7 +215,8 @@ async fn concurrent_uses_of_a_link_succeed_once() {
     let head = fixture.control.head().offset;
     let uses: Vec<_> = (0..200)
         .map(|number| {
-            let (control, link) = (fixture.control.clone(), link.clone());
+            let control = fixture.control.clone();
+            let link = link.clone();
             let new = secret(&format!("password number {number}"));
             tokio::spawn(async move {
                 control.accounts().reset_password_with_link(&link, &new, meta()).await.map(drop)
@@ -275,7 +277,8 @@ async fn link_replaced_while_it_is_used_is_invalid() {
         root
     });
     paused.reached().await;
-    let (control, caller) = (fixture.control.clone(), Caller::System);
+    let control = fixture.control.clone();
+    let caller = Caller::System;
     let renewed =
         tokio::spawn(async move { control.accounts().renew_invitation(caller, user, meta()).await });
     fixture.wait_for_queued(1).await;
@@ -331,7 +334,8 @@ async fn reset_link_ends_all_sessions_and_ends_with_them() {
     };
     let new = secret("another good password");
     let reset = |link: SecretText| {
-        let (control, new) = (fixture.control.clone(), new.clone());
+        let control = fixture.control.clone();
+        let new = new.clone();
         async move { code(control.accounts().reset_password_with_link(&link, &new, meta()).await) }
     };
     let link = secret_in(&request_reset(0).await);
@@ -519,7 +523,8 @@ async fn admin_reset_link_works_once_and_ends_with_sessions() {
     let (session, _) = sign_in(&fixture, "alice").await;
     let new = secret("another good password");
     let reset = |link: SecretText| {
-        let (control, new) = (fixture.control.clone(), new.clone());
+        let control = fixture.control.clone();
+        let new = new.clone();
         async move { code(control.accounts().reset_password_with_link(&link, &new, meta()).await) }
     };
     let send = || fixture.control.accounts().send_reset_link(root.clone(), alice, meta());

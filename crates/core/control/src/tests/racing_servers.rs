@@ -118,7 +118,8 @@ async fn race_without_the_guard_leaves_no_administrator() {
 #[tokio::test]
 async fn command_is_decided_on_events_of_other_server() {
     let store = MemoryStore::default();
-    let (one, other) = (Fixture::on_store(store.clone()).await, Fixture::on_store(store).await);
+    let one = Fixture::on_store(store.clone()).await;
+    let other = Fixture::on_store(store).await;
     let admin = one.administrator("root").await;
     assert!(other.control.policy().user(admin.user().unwrap()).is_none());
     // The other server has not seen the administrator. A refusal based on what it has seen would be wrong.
@@ -131,7 +132,8 @@ async fn command_is_decided_on_events_of_other_server() {
 #[tokio::test]
 async fn two_busy_servers_have_equal_policies() {
     let store = MemoryStore::default();
-    let (one, other) = (Fixture::on_store(store.clone()).await, Fixture::on_store(store.clone()).await);
+    let one = Fixture::on_store(store.clone()).await;
+    let other = Fixture::on_store(store.clone()).await;
     let admin = one.administrator("root").await;
     let mut callers = tokio::task::JoinSet::new();
     for number in 0..200 {

@@ -23,7 +23,8 @@ async fn revealed_too_early(seeded: Option<Bug>) -> Vec<&'static str> {
     let mut revealed = Vec::new();
     let mut paused = fixture.store.hooks().pause_at(PausePoint::BeforeCommit);
     let before = control.head();
-    let (server, command) = (control.clone(), request(admin.clone(), group("ops")));
+    let server = control.clone();
+    let command = request(admin.clone(), group("ops"));
     let answer = tokio::spawn(async move { server.submit(command).await });
     paused.reached().await;
     run_other_tasks().await;

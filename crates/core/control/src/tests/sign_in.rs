@@ -105,7 +105,8 @@ async fn session_ends_by_expiry_suspension_or_sign_out() {
     let alice = create_user(&fixture, &root, "alice").await;
     set_own_password(&fixture, alice).await;
     let authenticate = |secret: &SecretText| {
-        let (control, text) = (fixture.control.clone(), secret.expose().to_owned());
+        let control = fixture.control.clone();
+        let text = secret.expose().to_owned();
         async move { control.accounts().authenticate(&text).await.map(|auth| auth.user) }
     };
     let (one, auth) = sign_in(&fixture, "alice").await;
@@ -161,7 +162,8 @@ async fn password_change_ends_all_other_sessions() {
     let before = fixture.control.head().offset;
     let changed =
         fixture.control.accounts().change_password(&auth, &secret(PASSWORD), &new, meta()).await.unwrap();
-    let (command, renewed) = (changed.receipt.command_id, changed.session.unwrap());
+    let command = changed.receipt.command_id;
+    let renewed = changed.session.unwrap();
     let events = fixture.control.events(before, 10).await.unwrap();
     assert!(events.len() == 2 && events.iter().all(|event| event.command.command_id == command));
     let now = fixture.control.accounts().authenticate(renewed.secret.expose()).await.unwrap();
@@ -211,7 +213,8 @@ async fn token_acts_for_its_user_until_expiry_or_revocation() {
     let short = issue(Some(expires_at), Some(permissions.clone()), "short").await.unwrap();
     let long = issue(None, None, "long").await.unwrap();
     let authenticate = |secret: &SecretText| {
-        let (control, text) = (fixture.control.clone(), secret.expose().to_owned());
+        let control = fixture.control.clone();
+        let text = secret.expose().to_owned();
         async move { control.accounts().authenticate(&text).await }
     };
     let auth = authenticate(&short.secret).await.unwrap();
@@ -258,7 +261,8 @@ async fn command_of_ended_credential_appends_nothing() {
             request_of(&by_session, "session"),
         ])
         .await;
-    let (done, ended) = ("accepted", "inactive_caller");
+    let done = "accepted";
+    let ended = "inactive_caller";
     assert_eq!(codes, [done, done, done, ended, done, done, ended]);
     assert!(!fixture.has_group("token") && !fixture.has_group("session"));
 }

@@ -32,7 +32,8 @@ async fn restart_on_sqlite_restores_everything_that_was_answered() {
     let session = control.accounts().sign_in("root", secret(PASSWORD)).await.unwrap().secret;
     let mut callers = JoinSet::new();
     for number in 0..64 {
-        let (control, root) = (control.clone(), root.clone());
+        let control = control.clone();
+        let root = root.clone();
         callers.spawn(async move {
             for round in 0..5 {
                 let slug = format!("g{number}-{round}");
@@ -44,7 +45,8 @@ async fn restart_on_sqlite_restores_everything_that_was_answered() {
     callers.join_all().await;
     let answered = control.submit(request_with_key(&root, "k", 1, group("keyed"))).await.unwrap();
     assert_eq!(control.verify_log().await.unwrap(), control.head());
-    let (digest, head) = (control.policy().digest(), control.head());
+    let digest = control.policy().digest();
+    let head = control.head();
     control.shutdown().await;
     store.close().await;
 

@@ -113,7 +113,8 @@ async fn forked_stream_is_reported_and_blocks_nothing() {
 async fn server_with_two_clocks() -> (ControlPlane, Caller, Arc<ManualClock>, Arc<ManualClock>, MemoryStore) {
     let fixture = Fixture::new().await;
     let admin = fixture.administrator("root").await;
-    let (host, store_clock) = (ManualClock::new(), ManualClock::new());
+    let host = ManualClock::new();
+    let store_clock = ManualClock::new();
     let config = quiet_config(host.clone()).with(|config| config.engine.follow_every = Some(POLL_INTERVAL));
     let control = start_server(FaultyStore::with_clock(&fixture.store, &store_clock), config).await;
     (control, admin, host, store_clock, fixture.store)

@@ -19,14 +19,16 @@ async fn undo_fails_if_state_changed_back_while_it_waited() {
     let first = fixture.submit(admin.clone(), renamed(&fixture, "One")).await.unwrap();
     let mut paused = fixture.store.hooks().pause_at(StorePoint::BeforeLock);
     let send = |name: &str| {
-        let (control, request) = (fixture.control.clone(), request(admin.clone(), renamed(&fixture, name)));
+        let control = fixture.control.clone();
+        let request = request(admin.clone(), renamed(&fixture, name));
         tokio::spawn(async move { control.submit(request).await })
     };
     let change = send("Two");
     paused.reached().await;
     let change_back = send("One");
     fixture.wait_for_queued(1).await;
-    let (control, caller) = (fixture.control.clone(), admin.clone());
+    let control = fixture.control.clone();
+    let caller = admin.clone();
     let undo =
         tokio::spawn(async move { control.undo(caller, first.first, RequestMeta::new(Via::Api)).await });
     fixture.wait_for_queued(2).await;
@@ -48,10 +50,12 @@ async fn undo_succeeds_after_unrelated_changes_while_it_waited() {
     fixture.submit(admin.clone(), group("g")).await.unwrap();
     let first = fixture.submit(admin.clone(), renamed(&fixture, "One")).await.unwrap();
     let mut paused = fixture.store.hooks().pause_at(StorePoint::BeforeLock);
-    let (control, other) = (fixture.control.clone(), request(admin.clone(), group("other")));
+    let control = fixture.control.clone();
+    let other = request(admin.clone(), group("other"));
     let other = tokio::spawn(async move { control.submit(other).await });
     paused.reached().await;
-    let (control, caller) = (fixture.control.clone(), admin.clone());
+    let control = fixture.control.clone();
+    let caller = admin.clone();
     let undo =
         tokio::spawn(async move { control.undo(caller, first.first, RequestMeta::new(Via::Api)).await });
     fixture.wait_for_queued(1).await;

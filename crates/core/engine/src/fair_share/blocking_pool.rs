@@ -184,7 +184,8 @@ mod tests {
         let held = pool.try_acquire(client(0)).unwrap();
         let started = Arc::new(AtomicUsize::new(0));
         let spawn_task = |number| {
-            let (permit, started) = (pool.enqueue(client(number)), Arc::clone(&started));
+            let permit = pool.enqueue(client(number));
+            let started = Arc::clone(&started);
             permit.map(|permit| {
                 tokio::spawn(async move {
                     let _permit = permit.await.unwrap();

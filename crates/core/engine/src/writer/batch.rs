@@ -201,7 +201,8 @@ impl StagedBatch {
                 listener.decided(&self.policy, &request.caller, &decided.events, self.now)
             };
             let after_commit: Vec<_> = inner.listeners.all().into_iter().filter_map(react).collect();
-            let (command_id, ended) = (CommandId::new(Uuid::now_v7()), obsolete_secrets(&decided.events));
+            let command_id = CommandId::new(Uuid::now_v7());
+            let ended = obsolete_secrets(&decided.events);
             let events = self.stage(&request, command_id, &decided)?;
             Ok((command_id, decided, events, ended, after_commit))
         }))

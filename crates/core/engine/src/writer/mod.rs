@@ -187,7 +187,8 @@ fn check_meta(meta: &RequestMeta) -> Result<(), CommandError> {
 
 /// Decides a command on a copy of the policy, on a blocking thread. Waits for a free one, with a timeout.
 async fn preview(inner: &Arc<Shared>, request: Request, slot: PreviewSlot) -> CommandError {
-    let (name, client) = (request.command.name(), ClientKey::caller(&request.caller));
+    let name = request.command.name();
+    let client = ClientKey::caller(&request.caller);
     let shared = Arc::clone(inner);
     let decide = move || batch::preview(&shared, request, &slot);
     match inner.previews.run(client, inner.config.version_wait, decide).await {

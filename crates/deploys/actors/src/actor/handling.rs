@@ -63,7 +63,8 @@ impl Actor {
         event: &Event,
         forwarded_at: Option<u64>,
     ) -> Result<Option<Response>, Handled> {
-        let (shared, dispatch) = (Arc::clone(&self.shared), Arc::clone(&self.dispatch));
+        let shared = Arc::clone(&self.shared);
+        let dispatch = Arc::clone(&self.dispatch);
         let class = version.classes.get(&event.to.class).ok_or(Refusal::NoSuchClass)?;
         let (caller, must_exist) = admit(&shared, class, event).await?;
         let sequence = version.current.sequence;
@@ -99,7 +100,8 @@ impl Actor {
         }
         let own = lease.ok_or(Refusal::Unavailable)?;
         self.shared.faults.pass(Point::Existence).await;
-        let (shared, address) = (&self.shared, &self.address);
+        let shared = &self.shared;
+        let address = &self.address;
         let claim = async {
             let mut record = Record::read(&shared.app, address).await?;
             if let Err(refused) = needs.check(record.state()) {
@@ -123,7 +125,8 @@ impl Actor {
 
     async fn release(&mut self) -> Result<(), Error> {
         self.resident = None;
-        let (shared, address) = (&self.shared, &self.address);
+        let shared = &self.shared;
+        let address = &self.address;
         within(BUCKET_TIMEOUT, async {
             let mut record = Record::read(&shared.app, address).await?;
             if record.state().owner.is_some() && record.state().owner == shared.lease.id() {

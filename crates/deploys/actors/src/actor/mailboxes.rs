@@ -57,7 +57,8 @@ impl Mailboxes {
     }
 
     fn enqueue(self: &Arc<Self>, mut job: Job) -> Result<(), Refusal> {
-        let (mut open, address) = (lock(&self.open), job.event.to.clone());
+        let mut open = lock(&self.open);
+        let address = job.event.to.clone();
         if let Some(mailbox) = open.get(&address) {
             match mailbox.try_send(job) {
                 Ok(()) => return Ok(()),
@@ -85,7 +86,8 @@ impl Mailboxes {
     }
 
     async fn serve(self: Arc<Self>, address: Address, mut jobs: mpsc::Receiver<Job>) {
-        let (shared, dispatch) = (Arc::clone(&self.shared), Arc::clone(&self.dispatch));
+        let shared = Arc::clone(&self.shared);
+        let dispatch = Arc::clone(&self.dispatch);
         let mut actor = Actor { shared, dispatch, address, resident: None };
         loop {
             let mut is_sleepy = false;

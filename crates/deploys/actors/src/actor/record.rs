@@ -120,9 +120,10 @@ impl Record {
 
     /// Stores a state, and a new image if there is one. After a failure the record has to be read again.
     pub(super) async fn write(&mut self, state: State, image: Option<Image>) -> Result<(), Error> {
-        let (write, bucket) = (self.next_write(), self.app.bucket());
-        let (mut image, mut snapshot) =
-            (image.unwrap_or_else(|| self.image.clone()), self.header.snapshot.clone());
+        let write = self.next_write();
+        let bucket = self.app.bucket();
+        let mut image = image.unwrap_or_else(|| self.image.clone());
+        let mut snapshot = self.header.snapshot.clone();
         let has_new_snapshot = std::mem::take(&mut image.is_snapshot_new);
         if has_new_snapshot {
             let random = random_bytes::<8>().map_err(|error| Error::Unavailable(error.to_string()))?;
@@ -150,7 +151,8 @@ impl Record {
         self.revision = Some(bucket.replace(&self.key("record"), self.revision.as_ref(), bytes).await?);
         (self.header, self.image) = (header, image);
         if has_new_snapshot || old_alarm.is_some() {
-            let (app, address) = (self.app.clone(), self.address.clone());
+            let app = self.app.clone();
+            let address = self.address.clone();
             let snapshots = has_new_snapshot.then(|| (self.key("snapshots"), write));
             tokio::spawn(async move {
                 if let Err(error) = clean_up(&app, &address, old_alarm, snapshots).await {

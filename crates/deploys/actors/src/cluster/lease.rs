@@ -44,7 +44,8 @@ impl Lease {
 
     /// Writes a heartbeat. Only one task may call this.
     pub(crate) async fn renew(&self, status: &Status) -> Result<(), Error> {
-        let (before, began) = (self.lasting(), Instant::now());
+        let before = self.lasting();
+        let began = Instant::now();
         let (id, beat) = match &before {
             Some(held) => (held.id.clone(), held.beat + 1),
             None => (random_bytes().map_err(|error| Error::Unavailable(error.to_string()))?.into(), 1),

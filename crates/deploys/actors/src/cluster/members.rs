@@ -63,7 +63,8 @@ impl Members {
 
     /// Reads all heartbeats, and deletes those whose lease is over.
     pub(crate) async fn review(&self, lease: &Lease) -> Result<(), Error> {
-        let (own, began) = (lease.id(), Instant::now());
+        let own = lease.id();
+        let began = Instant::now();
         let heartbeats = self.app.heartbeats().await?;
         let exists = |node: &NodeId| heartbeats.iter().any(|(id, ..)| id == node);
         lock(&self.known).retain(|node, _| exists(node));

@@ -48,7 +48,8 @@ impl Target {
         let name = name.parse().map_err(|error: charter_deploy_bucket::Error| invalid(error.to_string()))?;
         let class =
             percent_decode_str(class).decode_utf8_lossy().parse().map_err(|_| Refusal::NoSuchClass)?;
-        let (mut headers, mut credential) = (Vec::new(), None);
+        let mut headers = Vec::new();
+        let mut credential = None;
         for (name, value) in head.headers.iter().filter(|(name, _)| is_end_to_end(name)) {
             let mut value = String::from_utf8_lossy(value.as_bytes());
             if name == header::COOKIE {

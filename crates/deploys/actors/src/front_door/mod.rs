@@ -131,7 +131,8 @@ impl FrontDoor {
             return Err(too_large());
         }
 
-        let (mut chunks, mut space) = (body.into_data_stream(), self.reserve(0)?);
+        let mut chunks = body.into_data_stream();
+        let mut space = self.reserve(0)?;
         while let Some(chunk) = chunks.next().await {
             let chunk = chunk.map_err(|_| Problem::new(400, "invalid_request", "the body was cut short"))?;
             if bytes.len() + chunk.len() > BODY_BYTES_MAX {

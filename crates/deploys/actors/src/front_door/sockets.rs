@@ -85,7 +85,8 @@ impl Connection {
         let period = self.door.router.shared.options.lease * 2;
         let mut checks = interval_at(Instant::now() + period, period);
         checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (id, mut silent_periods) = (self.registration.id.clone(), 0);
+        let id = self.registration.id.clone();
+        let mut silent_periods = 0;
         loop {
             let kind = tokio::select! {
                 biased;

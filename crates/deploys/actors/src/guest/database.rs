@@ -35,7 +35,8 @@ pub(super) struct Database {
 
 impl Database {
     pub(super) fn open(image: &Image) -> Result<Self> {
-        let (mut connection, mut bytes) = (Connection::open_in_memory()?, image.to_bytes());
+        let mut connection = Connection::open_in_memory()?;
+        let mut bytes = image.to_bytes();
         if bytes.is_empty() {
             // This writes the first page.
             connection.execute_batch(&format!("PRAGMA page_size = {PAGE_BYTES}; PRAGMA user_version = 0"))?;
@@ -63,7 +64,8 @@ impl Database {
         let mut statement = self.connection.prepare_cached(sql)?;
         self.may_have_changed |= !statement.readonly();
         let changes_before = self.connection.total_changes();
-        let (mut rows, mut bytes) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut bytes = 0;
         let mut found = statement.query(params_from_iter(parameters.into_iter().map(to_sql)))?;
         while let Some(row) = found.next()? {
             let mut values = Vec::new();

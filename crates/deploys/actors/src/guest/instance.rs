@@ -71,8 +71,10 @@ impl Run {
         response.iter().try_for_each(check_response)?;
         let Context { database, turn, .. } = instance.store.data_mut();
         ensure!(Instant::now() <= turn.deadline, LATE);
-        let (image, alarm) = (database.changes_since(&self.stored)?, turn.alarm);
-        let (sockets, outputs) = (std::mem::take(&mut turn.sockets), std::mem::take(&mut turn.outputs));
+        let image = database.changes_since(&self.stored)?;
+        let alarm = turn.alarm;
+        let sockets = std::mem::take(&mut turn.sockets);
+        let outputs = std::mem::take(&mut turn.outputs);
         Ok(Effects { instance, response, image, alarm, sockets, outputs })
     }
 }

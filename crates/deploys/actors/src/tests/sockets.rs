@@ -60,7 +60,8 @@ pub(super) async fn socket_of_a_class_made_internal_is_closed_with_1008(world: &
 pub(super) async fn sockets_on_both_nodes_outlive_the_move_of_their_actor(world: &World) {
     world.deploy("actor:room=1").await;
     let (one, two) = tokio::join!(world.start(&[]), world.start(&[]));
-    let (mut first, mut second) = (Socket::open(&one, "room/a").await, Socket::open(&two, "room/a").await);
+    let mut first = Socket::open(&one, "room/a").await;
+    let mut second = Socket::open(&two, "room/a").await;
     assert_eq!(two.send("room/a/broadcast", "to all").await.text, "2");
     assert_eq!([first.next().await, second.next().await], ["to all", "to all"]);
 

@@ -54,7 +54,8 @@ impl World {
     }
 
     pub(super) async fn on_s3(server: &S3, prefix: &str) -> Self {
-        let (listener, port) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), server.port());
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let port = server.port();
         let address = server.address_through(listener.local_addr().unwrap().port(), prefix);
         let (is_reachable, watched) = watch::channel(true);
         tokio::spawn(async move {
@@ -185,7 +186,8 @@ pub(super) struct Answer {
 impl Answer {
     pub(super) async fn of(request: reqwest::RequestBuilder) -> Self {
         let response = request.send().await.unwrap();
-        let (status, headers) = (response.status().as_u16(), response.headers().clone());
+        let status = response.status().as_u16();
+        let headers = response.headers().clone();
         Self { status, headers, text: response.text().await.unwrap() }
     }
 

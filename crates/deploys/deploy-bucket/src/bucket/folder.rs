@@ -47,7 +47,8 @@ fn create_durably(folder: &Path) -> io::Result<()> {
 }
 
 fn wait_for_lock(path: &Path) -> io::Result<File> {
-    let (file, began) = (File::options().create(true).append(true).open(path)?, Instant::now());
+    let file = File::options().create(true).append(true).open(path)?;
+    let began = Instant::now();
     loop {
         match file.try_lock() {
             Err(TryLockError::WouldBlock) if began.elapsed() < LOCK_WAIT_MAX => {

@@ -229,7 +229,8 @@ impl Bucket {
     /// Fails in an outage.
     pub async fn list_before(&self, prefix: &str, end: &str) -> Result<Vec<Entry>> {
         self.require_folder()?;
-        let (mut listing, mut entries) = (self.entries(&parse_key(prefix)?), Vec::new());
+        let mut listing = self.entries(&parse_key(prefix)?);
+        let mut entries = Vec::new();
         while let Some(entry) = listing.try_next().await? {
             if entry.name.as_str() < end {
                 entries.push(entry);

@@ -22,7 +22,8 @@ async fn conditional_writes_at_once_have_exactly_one_winner(app: App) {
     let mut revision = None;
     for round in 0..4 {
         let writes = (0..8).map(|writer| {
-            let (bucket, revision) = (app.bucket().clone(), revision.clone());
+            let bucket = app.bucket().clone();
+            let revision = revision.clone();
             let text = Bytes::from(format!("{round} {writer}"));
             tokio::spawn(
                 async move { (bucket.replace("a/key", revision.as_ref(), text.clone()).await, text) },

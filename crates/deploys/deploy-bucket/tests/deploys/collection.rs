@@ -59,7 +59,8 @@ async fn versions_that_nodes_run_stay(app: App) {
     history(&app, "ABC").await;
     let peer =
         Peer { address: "127.0.0.1:1".into(), certificate: String::new(), secret_digest: Digest::of(b"") };
-    let (name, version) = ("behind".into(), Some(id(X)));
+    let name = "behind".into();
+    let version = Some(id(X));
     let heartbeat =
         Heartbeat { name, beat: 1, lease_milliseconds: 1, version, sequence: 1, problem: None, peer };
     let [behind, other] = [1, 2].map(|byte| app.heartbeat_key(&NodeId::from([byte; 16])));

@@ -36,7 +36,8 @@ async fn version_with_a_damaged_object_is_refused_whole(app: App) {
         ("manifest", Some(vec![0xFF]), "it is not UTF-8"),
         ("manifest", Some(vec![b'a'; (1 << 20) + 1]), "it has more than 1048576 bytes"),
     ] {
-        let (bucket, key) = (app.bucket(), key(&format!("{version}/{file}")));
+        let bucket = app.bucket();
+        let key = key(&format!("{version}/{file}"));
         let whole = bucket.get(&key, 1_000).await.unwrap().unwrap().bytes;
         match bytes {
             Some(bytes) => bucket.put(&key, bytes.into()).await.unwrap(),

@@ -191,7 +191,8 @@ proptest! {
     #[test]
     fn deploys_and_rollbacks_agree_with_the_model(steps in vec(steps(), 1..25)) {
         tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(async {
-            let ((_folder, app), mut model) = (app_in_folder(), Model::default());
+            let (_folder, app) = app_in_folder();
+            let mut model = Model::default();
             for step in &steps {
                 assert_eq!(take(&app, step).await, Ok(model.take(step)), "{step:?}");
                 assert_agree(&app, &model).await;

@@ -49,8 +49,10 @@ impl Proxy {
         step_in: impl Future<Output = Reply> + Send + 'static,
     ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let (port, seen) = (listener.local_addr().unwrap().port(), Arc::new(Mutex::new(Vec::new())));
-        let (record, mut step_in) = (Arc::clone(&seen), Some(step_in));
+        let port = listener.local_addr().unwrap().port();
+        let seen = Arc::new(Mutex::new(Vec::new()));
+        let record = Arc::clone(&seen);
+        let mut step_in = Some(step_in);
         let task = tokio::spawn(async move {
             loop {
                 let mut client = BufReader::new(listener.accept().await.unwrap().0);
@@ -90,7 +92,8 @@ async fn forward(client: &mut BufReader<TcpStream>, server: u16) -> (Request, Ve
     let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
     client.read_exact(&mut body).await.unwrap();
     let head = format!("{}\r\nconnection: close\r\n\r\n", head.trim_end());
-    let (mut server, mut response) = (TcpStream::connect(("127.0.0.1", server)).await.unwrap(), Vec::new());
+    let mut server = TcpStream::connect(("127.0.0.1", server)).await.unwrap();
+    let mut response = Vec::new();
     server.write_all(&[head.as_bytes(), &body].concat()).await.unwrap();
     server.read_to_end(&mut response).await.unwrap();
     (Request { head: lower, body_bytes: body.len() }, response)

@@ -55,7 +55,8 @@ impl<'a> Casbin<'a> {
     /// Builds an enforcer with the question's rows.
     pub(crate) fn prepare(&self, question: &Question) -> anyhow::Result<Prepared> {
         let facts = self.index.facts;
-        let (user, key) = (name(Grantee::User(question.user)), facts.keys[question.key as usize].to_string());
+        let user = name(Grantee::User(question.user));
+        let key = facts.keys[question.key as usize].to_string();
         let is_active = facts.is_active[question.user as usize];
         let rows = if is_active { rows(&self.index.slice(question), &key) } else { Vec::new() };
         let groups = facts.groups_of[question.user as usize].iter();

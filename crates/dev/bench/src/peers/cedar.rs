@@ -36,7 +36,8 @@ impl<'a> Cedar<'a> {
     /// Writes and parses the policies.
     pub(crate) fn new(index: &'a Index<'a>) -> anyhow::Result<Self> {
         let depth = index.chain_max();
-        let (mut own, mut all) = (Vec::new(), String::new());
+        let mut own = Vec::new();
+        let mut all = String::new();
         for key in &index.facts.keys {
             let text = policy(key.as_str(), depth);
             own.push(text.parse().context("parse a policy")?);

@@ -85,8 +85,10 @@ impl Cerbos {
             let file = json!({"apiVersion": "api.cerbos.dev/v1", "resourcePolicy": policy});
             std::fs::write(policies.join(format!("{kind}.json")), file.to_string())?;
         }
-        let (port, grpc_port) = (charter_test_services::free_port()?, charter_test_services::free_port()?);
-        let (http, grpc) = (format!("127.0.0.1:{port}"), format!("127.0.0.1:{grpc_port}"));
+        let port = charter_test_services::free_port()?;
+        let grpc_port = charter_test_services::free_port()?;
+        let http = format!("127.0.0.1:{port}");
+        let grpc = format!("127.0.0.1:{grpc_port}");
         let settings = json!({
             "server": {"httpListenAddr": http, "grpcListenAddr": grpc},
             "storage": {"driver": "disk", "disk": {"directory": policies}},

@@ -65,11 +65,13 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let workload = world.workload();
     let facts = Facts::of(workload.events())?;
     let questions = workload.questions(&facts, world.options.seed, QUESTIONS)?;
-    let (baseline, index) = (Baseline::new(&facts), Index::new(&facts, workload.now()));
+    let baseline = Baseline::new(&facts);
+    let index = Index::new(&facts, workload.now());
     let expect = |q: &Question| baseline.check(q.user, q.key, q.object_index(), workload.now().as_micros());
 
     let server = Server::start(world, &[])?;
-    let (rbac, token) = (RbacW::new(world.size, world.options.seed), &server.service_token);
+    let rbac = RbacW::new(world.size, world.options.seed);
+    let token = &server.service_token;
     let singles: Vec<_> = questions.iter().map(|question| single(&rbac, token, question)).collect();
     let batches: Vec<_> = questions.chunks(BATCH_CHECKS).map(batch_of_one_user).collect();
     let batch_requests: Vec<_> = batches.iter().map(|batch| batch_request(&rbac, token, batch)).collect();
@@ -201,7 +203,8 @@ fn goals(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured])
     let [checks, bare, batches, _, _, cerbos @ ..] = contenders else { return };
     let mut beside = |limit: &Contender, goal: f64| {
         let share = Spread::of_ratios(&checks.rates(), &limit.rates());
-        let (ours, theirs) = (count(checks.rate().median), count(limit.rate().median));
+        let ours = count(checks.rate().median);
+        let theirs = count(limit.rate().median);
         let measured = format!("{} ×: {ours}/s to {theirs}/s", share.text(ratio));
         report.goal(checks.name, &format!("≥ {goal} × {}", limit.name), &measured, share.median >= goal);
     };
@@ -209,7 +212,8 @@ fn goals(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured])
     if let Some(better) = cerbos.iter().max_by(|a, b| a.rate().median.total_cmp(&b.rate().median)) {
         beside(better, 10.0);
     }
-    let (what, goal) = ("the same while tables are built", "≥ 0.8 × undisturbed, p99 ≤ 10 ms");
+    let what = "the same while tables are built";
+    let goal = "≥ 0.8 × undisturbed, p99 ≤ 10 ms";
     if rebuilding.is_empty() {
         report.goal(what, goal, "the rebuild ended before a measurement did", false);
     } else {

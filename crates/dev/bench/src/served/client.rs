@@ -28,7 +28,8 @@ pub(super) fn request(path: &str, token: &str, body: Option<&Value>) -> Vec<u8> 
 /// Returns the body of a response, or `None` while it is incomplete. Fails unless the request succeeded.
 pub(super) fn body_of(received: &[u8]) -> anyhow::Result<Option<&[u8]>> {
     const LENGTH: &[u8] = b"content-length: ";
-    let (mut at, mut length) = (0, None);
+    let mut at = 0;
+    let mut length = None;
     loop {
         let Some(end) = received[at..].iter().position(|byte| *byte == b'\n') else { return Ok(None) };
         let line = received[at..at + end].trim_ascii_end();
@@ -66,7 +67,8 @@ impl Client {
     /// Sends a request, and returns the JSON of its response; null if it has no body.
     pub(super) fn ask(&mut self, request: &[u8]) -> anyhow::Result<Value> {
         self.0.write_all(request)?;
-        let (mut received, mut chunk) = (Vec::new(), [0; 16 * 1024]);
+        let mut received = Vec::new();
+        let mut chunk = [0; 16 * 1024];
         loop {
             let length = self.0.read(&mut chunk)?;
             ensure!(length > 0, "the server closed the connection");

@@ -78,7 +78,9 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
         "its ratio",
     ]);
     for case in CASES {
-        let (mut loads, mut limits, mut bounds) = (Vec::new(), Vec::new(), Vec::new());
+        let mut loads = Vec::new();
+        let mut limits = Vec::new();
+        let mut bounds = Vec::new();
         for _ in 0..world.options.repeats {
             let requests: Vec<_> = grants.by_ref().take(COMMANDS_MAX).collect();
             let requests = Requests::single_use(&world.folder, &requests)?;
@@ -90,7 +92,8 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
         let rates: Vec<f64> = loads.iter().map(|load| load.per_second).collect();
         let share = Spread::of_ratios(&rates, &limits);
         let bound_share = Spread::of_ratios(&bounds, &limits);
-        let (rate, limit) = (Spread::of(rates), Spread::of(limits));
+        let rate = Spread::of(rates);
+        let limit = Spread::of(limits);
         report.row(&[
             case.what.to_owned(),
             rate.text(count),
@@ -137,7 +140,8 @@ fn grants<'a>(world: &World<'_>, token: &'a str) -> impl Iterator<Item = Vec<u8>
 }
 
 fn bare_rows_per_second(log: &mut BareLog, rows_per_commit: usize) -> anyhow::Result<f64> {
-    let (started, mut rows) = (Instant::now(), 0);
+    let started = Instant::now();
+    let mut rows = 0;
     while started.elapsed().as_secs_f64() < SECONDS {
         log.commit(rows_per_commit)?;
         rows += rows_per_commit;

@@ -114,7 +114,8 @@ async fn connection<'a>(
 ) -> anyhow::Result<Vec<Duration>> {
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
     stream.set_nodelay(true)?;
-    let (mut latencies, mut received) = (Vec::new(), Vec::with_capacity(64 * 1024));
+    let mut latencies = Vec::new();
+    let mut received = Vec::with_capacity(64 * 1024);
     let mut sent_at = Instant::now();
     while sent_at < end
         && let Some(request) = next()

@@ -55,7 +55,8 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
 
 /// Starts servers one after another. Each is killed when it is ready, so it writes no snapshot.
 fn starts(data: &Path, repeats: u8, check: impl Fn() -> anyhow::Result<()>) -> anyhow::Result<Starts> {
-    let (mut times, mut peaks) = (Vec::new(), Vec::new());
+    let mut times = Vec::new();
+    let mut peaks = Vec::new();
     for _ in 0..repeats {
         check()?;
         let process = serve(data, &[])?;

@@ -166,11 +166,13 @@ impl AnswerMatrix<'_> {
 
     /// Visits the scopes from a target upwards. Reports which keys each of them allows and denies.
     fn visit_scopes(&self, target: Target, mut decides: impl FnMut(Scope, KeySet, KeySet)) {
-        let (world, is_folder) = (self.world, self.world.is_folder(target));
+        let world = self.world;
+        let is_folder = self.world.is_folder(target);
         let mut open = !self.administrator;
         for (scope, distance) in world.scope_chain(target) {
             for own in [true, false] {
-                let (mut allows, mut denies) = (0, 0);
+                let mut allows = 0;
+                let mut denies = 0;
                 for entry in self.entries.iter().filter(|entry| entry.own == own) {
                     if entry.grant.scope == scope && world.reaches(entry.grant, distance, is_folder) {
                         match entry.grant.effect {

@@ -321,7 +321,8 @@ impl HistoryBuilder {
         }
         let key = self.rng.pick(&keys).clone();
         let pattern = Pattern::from(key.clone());
-        let (mut events, mut writes) = (Vec::new(), vec![key_state(&key)]);
+        let mut events = Vec::new();
+        let mut writes = vec![key_state(&key)];
         for role in self.world.roles.iter().filter(|role| role.permissions.contains(&pattern)) {
             let change =
                 RolePermissionsChanged { role: role.id, added: Vec::new(), removed: vec![pattern.clone()] };

@@ -17,7 +17,8 @@ impl HistoryBuilder {
         // The name determines which users have an identity, so this consumes no random number.
         let is_linked = ids::tag(name).as_bytes().first().is_some_and(|byte| byte % 3 == 0);
         let identity = is_linked.then(|| ids::tag(&format!("identity {name}")));
-        let (kind, profile) = (UserKind::Person, SealedProfile { identity, ..ids::profile(name) });
+        let kind = UserKind::Person;
+        let profile = SealedProfile { identity, ..ids::profile(name) };
         let event = if self.rng.percent(6) {
             UserInvited { user, kind, profile }.into()
         } else {
@@ -39,7 +40,8 @@ impl HistoryBuilder {
     }
 
     pub(super) fn join(&mut self, group: charter_events::GroupId, user: UserId) {
-        let (a, b) = (group.as_uuid(), user.as_uuid());
+        let a = group.as_uuid();
+        let b = user.as_uuid();
         let member = (StateKind::Member, a.as_u128().wrapping_mul(31) ^ b.as_u128());
         self.step(vec![GroupMemberAdded { group, user }.into()], vec![exists(a), exists(b)], vec![member]);
     }

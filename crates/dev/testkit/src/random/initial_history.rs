@@ -123,7 +123,9 @@ impl HistoryBuilder {
     fn create_installation(&mut self) {
         let types = |namespace: &str, name: &str| {
             let key = |action: &str| parsed(&format!("{namespace}.{name}.{action}"));
-            let (read, create, manage) = (key("read"), key("create"), key("manage"));
+            let read = key("read");
+            let create = key("create");
+            let manage = key("manage");
             let types =
                 vec![ObjectTypeDefinition { name: parsed(name), read, create, manage, aliases: Vec::new() }];
             Event::from(ObjectTypesRegistered { namespace: parsed(namespace), types })

@@ -34,7 +34,9 @@ impl HistoryBuilder {
     fn add_command(&mut self) {
         let number = self.steps.len();
         let world = &self.world;
-        let (groups, roles, objects) = (world.groups.len(), world.roles.len(), world.objects.len());
+        let groups = world.groups.len();
+        let roles = world.roles.len();
+        let objects = world.objects.len();
         let grants = world.grants.len();
         match self.rng.below(24) {
             0..=8 if grants < GRANTS_MAX => self.grant(),

@@ -180,7 +180,8 @@ mod tests {
 
     #[test]
     fn one_third_of_random_grants_deny() {
-        let (mut denies, mut all) = (0, 0);
+        let mut denies = 0;
+        let mut all = 0;
         for seed in 0..400 {
             let grants = World::of(History::of(seed).steps.iter().flat_map(|step| &step.events)).grants;
             denies += grants.iter().filter(|grant| grant.effect == Effect::Deny).count();
@@ -191,9 +192,11 @@ mod tests {
 
     #[test]
     fn reordered_history_gives_the_same_state() {
-        let (mut moved, mut differ) = (0, 0);
+        let mut moved = 0;
+        let mut differ = 0;
         for seed in 0..200 {
-            let (one, other) = (History::of(seed), History::of(seed).reordered(1));
+            let one = History::of(seed);
+            let other = History::of(seed).reordered(1);
             let world = |history: &History| {
                 let mut grants: Vec<_> = World::of(history.steps.iter().flat_map(|s| &s.events))
                     .grants

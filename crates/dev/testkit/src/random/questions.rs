@@ -49,7 +49,8 @@ impl History {
     /// Generates questions about the state that this history leads to.
     pub fn questions(&self, world: &World, count: usize) -> Vec<Question> {
         let mut rng = Rng::part(self.seed, 22, 0);
-        let (users, objects) = (self.users(), objects(world));
+        let users = self.users();
+        let objects = objects(world);
         (0..count)
             .map(|_| Question {
                 user: user(&mut rng, &users),
@@ -62,7 +63,8 @@ impl History {
     /// Generates questions about held permissions.
     pub fn holding_questions(&self, world: &World, count: usize) -> Vec<HoldingQuestion> {
         let mut rng = Rng::part(self.seed, 23, 0);
-        let (users, objects) = (self.users(), objects(world));
+        let users = self.users();
+        let objects = objects(world);
         (0..count)
             .map(|_| {
                 let scope = scope(&mut rng, &objects);

@@ -116,7 +116,8 @@ impl EventBuilder<'_> {
             events.push(role(role_id(number), &format!("role-{number}"), RoleScope::Both, content, None));
         }
         for number in 0..USERS {
-            let (user, kind) = (user_id(number), UserKind::Person);
+            let user = user_id(number);
+            let kind = UserKind::Person;
             events.push(UserRegistered { user, kind, profile: profile(number as u64) }.into());
         }
         for number in 0..GROUPS {
@@ -255,7 +256,8 @@ mod tests {
             .collect();
         let count =
             |test: fn(&crate::model::Answer) -> bool| answers.iter().filter(|answer| test(answer)).count();
-        let (allowed, denied) = (count(|a| a.allowed), count(|a| !a.allowed && a.reason == Reason::Grant));
+        let allowed = count(|a| a.allowed);
+        let denied = count(|a| !a.allowed && a.reason == Reason::Grant);
         assert!(allowed > 80 && denied > 40, "{allowed} allowed, {denied} denied by a grant, of 400");
     }
 }

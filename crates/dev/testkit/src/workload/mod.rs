@@ -43,7 +43,9 @@ fn initial_events(keys: &[PermissionKey]) -> Vec<Event> {
     let mut events = vec![InstallationCreated { name: ids::shown("Workload") }.into()];
     for (namespace, name) in [("core", "folder"), (keys[0].namespace(), OBJECT_TYPE)] {
         let key = |action: &str| parsed(&format!("{namespace}.{name}.{action}"));
-        let (read, create, manage) = (key("read"), key("create"), key("manage"));
+        let read = key("read");
+        let create = key("create");
+        let manage = key("manage");
         let types =
             vec![ObjectTypeDefinition { name: parsed(name), read, create, manage, aliases: Vec::new() }];
         events.push(ObjectTypesRegistered { namespace: parsed(namespace), types }.into());

@@ -117,7 +117,8 @@ impl RbacW {
             fan += 1;
         }
         let keys = (0..KEYS).map(|number| {
-            let (resource, action) = (number / RESOURCE_KEYS, number % RESOURCE_KEYS);
+            let resource = number / RESOURCE_KEYS;
+            let action = number % RESOURCE_KEYS;
             parsed(&format!("bench{}.resource{:02}.action{action}", resource / 5, resource % 5))
         });
         Self { seed, users, objects, fan, keys: keys.collect() }
@@ -181,7 +182,9 @@ impl RbacW {
     /// Returns the number of an object's folder. The third level of folders contains all other objects.
     pub const fn parent(&self, object: usize) -> Option<usize> {
         let fan = self.fan;
-        let (second, third, leaves) = (fan, fan + fan * fan, self.folder_count());
+        let second = fan;
+        let third = fan + fan * fan;
+        let leaves = self.folder_count();
         if object < second {
             None
         } else if object < third {
@@ -252,7 +255,8 @@ impl RbacW {
             )
         });
         let users = (0..self.users).map(|number| {
-            let (user, kind) = (Self::user_id(number), UserKind::Person);
+            let user = Self::user_id(number);
+            let kind = UserKind::Person;
             UserRegistered { user, kind, profile: profile(number as u64) }.into()
         });
         let groups = (0..self.group_count()).map(|number| {

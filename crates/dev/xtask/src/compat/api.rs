@@ -63,7 +63,8 @@ impl<'a> Reader<'a> {
         self.surface.offer(name);
         for parameter in items(operation, "parameters") {
             let parameter = self.resolved(parameter);
-            let (location, key) = (text(parameter, "in"), text(parameter, "name"));
+            let location = text(parameter, "in");
+            let key = text(parameter, "name");
             if location == "path" {
                 continue;
             }

@@ -80,7 +80,8 @@ fn compare_required(path: &str, frozen: &Value, now: &Value, found: &mut Vec<Str
     let names = |value: &Value| -> std::collections::BTreeSet<String> {
         value.as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
     };
-    let (frozen, now) = (names(frozen), names(now));
+    let frozen = names(frozen);
+    let now = names(now);
     found.extend(
         now.difference(&frozen).map(|name| format!("`{path}` requires `{name}`, which was not required")),
     );

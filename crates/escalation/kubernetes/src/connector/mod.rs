@@ -152,7 +152,8 @@ impl Connector {
         wanted: Option<BTreeMap<Place, Wanted>>,
     ) -> Vec<Work> {
         let mut all: BTreeMap<Place, Work> = BTreeMap::new();
-        let (has_answer, now) = (wanted.is_some(), Timestamp::now());
+        let has_answer = wanted.is_some();
+        let now = Timestamp::now();
         for timer in timers {
             all.entry(timer.place.clone()).or_default().timer.replace(timer);
         }
@@ -164,7 +165,8 @@ impl Connector {
         }
         for (place, work) in &mut all {
             work.place = place.clone();
-            let (timer, binding) = (work.timer.as_ref(), work.binding.as_ref());
+            let timer = work.timer.as_ref();
+            let binding = work.binding.as_ref();
             let record = binding.map(|it| &it.record).or(timer.map(|it| &it.record));
             let verdict = match &work.wanted {
                 Some(wanted) => Verdict::Wanted(wanted),

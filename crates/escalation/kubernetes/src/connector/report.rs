@@ -82,7 +82,8 @@ impl Reporter<'_> {
             reason = record.reason,
             detail = text
         );
-        let (place, now) = (self.place, Timestamp::now().to_string());
+        let place = self.place;
+        let now = Timestamp::now().to_string();
         let event = json!({
             "metadata": {"generateName": "kube-escalate-", "annotations": record.annotations()},
             "involvedObject": {

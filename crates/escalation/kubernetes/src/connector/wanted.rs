@@ -63,7 +63,8 @@ pub(super) async fn confirm(
     settings: &Settings,
     escalations: &[Escalation],
 ) -> Result<Live, CharterError> {
-    let (targets, mut live) = (&settings.targets(), Live::default());
+    let targets = &settings.targets();
+    let mut live = Live::default();
     let mut answers = stream::iter(escalations)
         .map(|it| async move { (it.id, bindings_of(charter, settings, targets, it).await) })
         .buffered(REQUESTS_AT_ONCE);

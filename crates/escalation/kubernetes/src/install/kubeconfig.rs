@@ -12,7 +12,8 @@ use std::time::Duration;
 
 /// The token is in a Secret, so that deleting the Secret revokes it.
 pub(crate) async fn kubeconfig(config: Config) -> anyhow::Result<String> {
-    let (server, server_name) = (config.cluster_url.to_string(), config.tls_server_name.clone());
+    let server = config.cluster_url.to_string();
+    let server_name = config.tls_server_name.clone();
     let secrets: Api<Secret> = Api::namespaced(Cluster::new(config)?.0, NAMESPACE);
     let secret = serde_json::from_value(json!({
         "metadata": {"name": CONNECTOR, "annotations": {"kubernetes.io/service-account.name": CONNECTOR}},

@@ -15,7 +15,8 @@ use std::collections::BTreeMap;
 const TYPES: [&str; 2] = ["cluster", "namespace"];
 
 pub(crate) async fn register(charter: &Charter, settings: &Settings) -> anyhow::Result<()> {
-    let (name, targets) = (settings.own_name(), settings.targets());
+    let name = settings.own_name();
+    let targets = settings.targets();
     let catalog = catalog(charter, settings).await?;
     let registered = charter.send::<Value>(Method::PUT, "/catalog/kubernetes", Some(catalog)).await;
     registered.context("can't register the catalog")?;

@@ -38,8 +38,9 @@ pub(super) async fn run(session: &Session, request: Request) -> anyhow::Result<(
     session.require_same_user().await?;
     end_those_past_the_ceiling(session).await?;
     let escalation = submit(session, &request).await?;
-    let (user, role, scope) =
-        (&session.cluster_user, session.roles_of(&escalation), session.scope_of(&escalation));
+    let user = &session.cluster_user;
+    let role = session.roles_of(&escalation);
+    let scope = session.scope_of(&escalation);
     if escalation.state != "active" {
         print(&format!("✓ Requested  requester={user}  role={role}  scope={scope}"))?;
         return print(&format!("  It waits for approval: charter escalate approve {}", escalation.id));
@@ -63,7 +64,8 @@ pub(super) async fn run(session: &Session, request: Request) -> anyhow::Result<(
 /// Charter does not know the ceiling of the cluster, and would refuse a new escalation while the old one is active.
 async fn end_those_past_the_ceiling(session: &Session) -> anyhow::Result<()> {
     for it in session.open_escalations(false).await? {
-        let (end, now) = (end_in_cluster(&session.settings, &it), Timestamp::now());
+        let end = end_in_cluster(&session.settings, &it);
+        let now = Timestamp::now();
         if it.state == "active" && end.as_second() < time(it.ends_at).as_second() && end <= now {
             let reason = json!({"reason": "the ceiling of the cluster has ended it"});
             session.charter.post::<Escalation>(&format!("/escalations/{}/revoke", it.id), reason).await?;

@@ -32,7 +32,8 @@ pub(super) async fn status(session: &Session, of_all: bool) -> anyhow::Result<()
 
 pub(super) async fn targets(session: &Session) -> anyhow::Result<()> {
     session.require_same_user().await?;
-    let (settings, mut rows) = (&session.settings, Vec::new());
+    let settings = &session.settings;
+    let mut rows = Vec::new();
     let eligibilities: Vec<Eligibility> = session.charter.list("/user/me/eligibilities").await?;
     let targets = settings.targets();
     for it in eligibilities.into_iter().filter(|it| settings.has_scope(&it.scope)) {

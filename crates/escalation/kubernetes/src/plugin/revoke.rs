@@ -21,15 +21,17 @@ fn resource(session: &Session, escalation: &Escalation) -> String {
 }
 
 pub(super) async fn run(session: &Session, of_all: bool, reason: &str) -> anyhow::Result<()> {
-    let (escalations, bindings) =
-        (session.open_escalations(of_all).await?, session.taken_over(of_all).await?);
+    let escalations = session.open_escalations(of_all).await?;
+    let bindings = session.taken_over(of_all).await?;
     if escalations.is_empty() && bindings.is_empty() {
         return print("No escalations to revoke.");
     }
     // One that can't be ended must not keep the others in force.
-    let (mut ended, mut failures) = (Vec::new(), 0);
+    let mut ended = Vec::new();
+    let mut failures = 0;
     for escalation in escalations {
-        let (user, role) = (session.requester_of(&escalation), session.roles_of(&escalation));
+        let user = session.requester_of(&escalation);
+        let role = session.roles_of(&escalation);
         let path = format!("/escalations/{}/revoke", escalation.id);
         match session.charter.post::<Escalation>(&path, json!({"reason": reason})).await {
             Ok(_) => ended.push((
@@ -47,7 +49,8 @@ pub(super) async fn run(session: &Session, of_all: bool, reason: &str) -> anyhow
     let is_over = is_over.await?.is_some();
     ended.iter().try_for_each(|(_, line)| print(line))?;
     for binding in bindings {
-        let (place, record) = (&binding.place, &binding.record);
+        let place = &binding.place;
+        let record = &binding.record;
         unless_gone(
             session
                 .cluster

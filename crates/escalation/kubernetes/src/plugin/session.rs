@@ -30,8 +30,10 @@ pub(super) struct Session {
 
 impl Session {
     pub(super) async fn open(cluster: &ClusterArgs, namespace: Option<String>) -> anyhow::Result<Self> {
-        let (cluster, charter) = (cluster.connect().await?, Charter::from_environment()?);
-        let (settings, cluster_user) = (cluster.settings().await?, cluster.own_name().await?);
+        let cluster = cluster.connect().await?;
+        let charter = Charter::from_environment()?;
+        let settings = cluster.settings().await?;
+        let cluster_user = cluster.own_name().await?;
         let charter_user = charter.get::<CurrentUser>("/user/me").await?.user;
         Ok(Self { cluster, charter, settings, namespace, cluster_user, charter_user })
     }

@@ -68,8 +68,10 @@ pub(crate) async fn serve(
 }
 
 async fn read_offered(cluster: &Cluster) -> anyhow::Result<Arc<Offered>> {
-    let (read_at, settings) = (Instant::now(), cluster.settings().await?);
-    let (mut roles, mut known) = (Vec::new(), BTreeMap::new());
+    let read_at = Instant::now();
+    let settings = cluster.settings().await?;
+    let mut roles = Vec::new();
+    let mut known = BTreeMap::new();
     for target in settings.targets() {
         // Many namespaces offer the same ClusterRole.
         let key = (target.role.clone(), target.namespace.clone().filter(|_| target.kind == "Role"));

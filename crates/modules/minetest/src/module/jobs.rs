@@ -20,8 +20,9 @@ struct JobOptions {
 
 /// Returns a job that has succeeded or is still open. Any other outcome is an error.
 pub(crate) async fn run(request: &Request, order: QueueJob, is_connected: bool) -> Result<Job> {
-    let (JobOptions { expires_in, wait }, object, began) =
-        (request.json()?, order.object.clone(), Instant::now());
+    let JobOptions { expires_in, wait } = request.json()?;
+    let object = order.object.clone();
+    let began = Instant::now();
     let idempotency_key = request.headers.get("idempotency-key").cloned().unwrap_or_default();
     let order =
         QueueJob { expires_in_seconds: expires_in.unwrap_or(EXPIRES_IN_SECONDS), idempotency_key, ..order };

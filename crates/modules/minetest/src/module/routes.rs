@@ -83,7 +83,8 @@ async fn list_nodes(servers: &Servers, request: &Request) -> Result<Vec<Value>> 
 }
 
 async fn list_servers(servers: &Servers, request: &Request) -> Result<Vec<Value>> {
-    let (mut items, mut silent_nodes) = (Vec::new(), HashSet::new());
+    let mut items = Vec::new();
+    let mut silent_nodes = HashSet::new();
     let nodes = servers.nodes().await?;
     for object in request.host.allowed_objects(READ, SERVER).await? {
         let node = servers.node_of(&object.id).await?;

@@ -107,7 +107,8 @@ pub(crate) fn rotate_log(folder: &Path) -> io::Result<()> {
 
 /// Archives the world in a server's folder, deletes the oldest archives, and returns the name of the new one.
 pub(crate) fn back_up(folder: &Path) -> io::Result<String> {
-    let (backups, world) = (folder.join("backups"), folder.join("world"));
+    let backups = folder.join("backups");
+    let world = folder.join("world");
     [&backups, &world].into_iter().try_for_each(fs::create_dir_all)?;
     // It is deleted if it fails, so it leaves no disk full.
     let unfinished = TempPath::try_from_path(folder.join("unfinished.tar"))?;
@@ -137,7 +138,8 @@ mod tests {
         let backups = folder.path().join("backups");
         (0..BACKUPS_MAX)
             .for_each(|number| write_atomically(&backups.join(format!("999{number}.tar")), b"").unwrap());
-        let (name, kept) = (back_up(folder.path()).unwrap(), names_in(&backups).unwrap());
+        let name = back_up(folder.path()).unwrap();
+        let kept = names_in(&backups).unwrap();
         assert!(kept.contains(&name) && kept.len() == BACKUPS_MAX);
     }
 

@@ -38,7 +38,9 @@ impl Game {
         port: u16,
         settings: &ServerSettings,
     ) -> Result<Self> {
-        let (world, config, address) = (folder.join("world"), folder.join("minetest.conf"), host.address);
+        let world = folder.join("world");
+        let config = folder.join("minetest.conf");
+        let address = host.address;
         let console = world.join("charter");
         if_found(fs::remove_dir_all(&console))?;
         write_atomically(&world.join("worldmods/charter/init.lua"), include_bytes!("console.lua"))?;
@@ -52,7 +54,8 @@ impl Game {
             return Err(failed("the game is not on this host: install the package `minetest-server`"));
         }
         // The shell counts memory in KiB, and files in blocks of 512 bytes.
-        let (memory, file) = (u64::from(host.memory_mib) * 1_024, u64::from(host.file_mib) * 2_048);
+        let memory = u64::from(host.memory_mib) * 1_024;
+        let file = u64::from(host.file_mib) * 2_048;
         let child = Command::new("/bin/sh")
             .args([
                 "-c",
@@ -84,7 +87,8 @@ impl Game {
             &self.console.join("command"),
             format!("{}\n{line}", self.sent_commands).as_bytes(),
         )?;
-        let (reply, began) = (self.console.join(format!("reply{}", self.sent_commands)), Instant::now());
+        let reply = self.console.join(format!("reply{}", self.sent_commands));
+        let began = Instant::now();
         while self.is_running() && began.elapsed() < REPLY_TIMEOUT {
             if let Some(result) = if_found(fs::read(&reply))? {
                 fs::remove_file(reply)?;

@@ -106,7 +106,8 @@ impl Games {
 
     /// Does a task. Those of one server run one at a time.
     pub(crate) async fn run(&self, task: Task, progress: Progress<'_>) -> Result<Vec<u8>> {
-        let (action, slot) = (Action::of(&task)?, self.slot(&task.object).await?);
+        let action = Action::of(&task)?;
+        let slot = self.slot(&task.object).await?;
         let mut server = match slot.server.try_lock() {
             Ok(server) => server,
             Err(_) if action == Action::Show => {

@@ -49,7 +49,8 @@ impl CallContext<'_> {
                 .now()
                 .saturating_add_micros(i64::from(call.expires_in_seconds) * 1_000_000),
         };
-        let (agent, mut meta) = (self.agent(&call.node)?.id, self.meta.clone());
+        let agent = self.agent(&call.node)?.id;
+        let mut meta = self.meta.clone();
         if !call.idempotency_key.is_empty() {
             let hash = |text: String| Hash::new(Sha256::digest(text).into());
             let key = hash(format!("{} {}", self.module, call.idempotency_key)).to_string();

@@ -168,7 +168,8 @@ fn example(event: &EventDoc) -> Result<(BTreeMap<String, String>, String), chart
 
 /// Removes the whitespace between JSON tokens.
 fn compact(json: &str) -> String {
-    let (mut in_text, mut escaped) = (false, false);
+    let mut in_text = false;
+    let mut escaped = false;
     json.trim()
         .chars()
         .filter(|&c| {

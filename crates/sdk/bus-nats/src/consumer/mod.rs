@@ -87,7 +87,8 @@ impl Consumer {
     fn build(bus: &Bus, position: Position, source: Arc<dyn EventSource>, options: ConsumerOptions) -> Self {
         let Position { log_id, offset, hash } = position;
         let batch_events_max = options.batch_events_max.clamp(1, 1_000);
-        let (first, now) = (options.reread_every, Instant::now());
+        let first = options.reread_every;
+        let now = Instant::now();
         Self {
             bus: bus.clone(),
             log_id,
@@ -225,7 +226,8 @@ impl Consumer {
 
     /// Starts to read the source after the position. If the event at the position must be confirmed, it is read too.
     fn start_source_read(&mut self) {
-        let (source, limit) = (self.source.clone(), self.options.batch_events_max);
+        let source = self.source.clone();
+        let limit = self.options.batch_events_max;
         let last = self.verifier.head().offset;
         // A silent stream may belong to another history, so the position is confirmed as well.
         let confirm = self.confirm || (!self.missing && self.disconnected_since.is_none());

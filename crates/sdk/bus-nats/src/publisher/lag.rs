@@ -22,7 +22,8 @@ pub(super) async fn record(
     let led_since = *versions.borrow();
     loop {
         let known = *position.borrow_and_update();
-        let (version, published) = (*versions.borrow(), known.unwrap_or(led_since));
+        let version = *versions.borrow();
+        let published = known.unwrap_or(led_since);
         record_lag(store, version, published).await;
         let position_known = async {
             // It only fails when the publisher stops.

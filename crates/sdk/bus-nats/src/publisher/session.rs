@@ -80,7 +80,8 @@ pub(super) struct Session<'a> {
 
 impl<'a> Session<'a> {
     pub(super) fn new(publisher: &'a Publisher, position: &'a watch::Sender<Option<Offset>>) -> Self {
-        let (bus, log_id) = (publisher.bus.clone(), publisher.log_id);
+        let bus = publisher.bus.clone();
+        let log_id = publisher.log_id;
         let options = publisher.options.clone();
         Self {
             stream: LogStream::new(bus.clone(), log_id, options.duplicate_window)
@@ -176,7 +177,8 @@ impl<'a> Session<'a> {
 
     /// Finds the first offset at which stream and log differ, given a later one that does.
     async fn fork(&self, differs: u64) -> Result<Fork, SessionError> {
-        let (mut same, mut differs) = (0, differs);
+        let mut same = 0;
+        let mut differs = differs;
         while differs - same > 1 {
             let middle = same + (differs - same) / 2;
             if self.matches_log(middle).await? { same = middle } else { differs = middle }

@@ -25,7 +25,8 @@ async fn account_that_requires_a_size_limit_gets_a_stream_that_deletes_nothing()
     let nats = server(
         "accounts { A { jetstream { max_bytes_required: true }, users: [{ user: a, password: p }] } }",
     );
-    let (url, store) = (nats.url_as("a", "p"), log_of(100).await);
+    let url = nats.url_as("a", "p");
+    let store = log_of(100).await;
     let error = prepare(&url, &store, 0).await.unwrap_err();
     assert!(error.to_string().contains("set CHARTER_NATS_MAX_BYTES"), "{error}");
 
@@ -69,7 +70,8 @@ fn jwt(kind: &str, issuer: &KeyPair, subject: &KeyPair, expires: u64) -> String 
 
 #[tokio::test]
 async fn renewed_credentials_are_read_without_a_restart() {
-    let (operator, account) = (KeyPair::new_operator(), KeyPair::new_account());
+    let operator = KeyPair::new_operator();
+    let account = KeyPair::new_account();
     let trust = format!(
         "operator: {}\nresolver: MEMORY\nresolver_preload {{ {}: {} }}",
         jwt("operator", &operator, &operator, 0),

@@ -87,7 +87,8 @@ async fn three_replicas(servers: &[Nats]) -> NatsConfig {
 
 async fn publishing_survives_changes_of_leader(program: Option<&Path>) {
     let servers = cluster(program).await;
-    let (url, store) = (servers[0].url(), log_of(1).await);
+    let url = servers[0].url();
+    let store = log_of(1).await;
     let bus = connect(&three_replicas(&servers).await).await.unwrap();
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
     until_last(&url, 1).await;
@@ -131,7 +132,9 @@ async fn publishing_survives_changes_of_leader_on_the_oldest_version() {
 #[tokio::test]
 async fn replicas_of_an_existing_stream_are_raised_and_never_lowered() {
     let servers = cluster(None).await;
-    let (config, url, store) = (three_replicas(&servers).await, servers[0].url(), log_of(0).await);
+    let config = three_replicas(&servers).await;
+    let url = servers[0].url();
+    let store = log_of(0).await;
     for (events, replicas, expected) in [(1, 1, 1), (2, 3, 3), (3, 1, 3)] {
         let bus = connect(&NatsConfig { replicas, ..config.clone() }).await.unwrap();
         let running = RunningPublisher::start(&bus, &store, publisher_options()).await;

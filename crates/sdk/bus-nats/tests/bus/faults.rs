@@ -9,7 +9,8 @@ use tokio::sync::watch;
 
 #[tokio::test]
 async fn publishing_resumes_after_the_server_is_killed() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(0).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(0).await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     for round in 1..=3 {
         running.append(&store, 1_500).await;
@@ -27,7 +28,8 @@ async fn publishing_resumes_after_the_server_is_killed() {
 
 #[tokio::test]
 async fn outage_longer_than_the_duplicate_window_loses_nothing() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(0).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(0).await;
     let window = Duration::from_millis(200);
     let options = PublisherOptions { duplicate_window: window, ..publisher_options() };
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, options).await;
@@ -49,7 +51,8 @@ async fn outage_longer_than_the_duplicate_window_loses_nothing() {
 
 #[tokio::test]
 async fn deleted_stream_is_recreated_with_the_whole_log() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(300).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(300).await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     until_last(&nats.url(), 300).await;
 
@@ -70,7 +73,8 @@ async fn deleted_stream_is_recreated_with_the_whole_log() {
 
 #[tokio::test]
 async fn stream_restored_from_an_old_copy_is_completed() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(200).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(200).await;
     let copy = tempfile::tempdir().unwrap();
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     until_last(&nats.url(), 200).await;
@@ -93,7 +97,9 @@ async fn stream_restored_from_an_old_copy_is_completed() {
 
 #[tokio::test]
 async fn fork_raises_an_alarm_and_stops_publishing() {
-    let (nats, theirs, ours) = (Nats::start().unwrap(), log_of(40).await, log_of(40).await);
+    let nats = Nats::start().unwrap();
+    let theirs = log_of(40).await;
+    let ours = log_of(40).await;
     append_named(&theirs, 60, "Theirs").await;
     append_named(&ours, 80, "Ours").await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &theirs, publisher_options()).await;
@@ -125,7 +131,8 @@ async fn fork_raises_an_alarm_and_stops_publishing() {
 #[tokio::test]
 async fn stream_longer_than_the_log_is_a_fork() {
     let nats = Nats::start().unwrap();
-    let (newer, older) = (log_of(30).await, log_of(30).await);
+    let newer = log_of(30).await;
+    let older = log_of(30).await;
     append(&newer, 5).await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &newer, publisher_options()).await;
     until_last(&nats.url(), 35).await;
@@ -142,7 +149,8 @@ async fn stream_longer_than_the_log_is_a_fork() {
 
 #[tokio::test]
 async fn foreign_message_on_the_stream_is_a_fork() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(10).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(10).await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     until_last(&nats.url(), 10).await;
 
@@ -167,7 +175,8 @@ async fn foreign_message_on_the_stream_is_a_fork() {
 
 #[tokio::test]
 async fn fork_is_found_after_a_store_outage() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(10).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(10).await;
     let options = PublisherOptions { lead_every: Duration::from_secs(600), ..publisher_options() };
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, options).await;
     until_last(&nats.url(), 10).await;
@@ -225,7 +234,8 @@ async fn two_histories_published_at_once_raise_an_alarm() {
 
 #[tokio::test]
 async fn unavailable_store_is_retried() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(10).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(10).await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     until_last(&nats.url(), 10).await;
 

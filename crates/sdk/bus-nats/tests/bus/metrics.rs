@@ -23,7 +23,8 @@ async fn publish_lag_grows_while_nats_is_down() {
     let recorder = PrometheusBuilder::new().build_recorder();
     let handle = recorder.handle();
     let _local = metrics::set_default_local_recorder(&recorder);
-    let (nats, store) = (Nats::start().unwrap(), log_of(10).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(10).await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     until_last(&nats.url(), 10).await;
     until_value(&handle, "charter_publish_lag_events", 0.0).await;
@@ -50,7 +51,8 @@ async fn lag_before_the_first_connection_counts_new_events_only() {
     let _local = metrics::set_default_local_recorder(&recorder);
     let folder = tempfile::tempdir().unwrap();
     let nats = Nats::start_in(folder.path(), None).unwrap();
-    let (url, store) = (nats.url(), log_of(500).await);
+    let url = nats.url();
+    let store = log_of(500).await;
     nats.stop().unwrap();
     let running =
         RunningPublisher::start(&connect_later(&config(&url)).await.unwrap(), &store, publisher_options())
@@ -73,7 +75,9 @@ async fn fork_and_gap_are_recorded() {
     let recorder = PrometheusBuilder::new().build_recorder();
     let handle = recorder.handle();
     let _local = metrics::set_default_local_recorder(&recorder);
-    let (nats, ours, theirs) = (Nats::start().unwrap(), log_of(0).await, log_of(0).await);
+    let nats = Nats::start().unwrap();
+    let ours = log_of(0).await;
+    let theirs = log_of(0).await;
     append_named(&ours, 10, "Ours").await;
     append_named(&theirs, 10, "Theirs").await;
     let bus = bus(&nats.url()).await;

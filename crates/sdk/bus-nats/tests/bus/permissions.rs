@@ -126,7 +126,8 @@ async fn missing_inbox_permission_is_reported() {
 #[tokio::test]
 async fn publishing_resumes_when_a_permission_is_restored() {
     let nats = server(&publisher_permissions(), "_INBOX.>");
-    let (admin, store) = (nats.url_as("admin", "admin"), log_of(5).await);
+    let admin = nats.url_as("admin", "admin");
+    let store = log_of(5).await;
     let running =
         RunningPublisher::start(&bus(&nats.url_as("ann", "right")).await, &store, publisher_options()).await;
     until_last(&admin, 5).await;

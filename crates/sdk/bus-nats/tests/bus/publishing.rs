@@ -10,7 +10,8 @@ use tokio::sync::watch;
 
 #[tokio::test]
 async fn stream_equals_the_log() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(1_000).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(1_000).await;
     let bus = bus(&nats.url()).await;
 
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
@@ -25,7 +26,8 @@ async fn stream_equals_the_log() {
 
 #[tokio::test]
 async fn stream_is_stored_in_files_and_denies_deletion() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(3).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(3).await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     until_last(&nats.url(), 3).await;
 
@@ -46,7 +48,8 @@ async fn stream_is_stored_in_files_and_denies_deletion() {
 
 #[tokio::test]
 async fn restarted_publisher_continues_after_the_last_message() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(100).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(100).await;
     let bus = bus(&nats.url()).await;
     let first = RunningPublisher::start(&bus, &store, publisher_options()).await;
     until_last(&nats.url(), 100).await;
@@ -62,7 +65,8 @@ async fn restarted_publisher_continues_after_the_last_message() {
 
 #[tokio::test]
 async fn second_server_takes_over_publishing() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(10).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(10).await;
     let first = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     until_last(&nats.url(), 10).await;
     // The clone represents another server on the same store.
@@ -107,7 +111,8 @@ async fn two_leading_publishers_do_no_harm() {
 async fn events_are_published_once_nats_is_reachable() {
     let folder = tempfile::tempdir().unwrap();
     let nats = Nats::start_in(folder.path(), None).unwrap();
-    let (url, store) = (nats.url(), log_of(50).await);
+    let url = nats.url();
+    let store = log_of(50).await;
     nats.stop().unwrap();
     let bus = connect_later(&config(&url)).await.unwrap();
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
@@ -123,7 +128,8 @@ async fn events_are_published_once_nats_is_reachable() {
 
 #[tokio::test]
 async fn prepare_creates_the_stream_and_publishes_nothing() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(5).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(5).await;
     let (_versions, versions) = watch::channel(store.head().await.unwrap().offset);
     let publisher = Publisher::new(bus(&nats.url()).await, Arc::new(store), LOG, versions);
 
@@ -135,7 +141,8 @@ async fn prepare_creates_the_stream_and_publishes_nothing() {
 
 #[tokio::test]
 async fn changed_stream_settings_are_reset() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(20).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(20).await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     until_last(&nats.url(), 20).await;
 
@@ -158,7 +165,8 @@ async fn changed_stream_settings_are_reset() {
 
 #[tokio::test]
 async fn changed_stream_settings_are_reset_under_load() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(20).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(20).await;
     let running = RunningPublisher::start(&bus(&nats.url()).await, &store, publisher_options()).await;
     until_last(&nats.url(), 20).await;
     let mut edited = stream(&nats.url()).await.cached_info().config.clone();
@@ -181,7 +189,8 @@ async fn changed_stream_settings_are_reset_under_load() {
 
 #[tokio::test]
 async fn existing_stream_gets_the_required_settings() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(20).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(20).await;
     let stream_config = async_nats::jetstream::stream::Config {
         name: stream_name(LOG),
         subjects: vec![subjects(LOG)],

@@ -15,7 +15,8 @@ use std::{
 pub(crate) async fn stream_with(url: &str, events: &[StoredEvent]) {
     let admin = admin(url).await;
     let first_sequence = events.first().map(|event| event.offset.get());
-    let (name, subjects) = (stream_name(LOG), vec![subjects(LOG)]);
+    let name = stream_name(LOG);
+    let subjects = vec![subjects(LOG)];
     admin.create_stream(Config { name, subjects, first_sequence, ..Config::default() }).await.unwrap();
     for event in events {
         let body = serde_json::to_vec(&EventJson::new(event).unwrap()).unwrap();
@@ -30,7 +31,8 @@ pub(crate) async fn empty_source() -> Arc<Source> {
 
 #[tokio::test]
 async fn existing_and_new_events_are_read_in_order() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(500).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(500).await;
     let bus = bus(&nats.url()).await;
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
     let mut consumer = Consumer::new(&bus, start(), empty_source().await).with_options(consumer_options());
@@ -50,7 +52,8 @@ async fn existing_and_new_events_are_read_in_order() {
 
 #[tokio::test]
 async fn consumer_starts_after_its_position() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(100).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(100).await;
     let bus = bus(&nats.url()).await;
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
     for start in [1, 57, 99] {
@@ -63,7 +66,8 @@ async fn consumer_starts_after_its_position() {
 
 #[tokio::test]
 async fn cancelled_reads_lose_no_events() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(300).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(300).await;
     let bus = bus(&nats.url()).await;
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
     let mut consumer = Consumer::new(&bus, start(), empty_source().await).with_options(consumer_options());
@@ -91,7 +95,8 @@ async fn cancelled_reads_lose_no_events() {
 
 #[tokio::test]
 async fn duplicate_messages_are_read_once() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(40).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(40).await;
     let events = events_of(&store).await;
     // Each event twice, and the first half a third time at the end.
     let mut messages: Vec<StoredEvent> = events.iter().flat_map(|e| [e.clone(), e.clone()]).collect();
@@ -108,7 +113,8 @@ async fn duplicate_messages_are_read_once() {
 
 #[tokio::test]
 async fn deleted_messages_are_read_from_the_source() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(500).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(500).await;
     let events = events_of(&store).await;
     stream_with(&nats.url(), &events).await;
     let stream = stream(&nats.url()).await;
@@ -126,7 +132,8 @@ async fn deleted_messages_are_read_from_the_source() {
 
 #[tokio::test]
 async fn events_before_the_stream_are_read_from_the_source() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(300).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(300).await;
     let events = events_of(&store).await;
     stream_with(&nats.url(), &events[200..]).await;
 
@@ -141,7 +148,8 @@ async fn events_before_the_stream_are_read_from_the_source() {
 
 #[tokio::test]
 async fn unavailable_source_is_retried() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(60).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(60).await;
     let events = events_of(&store).await;
     stream_with(&nats.url(), &events[50..]).await;
     let source = Source::of(&store);
@@ -160,7 +168,8 @@ async fn unavailable_source_is_retried() {
 async fn source_is_read_while_nats_is_down() {
     let folder = tempfile::tempdir().unwrap();
     let nats = Nats::start_in(folder.path(), None).unwrap();
-    let (bus, store) = (bus(&nats.url()).await, log_of(50).await);
+    let bus = bus(&nats.url()).await;
+    let store = log_of(50).await;
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
     let mut consumer = Consumer::new(&bus, start(), Source::of(&store)).with_options(consumer_options());
     let mut read = read_to(&mut consumer, 50).await;
@@ -198,7 +207,8 @@ pub(crate) async fn consumer_returns_to_the_stream(
 
 #[tokio::test]
 async fn missing_stream_does_not_block_reading() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(80).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(80).await;
     let bus = bus(&nats.url()).await;
     let mut consumer = Consumer::new(&bus, start(), Source::of(&store)).with_options(consumer_options());
     let mut read = read_to(&mut consumer, 80).await;
@@ -214,7 +224,8 @@ async fn missing_stream_does_not_block_reading() {
 
 #[tokio::test]
 async fn reading_continues_after_the_stream_is_recreated() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(100).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(100).await;
     let bus = bus(&nats.url()).await;
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
     let mut consumer = Consumer::new(&bus, start(), empty_source().await).with_options(consumer_options());
@@ -230,7 +241,8 @@ async fn reading_continues_after_the_stream_is_recreated() {
 
 #[tokio::test]
 async fn stuck_publisher_does_not_block_reading() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(30).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(30).await;
     let bus = bus(&nats.url()).await;
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
     let options = ConsumerOptions { silence_max: Duration::from_millis(300), ..consumer_options() };
@@ -247,10 +259,12 @@ async fn stuck_publisher_does_not_block_reading() {
 
 #[tokio::test]
 async fn recreated_stream_is_read_without_the_source() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(60).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(60).await;
     let events = events_of(&store).await;
     stream_with(&nats.url(), &events[50..]).await;
-    let (bus, source) = (bus(&nats.url()).await, Source::of(&store));
+    let bus = bus(&nats.url()).await;
+    let source = Source::of(&store);
     source.unavailable.store(true, Ordering::SeqCst);
     let mut consumer = Consumer::new(&bus, start(), source).with_options(consumer_options());
     assert!(tokio::time::timeout(Duration::from_millis(500), consumer.next_batch()).await.is_err());
@@ -265,7 +279,8 @@ async fn recreated_stream_is_read_without_the_source() {
 
 #[tokio::test]
 async fn missing_stream_is_retried_with_growing_pauses() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(10).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(10).await;
     let source = Source::of(&store);
     let options = ConsumerOptions { reread_every: Duration::from_millis(20), ..consumer_options() };
     // There is no stream.

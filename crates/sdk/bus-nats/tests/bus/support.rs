@@ -34,7 +34,8 @@ pub(crate) fn offset(number: u64) -> Offset {
 pub(crate) async fn append_named(store: &MemoryStore, events: usize, name: &str) {
     let mut append = store.append().await.unwrap();
     let mut writing = EventWriter::new(append.head());
-    let (mut appended, mut batch) = (0, Vec::new());
+    let mut appended = 0;
+    let mut batch = Vec::new();
     while appended < events {
         let size = (appended % 3 + 1).min(events - appended);
         let events: Vec<_> = (0..size).map(|n| group_renamed(n as u128 + 1, name)).collect();
@@ -91,9 +92,11 @@ pub(crate) struct RunningPublisher {
 impl RunningPublisher {
     pub(crate) async fn start(bus: &Bus, store: &MemoryStore, options: PublisherOptions) -> Self {
         let versions = watch::Sender::new(store.head().await.unwrap().offset);
-        let (stop, alarms) = (CancellationToken::new(), Arc::<Mutex<Vec<_>>>::default());
+        let stop = CancellationToken::new();
+        let alarms = Arc::<Mutex<Vec<_>>>::default();
         let publisher = Publisher::new(bus.clone(), Arc::new(store.clone()), LOG, versions.subscribe());
-        let (reported, stopped) = (alarms.clone(), stop.clone());
+        let reported = alarms.clone();
+        let stopped = stop.clone();
         let task = tokio::spawn(publisher.with_options(options).run(stopped, move |fork| {
             reported.lock().unwrap().push(fork);
         }));
@@ -180,7 +183,8 @@ pub(crate) async fn messages(url: &str) -> Vec<StreamMessage> {
 
 /// Asserts that the stream holds exactly the log's events, with sequence, subject, headers and body.
 pub(crate) async fn assert_stream_is(url: &str, store: &MemoryStore) {
-    let (events, messages) = (events_of(store).await, messages(url).await);
+    let events = events_of(store).await;
+    let messages = messages(url).await;
     assert_eq!(messages.len(), events.len());
     for (event, message) in events.iter().zip(&messages) {
         let header = |name: &str| message.headers.get(name).map(|value| value.as_str().to_owned()).unwrap();

@@ -12,7 +12,9 @@ use std::{sync::Arc, time::Duration};
 
 #[tokio::test]
 async fn stream_of_another_history_is_ignored() {
-    let (nats, ours, theirs) = (Nats::start().unwrap(), log_of(20).await, log_of(20).await);
+    let nats = Nats::start().unwrap();
+    let ours = log_of(20).await;
+    let theirs = log_of(20).await;
     append_named(&ours, 20, "Ours").await;
     append_named(&theirs, 10, "Theirs").await;
     let bus = bus(&nats.url()).await;
@@ -34,7 +36,8 @@ async fn fork_is_found_when_the_stream_is_silent() {
     let nats = Nats::start().unwrap();
     let bus = bus(&nats.url()).await;
     for ours_longer_by in [0, 10] {
-        let (ours, theirs) = (log_of(20).await, log_of(20).await);
+        let ours = log_of(20).await;
+        let theirs = log_of(20).await;
         append_named(&ours, 10 + ours_longer_by, "Ours").await;
         append_named(&theirs, 10, "Theirs").await;
         let running = RunningPublisher::start(&bus, &theirs, publisher_options()).await;
@@ -65,7 +68,9 @@ async fn until_failed(consumer: &mut Consumer) -> ConsumerError {
 
 #[tokio::test]
 async fn history_confirmed_by_the_source_is_a_fork() {
-    let (nats, ours, theirs) = (Nats::start().unwrap(), log_of(20).await, log_of(20).await);
+    let nats = Nats::start().unwrap();
+    let ours = log_of(20).await;
+    let theirs = log_of(20).await;
     append_named(&ours, 10, "Ours").await;
     append_named(&theirs, 10, "Theirs").await;
     let bus = bus(&nats.url()).await;
@@ -126,7 +131,8 @@ impl EventSource for TamperedSource {
 
 #[tokio::test]
 async fn changed_event_in_the_source_ends_reading() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(10).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(10).await;
     let mut events = events_of(&store).await;
     events[6].command.reason = Some("another".into());
     stream_with(&nats.url(), &events[..5]).await;
@@ -142,7 +148,8 @@ async fn changed_event_in_the_source_ends_reading() {
 
 #[tokio::test]
 async fn invalid_message_is_skipped_until_the_stream_is_recreated() {
-    let (nats, store) = (Nats::start().unwrap(), log_of(5).await);
+    let nats = Nats::start().unwrap();
+    let store = log_of(5).await;
     let bus = bus(&nats.url()).await;
     let running = RunningPublisher::start(&bus, &store, publisher_options()).await;
     let mut consumer = Consumer::new(&bus, start(), Source::of(&store)).with_options(consumer_options());

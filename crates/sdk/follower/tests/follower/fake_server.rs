@@ -126,7 +126,8 @@ async fn events(
         });
         return ([("content-type", "text/event-stream")], Body::from_stream(next)).into_response();
     }
-    let (after, limit) = (query["after"], query["limit"]);
+    let after = query["after"];
+    let limit = query["limit"];
     let mut state = fake.state();
     if state.empty_pages > 0 {
         state.empty_pages -= 1;

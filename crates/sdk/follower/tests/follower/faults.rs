@@ -210,7 +210,8 @@ async fn other_log_at_the_same_address_stops_the_follower() {
     let log = log_of(&users(&["a"]));
     let fake = FakeServer::new(log.clone()).await;
     let follower = start_follower(&fake).await;
-    let (known, found) = (fake.state().log_id, LogId::from_u128(6));
+    let known = fake.state().log_id;
+    let found = LogId::from_u128(6);
     fake.state().log_id = found;
     fake.state().cut = true;
     until("it has stopped", || follower.status().stopped.is_some()).await;

@@ -157,7 +157,8 @@ async fn snapshots_are_written_while_following() {
 async fn following_resumes_after_a_server_restart() {
     let store = MemoryStore::default();
     let server = Server::on(&store, "127.0.0.1:0".parse().unwrap(), None).await;
-    let (at, token) = (server.at, server.token.clone());
+    let at = server.at;
+    let token = server.token.clone();
     let follower = server.start_follower().await;
     until("it is connected", || follower.status().connected).await;
     let version = follower.version();

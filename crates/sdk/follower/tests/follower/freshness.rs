@@ -76,7 +76,8 @@ async fn without_a_limit_checks_never_become_stale() {
 async fn checks_fail_after_a_long_outage_of_the_server() {
     let store = MemoryStore::default();
     let server = Server::on(&store, "127.0.0.1:0".parse().unwrap(), None).await;
-    let (at, token) = (server.at, server.token.clone());
+    let at = server.at;
+    let token = server.token.clone();
     let ada = server.control.accounts().resolve_user(&server.control.policy(), "ada").unwrap();
     let limits = FollowerConfig { check_every: SOON * 5, stale_max: Some(SOON * 100), ..server.config() };
     let follower = Follower::start(limits).await.unwrap();

@@ -122,7 +122,8 @@ async fn stream_is_followed_while_the_server_is_down() {
         .await;
         fixture.source(Source::Nats).await;
         let NatsFixture { server, follower, nats, _publishing } = fixture;
-        let (control, at) = (server.control.clone(), server.at);
+        let control = server.control.clone();
+        let at = server.at;
         server.stop_api().await;
         // It accepts connections and never answers.
         let hole = if hangs { Some(bind(at).await) } else { None };

@@ -124,8 +124,11 @@ impl Server {
     /// Sends random commands, some of which are rejected.
     pub(crate) async fn random_commands(&self, rng: &mut Rng, count: usize) {
         for _ in 0..count {
-            let (one, two) = (rng.below(6), rng.below(6));
-            let (user, group, folder) = (format!("u{one}"), format!("g{two}"), format!("f{two}"));
+            let one = rng.below(6);
+            let two = rng.below(6);
+            let user = format!("u{one}");
+            let group = format!("g{two}");
+            let folder = format!("f{two}");
             let (method, path, body) = match rng.below(8) {
                 0 => ("POST", "/users".to_owned(), json!({"username": user, "password": null})),
                 1 => ("POST", "/groups".to_owned(), json!({"slug": group})),

@@ -71,7 +71,8 @@ async fn attempt(
     copied_rows_min: usize,
 ) -> Result<(), Failure> {
     // The rows are encoded before the transaction begins, so that it never waits for a thread of low priority.
-    let (priority, changes) = (Priority::for_items(changes.len()), changes.clone());
+    let priority = Priority::for_items(changes.len());
+    let changes = changes.clone();
     let writes = priority.spawn(move || encode(target, changes, copied_rows_min));
     let writes = writes.await.map_err(|e| StoreError::unavailable(WHAT, e))??;
     if to.log_id != from.log_id || to.offset < from.offset {
@@ -111,7 +112,9 @@ fn encode(
             let wanted = changes.iter().filter(|change| change.table == at && change.action == action);
             wanted.map(|change| change.values).collect()
         };
-        let (deleted, mut put, mut new) = (rows(Action::Delete), rows(Action::Put), rows(Action::Insert));
+        let deleted = rows(Action::Delete);
+        let mut put = rows(Action::Put);
+        let mut new = rows(Action::Insert);
         if new.len() < copied_rows_min {
             put.append(&mut new);
         }

@@ -30,7 +30,8 @@ async fn concurrent_migrations_create_one_schema() {
     let db = Db::empty();
     let tasks: Vec<_> = (0..6)
         .map(|_| {
-            let (owner, role) = (db.owner_url(), db.database.server_role.clone());
+            let owner = db.owner_url();
+            let role = db.database.server_role.clone();
             tokio::spawn(async move { migrate(&owner, Some(&role)).await })
         })
         .collect();
@@ -137,7 +138,8 @@ fn migrations_of_both_databases_have_the_same_names() {
         let files = fs::read_dir(migrations.join(database)).unwrap();
         files.map(|file| file.unwrap().file_name().into_string().unwrap()).collect()
     };
-    let (postgres, sqlite) = (names("postgres"), names("sqlite"));
+    let postgres = names("postgres");
+    let sqlite = names("sqlite");
     assert_eq!(postgres, sqlite);
     assert_eq!(postgres.len(), usize::try_from(SCHEMA_VERSION).unwrap(), "each migration is applied");
     for (number, name) in postgres.iter().enumerate() {

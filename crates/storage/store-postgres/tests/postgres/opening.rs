@@ -21,7 +21,9 @@ fn password(url: &str) -> &str {
 async fn wrong_address_is_reported_in_one_line_without_password() {
     let db = Db::fresh().await;
     let url = &db.database.server_url;
-    let (name, role, secret) = (&db.database.name, &db.database.server_role, password(url));
+    let name = &db.database.name;
+    let role = &db.database.server_role;
+    let secret = password(url);
     let host_and_port = url.rsplit_once('@').unwrap().1.split('/').next().unwrap();
     // A port that was just free.
     let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
@@ -61,7 +63,8 @@ async fn connection_limit_error_says_what_to_raise() {
 #[tokio::test]
 async fn later_error_has_its_cause_but_not_the_password() {
     let db = Db::fresh().await;
-    let (url, secret) = (&db.database.server_url, password(&db.database.server_url));
+    let url = &db.database.server_url;
+    let secret = password(&db.database.server_url);
     let proxy = Proxy::to(url).await;
     let address = proxy.url(url).parse::<SecretUrl>().unwrap();
     let store = PostgresStore::open(&address, db.folder.path(), Access::Server).await.unwrap();
@@ -148,7 +151,8 @@ async fn snapshots_are_in_the_folder_and_read_only_store_saves_none() {
     let store = db.server().await;
     let event = fill(&*store, 1).await.remove(0);
     let log_id = store.head().await.unwrap().log_id;
-    let (offset, hash) = (event.offset, event.hash);
+    let offset = event.offset;
+    let hash = event.hash;
     let header = SnapshotHeader { format: 1, code_version: "1".into(), log_id, offset, hash };
     let snapshot = Snapshot { header, body: b"state".to_vec().into() };
     store.save(snapshot.clone()).await.unwrap();

@@ -123,7 +123,8 @@ async fn installation_keys_change_only_without_users() {
 #[tokio::test]
 async fn server_role_creates_and_uses_tables_in_the_tables_schema() {
     let db = Db::fresh().await;
-    let (server, owner) = (&db.database.server_url, &db.database.owner_url);
+    let server = &db.database.server_url;
+    let owner = &db.database.owner_url;
     run_as(server, "CREATE TABLE tables.own (n int); INSERT INTO tables.own VALUES (1)").await.unwrap();
     run_as(owner, "CREATE TABLE tables.given (n int)").await.unwrap();
     run_as(server, "INSERT INTO tables.given VALUES (1); TRUNCATE tables.given").await.unwrap();

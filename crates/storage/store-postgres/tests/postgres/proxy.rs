@@ -41,7 +41,9 @@ impl Proxy {
         let port = listener.local_addr().unwrap().port();
         let (mode, _) = watch::channel(Mode::Pass);
         let connections = Arc::new(Mutex::new(Vec::new()));
-        let (modes, all, to) = (mode.clone(), connections.clone(), server.clone());
+        let modes = mode.clone();
+        let all = connections.clone();
+        let to = server.clone();
         let listening = tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
                 let server = to.lock().unwrap().clone();

@@ -31,7 +31,8 @@ fn lease(server: u128) -> Lease {
 #[tokio::test]
 async fn leadership_passes_on_when_its_connection_ends() {
     let db = Db::fresh().await;
-    let (one, two) = (db.server().await, db.server().await);
+    let one = db.server().await;
+    let two = db.server().await;
     let mut leadership = one.acquire_leadership(Task::Publish).await.unwrap().unwrap();
     assert!(two.acquire_leadership(Task::Publish).await.unwrap().is_none());
     assert!(two.acquire_leadership(Task::Housekeeping).await.unwrap().is_some());
@@ -70,8 +71,10 @@ async fn leadership_passes_on_from_a_silent_server_and_stays_with_an_idle_one() 
 
 #[tokio::test]
 async fn leadership_is_separate_for_each_database() {
-    let (here, there) = (Db::fresh().await, Db::fresh().await);
-    let (one, two) = (here.server().await, there.server().await);
+    let here = Db::fresh().await;
+    let there = Db::fresh().await;
+    let one = here.server().await;
+    let two = there.server().await;
     let _led = one.acquire_leadership(Task::Tables).await.unwrap().unwrap();
     assert!(two.acquire_leadership(Task::Tables).await.unwrap().is_some());
 }
@@ -79,7 +82,8 @@ async fn leadership_is_separate_for_each_database() {
 #[tokio::test]
 async fn leases_use_the_clock_of_the_database() {
     let db = Db::fresh().await;
-    let (one, two) = (db.server().await, db.server().await);
+    let one = db.server().await;
+    let two = db.server().await;
     let before = one.poll().await.unwrap().now.unwrap();
     let hour = Duration::from_secs(3_600);
     for server_time in [Timestamp::MIN, sample_time(0), Timestamp::MAX] {
@@ -124,7 +128,8 @@ async fn concurrently_renewed_leases_are_all_listed() {
 #[tokio::test]
 async fn append_of_one_server_notifies_the_other() {
     let db = Db::fresh().await;
-    let (one, two) = (db.server().await, db.server().await);
+    let one = db.server().await;
+    let two = db.server().await;
     let mut notifications = two.head_notifications().await.unwrap();
     for _ in 0..3 {
         let offset = Offset::new(append(&*one).await.unwrap()).unwrap();
@@ -207,7 +212,8 @@ async fn concurrent_appends_of_two_servers_form_one_chain() {
 #[tokio::test]
 async fn append_begins_at_the_head_that_another_server_moved() {
     let db = Db::fresh().await;
-    let (one, two) = (db.server().await, db.server().await);
+    let one = db.server().await;
+    let two = db.server().await;
     fill(&*one, 3).await;
     fill(&*two, 2).await;
     assert_eq!(one.append().await.unwrap().head().offset.get(), 5);
@@ -219,7 +225,8 @@ async fn append_begins_at_the_head_that_another_server_moved() {
 #[tokio::test]
 async fn append_waits_for_the_append_of_another_server() {
     let db = Db::fresh().await;
-    let (one, two) = (db.server().await, db.server().await);
+    let one = db.server().await;
+    let two = db.server().await;
     let mut first = one.append().await.unwrap();
     first.write(&batch_of(EventWriter::new(first.head()).command(2))).await.unwrap();
     let second = tokio::spawn(async move { append(&*two).await });
@@ -233,7 +240,8 @@ async fn append_waits_for_the_append_of_another_server() {
 #[tokio::test]
 async fn secret_change_waits_for_the_append_of_another_server() {
     let db = Db::fresh().await;
-    let (one, two) = (db.server().await, db.server().await);
+    let one = db.server().await;
+    let two = db.server().await;
     let open = one.append().await.unwrap();
     let user = charter_events::UserId::from_u128(1);
     let put = SecretWrite::PutUserKey { user, key: UserKey::new([1; 32]) };

@@ -172,7 +172,8 @@ async fn work_on_tables_does_not_delay_appends() {
     let mut other = connection(&db.database.server_url).await;
     sqlx::raw_sql("BEGIN; UPDATE tables.generations SET indexed = true").execute(&mut other).await.unwrap();
     let changes = Changes::default();
-    let (from, to) = (checkpoint_at(&store, 1).await, checkpoint_at(&store, 2).await);
+    let from = checkpoint_at(&store, 1).await;
+    let to = checkpoint_at(&store, 2).await;
     let mut change = Box::pin(store.change_rows(target, from, to, &changes));
     tokio::select! {
         biased;

@@ -22,7 +22,8 @@ pub(super) async fn change(
     to: Checkpoint,
     changes: &Changes,
 ) -> Result<(), StoreError> {
-    let (mut priority, changes) = (Priority::for_items(changes.len()), changes.clone());
+    let mut priority = Priority::for_items(changes.len());
+    let changes = changes.clone();
     // Tables without indexes are still being filled, so no one reads them.
     if priority == Priority::Low && !generations::is_indexed(tables, target).await? {
         priority = Priority::Paced;
@@ -68,7 +69,8 @@ fn write_rows<'a>(
     number: u32,
     changes: impl Iterator<Item = Change<'a>>,
 ) -> rusqlite::Result<()> {
-    let (mut put, mut delete): (Option<RowStatement<'_, 'a>>, Option<RowStatement<'_, 'a>>) = (None, None);
+    let mut put: Option<RowStatement<'_, 'a>> = None;
+    let mut delete: Option<RowStatement<'_, 'a>> = None;
     for change in changes {
         let is_deletion = change.action == Action::Delete;
         let statement = match if is_deletion { &mut delete } else { &mut put } {

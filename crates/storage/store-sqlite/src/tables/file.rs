@@ -164,7 +164,8 @@ fn file_content(connection: &Connection) -> rusqlite::Result<FileContent> {
 
 /// Renames the file. Only the latest renamed file is retained.
 fn set_aside(data_dir: &DataDir, why: &str) -> Result<(), StoreError> {
-    let (from, to) = (data_dir.tables(), data_dir.tables_backup());
+    let from = data_dir.tables();
+    let to = data_dir.tables_backup();
     tracing::warn!(why, file = %from.display(), kept_as = %to.display(), "the file with the tables is rebuilt");
     let io_error = |e: io::Error| StoreError::unavailable("moving the file with the tables away", e);
     for ending in ["-wal", "-shm", ""] {

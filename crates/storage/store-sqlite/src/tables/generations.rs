@@ -66,7 +66,8 @@ pub(super) async fn create(tables: &Tables, spec: &'static Spec, now: Timestamp)
     let work = move |connection: &Connection| {
         let found: i64 = connection.query_row(NUMBER, [spec.name], |row| row.get(0))?;
         let number = u32::try_from(found).map_err(|_| StoreError::Refused("too many generations".into()))?;
-        let (names, hash) = (tables_sql::table_names(spec), Hash::ZERO);
+        let names = tables_sql::table_names(spec);
+        let hash = Hash::ZERO;
         connection.execute(
             CREATE,
             params![spec.name, number, spec.version, names, log.as_bytes(), hash.as_bytes(), now.as_micros()],

@@ -38,7 +38,8 @@ pub(super) async fn begin(
     running: &[Uuid],
 ) -> Result<bool, StoreError> {
     operation.check()?;
-    let (operation, seen) = (operation.clone(), running.to_vec());
+    let operation = operation.clone();
+    let seen = running.to_vec();
     let work = move |connection: &Connection| {
         let mut statement = connection.prepare_cached(RUNNING)?;
         let running = statement.query_map([], |row| row.get(0).map(Uuid::from_bytes))?;

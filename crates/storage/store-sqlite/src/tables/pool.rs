@@ -80,7 +80,8 @@ impl Pool {
         work: impl FnOnce(&Connection) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
         let permit = Arc::clone(&self.permits).acquire_owned().await.map_err(|_| StoreError::Closed)?;
-        let (pool, priority) = (Arc::clone(self), priority.effective());
+        let pool = Arc::clone(self);
+        let priority = priority.effective();
         let gives_way = self.writes && priority != Priority::Normal;
         let caller = CancelOnDrop(Arc::default());
         let is_cancelled = Arc::clone(&caller.0);
@@ -154,7 +155,8 @@ mod tests {
 
     /// Starts a transaction that creates a table and then never ends.
     async fn start_endless(pool: &Arc<Pool>) -> tokio::task::JoinHandle<Result<(), Failure>> {
-        let (pool, (begun, has_begun)) = (Arc::clone(pool), oneshot::channel());
+        let pool = Arc::clone(pool);
+        let (begun, has_begun) = oneshot::channel();
         let work = move |connection: &Connection| {
             connection.execute_batch("CREATE TABLE unfinished (i)")?;
             begun.send(()).unwrap();

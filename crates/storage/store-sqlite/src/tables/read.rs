@@ -26,14 +26,17 @@ const PAGE_TIME_MAX: Duration = Duration::from_secs(10);
 const FIRST_COLUMN: usize = 3;
 
 pub(super) async fn list(tables: &Tables, query: &Query) -> Result<Option<RowPage>, StoreError> {
-    let (table, query) = (query.check()?, query.clone());
+    let table = query.check()?;
+    let query = query.clone();
     let work = move |connection: &Connection| {
         let mut lookup = connection.prepare_cached(ACTIVE)?;
         let active = lookup.query_row(params![query.spec.name, query.spec.version], |row| row.get(0));
         let Some(generation) = active.optional()? else { return Ok(None) };
         let sql = tables_sql::list_rows(Dialect::Sqlite, &query, generation)?;
         let mut statement = values::prepare(connection, &sql)?;
-        let (mut found, mut checkpoint, mut rows) = (statement.raw_query(), None, Vec::new());
+        let mut found = statement.raw_query();
+        let mut checkpoint = None;
+        let mut rows = Vec::new();
         while let Some(row) = found.next()? {
             checkpoint = Some(values::checkpoint(row)?);
             // A key is null only if no row of the table matched.

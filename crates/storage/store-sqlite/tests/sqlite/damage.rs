@@ -231,7 +231,8 @@ async fn flipped_byte_in_the_file_never_changes_events_silently() {
     let close = sqlx::Connection::close(log.raw);
     close.await.unwrap();
     let original = fs::read(log.dir.path().join("charter.db")).unwrap();
-    let (mut reported, mut harmless) = (0, 0);
+    let mut reported = 0;
+    let mut harmless = 0;
     let stride = original.len() / 400;
     for round in 0..400 {
         let index = round * stride + round % 97;

@@ -268,7 +268,8 @@ async fn second_server_is_refused_after_the_lock_file_was_deleted() {
 
 #[tokio::test]
 async fn destroyed_key_left_in_the_wal_by_a_kill_is_cleared_later() {
-    let (dir, after) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let dir = tempfile::tempdir().unwrap();
+    let after = tempfile::tempdir().unwrap();
     let store = server(dir.path()).await;
     let user = charter_events::UserId::from_u128(7);
     store.write_secrets(&[SecretWrite::PutUserKey { user, key: UserKey::new([7; 32]) }]).await.unwrap();

@@ -83,7 +83,8 @@ fn is_load_high(requests: &RuntimeMetrics) -> bool {
     if let Some(recent) = load.filter(|last| last.measured_at.elapsed() < LOAD_WINDOW_MIN) {
         return recent.is_high;
     }
-    let (measured_at, workers) = (Instant::now(), requests.num_workers());
+    let measured_at = Instant::now();
+    let workers = requests.num_workers();
     let busy_total: Duration = (0..workers).map(|worker| requests.worker_total_busy_duration(worker)).sum();
     let is_high = load.is_some_and(|last| {
         let busy_workers =

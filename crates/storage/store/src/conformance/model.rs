@@ -154,7 +154,8 @@ async fn read_secrets(store: &dyn Store, model: &Model, dice: &mut Dice) {
 
 async fn delete_old(store: &dyn Store, model: &mut Model, dice: &mut Dice) {
     let before = sample_time(dice.roll(60) as i64);
-    let (records, sessions) = (model.records.len(), model.sessions.len());
+    let records = model.records.len();
+    let sessions = model.sessions.len();
     model.records.retain(|_, a| a.at >= before);
     model.sessions.retain(|_, row| row.expires_at >= Some(before));
     assert_eq!(store.delete_idempotency_records_before(before).await.unwrap(), records - model.records.len());

@@ -134,9 +134,11 @@ impl LogStore for MemoryStore {
         let lock = self.shared.head_lock.clone().lock_owned().await;
         self.shared.hooks.check_available()?;
         let contents = self.read_contents();
-        let (initial_head, secrets) = (contents.head, contents.secrets.clone());
+        let initial_head = contents.head;
+        let secrets = contents.secrets.clone();
         drop(contents);
-        let (store, staging) = (self.clone(), Staging::new(initial_head));
+        let store = self.clone();
+        let staging = Staging::new(initial_head);
         let append = MemoryAppend { store, lock, initial_head, staging, batch: Batch::default(), secrets };
         Ok(Box::new(append))
     }

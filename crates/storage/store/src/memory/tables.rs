@@ -231,7 +231,8 @@ impl TableStore for MemoryStore {
         let contents = self.tables()?;
         let of_version = |stored: &&StoredGeneration| stored.generation.version == query.spec.version;
         let Some(stored) = contents.active(query.spec.name).filter(of_version) else { return Ok(None) };
-        let (checkpoint, generation) = (stored.generation.checkpoint, stored.generation.number);
+        let checkpoint = stored.generation.checkpoint;
+        let generation = stored.generation.number;
         let rows = page(table, stored.table(query.spec, query.table)?, query);
         Ok(Some(RowPage { rows, checkpoint, generation }))
     }

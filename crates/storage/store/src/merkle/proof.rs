@@ -29,7 +29,8 @@ impl Nodes<'_> {
         if index >= size || size > self.size() {
             return Err(ProofError::OutOfRange { size });
         }
-        let (mut from, mut to) = (0, size);
+        let mut from = 0;
+        let mut to = size;
         let mut path = Vec::new();
         while to - from > 1 {
             let middle = from + (to - from).next_power_of_two() / 2;
@@ -57,7 +58,8 @@ impl Nodes<'_> {
         if old == 0 || old == size {
             return Ok(Vec::new());
         }
-        let (mut from, mut to) = (0, size);
+        let mut from = 0;
+        let mut to = size;
         let mut path = Vec::new();
         while to > old {
             let middle = from + (to - from).next_power_of_two() / 2;
@@ -92,7 +94,9 @@ pub fn check_inclusion(
     if index >= size {
         return Err(ProofError::OutOfRange { size });
     }
-    let (mut position, mut last, mut found) = (index, size - 1, *leaf);
+    let mut position = index;
+    let mut last = size - 1;
+    let mut found = *leaf;
     for sibling in path {
         if last == 0 {
             return Err(ProofError::Wrong);
@@ -132,11 +136,13 @@ pub fn check_consistency(
     let mut path = path.iter();
     // If the old tree is complete, its root is the first node of the path.
     let first = if old.is_power_of_two() { old_root } else { path.next().ok_or(ProofError::Wrong)? };
-    let (mut position, mut last) = (old - 1, size - 1);
+    let mut position = old - 1;
+    let mut last = size - 1;
     while position & 1 == 1 {
         (position, last) = (position >> 1, last >> 1);
     }
-    let (mut found_old, mut found) = (*first, *first);
+    let mut found_old = *first;
+    let mut found = *first;
     for sibling in path {
         if last == 0 {
             return Err(ProofError::Wrong);

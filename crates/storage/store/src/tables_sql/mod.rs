@@ -152,8 +152,10 @@ pub fn analyze(table: &TableSpec, number: u32) -> String {
 /// Creates the view for reading a table with SQL. In PostgreSQL, a view with the same columns is replaced and keeps the
 /// privileges granted on it. In SQLite, the old view has to be dropped first.
 pub fn create_view(dialect: Dialect, table: &TableSpec, number: u32) -> String {
-    let (schema, name) = (dialect.schema(), quoted(table.name));
-    let (columns, of) = (column_list(table.columns), quoted(&generation_table(table, number)));
+    let schema = dialect.schema();
+    let name = quoted(table.name);
+    let columns = column_list(table.columns);
+    let of = quoted(&generation_table(table, number));
     match dialect {
         Dialect::Postgres => {
             format!("CREATE OR REPLACE VIEW {schema}{name} AS SELECT {columns} FROM {schema}{of}")
@@ -175,7 +177,8 @@ pub fn create_view(dialect: Dialect, table: &TableSpec, number: u32) -> String {
 /// Comments on the view and its columns, for PostgreSQL, which stores them separately.
 pub fn comments(table: &TableSpec) -> Vec<String> {
     let literal = |text: &str| format!("'{}'", text.replace('\'', "''"));
-    let (schema, name) = (Dialect::Postgres.schema(), quoted(table.name));
+    let schema = Dialect::Postgres.schema();
+    let name = quoted(table.name);
     let view = format!("COMMENT ON VIEW {schema}{name} IS {}", literal(table.about));
     let column = |column: &Column| {
         let about = literal(column.about);

@@ -67,7 +67,8 @@ pub fn scan_rows(
         select.text.push_str(" WHERE ");
         select.after(None, false, after);
     }
-    let (key, limit) = (column_list(table.key_columns()), limit.min(TABLE_ROWS_MAX));
+    let key = column_list(table.key_columns());
+    let limit = limit.min(TABLE_ROWS_MAX);
     let _ = write!(select.text, " ORDER BY {key} LIMIT {limit}");
     Ok(select.finish())
 }
@@ -140,7 +141,8 @@ impl Select {
             Filter::OneOf(name, ids) => {
                 let column = self.column(name)?;
                 self.values.push(Param::Ids(ids.clone()));
-                let (name, at) = (quoted(column.name), self.values.len());
+                let name = quoted(column.name);
+                let at = self.values.len();
                 // Not `= ANY`: older servers search such an array linearly for each row.
                 let _ = match self.dialect {
                     Dialect::Postgres => write!(self.text, "{name} IN (SELECT unnest(${at}::uuid[]))"),

@@ -8,7 +8,8 @@ use std::fmt::Write as _;
 /// Inserts rows, or replaces those with the same key. The parameters are the values of a row (SQLite), or an
 /// array for each column (PostgreSQL).
 pub fn put_rows(dialect: Dialect, table: &TableSpec, number: u32) -> String {
-    let (schema, of) = (dialect.schema(), quoted(&generation_table(table, number)));
+    let schema = dialect.schema();
+    let of = quoted(&generation_table(table, number));
     let mut text = format!("INSERT INTO {schema}{of} ({}) ", column_list(table.columns));
     match dialect {
         Dialect::Sqlite => {
@@ -31,13 +32,15 @@ pub fn put_rows(dialect: Dialect, table: &TableSpec, number: u32) -> String {
 
 /// Inserts new rows into PostgreSQL, which follow in the binary format of `COPY`.
 pub fn copy_rows(table: &TableSpec, number: u32) -> String {
-    let (schema, of) = (Dialect::Postgres.schema(), quoted(&generation_table(table, number)));
+    let schema = Dialect::Postgres.schema();
+    let of = quoted(&generation_table(table, number));
     format!("COPY {schema}{of} ({}) FROM STDIN (FORMAT binary)", column_list(table.columns))
 }
 
 /// Deletes rows by their keys, which are passed like the rows of [`put_rows`].
 pub fn delete_rows(dialect: Dialect, table: &TableSpec, number: u32) -> String {
-    let (schema, of) = (dialect.schema(), quoted(&generation_table(table, number)));
+    let schema = dialect.schema();
+    let of = quoted(&generation_table(table, number));
     let columns = table.key_columns();
     match dialect {
         Dialect::Sqlite => {

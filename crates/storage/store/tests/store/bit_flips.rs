@@ -143,7 +143,8 @@ impl Flips<'_> {
 #[test]
 fn every_flipped_byte_of_1000_events_is_a_fault_at_its_offset() {
     let mut before = Verifier::from_start(LogId::from_u128(1));
-    let (mut all, mut unreadable) = (0, 0);
+    let mut all = 0;
+    let mut unreadable = 0;
     for event in log() {
         let mut flips = Flips { before: &before, event: &event, flipped: 0, unreadable: 0 };
         flips.ids_and_hashes();

@@ -25,7 +25,8 @@ async fn fixture() -> (Fixture, Vec<Snapshot>) {
     let log_id = log.head().await.unwrap().log_id;
     let events = append_command(&log, 6).await;
     let snapshots = [1, 3, 5].map(|index| {
-        let (offset, hash) = (events[index].offset, events[index].hash);
+        let offset = events[index].offset;
+        let hash = events[index].hash;
         let header = SnapshotHeader { format: 1, code_version: "0.1.0".into(), log_id, offset, hash };
         Snapshot { header, body: (0..200_u8).collect::<Vec<_>>().into() }
     });

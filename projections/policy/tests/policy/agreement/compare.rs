@@ -41,8 +41,8 @@ impl ModelComparison<'_> {
 
     fn check(&self, q: &Question) -> Option<String> {
         let now = self.history.now;
-        let (decision, expected) =
-            (self.policy.check(q.user, &q.key, q.scope, now), self.world.check(q.user, &q.key, q.scope, now));
+        let decision = self.policy.check(q.user, &q.key, q.scope, now);
+        let expected = self.world.check(q.user, &q.key, q.scope, now);
         let same = matches_model(&decision, &expected)
             && decision.version == self.policy.version()
             && decision.at == now;

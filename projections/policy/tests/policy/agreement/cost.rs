@@ -88,7 +88,8 @@ fn with_others(others: usize) -> Policy {
         .grant("g", to_group("team").role("r").on("folder", "f"))
         .grant("d", to_user("cid").keys(["m.s.x"]).on("server", "s").deny());
     for number in 0..others {
-        let (user, object) = (format!("user-{number}"), format!("object-{number}"));
+        let user = format!("user-{number}");
+        let object = format!("object-{number}");
         let group = format!("group-{number}");
         history = history
             .user(&user)

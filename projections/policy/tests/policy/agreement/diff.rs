@@ -72,7 +72,8 @@ fn row_set(diff: &Diff) -> BTreeSet<Difference> {
 }
 
 fn assert_matches_model(cut: &SplitHistory) {
-    let ([before, after], [world, later]) = (cut.policies(), cut.worlds());
+    let [before, after] = cut.policies();
+    let [world, later] = cut.worlds();
     let [at_before, at_after] = cut.at;
     for every_place in [false, true] {
         let filter = DiffFilter { every_place, ..DiffFilter::default() };
@@ -134,7 +135,8 @@ fn diff_with_a_broken_rule_differs_from_the_model() {
         let world = |events: &[(EventMeta, Event)]| {
             World::broken(Some(mutation), events.iter().map(|(_, event)| event))
         };
-        let (one, two) = (world(cut.events.split_at(cut.cut).0), world(&cut.events));
+        let one = world(cut.events.split_at(cut.cut).0);
+        let two = world(&cut.events);
         let filter = DiffFilter { every_place: true, ..DiffFilter::default() };
         let diff = before.diff(cut.at[0], &after, cut.at[1], &filter, UNBOUNDED);
         row_set(&diff) != one.diff(cut.at[0], &two, cut.at[1], true)
@@ -164,7 +166,8 @@ fn filtered_diff_contains_only_the_matching_rows() {
         let [before, after] = cut.policies();
         let diff = |filter: &DiffFilter| before.diff(cut.at[0], &after, cut.at[1], filter, UNBOUNDED);
         let every_place = DiffFilter { every_place: true, ..DiffFilter::default() };
-        let (merged, all) = (diff(&DiffFilter::default()).rows, diff(&every_place).rows);
+        let merged = diff(&DiffFilter::default()).rows;
+        let all = diff(&every_place).rows;
         let Some(some) = all.get(seed as usize % all.len().max(1)) else { continue };
         let DiffScope::At(scope) = some.scope else { panic!("{some:?}") };
         let of_user = diff(&DiffFilter { user: Some(some.user), ..DiffFilter::default() }).rows;
@@ -221,9 +224,11 @@ fn diffs_of_5000_commands_add_up_to_the_whole_diff() {
         let history = History::long(seed, 5_000);
         let filter = DiffFilter { every_place: true, ..DiffFilter::default() };
         let mut events = history.events().into_iter();
-        let (mut policy, mut now) = (Policy::new(), Timestamp::MIN);
+        let mut policy = Policy::new();
+        let mut now = Timestamp::MIN;
         let mut sum = BTreeMap::<(UserId, Scope, PermissionKey), i32>::new();
-        let (mut rows, mut unchanged) = (0, 0);
+        let mut rows = 0;
+        let mut unchanged = 0;
         for step in &history.steps {
             let mut next = policy.clone();
             for (meta, event) in events.by_ref().take(step.events.len()) {
@@ -282,7 +287,8 @@ fn administrator_is_one_row_a_key_and_limits_are_reported() {
     assert_eq!(everywhere.map(|row| row.user).collect::<BTreeSet<_>>(), [ids::user("admin")].into());
     let anns: Vec<_> = all.rows.iter().filter(|row| row.user == ids::user("ann")).collect();
     let scopes: BTreeSet<_> = anns.iter().map(|row| row.scope).collect();
-    let (folder, server) = (ids::folder("f"), ids::object("server", "s"));
+    let folder = ids::folder("f");
+    let server = ids::object("server", "s");
     assert_eq!(scopes, [folder, server].map(|id| DiffScope::At(Scope::Object(id))).into());
     assert_eq!(anns.len(), 4, "two keys on two scopes: {anns:?}");
     let limited = diff(DiffBounds { rows_max: 3, ..UNBOUNDED });
@@ -297,7 +303,8 @@ fn administrator_is_one_row_a_key_and_limits_are_reported() {
 fn diff_of_a_clone_costs_only_what_changed() {
     let mut crowded = small();
     for number in 0..1_500 {
-        let (user, object) = (format!("user-{number}"), format!("object-{number}"));
+        let user = format!("user-{number}");
+        let object = format!("object-{number}");
         crowded = crowded
             .user(&user)
             .object("server", &object, None, Some(&user))
@@ -370,7 +377,8 @@ fn rows_that_keep_rejects_do_not_count_towards_the_limit() {
         let bounds = DiffBounds { rows_max, ..UNBOUNDED };
         before.diff_where(now, &after, now, &DiffFilter::default(), bounds, keep)
     };
-    let (all, of_bob) = (rows(usize::MAX, &|_| true), rows(2, &bobs));
+    let all = rows(usize::MAX, &|_| true);
+    let of_bob = rows(2, &bobs);
     assert!(all.rows.len() > 2);
     assert!(of_bob.rows.iter().eq(all.rows.iter().filter(|row| bobs(row))));
     assert_eq!((of_bob.rows.len(), of_bob.ended_by), (2, None));

@@ -89,7 +89,8 @@ fn policy_and_model_agree_on_the_workloads() {
     let world = World::of(conflict.events().map(|(_, event)| event).collect::<Vec<_>>().iter());
     for (user, key, scope) in conflict.questions(1).take(4_000) {
         let now = conflict.now();
-        let (got, expected) = (policy.check(user, &key, scope, now), world.check(user, &key, scope, now));
+        let got = policy.check(user, &key, scope, now);
+        let expected = world.check(user, &key, scope, now);
         assert!(
             matches_model(&got, &expected),
             "X: {user} {key} {scope:?}\n  model  {expected:?}\n  policy {got:?}"
@@ -100,8 +101,8 @@ fn policy_and_model_agree_on_the_workloads() {
     let world = World::of(rbac.events().map(|(_, event)| event).collect::<Vec<_>>().iter());
     let now = at("2026-06-01T00:00:00Z");
     for q in rbac.questions(1).take(4_000) {
-        let (got, expected) =
-            (policy.check(q.user, &q.key, q.scope, now), world.check(q.user, &q.key, q.scope, now));
+        let got = policy.check(q.user, &q.key, q.scope, now);
+        let expected = world.check(q.user, &q.key, q.scope, now);
         assert!(matches_model(&got, &expected), "RBAC-W: {q:?}\n  model  {expected:?}\n  policy {got:?}");
     }
 }

@@ -129,7 +129,8 @@ impl Clients {
     pub(super) async fn read_all(&self) {
         for (class, name) in CLASSES.into_iter().flat_map(|class| COUNTERS.map(|name| (class, name))) {
             for node in [0, 1] {
-                let (operation, credential) = (Operation::Read, Credential::None);
+                let operation = Operation::Read;
+                let credential = Credential::None;
                 let read = Request { number: 0, node, class, name: name.to_owned(), operation, credential };
                 eventually("a read runs", PATIENCE_SECONDS, async || self.send(read.clone()).await)
                     .await

@@ -21,7 +21,8 @@ fn is_accepted(history: &str, stored_marks: &[usize]) -> bool {
     let start = Instant::now();
     let at = |second: usize| start + Duration::from_secs(second as u64);
     let switches = (1..).zip(RULES).map(|(sequence, rule): (u64, _)| {
-        let (id, rules) = (sequence.to_string(), [("room", rule.to_owned())].into());
+        let id = sequence.to_string();
+        let rules = [("room", rule.to_owned())].into();
         Switch { version: Version { greeting: id.clone(), id, build: 0, rules }, attempt: 0, began: start }
     });
     let exchanges = history.split(", ").enumerate().map(|(number, text)| {
@@ -41,9 +42,11 @@ fn is_accepted(history: &str, stored_marks: &[usize]) -> bool {
             Request { number, node: 0, class: "room", name: "a".into(), operation, credential: Credential::None };
         Exchange { request, began: at(2 * number + 1), ended: at(2 * number + 2), answer }
     });
-    let (switches, exchanges): (Vec<_>, Vec<_>) = (switches.collect(), exchanges.collect());
+    let switches: Vec<_> = switches.collect();
+    let exchanges: Vec<_> = exchanges.collect();
     // Both nodes have sequence 4 before the sixth request.
-    let (judge, all) = (Judge { switches: &switches, floors: &[(at(10), 4)] }, Vec::from_iter(&exchanges));
+    let judge = Judge { switches: &switches, floors: &[(at(10), 4)] };
+    let all = Vec::from_iter(&exchanges);
     let judged = catch_unwind(|| {
         for exchange in &all {
             judge.check_decision(exchange, &all);

@@ -155,7 +155,8 @@ async fn stored(site: &Site, name: &str) -> Vec<u8> {
 
 /// Returns all switches, by sequence. Asserts that each has one event, and that no rule was lost.
 pub(super) async fn replay(site: &Site, attempts: &[Attempt]) -> Vec<Switch> {
-    let (mut lineage, mut switches) = (Vec::<Version>::new(), Vec::<Switch>::new());
+    let mut lineage = Vec::<Version>::new();
+    let mut switches = Vec::<Switch>::new();
     for (sequence, event) in (1..).zip(site.recorded().await) {
         let reported = Report::Switched { version: event.switch.version.clone(), sequence };
         let is_its_attempt = |number: &usize| match &event.reason {
@@ -182,8 +183,8 @@ pub(super) async fn replay(site: &Site, attempts: &[Attempt]) -> Vec<Switch> {
                 lineage.push(version);
             }
         }
-        let (version, is_rollback) =
-            (lineage.last().unwrap().clone(), matches!(change, Change::Rollback { .. }));
+        let version = lineage.last().unwrap().clone();
+        let is_rollback = matches!(change, Change::Rollback { .. });
         assert_eq!(
             (event.switch.sequence, &event.switch.version, event.rollback),
             (sequence, &version.id, is_rollback)

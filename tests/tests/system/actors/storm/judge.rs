@@ -19,7 +19,8 @@ pub(super) struct Judge<'a> {
 impl Judge<'_> {
     /// Asserts all that must hold, and returns how often each kind of outcome occurred.
     pub(super) async fn check(&self, exchanges: &[Exchange], node: &Client) -> BTreeMap<String, usize> {
-        let (mut actors, mut counts) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
+        let mut actors = BTreeMap::<_, Vec<_>>::new();
+        let mut counts = BTreeMap::new();
         for exchange in exchanges {
             actors
                 .entry((exchange.request.class, exchange.request.name.as_str()))
@@ -57,7 +58,8 @@ impl Judge<'_> {
 
     /// Asserts that code, values and rule are those of one version. `all` are the exchanges with the same actor.
     pub(super) fn check_decision<'e>(&self, exchange: &'e Exchange, all: &[&Exchange]) -> &'e str {
-        let (outcome, Request { class, name, operation, .. }) = (exchange.outcome(), &exchange.request);
+        let outcome = exchange.outcome();
+        let Request { class, name, operation, .. } = &exchange.request;
         if exchange.is_uncertain() || matches!(outcome, "unavailable" | "behind") {
             return outcome;
         }
@@ -75,7 +77,8 @@ impl Judge<'_> {
         if outcome != "ran" || *operation == Operation::Mark {
             return outcome;
         }
-        let (state, rule) = (&exchange.answer.as_ref().unwrap().body, version.rule(class));
+        let state = &exchange.answer.as_ref().unwrap().body;
+        let rule = version.rule(class);
         let caller = if rule == PERMISSION_RULE { "user:permitted" } else { "anonymous" };
         let shown = ["build", "greeting", "caller", "name"].map(|member| state[member].as_str().unwrap());
         let build = format!("BUILD-000{}", version.build);
@@ -101,7 +104,8 @@ struct Run<'a> {
 pub(super) fn check_order(all: &[&Exchange]) {
     let runs = all.iter().filter(|it| it.outcome() == "ran").map(|exchange| {
         let answer = exchange.answer.as_ref().unwrap();
-        let (sequence, count) = (answer.decided_by.as_ref().unwrap().1, answer.body["count"].as_u64());
+        let sequence = answer.decided_by.as_ref().unwrap().1;
+        let count = answer.body["count"].as_u64();
         Run { exchange, sequence, count, is_add: exchange.request.operation == Operation::Add }
     });
     let runs: Vec<_> = runs.collect();

@@ -72,7 +72,8 @@ fn setting(name: &str) -> u64 {
 }
 
 async fn run(site: Site, buckets: [String; 2], proxies: Vec<Proxy>) {
-    let (seed, has_proxies) = (setting("CHARTER_TEST_STORM_SEED"), !proxies.is_empty());
+    let seed = setting("CHARTER_TEST_STORM_SEED");
+    let has_proxies = !proxies.is_empty();
     let mut storm = start(site, buckets, proxies, seed).await;
     let mut tasks = JoinSet::new();
     for number in 0..2 * CLIENTS_PER_NODE {
@@ -125,7 +126,8 @@ async fn start(site: Site, buckets: [String; 2], proxies: Vec<Proxy>, seed: u64)
 
 /// Returns how often each kind of outcome occurred.
 async fn judge(storm: &Storm) -> BTreeMap<String, usize> {
-    let (site, attempts) = (&storm.site, storm.attempts.take());
+    let site = &storm.site;
+    let attempts = storm.attempts.take();
     storm.clients.read_all().await;
     let switches = history::replay(site, &attempts).await;
     let last = (Some(switches.last().unwrap().version.id.clone()), switches.len() as u64);

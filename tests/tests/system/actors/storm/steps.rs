@@ -85,7 +85,8 @@ impl Storm {
             Step::Burst => {
                 for _ in 0..3 {
                     // Two rollbacks at once would be the same switch, which both would report.
-                    let (one, other) = (self.any_deploy(), self.any_change());
+                    let one = self.any_deploy();
+                    let other = self.any_change();
                     tokio::join!(self.attempt(one), self.attempt(other));
                 }
             }
@@ -210,7 +211,8 @@ impl Storm {
 
     async fn conflict(&mut self) {
         let code = Change::Deploy { build: Some(self.rng.below(BROKEN_BUILD)), rule: None };
-        let (access, next) = (rule("room", "existing"), self.attempts.borrow().len());
+        let access = rule("room", "existing");
+        let next = self.attempts.borrow().len();
         let hold = self.site.hold_switches();
         let release = async {
             self.until_started(&[next, next + 1]).await;
@@ -239,7 +241,8 @@ impl Storm {
         let mut deploy = self.site.components(&CLASSES.map(|class| (class, file.as_str())));
         deploy.config = CLASSES.map(|class| (class.parse().unwrap(), values.clone())).into();
         deploy.access.insert("room".parse().unwrap(), "internal".parse().unwrap());
-        let (app, began) = (self.site.stored(), Instant::now());
+        let app = self.site.stored();
+        let began = Instant::now();
         let plan = app.plan_deploy(deploy).await.unwrap();
         // Once it is replaced, no server could record the base.
         self.site.recorded_up_to(plan.base.as_ref().unwrap().sequence).await;
@@ -255,7 +258,8 @@ impl Storm {
 
     /// Hits the victim at some point of a switch, and makes another switch that the victim misses.
     async fn hit_node(&mut self, fault: impl FnOnce(&Self), until_takeover: bool) {
-        let (changes, delay) = ([self.any_change(), self.any_deploy()], self.rng.below(20));
+        let changes = [self.any_change(), self.any_deploy()];
+        let delay = self.rng.below(20);
         let [during, after] = changes;
         tokio::join!(self.attempt(during), async {
             self.clients.until_more(delay).await;
@@ -263,7 +267,8 @@ impl Storm {
         });
         self.attempt(after).await;
         if until_takeover {
-            let (app, name) = (self.site.stored(), self.victim.to_string());
+            let app = self.site.stored();
+            let name = self.victim.to_string();
             let is_over = async || app.heartbeats().await.unwrap().iter().all(|(_, it, _)| it.name != name);
             eventually("the lease is over", PATIENCE_SECONDS, is_over).await.unwrap();
             for name in COUNTERS {
@@ -280,7 +285,8 @@ impl Storm {
     }
 
     async fn cut_all(&mut self) {
-        let ([during, after], delay) = ([self.any_change(), self.any_deploy()], self.rng.below(20));
+        let [during, after] = [self.any_change(), self.any_deploy()];
+        let delay = self.rng.below(20);
         let set = |mode| self.proxies.iter().chain(&self.site.proxy).for_each(|proxy| proxy.set(mode));
         tokio::join!(self.attempt(during), async {
             self.clients.until_more(delay).await;
@@ -296,7 +302,8 @@ impl Storm {
     async fn kill_server(&mut self, has_switched: bool) {
         // The nodes need the server for this rule.
         self.insist(rule("room", PERMISSION_RULE)).await;
-        let (change, next) = (self.any_deploy(), self.attempts.borrow().len());
+        let change = self.any_deploy();
+        let next = self.attempts.borrow().len();
         let before = self.site.current().await.sequence;
         let hold = (!has_switched).then(|| self.site.hold_switches());
         self.site.proxy.iter().filter(|_| has_switched).for_each(|proxy| proxy.set(Mode::LoseNextResponse));

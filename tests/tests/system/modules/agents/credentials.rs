@@ -38,7 +38,8 @@ struct Enrolled {
 
 impl Enrolled {
     async fn new(site: &Site, name: &str) -> Self {
-        let (token, key) = (token(site, name), new_key());
+        let token = token(site, name);
+        let key = new_key();
         Self { certificate: enroll(&site.agent_addresses()[0], token, &key).await.unwrap(), token, key }
     }
 
@@ -91,11 +92,13 @@ async fn race(addresses: &[String], token: Token, keys: &[NodeKey]) -> Vec<Resul
 
 async fn one_credential_for_200_uses(servers: usize) {
     let mut site = Site::new("minetest", servers).await;
-    let (addresses, mut tokens) = (site.agent_addresses().to_vec(), Vec::new());
+    let addresses = site.agent_addresses().to_vec();
+    let mut tokens = Vec::new();
     for (round, kill_after) in
         [None, Some(0), Some(50), Some(150), Some(300), Some(600)].into_iter().enumerate()
     {
-        let (token, keys) = (token(&site, &format!("eu-{round}")), [(); 200].map(|()| new_key()));
+        let token = token(&site, &format!("eu-{round}"));
+        let keys = [(); 200].map(|()| new_key());
         let kill = async {
             if let Some(millis) = kill_after {
                 sleep(Duration::from_millis(millis)).await;
@@ -137,8 +140,9 @@ async fn token_gives_one_credential_on_two_servers() {
 #[tokio::test(flavor = "multi_thread")]
 async fn restore_revives_no_token_and_no_certificate() {
     let mut site = Site::new("minetest", 1).await;
-    let (kept, stolen, token) =
-        (Enrolled::new(&site, "kept").await, Enrolled::new(&site, "stolen").await, token(&site, "late"));
+    let kept = Enrolled::new(&site, "kept").await;
+    let stolen = Enrolled::new(&site, "stolen").await;
+    let token = token(&site, "late");
     let backup: Value = serde_json::from_str(&site.cli("backup -q -o json")).unwrap();
     let keys = [(); 200].map(|()| new_key());
     assert_eq!(race(site.agent_addresses(), token, &keys).await.iter().flatten().count(), 1);
@@ -163,14 +167,16 @@ async fn restore_revives_no_token_and_no_certificate() {
 #[tokio::test(flavor = "multi_thread")]
 async fn stalled_handshakes_keep_no_agent_out_and_are_cut() {
     let site = Site::new("minetest", 1).await;
-    let (address, tokens) = (&site.agent_addresses()[0], ["eu-1", "eu-2"].map(|name| token(&site, name)));
+    let address = &site.agent_addresses()[0];
+    let tokens = ["eu-1", "eu-2"].map(|name| token(&site, name));
     let timed = async |token| {
         let began = Instant::now();
         timeout(BOUND, enroll(address, token, &new_key())).await.unwrap().unwrap();
         began.elapsed()
     };
     let mut connected = Enrolled::new(&site, "earlier").await.client(address).await.unwrap();
-    let (alone, mut stalled) = (timed(tokens[0]).await, Vec::new());
+    let alone = timed(tokens[0]).await;
+    let mut stalled = Vec::new();
     rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
     let config = rustls::ClientConfig::builder()
         .with_root_certificates(rustls::RootCertStore::empty())
@@ -200,8 +206,9 @@ async fn stalled_handshakes_keep_no_agent_out_and_are_cut() {
 #[tokio::test(flavor = "multi_thread")]
 async fn revocation_cuts_one_agent_off_from_every_server() {
     let site = Site::new("minetest", 2).await;
-    let (lost, other, addresses) =
-        (Enrolled::new(&site, "lost").await, Enrolled::new(&site, "other").await, site.agent_addresses());
+    let lost = Enrolled::new(&site, "lost").await;
+    let other = Enrolled::new(&site, "other").await;
+    let addresses = site.agent_addresses();
     let mut work = lost.attach(&addresses[1]).await.unwrap();
     assert!(lost.attach(&addresses[0]).await.unwrap_err().message().contains("another process"));
     let mut idle = join_all(addresses.iter().map(async |address| lost.client(address).await.unwrap())).await;
@@ -234,8 +241,9 @@ async fn revocation_cuts_one_agent_off_from_every_server() {
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_certificate_of_the_installation_is_a_credential() {
     let site = Site::new("minetest", 1).await;
-    let (mut agent, address, unused) =
-        (Enrolled::new(&site, "eu-1").await, &site.agent_addresses()[0], token(&site, "eu-2"));
+    let mut agent = Enrolled::new(&site, "eu-1").await;
+    let address = &site.agent_addresses()[0];
+    let unused = token(&site, "eu-2");
     let mut anonymous = connect(address, &unused.authority, None).await.unwrap();
     let codes = [
         probe(&mut anonymous).await,
@@ -257,8 +265,8 @@ async fn only_a_certificate_of_the_installation_is_a_credential() {
         401
     );
 
-    let (foreign, id) =
-        (Authority::from_seed(&[1; 32]).unwrap(), site.admin.get("/api/v1/agents/eu-1").await.unwrap());
+    let foreign = Authority::from_seed(&[1; 32]).unwrap();
+    let id = site.admin.get("/api/v1/agents/eu-1").await.unwrap();
     assert!(
         connect(address, &foreign.public_key(), None)
             .await
@@ -279,8 +287,9 @@ async fn only_a_certificate_of_the_installation_is_a_credential() {
 #[tokio::test(flavor = "multi_thread")]
 async fn parallel_rotations_have_one_successor_and_raise_the_alarm() {
     let site = Site::new("minetest", 2).await;
-    let (agent, addresses, keys) =
-        (Enrolled::new(&site, "eu-1").await, site.agent_addresses(), [new_key(), new_key()]);
+    let agent = Enrolled::new(&site, "eu-1").await;
+    let addresses = site.agent_addresses();
+    let keys = [new_key(), new_key()];
     let rotate = async |number: usize| {
         let request = CertificateRequest { public_key: keys[number].public_key(), secret: Vec::new() };
         agent
@@ -304,10 +313,12 @@ async fn parallel_rotations_have_one_successor_and_raise_the_alarm() {
 #[tokio::test(flavor = "multi_thread")]
 async fn agent_gets_only_its_own_work_and_nothing_about_users() {
     let site = Site::new("minetest", 1).await;
-    let (own, other, address) =
-        (Enrolled::new(&site, "eu-1").await, Enrolled::new(&site, "eu-2").await, &site.agent_addresses()[0]);
+    let own = Enrolled::new(&site, "eu-1").await;
+    let other = Enrolled::new(&site, "eu-2").await;
+    let address = &site.agent_addresses()[0];
     let mut work = own.attach(address).await.unwrap();
-    let (olga, finn) = (site.create_server_on_node().await, site.user("finn").await);
+    let olga = site.create_server_on_node().await;
+    let finn = site.user("finn").await;
     let repeated = async || {
         let request =
             olga.request(reqwest::Method::POST, "/api/v1/modules/minetest/api/servers/survival/start");
@@ -337,7 +348,8 @@ async fn agent_gets_only_its_own_work_and_nothing_about_users() {
     assert!(cancel(waiting.as_str().unwrap()).0);
     site.until_printed("audit --actor finn", "restart on node eu-1 was cancelled").await;
 
-    let (mut own, mut other) = (own.client(address).await.unwrap(), other.client(address).await.unwrap());
+    let mut own = own.client(address).await.unwrap();
+    let mut other = other.client(address).await.unwrap();
     let report = JobReport { job: job.id, outcome: Outcome::Succeeded.into(), detail: String::new() };
     let mut disguised = tonic::Request::new(report.clone());
     disguised.metadata_mut().insert("agent", "eu-1".parse().unwrap());

@@ -59,8 +59,8 @@ impl Network {
     pub(super) fn forward(&self, server: String) -> String {
         let listener = self.at_gateway(TcpListener::bind);
         listener.set_nonblocking(true).unwrap();
-        let (address, listener) =
-            (listener.local_addr().unwrap(), tokio::net::TcpListener::from_std(listener).unwrap());
+        let address = listener.local_addr().unwrap();
+        let listener = tokio::net::TcpListener::from_std(listener).unwrap();
         tokio::spawn(async move {
             while let Ok((mut inside, _)) = listener.accept().await {
                 if let Ok(mut outside) = TcpStream::connect(&server).await {

@@ -23,7 +23,8 @@ struct Story {
 
 impl Story {
     async fn begin() -> Self {
-        let (site, network) = (Site::new("minetest", 2).await, Network::new());
+        let site = Site::new("minetest", 2).await;
+        let network = Network::new();
         let launcher = format!(
             "ip netns exec {} setpriv --reuid {NODE_USER} --regid {NODE_USER} --clear-groups",
             network.node
@@ -63,7 +64,8 @@ impl Story {
 
     /// Lets something happen in the middle of a restart, and returns that job.
     async fn during_a_restart(&mut self, fault: impl FnOnce(&mut Self)) -> Value {
-        let (before, hold) = (self.starts(), self.node.data().join("hold"));
+        let before = self.starts();
+        let hold = self.node.data().join("hold");
         fs::write(&hold, "").unwrap();
         let job = self.site.queue(&self.olga, "restart", 600).await;
         eventually("the restart is half done", 60, async || self.starts() > before).await.unwrap();
@@ -75,9 +77,10 @@ impl Story {
 
     async fn cable_is_pulled(&mut self) {
         let running = self.during_a_restart(|story| story.network.set_cable("down")).await;
-        let (site, olga) = (&self.site, &self.olga);
-        let (patient, hurried) =
-            (site.queue(olga, "restart", 600).await, site.queue(olga, "restart", 1).await);
+        let site = &self.site;
+        let olga = &self.olga;
+        let patient = site.queue(olga, "restart", 600).await;
+        let hurried = site.queue(olga, "restart", 1).await;
         site.until_printed("audit", "node eu-1 disconnected: it sent no heartbeat").await;
         site.until_job(olga, &hurried, "expired").await;
         assert_eq!(

@@ -89,7 +89,8 @@ async fn node_keeps_its_servers_when_enrolled_again_but_not_when_removed() {
     let (site, node, olga) = with_node(1, "").await;
     let identity = || fs::read(node.folder.join("identity.json")).unwrap();
     site.call(&olga, "POST servers/survival/start", json!({}), 200).await;
-    let (game, before) = (site.processes("minetestserver"), identity());
+    let game = site.processes("minetestserver");
+    let before = identity();
     assert!(!node.command("run").status().unwrap().success(), "a second agent shares no folder");
     site.cli("agent rotate eu-1");
     eventually("the key is new", 60, async || identity() != before).await.unwrap();

@@ -37,7 +37,9 @@ impl FromStr for ShareAddress {
         };
         let decode = |part| percent_decode_str(part).decode_utf8().map(String::from).map_err(|_| FORM);
         let (domain, user) = account.split_once([';', '\\']).unwrap_or(("", account));
-        let (domain, user, share) = (decode(domain)?, decode(user)?, decode(share)?);
+        let domain = decode(domain)?;
+        let user = decode(user)?;
+        let share = decode(share)?;
         if user.is_empty() || host.is_empty() || share.contains(['/', '\\']) {
             return Err(FORM);
         }

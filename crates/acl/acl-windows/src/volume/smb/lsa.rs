@@ -44,8 +44,10 @@ impl<'a> Lsa<'a> {
         let bytes =
             self.pipe.results(QUERY_INFORMATION, Arguments::on(&self.policy).level(ACCOUNT_DOMAIN)).await?;
         let mut results = Results::new(&bytes);
-        let (_pointer, _level) = (results.pointer()?, results.short()?);
-        let (has_name, _has_sid) = (results.string_header()?, results.pointer()?);
+        let _pointer = results.pointer()?;
+        let _level = results.short()?;
+        let has_name = results.string_header()?;
+        let _has_sid = results.pointer()?;
         results.characters(has_name)?;
         results.sid()
     }
@@ -103,7 +105,9 @@ fn domains(results: &mut Results<'_>) -> Result<Vec<(String, Option<Sid>)>> {
     if !results.pointer()? {
         return Ok(Vec::new());
     }
-    let (_count, is_present, _capacity) = (results.number()?, results.pointer()?, results.number()?);
+    let _count = results.number()?;
+    let is_present = results.pointer()?;
+    let _capacity = results.number()?;
     let headers =
         results.elements(is_present, |results| Ok((results.string_header()?, results.pointer()?)))?;
     let domain = |(has_name, has_sid): (bool, bool)| {

@@ -122,7 +122,8 @@ impl Share {
 
     /// Opens, reads and closes in one round trip.
     async fn read_with(&self, path: &ObjectPath, access: u32) -> smb2::Result<Descriptor> {
-        let (open, query) = (self.open_request(path, access), query_request(FileId::SENTINEL));
+        let open = self.open_request(path, access);
+        let query = query_request(FileId::SENTINEL);
         let close = CloseRequest { flags: 0, file_id: FileId::SENTINEL };
         let tree = Some(self.session.tree.tree_id);
         let requests = [
@@ -209,7 +210,8 @@ impl Share {
     ) -> Result<Vec<Option<Sid>>, Error> {
         let pipes = self.pipes.as_ref().map_err(lookup_failure)?;
         let look_up = async {
-            let (mut lsa, mut sids) = (Lsa::open(pipes).await?, Vec::new());
+            let mut lsa = Lsa::open(pipes).await?;
+            let mut sids = Vec::new();
             for name in names {
                 let account = lsa.account_named(name).await?;
                 sids.push(account.as_ref().map(|account| account.sid));

@@ -70,11 +70,13 @@ impl Samr<'_> {
 
     /// Returns relative ids. `options` are the arguments after the position.
     async fn enumerate(&mut self, domain: &Handle, operation: u16, options: &[u32]) -> Result<Vec<u32>> {
-        let (mut rids, mut position) = (Vec::new(), 0);
+        let mut rids = Vec::new();
+        let mut position = 0;
         loop {
             let arguments = Arguments::on(domain).numbers(&[position]).numbers(options);
             let (bytes, status) = self.0.call(operation, arguments, None).await?;
-            let (mut results, known) = (Results::new(&bytes), rids.len());
+            let mut results = Results::new(&bytes);
+            let known = rids.len();
             position = results.number()?;
             if results.pointer()? {
                 rids.extend(results.array(|results| {

@@ -134,10 +134,8 @@ fn random_filter(
             }
         }
         2 | 3 => {
-            let (one, other) = (
-                random_filter(numbers, texts, values, depth - 1),
-                random_filter(numbers, texts, values, depth - 1),
-            );
+            let one = random_filter(numbers, texts, values, depth - 1);
+            let other = random_filter(numbers, texts, values, depth - 1);
             let and = kind == 2;
             FilterCase {
                 text: format!("({}) {} ({})", one.text, if and { "and" } else { "OR" }, other.text),

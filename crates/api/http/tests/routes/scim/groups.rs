@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 async fn group_is_created_renamed_and_deleted() {
     let api = Api::new().await;
     let provider = Provider::admin(&api).await;
-    let (alice, bob) = (provider.user("alice").await, provider.user("bob").await);
+    let alice = provider.user("alice").await;
+    let bob = provider.user("bob").await;
     let before = api.head();
     let new = json!({"schemas": [GROUP], "displayName": "Operators", "externalId": "g-1",
                      "members": [{"value": alice, "type": "User", "display": "ignored"}, {"value": bob}]});
@@ -57,7 +58,8 @@ async fn group_is_created_renamed_and_deleted() {
 async fn two_groups_may_have_the_same_display_name() {
     let api = Api::new().await;
     let provider = Provider::admin(&api).await;
-    let (one, other) = (provider.group("Ops", &[]).await, provider.group("Ops", &[]).await);
+    let one = provider.group("Ops", &[]).await;
+    let other = provider.group("Ops", &[]).await;
     assert_ne!(one, other);
     let native = api.admin("GET", &format!("/groups/{other}"), Value::Null).await.ok(200);
     assert_eq!(native.body["slug"], "ops-2");
@@ -67,7 +69,9 @@ async fn two_groups_may_have_the_same_display_name() {
 async fn each_patch_operation_on_members_takes_effect() {
     let api = Api::new().await;
     let provider = Provider::admin(&api).await;
-    let (a, b, c) = (provider.user("a").await, provider.user("b").await, provider.user("c").await);
+    let a = provider.user("a").await;
+    let b = provider.user("b").await;
+    let c = provider.user("c").await;
     let id = provider.group("Ops", &[&a]).await;
     let at = format!("/Groups/{id}");
     let value = |users: &[&String]| users.iter().map(|user| json!({"value": user})).collect::<Value>();

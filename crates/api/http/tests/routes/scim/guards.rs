@@ -14,7 +14,8 @@ use serde_json::{Value, json};
 async fn prepared(api: &Api) -> (String, String, String) {
     let admin = Provider::admin(api).await;
     let bob = admin.user("bob").await;
-    let (strong, weak) = (admin.group("Administrators", &[]).await, admin.group("Readers", &[]).await);
+    let strong = admin.group("Administrators", &[]).await;
+    let weak = admin.group("Readers", &[]).await;
     for (group, role) in [(&strong, "administrator"), (&weak, "provisioning")] {
         let grant = json!({"subject": format!("group:{group}"), "role": role, "scope": "global"});
         api.admin("POST", "/grants", grant).await.ok(201);
@@ -138,7 +139,8 @@ async fn change_that_is_refused_in_part_changes_nothing() {
 async fn write_without_read_permission_is_refused() {
     let api = Api::new().await;
     let admin = Provider::admin(&api).await;
-    let (bob, group) = (admin.user("bob").await, admin.group("Ops", &[]).await);
+    let bob = admin.user("bob").await;
+    let group = admin.group("Ops", &[]).await;
     let token = api.user("blind").await;
     let keys =
         ["core.user.create", "core.user.edit", "core.group.create", "core.group.manage", "core.group.edit"];
@@ -195,7 +197,8 @@ async fn user_recreated_after_erasure_inherits_nothing() {
 async fn response_without_permission_does_not_reveal_existence() {
     let api = Api::new().await;
     let admin = Provider::admin(&api).await;
-    let (bob, group) = (admin.user("bob").await, admin.group("Ops", &[]).await);
+    let bob = admin.user("bob").await;
+    let group = admin.group("Ops", &[]).await;
     let unprivileged = Provider { token: api.user("nobody").await, api: &api };
     let missing = "00000000-0000-7000-8000-000000000009";
     for (kind, existing) in [("Users", bob), ("Groups", group)] {

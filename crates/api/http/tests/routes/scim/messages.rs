@@ -26,7 +26,8 @@ fn bodies(user: &str, group: &str) -> Vec<(&'static str, String, Value)> {
 async fn malformed_message_is_refused_on_every_route() {
     let api = Api::new().await;
     let provider = Provider::admin(&api).await;
-    let (user, group) = (provider.user("bob").await, provider.group("Ops", &[]).await);
+    let user = provider.user("bob").await;
+    let group = provider.group("Ops", &[]).await;
     let head = api.head();
     let deep = format!("{}{}", "{\"a\":".repeat(10_000), "1".to_owned() + &"}".repeat(10_000));
     for (method, path, valid_body) in bodies(&user, &group) {

@@ -198,7 +198,8 @@ impl<'a> Catalog<'a> {
 
     /// Returns rights that stand for exactly these keys: named ones as far as they fit, and the other keys.
     pub(super) fn rights_for(&self, keys: &Keys, usage: Usage<'_>) -> Vec<Right> {
-        let (mut rights, mut left) = (Vec::new(), keys.clone());
+        let mut rights = Vec::new();
+        let mut left = keys.clone();
         for right in Right::NAMED {
             let Ok(meaning) = self.meaning(std::slice::from_ref(&right), usage) else { continue };
             // `write` that is only reading on this type must not be the name for reading.

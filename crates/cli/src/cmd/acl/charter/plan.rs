@@ -70,7 +70,8 @@ pub(super) async fn make(
         is_for_drift,
     };
     let items = planner.read(set).await?;
-    let (mut changed, mut unchanged) = (Vec::new(), Vec::new());
+    let mut changed = Vec::new();
+    let mut unchanged = Vec::new();
     for item in &items {
         let count = planner.step_count();
         planner.compare_entries(item)?;

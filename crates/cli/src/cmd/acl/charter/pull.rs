@@ -16,7 +16,8 @@ pub(super) async fn tree(api: &Api, catalog: &Catalog<'_>, path: &str) -> Result
         Error::Failed(format!("there is no object `{path}`: name one like `folder:eu`, or use `--target`"))
     };
     let mut queue = VecDeque::from([api.object(path).await?.ok_or_else(missing)?]);
-    let (mut declarations, mut count) = (Vec::new(), 0);
+    let mut declarations = Vec::new();
+    let mut count = 0;
     while let Some(object) = queue.pop_front() {
         count += 1;
         if count + queue.len() > ROWS_MAX {
@@ -31,7 +32,8 @@ pub(super) async fn tree(api: &Api, catalog: &Catalog<'_>, path: &str) -> Result
         }
         let mut permissions = Vec::new();
         for grant in api.grants_on(&object).await?.iter().filter(|grant| is_listed(grant)) {
-            let (entry, place) = (Entry::of(grant), (&object.object_type, Dialect::Arm16));
+            let entry = Entry::of(grant);
+            let place = (&object.object_type, Dialect::Arm16);
             if !entry.is_temporary {
                 permissions.push(entry.to_permission(catalog, identity_of(grant).name, place));
             }

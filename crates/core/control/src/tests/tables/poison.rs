@@ -16,13 +16,15 @@ use charter_tables::Projection;
 
 /// Creates the group that a projection can't process, and returns the event's offset.
 fn create_bad_group(control: &ControlPlane, admin: &Caller) -> impl Future<Output = Offset> {
-    let (control, admin) = (control.clone(), admin.clone());
+    let control = control.clone();
+    let admin = admin.clone();
     async move { create_group(&control, &admin, "bad").await }
 }
 
 async fn assert_stops_and_resumes(quirk: Quirk, expected: &str) {
     let (store, admin) = with_groups(10).await;
-    let (healthy, faulty) = (test_projection("healthy", 1, Quirk::None), test_projection("faulty", 1, quirk));
+    let healthy = test_projection("healthy", 1, Quirk::None);
+    let faulty = test_projection("faulty", 1, quirk);
     let control = server(&store, &[healthy, faulty]).await;
     slugs(&control, faulty).await;
     let at = create_bad_group(&control, &admin).await;
@@ -53,7 +55,9 @@ async fn assert_stops_and_resumes(quirk: Quirk, expected: &str) {
 
 async fn assert_refusals(control: &ControlPlane, admin: &Caller, at: Offset, last: Offset) {
     let skip = |offset: u64, caller: &Caller, why: &str| {
-        let (control, caller, meta) = (control.clone(), caller.clone(), with_reason(why));
+        let control = control.clone();
+        let caller = caller.clone();
+        let meta = with_reason(why);
         async move { control.projector().skip_event("faulty", offset, &caller, meta).await }
     };
     let before = control.head();
@@ -106,7 +110,8 @@ async fn projection_with_an_invalid_row_stops_until_event_is_skipped() {
 }
 
 async fn assert_found_in_old_log(store: MemoryStore, admin: Caller, quirk: Quirk, batch: usize) {
-    let (healthy, faulty) = (test_projection("healthy", 1, Quirk::None), test_projection("faulty", 1, quirk));
+    let healthy = test_projection("healthy", 1, Quirk::None);
+    let faulty = test_projection("faulty", 1, quirk);
     let config =
         config_with(&[healthy, faulty]).with(|config| config.projector.tables_batch_events_max = batch);
     let control = start_server(store, config).await;

@@ -27,8 +27,8 @@ fn locked() -> StoreError {
 async fn refused_operation_fails_with_reason_and_others_continue() {
     for call in ["activate_generation", "index_generation"] {
         let (store, admin) = with_groups(5).await;
-        let (groups, others) =
-            (test_projection("groups", 1, Quirk::None), test_projection("others", 1, Quirk::None));
+        let groups = test_projection("groups", 1, Quirk::None);
+        let others = test_projection("others", 1, Quirk::None);
         let faulty = FaultyStore::on(&store);
         let control = start_server(faulty.clone(), config_with(&[groups, others])).await;
         slugs(&control, groups).await;
@@ -58,8 +58,8 @@ async fn refused_operation_fails_with_reason_and_others_continue() {
 #[tokio::test]
 async fn delayed_operation_is_reported_and_others_continue() {
     let (store, admin) = with_groups(5).await;
-    let (groups, others) =
-        (test_projection("groups", 1, Quirk::None), test_projection("others", 1, Quirk::None));
+    let groups = test_projection("groups", 1, Quirk::None);
+    let others = test_projection("others", 1, Quirk::None);
     let faulty = FaultyStore::on(&store);
     let control = start_server(faulty.clone(), config_with(&[groups, others])).await;
     slugs(&control, groups).await;
@@ -109,7 +109,8 @@ async fn refused_store_call_does_not_stop_the_runner() {
 #[tokio::test]
 async fn older_leading_build_ignores_rebuilds_of_newer_one() {
     let (store, admin) = with_groups(5).await;
-    let (old, new) = (test_projection("groups", 1, Quirk::None), test_projection("groups", 2, Quirk::None));
+    let old = test_projection("groups", 1, Quirk::None);
+    let new = test_projection("groups", 2, Quirk::None);
     let added = test_projection("added", 1, Quirk::None);
     let older = server(&store, &[old]).await;
     slugs(&older, old).await;

@@ -154,7 +154,8 @@ pub(super) async fn first_page(store: &dyn Store, projection: &'static dyn Proje
 
 /// Returns the slugs in the active tables, once these have reached the head.
 pub(super) async fn slugs(control: &ControlPlane, projection: &'static dyn Projection) -> Vec<String> {
-    let (store, head) = (control.store(), control.head().offset);
+    let store = control.store();
+    let head = control.head().offset;
     let mut found = Vec::new();
     let name = projection.spec().name;
     for _ in 0..10_000 {

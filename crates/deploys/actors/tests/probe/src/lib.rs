@@ -76,7 +76,8 @@ impl Guest for Probe {
                 Ok(text(200, "kept"))
             }
             "broadcast" => {
-                let (all, message) = (sockets::all(), Message::Text(body()));
+                let all = sockets::all();
+                let message = Message::Text(body());
                 all.iter().try_for_each(|socket| sockets::send(socket, &message))?;
                 Ok(text(200, all.len().to_string()))
             }

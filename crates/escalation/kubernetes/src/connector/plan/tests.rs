@@ -73,7 +73,8 @@ impl World {
                 (timer.record, timer.started_at, timer.deadline) = (record, Some(started_at), deadline);
             }
             Step::CreateBinding | Step::UpdateBinding => {
-                let (record, owners) = (wanted.unwrap().record.clone(), vec![String::new()]);
+                let record = wanted.unwrap().record.clone();
+                let owners = vec![String::new()];
                 self.binding =
                     Some(Binding { record, owners, user: Some(String::new()), ..Binding::default() });
             }

@@ -33,7 +33,8 @@ fn is_checkpoint_moved(result: Result<(), StoreError>) -> bool {
 }
 
 pub(super) async fn numbered(store: Arc<dyn Store>) {
-    let (one, two) = (fresh(&*store, &SAMPLE).await, fresh(&*store, &SAMPLE_NEXT).await);
+    let one = fresh(&*store, &SAMPLE).await;
+    let two = fresh(&*store, &SAMPLE_NEXT).await;
     let other = fresh(&*store, &OTHER).await;
     assert_eq!((one.number, two.number, other.number), (1, 2, 1));
     let all: Vec<_> = store.generations().await.unwrap();
@@ -68,7 +69,8 @@ pub(super) async fn removed(store: Arc<dyn Store>) {
 }
 
 pub(super) async fn activated(store: Arc<dyn Store>) {
-    let (one, two) = (fresh(&*store, &SAMPLE).await, fresh(&*store, &SAMPLE).await);
+    let one = fresh(&*store, &SAMPLE).await;
+    let two = fresh(&*store, &SAMPLE).await;
     change(&*store, one, &putting(NOTES, &[note("one", 1)])).await;
     assert!(is_checkpoint_moved(store.activate_generation(one, Some(2)).await), "nothing is read yet");
     store.activate_generation(one, None).await.unwrap();
@@ -100,7 +102,8 @@ pub(super) async fn activated(store: Arc<dyn Store>) {
 }
 
 pub(super) async fn retired(store: Arc<dyn Store>) {
-    let (old, new) = (fresh(&*store, &SAMPLE).await, fresh(&*store, &SAMPLE).await);
+    let old = fresh(&*store, &SAMPLE).await;
+    let new = fresh(&*store, &SAMPLE).await;
     for number in 1..=3 {
         change(&*store, old, &putting(NOTES, &[note("lost", number)])).await;
     }
@@ -151,7 +154,8 @@ pub(super) async fn indexed(store: Arc<dyn Store>) {
 }
 
 pub(super) async fn faults(store: Arc<dyn Store>) {
-    let (one, two) = (fresh(&*store, &SAMPLE).await, fresh(&*store, &SAMPLE).await);
+    let one = fresh(&*store, &SAMPLE).await;
+    let two = fresh(&*store, &SAMPLE).await;
     let fault = TableFault { offset: Offset::new(7).unwrap(), why: "é".repeat(TABLE_TEXT_BYTES_MAX / 2) };
     store.set_fault(one, Some(fault.clone())).await.unwrap();
     assert_eq!(stored(&*store, one).await.fault, Some(fault.clone()));
@@ -166,7 +170,8 @@ pub(super) async fn faults(store: Arc<dyn Store>) {
 }
 
 pub(super) async fn digests(store: Arc<dyn Store>) {
-    let (one, two) = (fresh(&*store, &SAMPLE).await, fresh(&*store, &SAMPLE).await);
+    let one = fresh(&*store, &SAMPLE).await;
+    let two = fresh(&*store, &SAMPLE).await;
     let rows: Vec<_> =
         (0..50).map(|number| thing(u128::from(number % 3_u32), i64::from(number), "a")).collect();
     for row in &rows {
@@ -204,7 +209,8 @@ pub(super) async fn never_a_mixture(store: Arc<dyn Store>) {
         change(&*store, target, &putting(THINGS, &rows(step + 1))).await;
         if step % 10 == 0 {
             let next = fresh(&*store, &SAMPLE).await;
-            let (from, to) = (checkpoint(&*store, next).await, checkpoint(&*store, target).await);
+            let from = checkpoint(&*store, next).await;
+            let to = checkpoint(&*store, target).await;
             store.change_rows(next, from, to, &putting(THINGS, &rows(step + 1))).await.unwrap();
             store.activate_generation(next, Some(target.number)).await.unwrap();
             store.drop_generation("sample", target.number).await.unwrap();
@@ -217,7 +223,8 @@ pub(super) async fn never_a_mixture(store: Arc<dyn Store>) {
 }
 
 async fn watch(store: Arc<dyn Store>, ended: Arc<AtomicBool>) -> u64 {
-    let (mut seen, mut last) = (0, (Offset::ZERO, 0));
+    let mut seen = 0;
+    let mut last = (Offset::ZERO, 0);
     while !ended.load(Ordering::SeqCst) {
         let listed = store.list_rows(&everything(&SAMPLE, THINGS)).await.unwrap().unwrap();
         let here = (listed.checkpoint.offset, listed.generation);

@@ -22,7 +22,8 @@ fn operation(number: u32) -> Operation {
 
 pub(super) async fn listed(store: Arc<dyn Store>) {
     assert_eq!(store.operations().await.unwrap(), []);
-    let (first, second) = (operation(1), operation(2));
+    let first = operation(1);
+    let second = operation(2);
     store.put_operation(&second).await.unwrap();
     store.put_operation(&first).await.unwrap();
     assert_eq!(store.operations().await.unwrap(), [second.clone(), first.clone()], "newest first");
@@ -67,7 +68,8 @@ pub(super) async fn one_is_begun(store: Arc<dyn Store>) {
         let running = store.operations().await.unwrap();
         let running: Vec<_> = running.iter().filter(|one| one.state == OperationState::Running).collect();
         assert_eq!(running.len(), 1);
-        let (from, to) = (OperationState::Running, OperationState::Done);
+        let from = OperationState::Running;
+        let to = OperationState::Done;
         store.change_operation_state(running[0].id, from, to, sample_time(100)).await.unwrap();
     }
 }

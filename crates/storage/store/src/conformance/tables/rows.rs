@@ -87,7 +87,8 @@ pub(super) async fn together(store: Arc<dyn Store>) {
     second.delete(THINGS, thing(1, 1, "")[..2].to_vec());
     second.delete(THINGS, thing(9, 9, "")[..2].to_vec());
     second.delete(NOTES, vec![Value::text("b")]);
-    let (from, to) = (at(&*store, 1).await, at(&*store, 9).await);
+    let from = at(&*store, 1).await;
+    let to = at(&*store, 9).await;
     store.change_rows(target, from, to, &second).await.unwrap();
     assert_eq!(all_rows(&*store, target, THINGS).await, [thing(1, 2, "second"), thing(2, 1, "new")]);
     assert_eq!(all_rows(&*store, target, NOTES).await, [note("a", 1)]);
@@ -101,7 +102,8 @@ pub(super) async fn together(store: Arc<dyn Store>) {
 pub(super) async fn compares_and_sets(store: Arc<dyn Store>) {
     let target = fresh(&*store, &SAMPLE).await;
     change(&*store, target, &putting(NOTES, &[note("a", 1)])).await;
-    let (here, next) = (at(&*store, 1).await, at(&*store, 2).await);
+    let here = at(&*store, 1).await;
+    let next = at(&*store, 2).await;
     let other_log = LogId::from_u128(5);
     for (what, from, to) in [
         ("behind", at(&*store, 0).await, next),
@@ -128,7 +130,8 @@ pub(super) async fn compares_and_sets(store: Arc<dyn Store>) {
 pub(super) async fn one_worker_wins(store: Arc<dyn Store>) {
     let target = fresh(&*store, &SAMPLE).await;
     for round in 0..20 {
-        let (from, to) = (checkpoint(&*store, target).await, at(&*store, round + 1).await);
+        let from = checkpoint(&*store, target).await;
+        let to = at(&*store, round + 1).await;
         let racing: Vec<_> = (0..4_i64)
             .map(|worker| {
                 let store = store.clone();
@@ -158,7 +161,8 @@ pub(super) async fn one_worker_wins(store: Arc<dyn Store>) {
 pub(super) async fn refuses_rows(store: Arc<dyn Store>) {
     let target = fresh(&*store, &SAMPLE).await;
     change(&*store, target, &putting(NOTES, &[note("a", 1)])).await;
-    let (here, next) = (at(&*store, 1).await, at(&*store, 2).await);
+    let here = at(&*store, 1).await;
+    let next = at(&*store, 2).await;
     let mut short = thing(1, 1, "a");
     short.pop();
     for (what, row) in [
@@ -196,7 +200,8 @@ pub(super) async fn refuses_rows(store: Arc<dyn Store>) {
 
 pub(super) async fn refuses_no_table(store: Arc<dyn Store>) {
     let target = fresh(&*store, &OTHER).await;
-    let (here, next) = (checkpoint(&*store, target).await, at(&*store, 1).await);
+    let here = checkpoint(&*store, target).await;
+    let next = at(&*store, 1).await;
     let mut changes = Changes::default();
     changes.put(1, 1, vec![Value::Int(1)]);
     let error = store.change_rows(target, here, next, &changes).await.unwrap_err();
@@ -243,7 +248,8 @@ pub(super) async fn random_changes(store: Arc<dyn Store>) {
         let mut changes = Changes::default();
         for _ in 0..dice.roll(40) {
             let table = dice.size(2);
-            let (owner, number) = (u128::from(dice.roll(3)), dice.roll(10) as i64);
+            let owner = u128::from(dice.roll(3));
+            let number = dice.roll(10) as i64;
             let row = match table {
                 THINGS => thing(owner, number, &format!("label {}", dice.roll(100))),
                 _ => note(&format!("{number}"), dice.roll(100) as i64),

@@ -29,7 +29,9 @@ impl TileReader for Tiles<'_> {
     fn read_tiles(&self, tiles: &[Tile]) -> Result<Vec<Vec<u8>>, Error> {
         let nodes = Nodes::new(self.tree);
         let read = |tile: &Tile| {
-            let (level, index, width) = (tile.level(), tile.level_index(), u64::from(tile.width()));
+            let level = tile.level();
+            let index = tile.level_index();
+            let width = u64::from(tile.width());
             // Their paths contain the height of the tiles, ours do not: C2SP fixes it to 8.
             let path = tile.path().replace("tile/8/", "");
             assert_eq!(path.parse(), Ok(TileId { level: Some(u32::from(level)), index, width }), "{path}");

@@ -77,7 +77,8 @@ fn consistency_proof_is_valid_only_for_its_two_roots() {
     for size in sizes {
         for old in sizes.into_iter().filter(|old| *old <= size) {
             let path = with_tiles(&mut nodes, &leaves, |nodes| nodes.consistency(old, size)).unwrap();
-            let (old_root, root) = (mth(&leaves[..old as usize]), mth(&leaves[..size as usize]));
+            let old_root = mth(&leaves[..old as usize]);
+            let root = mth(&leaves[..size as usize]);
             check_consistency((old, &old_root), (size, &root), &path).unwrap();
             let other = node(&old_root, &root);
             let refused = |old_root, root, path: &[Hash]| {
