@@ -31,7 +31,6 @@ macro_rules! commands {
     ($($name:literal $command:ident;)+) => {
         /// Every change that can be requested.
         #[derive(Debug, Clone, PartialEq, Eq)]
-        #[expect(missing_docs, reason = "each variant is documented at its struct")]
         pub enum Command { $($command($command)),+ }
 
         impl Command {

@@ -3,6 +3,8 @@
 //! Owns every serialised format that has to stay readable for ever. Must not know how events are made, where
 //! they are stored, or what they change: no async, no I/O, no clock, no randomness.
 
+#![warn(missing_docs)]
+
 pub mod access;
 pub mod areas;
 pub mod envelope;

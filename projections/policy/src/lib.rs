@@ -7,6 +7,8 @@
 //!
 //! Pure and synchronous. Must not know where events come from, how commands are decided, or how results are sent.
 
+#![warn(missing_docs)]
+
 mod access_control;
 mod administrators;
 mod allowed_objects;

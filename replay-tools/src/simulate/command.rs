@@ -28,7 +28,6 @@ pub struct SimulatedLine {
 /// named by id or slug, objects by `<type>:<id or external id>`, and users by id.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(tag = "command", deny_unknown_fields)]
-#[expect(missing_docs, reason = "each member is documented at its command")]
 pub enum SimulatedCommand {
     /// [`IssueGrant`]: of a role or of literal keys; `subject` is `user:<id>` or `group:<id or slug>`, `scope` an
     /// object or `global`.

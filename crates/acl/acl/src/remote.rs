@@ -20,7 +20,6 @@ const WARNING_COMMENT: &str = "# warning: ";
 /// A method of [`Target`](crate::Target). A plan stays on its node, and is named by the text in its `steps`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "verb", rename_all = "snake_case", deny_unknown_fields)]
-#[expect(missing_docs, reason = "the variants and their members are the port's methods and parameters")]
 pub enum Request {
     Plan {
         set: String,

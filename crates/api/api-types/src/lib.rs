@@ -3,6 +3,8 @@
 //!
 //! Requests with unknown members are refused. Responses can get new members, so clients must ignore unknown ones.
 
+#![warn(missing_docs)]
+
 mod access;
 mod agents;
 mod apps;

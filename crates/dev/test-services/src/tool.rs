@@ -11,7 +11,6 @@ const LACKS_VARIABLE: &str = "CHARTER_TEST_LACKS";
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Tool(&'static str);
 
-#[expect(missing_docs, reason = "the list of tools describes each")]
 impl Tool {
     pub const API_CLIENTS: Self = Self("api-clients");
     pub const CADDY: Self = Self("caddy");

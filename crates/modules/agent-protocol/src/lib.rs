@@ -5,7 +5,6 @@ mod client;
 mod token;
 mod generated {
     #![expect(
-        missing_docs,
         clippy::allow_attributes,
         clippy::too_many_lines,
         clippy::allow_attributes_without_reason,

@@ -2,7 +2,6 @@
 
 mod generated {
     #![expect(
-        missing_docs,
         clippy::allow_attributes,
         clippy::too_many_lines,
         clippy::allow_attributes_without_reason,

@@ -29,6 +29,8 @@
 //! | `charter_follower_stream_faults_total` | how often a consumer found an invalid message in the stream |
 //! | `charter_follower_gaps_total` | how often a consumer read events from a server because the stream lacked them |
 
+#![warn(missing_docs)]
+
 mod asyncapi;
 mod bus;
 mod config;

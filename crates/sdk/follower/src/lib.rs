@@ -59,6 +59,8 @@
 //! `charter_follower_stale_seconds` (the time since the last confirmation) and `charter_follower_stopped` (1 after a
 //! permanent stop), and the counters `charter_follower_gaps_total` and `charter_follower_stream_faults_total`.
 
+#![warn(missing_docs)]
+
 mod api;
 
 mod config;

@@ -1,6 +1,8 @@
 //! Reads the files of `charter import` into members with their line numbers: CSV as spreadsheets save it, and JSON.
 //! Must not know what a member means, or where a file comes from.
 
+#![warn(missing_docs)]
+
 mod columns;
 mod csv;
 mod formula;

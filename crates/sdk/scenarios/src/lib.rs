@@ -7,6 +7,8 @@
 //!
 //! Pure: the input is bytes, the output reports. Must not know where files come from or how a report is displayed.
 
+#![warn(missing_docs)]
+
 mod accounts;
 mod build;
 mod error;

@@ -36,7 +36,6 @@ impl From<Scope> for Target {
 
 /// The reason for an answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the terms of the decision model")]
 pub enum Reason {
     Administrator,
     Grant,
@@ -60,7 +59,6 @@ pub struct Answer {
 
 /// The state of a key on a scope.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the terms of the decision model")]
 pub enum State {
     Allowed,
     Denied,

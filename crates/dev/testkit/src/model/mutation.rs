@@ -2,7 +2,6 @@
 
 /// A rule that the model breaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[expect(missing_docs, reason = "each name says what is wrong")]
 pub enum Mutation {
     IgnoreInherits,
     InheritanceOffKeepsGlobal,
