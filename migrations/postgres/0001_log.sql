@@ -1,6 +1,7 @@
 -- The log, the answers to repeated requests, the secrets, and who is alive. The schemas `log` and `tables` are there.
--- Hashes and keys are bytes; moments are microseconds since 1970 UTC; see crates/storage/store/src/chain.rs for what an event's
--- hash covers. Texts that anyone may write (reasons, keys of requests) are bytes of UTF-8, because `text` takes no NUL.
+-- Hashes and keys are bytes; moments are microseconds since 1970 UTC; see crates/storage/store/src/chain.rs for what
+-- an event's hash covers. Texts that anyone may write (reasons, keys of requests) are bytes of UTF-8, because `text`
+-- takes no NUL.
 
 CREATE TABLE log.schema_version (
     one     boolean NOT NULL PRIMARY KEY DEFAULT true CHECK (one),

@@ -1,6 +1,6 @@
 -- The log, the answers to repeated requests, and the secrets.
--- Ids, hashes and keys are bytes; moments are microseconds since 1970 UTC; see crates/storage/store/src/chain.rs for what an
--- event's hash covers.
+-- Ids, hashes and keys are bytes; moments are microseconds since 1970 UTC; see crates/storage/store/src/chain.rs for
+-- what an event's hash covers.
 
 CREATE TABLE log_head (
     one         INTEGER NOT NULL PRIMARY KEY CHECK (one = 1),

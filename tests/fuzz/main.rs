@@ -1,4 +1,5 @@
-//! Connects libFuzzer to the target of `crates/dev/fuzz` that `CHARTER_FUZZ_TARGET` names. `run.sh` builds and starts it.
+//! Connects libFuzzer to the target of `crates/dev/fuzz` that `CHARTER_FUZZ_TARGET` names.
+//! `run.sh` builds and starts it.
 #![no_main]
 
 use charter_fuzz::{TARGETS, Target};

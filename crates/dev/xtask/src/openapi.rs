@@ -1,5 +1,5 @@
-//! `crates/api/http/openapi.json`: the API's document. It is generated from the routes, and committed so that its changes
-//! are visible in reviews.
+//! `crates/api/http/openapi.json`: the API's document. It is generated from the routes, and committed so that its
+//! changes are visible in reviews.
 
 use anyhow::Context;
 use serde_json::Value;
