@@ -263,7 +263,7 @@ dashboard: ## build the dashboard again, into dashboard/dist, which is committed
 	$(DASHBOARD) format
 	$(DASHBOARD) build
 
-# takes the pictures of docs/dashboard.md
+# takes the pictures of docs/administer/dashboard.md
 pictures:
 	PICTURES=$(CURDIR)/docs/pictures $(MAKE) --no-print-directory browser TESTS="quickstart --project mouse"
 

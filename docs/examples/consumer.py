@@ -1,4 +1,4 @@
-"""Prints each event of a Charter log, in order and verified. ../stream.md explains the rules that it follows.
+"""Prints each event of a Charter log, in order and verified. ../integrate/stream.md explains the rules that it follows.
 
 It reads CHARTER_SERVER, CHARTER_TOKEN and CHARTER_NATS_URL, and keeps its position in position.json.
 """

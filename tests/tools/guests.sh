@@ -43,8 +43,8 @@ for guest in "${guests[@]}"; do
 done
 
 # shellcheck disable=SC2016 # the backticks are Markdown's
-if ! sed -n '/^```rust$/,/^```$/{//!p}' docs/writing-actors.md |
+if ! sed -n '/^```rust$/,/^```$/{//!p}' docs/deploys/writing-actors.md |
   diff - crates/deploys/actors/examples/counter/src/lib.rs; then
-  echo "docs/writing-actors.md prints another counter than the example" >&2
+  echo "docs/deploys/writing-actors.md prints another counter than the example" >&2
   exit 1
 fi

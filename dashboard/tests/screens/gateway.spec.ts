@@ -26,7 +26,7 @@ async function startGateway(site: Installation): Promise<string> {
   await site.stopServer();
   await site.startServer({ CHARTER_GATEWAY_ROUTES: routes, CHARTER_GATEWAY_LISTEN: charter });
 
-  const manual = await readFile(join(ROOT, "docs/gateways.md"), "utf8");
+  const manual = await readFile(join(ROOT, "docs/integrate/gateways.md"), "utf8");
   const configuration = (/# Caddyfile\n([^`]+)/.exec(manual)?.[1] ?? "")
     .replace("http://app.example.org:8000", origin)
     .replace("127.0.0.1:7403", charter)

@@ -1,4 +1,4 @@
-//! The table of options in `docs/configuration.md`. It is generated from the options themselves, so that it can't
+//! The table of options in `docs/reference/configuration.md`. It is generated from the options themselves, so that it can't
 //! become outdated.
 
 use super::options::options;
@@ -24,7 +24,7 @@ fn table() -> String {
 
 #[test]
 fn documented_options_match_command_line() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/configuration.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/configuration.md");
     let page = std::fs::read_to_string(path).unwrap();
     let (before, rest) = page.split_once(BEGIN).unwrap();
     let (_, after) = rest.split_once(END).unwrap();

@@ -4,7 +4,7 @@ use crate::support::{Home, finish};
 use charter_test_services::Samba;
 use std::process::Command;
 
-const MANUAL: &str = include_str!("../../../../docs/acl-windows.md");
+const MANUAL: &str = include_str!("../../../../docs/acl/acl-windows.md");
 const MANUAL_SHARE: &str = "smb://admin@files.example/files";
 
 /// Returns the commands of the manual, each with its output.

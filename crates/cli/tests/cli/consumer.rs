@@ -7,7 +7,7 @@ use charter_test_services::{Nats, Tool, installed};
 use serde_json::{Value, json};
 use std::{path::PathBuf, process::Command};
 
-const PAGE: &str = include_str!("../../../../docs/stream.md");
+const PAGE: &str = include_str!("../../../../docs/integrate/stream.md");
 const CONSUMER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/examples/consumer.py");
 /// Takes the URL, a subject and a body.
 const PUBLISH: &str = "

@@ -31,35 +31,35 @@ fn save_files(page: &str, folder: &Path) {
 
 #[test]
 fn decisions_are_made_as_printed() {
-    assert!(run_page("decisions.md").contains("\n$ charter test "));
+    assert!(run_page("concepts/decisions.md").contains("\n$ charter test "));
 }
 
 #[test]
 fn guards_refuse_as_printed() {
-    assert!(run_page("guards.md").contains("(not_held)"));
+    assert!(run_page("concepts/guards.md").contains("(not_held)"));
 }
 
 #[test]
 fn first_application_works_as_printed() {
-    assert!(run_page("first-app.md").contains("\"allowed\":true"));
+    assert!(run_page("integrate/first-app.md").contains("\"allowed\":true"));
 }
 
 #[test]
 fn access_is_managed_as_printed() {
-    run_page("access.md");
+    run_page("administer/access.md");
 }
 
 #[test]
 fn question_leads_to_evidence_as_printed() {
-    assert!(run_page("investigating.md").contains("\n$ charter replay check-proof "));
+    assert!(run_page("audit/investigating.md").contains("\n$ charter replay check-proof "));
 }
 
 #[test]
 fn configuration_and_restore_work_as_printed() {
-    assert!(run_page("production.md").contains("\n$ charter restore "));
+    assert!(run_page("operate/production.md").contains("\n$ charter restore "));
 }
 
 #[test]
 fn consumer_gets_its_token_as_printed() {
-    run_page("stream.md");
+    run_page("integrate/stream.md");
 }

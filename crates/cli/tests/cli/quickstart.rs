@@ -18,14 +18,14 @@ fn quickstart_works_as_printed() {
 #[test]
 fn tutorial_works_as_printed() {
     let terminal = Terminal::new();
-    let printed = terminal.check(&Path::new(ROOT).join("docs/tutorial.md"), Path::new(ROOT));
+    let printed = terminal.check(&Path::new(ROOT).join("docs/concepts/tutorial.md"), Path::new(ROOT));
     assert!(printed.matches("\n$ ").count() > 15 && !printed.contains("[exit "), "{printed}");
 }
 
 #[test]
 fn every_variable_is_documented() {
     // The options of the server are on one page, and those of all other commands on the other.
-    let pages = ["docs/configuration.md", "docs/command-line.md"];
+    let pages = ["docs/reference/configuration.md", "docs/reference/command-line.md"];
     let documents = pages.map(|page| fs::read_to_string(format!("{ROOT}/{page}")).unwrap()).concat();
     let help = Home::new();
     for verb in ["", "serve", "setup", "migrate", "doctor", "follow"] {

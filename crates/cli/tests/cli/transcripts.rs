@@ -191,7 +191,7 @@ fn page_and_transcript(page: &str, transcript: &str) -> String {
 
 #[test]
 fn access_is_kept_in_files() {
-    let page = page_and_transcript("acl.md", "acl.md");
+    let page = page_and_transcript("acl/acl.md", "acl.md");
     assert!(page.contains(include_str!("../../src/cmd/acl/charter/default_mapping.yaml")));
 }
 
@@ -201,14 +201,14 @@ fn previews_say_who_gains_and_who_loses() {
     let folder = terminal.home.folder.path();
     terminal
         .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/who-gains-and-loses.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/administer/who-gains-and-loses.md");
     let page = terminal.check(&page, folder);
     assert!(!page.contains("[exit "), "{page}");
 }
 
 #[test]
 fn nodes_apply_files_of_access() {
-    let page = page_and_transcript("acl-nodes.md", "acl_nodes.md");
+    let page = page_and_transcript("acl/acl-nodes.md", "acl_nodes.md");
     assert!(!page.contains("[exit "), "{page}");
 }
 
@@ -222,7 +222,7 @@ fn walkthroughs_work_as_printed() {
         let built = Path::new(env!("CARGO_BIN_EXE_charter")).with_file_name(name);
         std::os::unix::fs::symlink(built, runtimes.path().join(name)).unwrap();
     }
-    let printed = ["docs/minetest.md", "docs/agents.md", "docs/escalation.md", "docs/writing-modules.md"]
+    let printed = ["docs/modules/minetest.md", "docs/modules/agents.md", "docs/administer/escalation.md", "docs/modules/writing-modules.md"]
         .map(|page| {
             let mut terminal = Terminal::new();
             terminal.variables.push(("CHARTER_AGENT_RUNTIMES", runtimes.path().to_owned()));
@@ -249,6 +249,6 @@ fn actor_is_deployed_hardened_and_rolled_back_as_printed() {
     let folder = terminal.home.folder.path();
     terminal
         .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
-    let printed = terminal.check(&root.join("docs/deploys.md"), folder);
+    let printed = terminal.check(&root.join("docs/deploys/deploys.md"), folder);
     assert!(printed.contains("the count is 2") && !printed.contains("[exit "), "{printed}");
 }

@@ -296,7 +296,7 @@ pub(crate) fn folding_if_behind(state: &State, head: &Head) -> Result<Option<Fol
             stored = %head.offset,
             seen = %state.head.offset,
             "the database has lost events, as after a restore or a failover to an asynchronous standby: \
-             see \"Failover\" in docs/operations.md"
+             see \"Failover\" in docs/operate/postgresql.md"
         );
         let missing = head.offset.plus(1).unwrap_or(Offset::MAX);
         return Err(LoadError::Damaged(Fault::new(missing, FaultKind::Missing)));

@@ -62,7 +62,7 @@ fn lenient_segments(target: &str) -> Vec<String> {
 
 pub(crate) fn seeds() -> Seeds {
     let mut texts = seeds::literals("crates/api/gateway/src/routes/tests.rs")?;
-    let mut files = seeds::code_blocks("docs/gateways.md", "yaml")?;
+    let mut files = seeds::code_blocks("docs/integrate/gateways.md", "yaml")?;
     files.extend(texts.extract_if(.., |text| !text.starts_with('/')));
     files.retain(|file| file.contains("routes:"));
     files.push(GUARDED_FOLDER.to_owned());

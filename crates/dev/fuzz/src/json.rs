@@ -71,7 +71,7 @@ fn shape(json: &[u8]) -> Shape {
 pub(crate) fn seeds() -> Seeds {
     let mut texts = seeds::literals("crates/api/http-core/src/body/strict.rs")?;
     texts.extend(seeds::literals("crates/support/json-guard/src/lib.rs")?);
-    texts.extend(seeds::code_blocks("docs/authzen.md", "json")?);
+    texts.extend(seeds::code_blocks("docs/integrate/authzen.md", "json")?);
     texts.extend(seeds::texts("event-schemas/examples", ".json")?);
     Ok(seeds::as_bytes(texts))
 }

@@ -18,7 +18,7 @@ install -D --strip "$binary-actors" "$tree/bin/charter-actors"
 install -Dm644 -t "$tree/lib/systemd/system" "$deploy/charter-agent.service"
 install -Dm644 "$deploy/charter-agent.sysusers" "$tree/lib/sysusers.d/charter-agent.conf"
 install -Dm644 "$deploy/charter-agent.tmpfiles" "$tree/lib/tmpfiles.d/charter-agent.conf"
-install -Dm644 -t "$tree/share/doc/charter-agent" LICENSE docs/agents.md docs/actor-nodes.md
+install -Dm644 -t "$tree/share/doc/charter-agent" LICENSE docs/modules/agents.md docs/deploys/actor-nodes.md
 
 name=$("$binary-agent" --version | tr ' ' -)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" bin lib libexec share

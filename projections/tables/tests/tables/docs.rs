@@ -1,9 +1,9 @@
-//! Tests that `docs/tables.md` lists every table and column.
+//! Tests that `docs/audit/tables.md` lists every table and column.
 
 use charter_tables::{Kind, PROJECTIONS, TableSpec};
 use std::fmt::Write as _;
 
-const DOCUMENT: &str = include_str!("../../../../docs/tables.md");
+const DOCUMENT: &str = include_str!("../../../../docs/audit/tables.md");
 const BEGIN: &str = "## Tables\n\n";
 
 fn kind(kind: Kind) -> &'static str {
@@ -37,5 +37,5 @@ fn documentation_lists_every_table_and_column() {
         spec.tables.iter().for_each(|table| write_table(table, &mut text));
     }
     let listed = DOCUMENT.find(BEGIN).map(|at| &DOCUMENT[at..]);
-    assert_eq!(listed.map(str::trim_end), Some(text.trim_end()), "docs/tables.md should end with:\n{text}");
+    assert_eq!(listed.map(str::trim_end), Some(text.trim_end()), "docs/audit/tables.md should end with:\n{text}");
 }

@@ -7,7 +7,7 @@ use charter_test_services::{S3, free_port, signal};
 use charter_tests::{Background, DatabaseKind, Installation, eventually};
 use std::{fs, process::Command};
 
-const MANUAL: &str = include_str!("../../../../docs/actor-nodes.md");
+const MANUAL: &str = include_str!("../../../../docs/deploys/actor-nodes.md");
 const APPS: &str = "agent/runtimes/actors/apps.toml";
 
 /// Returns the manual's file with addresses of this test. A key that is not known here could name another machine.

@@ -67,7 +67,7 @@ impl Front {
         let port = free_port().unwrap();
         let application = application().await;
         let documented = |name| {
-            let text = documented_file("gateways.md", name).unwrap().replace(":8000", &format!(":{port}"));
+            let text = documented_file("integrate/gateways.md", name).unwrap().replace(":8000", &format!(":{port}"));
             text.replace("127.0.0.1:7403", charter).replace("127.0.0.1:8080", &application)
         };
         let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
@@ -106,7 +106,7 @@ impl Front {
     pub(super) fn envoy(charter: &str) -> Self {
         let mut command = Command::new(python().unwrap());
         command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tools/ext_authz_client.py")).arg(charter);
-        command.arg(documented_file("gateways.md", "envoy.yaml").unwrap());
+        command.arg(documented_file("integrate/gateways.md", "envoy.yaml").unwrap());
         let mut client = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let answers = BufReader::new(client.stdout.take().unwrap());
         Self::Envoy { client: Background(client), answers, requests: 0, source: "192.0.2.1" }

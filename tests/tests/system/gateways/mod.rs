@@ -23,7 +23,7 @@ fn with_routes(installation: Installation, further_lines: &str) -> (Installation
 
 /// Does the same, with another line for the applications.
 fn with_applications(installation: Installation, line: &str, further_lines: &str) -> (Installation, String) {
-    let documented = documented_file("gateways.md", "routes.yaml").unwrap();
+    let documented = documented_file("integrate/gateways.md", "routes.yaml").unwrap();
     assert!(documented.contains(APPLICATIONS));
     let routes = documented.replace(APPLICATIONS, line) + further_lines;
     let file = installation
@@ -289,7 +289,7 @@ async fn routes_are_checked_at_the_start_and_explained() {
     assert!(!server.output().contains("dashboard's cookie"));
     let (admin, alice) = populate(&installation, &server).await;
 
-    let manual = include_str!("../../../../docs/gateways.md");
+    let manual = include_str!("../../../../docs/integrate/gateways.md");
     let examples = manual.split("```console\n$ charter ").nth(1).unwrap().split("```").next().unwrap();
     for example in examples.split("$ charter ") {
         let (line, printed) = example.split_once('\n').unwrap();

@@ -7,7 +7,7 @@ use anyhow::Context;
 use charter_commands::REFUSALS;
 use std::collections::BTreeSet;
 
-pub(super) const PAGE: &str = "docs/errors.md";
+pub(super) const PAGE: &str = "docs/reference/errors.md";
 const DECLARATIONS: &str = "crates/commands/src/refusal.rs";
 /// The constructors of problems that imply a status, and take the code first.
 const CONSTRUCTORS: &[&str] = &["invalid_member(", "overloaded("];
@@ -101,11 +101,11 @@ mod tests {
         assert_eq!(
             check(&tree, "| 410 | `invented` | `gone` |\n"),
             [
-                "`docs/errors.md` lacks `busy`",
-                "`docs/errors.md` lacks `gone`",
-                "`docs/errors.md` lacks `old`",
-                "`docs/errors.md` lacks `slow`",
-                "`docs/errors.md` has the unused `invented`",
+                "`docs/reference/errors.md` lacks `busy`",
+                "`docs/reference/errors.md` lacks `gone`",
+                "`docs/reference/errors.md` lacks `old`",
+                "`docs/reference/errors.md` lacks `slow`",
+                "`docs/reference/errors.md` has the unused `invented`",
             ]
         );
     }

@@ -13,8 +13,8 @@ pub(super) fn table() -> anyhow::Result<String> {
         let description = description.with_context(|| format!("`{name}` has no description"))?;
         let first_paragraph = description.split("\n\n").next().unwrap_or_default();
         let meaning = first_paragraph.split_whitespace().collect::<Vec<_>>().join(" ");
-        let schema_file = format!("../event-schemas/{name}.v{version}.json");
-        let example_file = format!("../event-schemas/examples/{name}.v{version}.json");
+        let schema_file = format!("../../event-schemas/{name}.v{version}.json");
+        let example_file = format!("../../event-schemas/examples/{name}.v{version}.json");
         text +=
             &format!("| `{name}` | {meaning} | [v{version}]({schema_file}), [example]({example_file}) |\n");
     }

@@ -34,11 +34,11 @@ impl Table {
 
 fn tables() -> anyhow::Result<Vec<Table>> {
     Ok(vec![
-        Table { page: "docs/permissions.md", name: "roles", text: permissions::roles()? },
-        Table { page: "docs/permissions.md", name: "permissions", text: permissions::core()? },
-        Table { page: "docs/events.md", name: "events", text: events::table()? },
+        Table { page: "docs/reference/permissions.md", name: "roles", text: permissions::roles()? },
+        Table { page: "docs/reference/permissions.md", name: "permissions", text: permissions::core()? },
+        Table { page: "docs/reference/events.md", name: "events", text: events::table()? },
         Table { page: errors::PAGE, name: "refusals", text: errors::refusals()? },
-        Table { page: "docs/limits.md", name: "limits", text: limits::table() },
+        Table { page: "docs/reference/limits.md", name: "limits", text: limits::table() },
     ])
 }
 

@@ -65,7 +65,7 @@ async fn documented_setup_needs_no_superuser() {
     let postgres = Postgres::start().unwrap();
     postgres.sql("CREATE ROLE customer LOGIN CREATEDB CREATEROLE PASSWORD 'p'").unwrap();
     let url = format!("postgres://customer:p@{}", postgres.admin_url().rsplit_once('@').unwrap().1);
-    let manual = include_str!("../../../../../docs/operations.md");
+    let manual = include_str!("../../../../../docs/operate/postgresql.md");
     for statement in manual.split_once("```sql\n").unwrap().1.lines().take_while(|line| *line != "```") {
         crate::common::run_as(&url, statement).await.unwrap();
     }
