@@ -1,4 +1,5 @@
-// The quickstart in the browser, as `docs/administer/dashboard.md` has it. `make pictures` takes that page's pictures here.
+// The quickstart in the browser, as `docs/administer/dashboard.md` has it.
+// `make pictures` takes that page's pictures here.
 
 import { join } from "node:path";
 import { PASSWORD } from "../support/installation";

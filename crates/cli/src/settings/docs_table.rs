@@ -1,5 +1,5 @@
-//! The table of options in `docs/reference/configuration.md`. It is generated from the options themselves, so that it can't
-//! become outdated.
+//! The table of options in `docs/reference/configuration.md`. It is generated from the options themselves, so that
+//! it can't become outdated.
 
 use super::options::options;
 

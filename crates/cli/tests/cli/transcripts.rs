@@ -222,18 +222,23 @@ fn walkthroughs_work_as_printed() {
         let built = Path::new(env!("CARGO_BIN_EXE_charter")).with_file_name(name);
         std::os::unix::fs::symlink(built, runtimes.path().join(name)).unwrap();
     }
-    let printed = ["docs/modules/minetest.md", "docs/modules/agents.md", "docs/administer/escalation.md", "docs/modules/writing-modules.md"]
-        .map(|page| {
-            let mut terminal = Terminal::new();
-            terminal.variables.push(("CHARTER_AGENT_RUNTIMES", runtimes.path().to_owned()));
-            let folder = terminal.home.folder.path();
-            terminal.run(
-                "echo 'correct horse battery staple' | charter setup --username ada --password-stdin",
-                folder,
-            );
-            terminal.check(&root.join(page), folder)
-        })
-        .concat();
+    let printed = [
+        "docs/modules/minetest.md",
+        "docs/modules/agents.md",
+        "docs/administer/escalation.md",
+        "docs/modules/writing-modules.md",
+    ]
+    .map(|page| {
+        let mut terminal = Terminal::new();
+        terminal.variables.push(("CHARTER_AGENT_RUNTIMES", runtimes.path().to_owned()));
+        let folder = terminal.home.folder.path();
+        terminal.run(
+            "echo 'correct horse battery staple' | charter setup --username ada --password-stdin",
+            folder,
+        );
+        terminal.check(&root.join(page), folder)
+    })
+    .concat();
     assert!(!printed.contains("[exit "), "{printed}");
     assert!(printed.contains(include_str!("../../../modules/module-sdk/example/notes.rs")));
 }

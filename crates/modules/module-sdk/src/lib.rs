@@ -1,5 +1,5 @@
-//! Write a module for Charter: implement [`Module`], and call [`serve`] from `main`. `docs/modules/writing-modules.md` has a
-//! whole one. A [`Runtime`] is its counterpart on a node. Must not know the internals of the server or the agent.
+//! Write a module for Charter: implement [`Module`], and call [`serve`] from `main`. `docs/modules/writing-modules.md`
+//! has a whole one. A [`Runtime`] is its counterpart on a node. Must not know the internals of the server or the agent.
 
 #![warn(missing_docs)]
 

@@ -37,5 +37,9 @@ fn documentation_lists_every_table_and_column() {
         spec.tables.iter().for_each(|table| write_table(table, &mut text));
     }
     let listed = DOCUMENT.find(BEGIN).map(|at| &DOCUMENT[at..]);
-    assert_eq!(listed.map(str::trim_end), Some(text.trim_end()), "docs/audit/tables.md should end with:\n{text}");
+    assert_eq!(
+        listed.map(str::trim_end),
+        Some(text.trim_end()),
+        "docs/audit/tables.md should end with:\n{text}"
+    );
 }

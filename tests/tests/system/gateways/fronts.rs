@@ -67,7 +67,8 @@ impl Front {
         let port = free_port().unwrap();
         let application = application().await;
         let documented = |name| {
-            let text = documented_file("integrate/gateways.md", name).unwrap().replace(":8000", &format!(":{port}"));
+            let text =
+                documented_file("integrate/gateways.md", name).unwrap().replace(":8000", &format!(":{port}"));
             text.replace("127.0.0.1:7403", charter).replace("127.0.0.1:8080", &application)
         };
         let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
