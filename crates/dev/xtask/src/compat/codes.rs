@@ -29,7 +29,6 @@ pub(crate) const FOLDERS: &[&str] = &[
     "crates/modules/minetest/src/",
     "crates/modules/module-sdk/src/",
     "crates/modules/module-host/src/",
-    "crates/modules/nodes/src/",
 ];
 
 /// Returns all error codes.

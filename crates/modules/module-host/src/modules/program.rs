@@ -1,7 +1,7 @@
 //! The files of a module. A server runs its own copy of the program, so that the bytes it hashed are the bytes it runs,
 //! whatever happens to the original.
 
-use crate::error::ModuleError;
+use crate::modules::error::ModuleError;
 use charter_events::{Hash, ModuleRelease};
 use sha2::{Digest, Sha256};
 use std::{

@@ -1,8 +1,8 @@
 //! The methods of `agent.proto`, for one TLS connection.
 
-use crate::{
+use crate::nodes::{
     certificates, session,
-    shared::{Identity, Shared, count_refusal},
+    shared::{Identity, NodesState, count_refusal},
 };
 use charter_agent_protocol::{
     CallResult, Certificate, CertificateRequest, Heartbeat, JobReport, Outcome, Work, control_server::Control,
@@ -17,7 +17,7 @@ use tonic::{Code, Request, Response, Status, Streaming};
 type Reply<T> = Result<Response<T>, Status>;
 
 pub(crate) struct Service {
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) shared: Arc<NodesState>,
     pub(crate) identity: Result<Identity, Status>,
 }
 

@@ -1,6 +1,6 @@
 //! Recognises client certificates, and issues them for a bootstrap token or an earlier certificate.
 
-use crate::shared::{Identity, Shared, count_refusal, failed, refused, sha256};
+use crate::nodes::shared::{Identity, NodesState, count_refusal, failed, refused, sha256};
 use charter_agent_protocol::{Certificate, CertificateRequest};
 use charter_commands::{AgentReport, EnrollAgent, RecordSupersededUse};
 use charter_control::{Request, RequestMeta};
@@ -13,7 +13,7 @@ const DAY_MICROS: i64 = 86_400 * 1_000_000;
 const LIFETIME_MICROS: i64 = 90 * DAY_MICROS;
 
 /// Finds the agent that got exactly this certificate. No name in it is read.
-pub(crate) async fn identify(shared: &Shared, fingerprint: Option<Hash>) -> Result<Identity, Status> {
+pub(crate) async fn identify(shared: &NodesState, fingerprint: Option<Hash>) -> Result<Identity, Status> {
     let fingerprint =
         fingerprint.ok_or_else(|| Status::unauthenticated("this needs a client certificate"))?;
     let policy = shared.newest_policy().await?;
@@ -25,13 +25,13 @@ pub(crate) async fn identify(shared: &Shared, fingerprint: Option<Hash>) -> Resu
 
 /// Raises the alarm if a refused certificate is one that was replaced.
 pub(crate) async fn note_refusal(
-    shared: &Shared,
+    shared: &NodesState,
     Identity { agent, fingerprint }: Identity,
 ) -> Result<(), Status> {
     shared.submit(RecordSupersededUse { agent, fingerprint }).await
 }
 
-pub(crate) async fn enroll(shared: &Shared, request: CertificateRequest) -> Result<Certificate, Status> {
+pub(crate) async fn enroll(shared: &NodesState, request: CertificateRequest) -> Result<Certificate, Status> {
     let invalid = || {
         count_refusal("token");
         Status::unauthenticated("the bootstrap token is used, expired or revoked: ask for a new one")
@@ -54,7 +54,7 @@ pub(crate) async fn enroll(shared: &Shared, request: CertificateRequest) -> Resu
 }
 
 pub(crate) async fn rotate(
-    shared: &Shared,
+    shared: &NodesState,
     identity: Identity,
     request: CertificateRequest,
 ) -> Result<Certificate, Status> {
@@ -88,7 +88,7 @@ fn issued(policy: &Policy, key: Hash) -> Option<Certificate> {
 }
 
 /// The result is worth nothing until it is in the log.
-async fn sign(shared: &Shared, agent: AgentId, public_key: Hash) -> Result<AgentCertificate, Status> {
+async fn sign(shared: &NodesState, agent: AgentId, public_key: Hash) -> Result<AgentCertificate, Status> {
     // TLS uses the clock of each server's host, which may be behind.
     let [from, expires_at] =
         [-DAY_MICROS, LIFETIME_MICROS].map(|micros| shared.control.now().saturating_add_micros(micros));

@@ -1,6 +1,6 @@
 //! One connection of an agent, from its first heartbeat to the record of its end.
 
-use crate::shared::{Identity, SessionHandle, Shared, count_refusal, failed, pseudonym};
+use crate::nodes::shared::{Identity, NodesState, SessionHandle, count_refusal, failed, pseudonym};
 use charter_agent_protocol::{Assignment, HEARTBEAT_EVERY, Heartbeat, SILENCE_MAX, Work};
 use charter_commands::{AgentReport, DisconnectAgent};
 use charter_control::PermitPool;
@@ -27,7 +27,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 /// Starts a session, and returns its messages. The last one says why it ended.
 pub(crate) fn start(
-    shared: &Arc<Shared>,
+    shared: &Arc<NodesState>,
     identity: Identity,
     heartbeats: Streaming<Heartbeat>,
 ) -> mpsc::Receiver<Result<Work, Status>> {
@@ -39,7 +39,7 @@ pub(crate) fn start(
 }
 
 struct Session {
-    shared: Arc<Shared>,
+    shared: Arc<NodesState>,
     identity: Identity,
     id: Uuid,
     outbox: mpsc::Sender<Result<Work, Status>>,

@@ -18,7 +18,7 @@ use uuid::Uuid;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The other servers, as one server sees them.
-pub struct Peers {
+pub(crate) struct Peers {
     control: ControlPlane,
     listen: SocketAddr,
     routes: Mutex<Routes>,
@@ -29,7 +29,7 @@ pub struct Peers {
 
 impl Peers {
     /// Nothing listens before [`Peers::this_server`].
-    pub fn new(control: ControlPlane, listen: SocketAddr) -> Self {
+    pub(crate) fn new(control: ControlPlane, listen: SocketAddr) -> Self {
         Self {
             control,
             listen,
@@ -41,17 +41,17 @@ impl Peers {
     }
 
     /// Sets what this server offers to the others. Call it before [`Peers::this_server`].
-    pub async fn offer(&self, routes: Routes) {
+    pub(crate) async fn offer(&self, routes: Routes) {
         *self.routes.lock().await = routes;
     }
 
     /// Whether the store allows several servers.
-    pub fn has_shared_store(&self) -> bool {
+    pub(crate) fn has_shared_store(&self) -> bool {
         self.control.config().follow_every.is_some()
     }
 
     /// Derives a secret that all servers of the installation share.
-    pub async fn shared_secret(&self, purpose: &str) -> io::Result<[u8; 32]> {
+    pub(crate) async fn shared_secret(&self, purpose: &str) -> io::Result<[u8; 32]> {
         let secrets = self.control.store().installation_secrets().await.map_err(io::Error::other)?;
         let mac = Hmac::<Sha256>::new_from_slice(secrets.tag_key.expose()).map_err(io::Error::other)?;
         // The first byte is not UTF-8, so the tag of no name can equal the result.
@@ -67,7 +67,7 @@ impl Peers {
     }
 
     /// Returns how the others reach this server. On a shared store it listens for them from now on.
-    pub async fn this_server(&self) -> io::Result<ModuleHost> {
+    pub(crate) async fn this_server(&self) -> io::Result<ModuleHost> {
         let server = self.control.server_id();
         if !self.has_shared_store() {
             return Ok(ModuleHost { server, address: None });
@@ -87,7 +87,7 @@ impl Peers {
     }
 
     /// Whether a server has a lease. In doubt it has, so that no second server takes over its work.
-    pub async fn is_running(&self, server: Uuid) -> bool {
+    pub(crate) async fn is_running(&self, server: Uuid) -> bool {
         if server == self.control.server_id()
             || self.control.servers().iter().any(|lease| lease.server == server)
         {
@@ -99,7 +99,7 @@ impl Peers {
     }
 
     /// Returns the connection to a server. After a failed call, [forget](Peers::forget) it.
-    pub async fn channel(&self, host: &ModuleHost) -> io::Result<Channel> {
+    pub(crate) async fn channel(&self, host: &ModuleHost) -> io::Result<Channel> {
         if let Some(channel) = self.channels.lock().await.get(&host.server) {
             return Ok(channel.clone());
         }
@@ -115,7 +115,7 @@ impl Peers {
     }
 
     /// Drops the connection to a server, so that the next call opens a new one.
-    pub async fn forget(&self, host: &ModuleHost) {
+    pub(crate) async fn forget(&self, host: &ModuleHost) {
         self.channels.lock().await.remove(&host.server);
     }
 }

@@ -1,6 +1,7 @@
 //! One process of a module: the requests to it, and its calls back.
 
-use crate::{error::ModuleError, host_calls::CallContext};
+use crate::modules::{error::ModuleError, host_calls::CallContext};
+use crate::nodes::Nodes;
 use charter_control::{
     AuthError, Authenticated, ClientKey, ControlPlane, Freshness, PermitPool, RequestMeta,
 };
@@ -9,7 +10,6 @@ use charter_module_protocol::{
     self as wire, HostCall, HostReply, HttpRequest, HttpResponse, MESSAGE_BYTES_MAX, PROTOCOL,
     host_call::Actor, module_client::ModuleClient,
 };
-use charter_nodes::Nodes;
 use charter_plugin::{Launch, Plugin};
 use charter_policy::Caller;
 use std::{collections::HashMap, path::Path, sync::Arc, time::Duration};

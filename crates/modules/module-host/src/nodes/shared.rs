@@ -1,11 +1,11 @@
 //! The state that the parts of this crate share, and the check of an agent's certificate.
 
+use crate::peers::Peers;
 use charter_agent_protocol::{Assignment, Authority};
 use charter_commands::{AgentReport, Class, Code, Command, ReportAgent};
 use charter_control::{CommandError, ControlPlane, PermitPool, Request};
 use charter_events::{AgentId, Hash, UserId};
 use charter_module_protocol::TaskResult;
-use charter_peers::Peers;
 use charter_policy::{Agent, CertificateFault, Policy};
 use governor::DefaultKeyedRateLimiter;
 use sha2::{Digest, Sha256};
@@ -20,7 +20,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tonic::Status;
 use uuid::Uuid;
 
-pub(crate) struct Shared {
+pub(crate) struct NodesState {
     pub(crate) control: ControlPlane,
     pub(crate) peers: Arc<Peers>,
     pub(crate) authority: OnceCell<Authority>,
@@ -49,7 +49,7 @@ pub(crate) struct Identity {
     pub(crate) fingerprint: Hash,
 }
 
-impl Shared {
+impl NodesState {
     pub(crate) async fn authority(&self) -> io::Result<&Authority> {
         let derive =
             async { Authority::from_seed(&self.peers.shared_secret("charter agent authority").await?) };

@@ -1,20 +1,31 @@
-//! The use cases of modules.
+//! Runs installed modules, answers their calls, and passes requests to them from any server. The log says which server
+//! runs a module and how far its uninstallation has come; the processes are made to follow it.
 
-use crate::{
-    deletion, description,
-    error::ModuleError,
+mod deletion;
+mod description;
+mod error;
+mod host_calls;
+mod instance;
+mod peer;
+mod program;
+mod requests;
+mod shared;
+mod supervisor;
+
+pub use error::ModuleError;
+pub use shared::ModulesConfig;
+
+use self::{
     instance::{START_TIMEOUT, call, launch},
-    peer, program,
     requests::{admit, deliver},
-    shared::{ModulesConfig, POLL_EVERY, Shared},
+    shared::{HostState, POLL_EVERY},
     supervisor::Supervisor,
 };
+use crate::{nodes::Nodes, peers::Peers};
 use charter_commands::{ApplyCatalog, require_may_install};
 use charter_control::{Authenticated, ControlPlane};
 use charter_events::{ModuleHost, ModuleRelease, ObjectId, Offset};
 use charter_module_protocol::{Empty, ForwardedRequest, HttpResponse, peer_server::PeerServer};
-use charter_nodes::Nodes;
-use charter_peers::Peers;
 use charter_policy::{Caller, InstalledModule};
 use std::{collections::HashMap, io, net::SocketAddr, sync::Arc};
 use tokio::{sync::Mutex, task::JoinHandle, time::sleep};
@@ -22,13 +33,13 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 /// The modules, as one server sees them.
 #[derive(Clone)]
-pub struct Modules(Arc<Shared>);
+pub struct Modules(Arc<HostState>);
 
 impl Modules {
     /// Creates the use cases. No module runs before [`Modules::start`].
     pub fn new(control: ControlPlane, config: ModulesConfig) -> Self {
         let peers = Arc::new(Peers::new(control.clone(), config.peer_listen));
-        Self(Arc::new(Shared {
+        Self(Arc::new(HostState {
             nodes: Nodes::new(control.clone(), Arc::clone(&peers)),
             control,
             config,

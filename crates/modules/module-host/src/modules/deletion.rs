@@ -1,10 +1,10 @@
 //! Asks a module that keeps files whether one of its objects may be deleted. Without its answer, the object stays.
 
-use crate::{
+use crate::modules::{
     error::ModuleError,
     host_calls::describe_object,
     instance::{CALL_TIMEOUT, call},
-    shared::Shared,
+    shared::HostState,
 };
 use charter_commands::module_with_files_of;
 use charter_events::{ModuleHost, ObjectId};
@@ -14,7 +14,7 @@ use tonic::{Code, Response};
 
 const OBJECTION_CHARS_MAX: usize = 500;
 
-pub(crate) async fn require_no_objection(shared: &Shared, object: ObjectId) -> Result<(), ModuleError> {
+pub(crate) async fn require_no_objection(shared: &HostState, object: ObjectId) -> Result<(), ModuleError> {
     let policy = shared.control.policy();
     let Some((name, module)) = module_with_files_of(&policy, object) else { return Ok(()) };
     let deletion = ForwardedDeletion { module: name.to_string(), object: describe_object(&policy, object) };
@@ -38,7 +38,7 @@ pub(crate) async fn require_no_objection(shared: &Shared, object: ObjectId) -> R
 }
 
 async fn forward(
-    shared: &Shared,
+    shared: &HostState,
     host: &ModuleHost,
     deletion: ForwardedDeletion,
 ) -> Result<PreDeleteObjectResponse, ModuleError> {
@@ -53,7 +53,7 @@ async fn forward(
 
 /// Asks a module that this server runs.
 pub(crate) async fn ask(
-    shared: &Shared,
+    shared: &HostState,
     deletion: ForwardedDeletion,
 ) -> Result<PreDeleteObjectResponse, ModuleError> {
     let instance = shared.instances.lock().await.get(deletion.module.as_str()).cloned();

@@ -1,11 +1,11 @@
 //! Makes the process of one module follow the log. Every server has a supervisor for every installed module.
 
-use crate::{
+use crate::modules::{
     description,
     error::ModuleError,
     instance::{CALL_TIMEOUT, Instance, START_TIMEOUT, call, launch},
     program::{ModuleFolder, create_folder, remove_folder},
-    shared::{POLL_EVERY, Shared},
+    shared::{HostState, POLL_EVERY},
 };
 use charter_commands::{AssignModule, Command, ContinueUninstall, ModuleReport, ReportModule};
 use charter_control::{Freshness, Request, RequestMeta};
@@ -26,7 +26,7 @@ const EXIT_WAIT: Duration = Duration::from_millis(500);
 type Result<T = ()> = std::result::Result<T, ModuleError>;
 
 pub(crate) struct Supervisor {
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) shared: Arc<HostState>,
     pub(crate) name: Namespace,
 }
 

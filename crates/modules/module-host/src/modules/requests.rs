@@ -1,6 +1,6 @@
 //! The coarse gate before a module, and the delivery of a request on the server that runs it.
 
-use crate::{error::ModuleError, shared::Shared};
+use crate::modules::{error::ModuleError, shared::HostState};
 use charter_control::{Authenticated, RequestMeta};
 use charter_events::{PermissionKey, Scope, Via};
 use charter_module_protocol::{ForwardedRequest, HttpResponse};
@@ -8,7 +8,7 @@ use charter_policy::{AccessControl, InstalledModule};
 
 /// Returns the module, if the user has any of its permissions anywhere. The module checks the one that it needs.
 pub(crate) fn admit(
-    shared: &Shared,
+    shared: &HostState,
     user: &Authenticated,
     name: &str,
 ) -> Result<InstalledModule, ModuleError> {
@@ -40,7 +40,7 @@ pub(crate) fn admit(
 }
 
 pub(crate) async fn deliver(
-    shared: &Shared,
+    shared: &HostState,
     user: Authenticated,
     request: ForwardedRequest,
 ) -> Result<HttpResponse, ModuleError> {

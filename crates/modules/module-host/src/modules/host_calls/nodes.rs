@@ -1,7 +1,7 @@
 //! A module's calls about nodes. It reaches only the runtimes that have its name.
 
 use super::{CallContext, Result, parse};
-use crate::error::ModuleError;
+use crate::modules::error::ModuleError;
 use charter_commands::QueueJob;
 use charter_control::Request;
 use charter_events::{Hash, JobOrder, PermissionKey, Scope, Slug};

@@ -1,14 +1,20 @@
-//! The use cases of agents.
+//! The server's end of agents: enrolls them, holds their connections, and hands them jobs and calls. Credentials,
+//! connections and jobs are in the log, so any server can take any agent. Must not know modules or HTTP routes.
 
-use crate::{
-    calls, housekeeping, listener,
-    shared::{Shared, pseudonym, sha256},
-};
+mod calls;
+mod certificates;
+mod housekeeping;
+mod listener;
+mod service;
+mod session;
+mod shared;
+
+use self::shared::{NodesState, pseudonym, sha256};
+use crate::peers::Peers;
 use charter_agent_protocol::{Assignment, Token, relay_server::RelayServer};
 use charter_control::{ControlPlane, SecretText};
 use charter_events::{Hash, Namespace, UserId};
 use charter_module_protocol::{Problem, Task};
-use charter_peers::Peers;
 use charter_policy::Agent;
 use governor::{Quota, RateLimiter};
 use std::{
@@ -33,12 +39,12 @@ const TASK_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// The nodes, as one server sees them.
 #[derive(Clone)]
-pub struct Nodes(Arc<Shared>);
+pub struct Nodes(Arc<NodesState>);
 
 impl Nodes {
     /// Creates the use cases. No agent can connect before [`Nodes::start`].
-    pub fn new(control: ControlPlane, peers: Arc<Peers>) -> Self {
-        Self(Arc::new(Shared {
+    pub(crate) fn new(control: ControlPlane, peers: Arc<Peers>) -> Self {
+        Self(Arc::new(NodesState {
             control,
             peers,
             authority: OnceCell::new(),
@@ -51,13 +57,13 @@ impl Nodes {
     }
 
     /// Returns what other servers need to reach the agents of this one.
-    pub fn peer_routes(&self) -> Routes {
+    pub(crate) fn peer_routes(&self) -> Routes {
         Routes::new(RelayServer::from_arc(Arc::clone(&self.0)))
     }
 
     /// Starts the housekeeping, and accepts agents if there is an address.
     pub async fn start(&self, address: Option<SocketAddr>) -> io::Result<()> {
-        let Shared { tasks, stop, .. } = &*self.0;
+        let NodesState { tasks, stop, .. } = &*self.0;
         if let Some(address) = address {
             let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
             socket.set_reuseaddr(true)?;

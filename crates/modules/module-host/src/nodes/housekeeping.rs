@@ -1,7 +1,7 @@
 //! Records what no agent reports: jobs that expired, and connections that ended with their server. Every server does
 //! it; the second command for the same thing changes nothing.
 
-use crate::shared::Shared;
+use crate::nodes::shared::NodesState;
 use charter_commands::{DisconnectAgent, EndQueuedJobs};
 use charter_events::AgentDisconnected;
 use charter_policy::{Agent, Policy};
@@ -10,7 +10,7 @@ use tonic::Status;
 
 const EVERY: Duration = Duration::from_millis(500);
 
-pub(crate) async fn run(shared: Arc<Shared>) -> Infallible {
+pub(crate) async fn run(shared: Arc<NodesState>) -> Infallible {
     loop {
         let policy = shared.control.policy();
         set_gauges(&policy);
@@ -25,7 +25,7 @@ pub(crate) async fn run(shared: Arc<Shared>) -> Infallible {
     }
 }
 
-async fn tend(shared: &Shared, agent: &Agent) -> Result<(), Status> {
+async fn tend(shared: &NodesState, agent: &Agent) -> Result<(), Status> {
     if agent.open_jobs().next().is_some() {
         shared.submit(EndQueuedJobs { agent: agent.id }).await?;
     }

@@ -1,11 +1,11 @@
 //! Passes a request to the server that runs its module.
 
-use crate::{
+use crate::modules::{
     deletion,
     error::ModuleError,
     instance::{CALL_TIMEOUT, call},
     requests::{admit, deliver},
-    shared::Shared,
+    shared::HostState,
 };
 use charter_events::{ModuleHost, Offset};
 use charter_module_protocol::{
@@ -17,7 +17,7 @@ use tonic::{Request, Response, Status};
 
 /// Sends a request once, because a second time could act twice. Returns the other server's policy version too.
 pub(crate) async fn forward(
-    shared: &Shared,
+    shared: &HostState,
     host: &ModuleHost,
     request: ForwardedRequest,
 ) -> Result<(HttpResponse, Offset), ModuleError> {
@@ -41,7 +41,7 @@ pub(crate) async fn forward(
 }
 
 #[tonic::async_trait]
-impl Peer for Shared {
+impl Peer for HostState {
     async fn forward(
         &self,
         request: Request<ForwardedRequest>,

@@ -1,6 +1,6 @@
 //! Delivers a call to a node, through the server that holds its connection. No call is sent twice.
 
-use crate::shared::Shared;
+use crate::nodes::shared::NodesState;
 use charter_agent_protocol::{Assignment, ForwardedCall, relay_client::RelayClient, relay_server::Relay};
 use charter_control::ClientKey;
 use charter_events::{AgentConnection, UserId};
@@ -27,7 +27,7 @@ fn no_answer() -> Problem {
 }
 
 pub(crate) async fn send(
-    shared: &Shared,
+    shared: &NodesState,
     connection: &AgentConnection,
     call: Assignment,
     user: Option<UserId>,
@@ -54,7 +54,7 @@ pub(crate) async fn send(
 }
 
 async fn deliver(
-    shared: &Shared,
+    shared: &NodesState,
     connection: Uuid,
     call: Assignment,
     user: Option<UserId>,
@@ -73,7 +73,7 @@ async fn deliver(
 }
 
 #[tonic::async_trait]
-impl Relay for Shared {
+impl Relay for NodesState {
     async fn forward(&self, request: Request<ForwardedCall>) -> Result<Response<TaskResult>, Status> {
         let ForwardedCall { connection, call, user } = request.into_inner();
         let (connection, call) =

@@ -3,12 +3,12 @@
 
 mod nodes;
 
-use crate::error::ModuleError;
+use crate::modules::error::ModuleError;
+use crate::nodes::Nodes;
 use charter_commands::{Command, CreateObject, DeleteObject, MoveObject, RecordModuleAction, TransferObject};
 use charter_control::{ControlPlane, Receipt, Request, RequestMeta};
 use charter_events::{ModuleActed, Namespace, ObjectId, PermissionKey, Scope, UserId, names::FOLDER};
 use charter_module_protocol::{self as wire, GLOBAL, HostReply, host_call::Call};
-use charter_nodes::Nodes;
 use charter_policy::{AccessControl, At, Caller, DecisionReason, Page, Policy, Position};
 use std::{fmt::Display, str::FromStr};
 

@@ -1,9 +1,9 @@
 //! Accepts the TLS connections of agents, limits anonymous ones, and cuts those whose certificate has ended.
 
-use crate::{
+use crate::nodes::{
     certificates::identify,
     service::Service,
-    shared::{Shared, count_refusal, sha256},
+    shared::{NodesState, count_refusal, sha256},
 };
 use charter_agent_protocol::{HEARTBEAT_EVERY, SILENCE_MAX, control_server::ControlServer};
 use charter_control::client_network;
@@ -70,7 +70,7 @@ impl<K: Eq + Hash> Connections<K> {
 }
 
 /// Dropping the future closes all connections.
-pub(crate) async fn run(shared: Arc<Shared>, listener: TcpListener, tls: TlsAcceptor) -> Infallible {
+pub(crate) async fn run(shared: Arc<NodesState>, listener: TcpListener, tls: TlsAcceptor) -> Infallible {
     let mut admissions = JoinSet::new();
     let mut anonymous = Connections::new(ANONYMOUS_PER_ADDRESS_MAX, ANONYMOUS_MAX);
     let mut served = JoinSet::new();
@@ -101,7 +101,7 @@ pub(crate) async fn run(shared: Arc<Shared>, listener: TcpListener, tls: TlsAcce
 
 /// Returns the connection of an agent. An anonymous one is served here.
 async fn admit(
-    shared: Arc<Shared>,
+    shared: Arc<NodesState>,
     tls: TlsAcceptor,
     stream: TcpStream,
 ) -> io::Result<Option<(AgentId, TlsStream<TcpStream>, Service)>> {

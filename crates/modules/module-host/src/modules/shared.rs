@@ -1,10 +1,10 @@
 //! The settings of this crate, and the state that its parts share.
 
-use crate::{error::ModuleError, instance::Instance};
+use crate::modules::{error::ModuleError, instance::Instance};
+use crate::nodes::Nodes;
+use crate::peers::Peers;
 use charter_control::ControlPlane;
 use charter_events::{ModuleHost, Namespace};
-use charter_nodes::Nodes;
-use charter_peers::Peers;
 use charter_policy::InstalledModule;
 use std::{
     collections::HashMap,
@@ -34,7 +34,7 @@ impl Default for ModulesConfig {
     }
 }
 
-pub(crate) struct Shared {
+pub(crate) struct HostState {
     pub(crate) control: ControlPlane,
     pub(crate) config: ModulesConfig,
     pub(crate) instances: Mutex<HashMap<Namespace, Arc<Instance>>>,
@@ -44,7 +44,7 @@ pub(crate) struct Shared {
     pub(crate) tasks: TaskTracker,
 }
 
-impl Shared {
+impl HostState {
     pub(crate) fn module(&self, name: &Namespace) -> Option<InstalledModule> {
         self.control.policy().module(name.as_str()).cloned()
     }
