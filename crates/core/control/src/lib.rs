@@ -47,9 +47,10 @@ pub use charter_engine::failpoints;
 pub use charter_engine::{
     ClientKey, Clock, ClockFault, ClockStatus, CommandError, Credential, CredentialCheck, Engine,
     EngineConfig, Folded, Freshness, JUMP_MICROS_MAX, LoadError, NotReady, OperationCancelled,
-    OperationError, OperationHandle, Operations, PermitPool, Permits, Precondition, Preview, PreviewSlot,
-    Readiness, Receipt, Request, RequestMeta, ServerInfo, StartError, StartProgress, StartProgressFn,
-    StreamFault, SystemClock, TRACES, VersionNotReached, client_network, fold_log, operation_state,
+    OperationError, OperationHandle, Operations, PeriodicWork, PermitPool, Permits, Precondition, Preview,
+    PreviewSlot, Readiness, Receipt, Request, RequestMeta, ServerInfo, StartError, StartProgress,
+    StartProgressFn, StreamFault, SystemClock, TRACES, VersionNotReached, client_network, fold_log,
+    operation_state,
 };
 pub use charter_policy::CODE_VERSION;
 pub use charter_projector::{

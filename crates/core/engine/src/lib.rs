@@ -23,6 +23,7 @@ mod load;
 mod log_follower;
 mod lost_events;
 mod operations;
+mod periodic;
 mod preview;
 mod published_policy;
 mod request;
@@ -47,6 +48,7 @@ pub use load::{Folded, Folding, LoadError, fold_log, fold_to, page_limit, state_
 pub use operations::{
     OperationCancelled, OperationError, OperationHandle, Operations, operation_state, truncated,
 };
+pub use periodic::PeriodicWork;
 pub use preview::{Preview, PreviewSlot};
 pub use published_policy::{State, VersionNotReached};
 pub use request::{NewCredential, Precondition, Receipt, Request, RequestMeta};

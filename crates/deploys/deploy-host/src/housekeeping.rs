@@ -2,14 +2,35 @@
 //! it, because neither can go wrong by being done twice.
 
 use crate::{apps::Apps, error::Result};
+use charter_control::PeriodicWork;
 use charter_deploy_bucket::{AppName, Collection, Retention};
 use charter_events::Offset;
 use chrono::{DateTime, TimeDelta};
 use std::time::Duration;
 
-const ROUND: Duration = Duration::from_secs(10);
 /// The whole bucket is looked at once in this many rounds.
 const ROUNDS_PER_SWEEP: u32 = 60;
+
+struct Housekeeping {
+    apps: Apps,
+    round: u32,
+    version_of_last_round: Offset,
+}
+
+impl PeriodicWork for Housekeeping {
+    const PAUSE: Duration = Duration::from_secs(10);
+
+    async fn round(&mut self) {
+        let up_to = std::mem::replace(&mut self.version_of_last_round, self.apps.control.version());
+        self.apps.complete_deploys(up_to).await;
+        if self.round == 0
+            && let Err(error) = self.apps.sweep().await
+        {
+            tracing::warn!(%error, "the apps in the bucket can't be listed");
+        }
+        self.round = (self.round + 1) % ROUNDS_PER_SWEEP;
+    }
+}
 
 impl Apps {
     /// How long a directory stays in any case, because a deploy on another server may be writing it.
@@ -17,20 +38,9 @@ impl Apps {
 
     /// Begins the regular work, with a first round at once. It ends with the control plane.
     pub fn start_housekeeping(&self) {
-        let apps = self.clone();
-        let rounds = async move {
-            let mut last_round = apps.control.version();
-            for round in (0..ROUNDS_PER_SWEEP).cycle() {
-                apps.complete_deploys(std::mem::replace(&mut last_round, apps.control.version())).await;
-                if round == 0
-                    && let Err(error) = apps.sweep().await
-                {
-                    tracing::warn!(%error, "the apps in the bucket can't be listed");
-                }
-                tokio::time::sleep(ROUND).await;
-            }
-        };
-        self.control.spawn(self.control.stop_signal().clone().run_until_cancelled_owned(rounds));
+        let work =
+            Housekeeping { apps: self.clone(), round: 0, version_of_last_round: self.control.version() };
+        self.control.spawn(work.repeat_until(self.control.stop_signal().clone()));
     }
 
     /// Deletes the versions of an app beyond `previous_versions` that are older than `age_seconds`, or only lists them.

@@ -6,38 +6,47 @@ use crate::{
     lane::{Kind, Lane, POLL_EVERY, Progress, count},
 };
 use charter_commands::RecordNotified;
-use charter_control::{ControlPlane, Request};
+use charter_control::{ControlPlane, PeriodicWork, Request};
 use charter_store::{Leadership, Task, causes};
-use std::{
-    convert::Infallible,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// How often the position is recorded while events wait. Each record is an event.
 const RECORD_EVERY: Duration = Duration::from_secs(10);
 
-/// Runs until it is dropped.
-pub async fn deliver(control: ControlPlane, endpoint: Endpoint) -> Infallible {
+/// Begins to send events to a webhook. It ends with the control plane.
+pub fn start_delivery(control: &ControlPlane, endpoint: Endpoint) {
     for outcome in ["sent", "set_aside", "dropped"] {
         count(outcome, 0);
     }
-    let mut lead = None;
-    loop {
+    let delivery = Delivery { control: control.clone(), endpoint, lead: None };
+    control.spawn(delivery.repeat_until(control.stop_signal().clone()));
+}
+
+struct Delivery {
+    control: ControlPlane,
+    endpoint: Endpoint,
+    lead: Option<Box<dyn Leadership>>,
+}
+
+impl PeriodicWork for Delivery {
+    const PAUSE: Duration = POLL_EVERY;
+
+    async fn round(&mut self) {
+        let Self { control, endpoint, lead } = self;
         report_failing(false);
         if let Some((position, _)) = control.policy().unnotified_escalation_events()
-            && control.ensure_leadership(Task::Webhook, &mut lead).await
+            && control.ensure_leadership(Task::Webhook, lead).await
         {
-            let alarms = Lane::new(&control, &endpoint, Kind::Alarms, position);
-            let others = Lane::new(&control, &endpoint, Kind::OtherEvents, position);
+            let alarms = Lane::new(control, endpoint, Kind::Alarms, position);
+            let others = Lane::new(control, endpoint, Kind::OtherEvents, position);
             let progress = [alarms.progress(), others.progress()];
             tokio::select! {
                 never = alarms.run() => match never {},
                 never = others.run() => match never {},
-                () = record_progress(&control, &mut lead, progress) => {}
+                () = record_progress(control, lead, progress) => {}
             }
         }
-        tokio::time::sleep(POLL_EVERY).await;
     }
 }
 

@@ -8,5 +8,5 @@ mod failure;
 mod lane;
 mod queue;
 
-pub use delivery::deliver;
+pub use delivery::start_delivery;
 pub use endpoint::Endpoint;

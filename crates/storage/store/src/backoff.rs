@@ -1,4 +1,4 @@
-//! The pause before a retry. It doubles up to a limit .
+//! The pause before a retry. It doubles up to a limit.
 
 use std::{
     hash::{BuildHasher, RandomState},

@@ -218,8 +218,7 @@ async fn serve(
     let parts = async {
         let publishing = start_publishing(bus, &control, args.nats_max_bytes).await?;
         if let Some(endpoint) = args.escalations.webhook()? {
-            let delivering = charter_escalation_host::deliver(control.clone(), endpoint);
-            control.spawn(control.stop_signal().clone().run_until_cancelled_owned(delivering));
+            charter_escalation_host::start_delivery(&control, endpoint);
         }
         Ok((publishing, args.apps.start(&control).await?, args.modules.start(&control, location).await?))
     };

@@ -12,6 +12,7 @@ use charter_control::{Freshness, Request, RequestMeta};
 use charter_events::{Namespace, Offset, Via};
 use charter_module_protocol::{Empty, StartRequest};
 use charter_policy::{Caller, InstalledModule, UninstallStage};
+use charter_store::Backoff;
 use std::{convert::Infallible, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
@@ -34,20 +35,20 @@ impl Supervisor {
     /// Runs until the module is uninstalled or the server stops.
     pub(crate) async fn run(self) {
         let shared = &self.shared;
-        let mut pause = FIRST_PAUSE;
+        let mut backoff = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
         while let Some(module) = shared.module(&self.name).filter(|_| !shared.stop.is_cancelled()) {
             let began = Instant::now();
             let result = self.step(&module).await;
             if result.is_ok() || began.elapsed() > LONGEST_PAUSE {
-                pause = FIRST_PAUSE;
+                backoff.reset();
             }
             if let Err(error) = result {
+                let pause = backoff.next_pause();
                 tracing::warn!(module = %self.name, error = error.detail, retry_in = ?pause, "a module is not running");
                 let changed = shared.until(&self.name, |now| {
                     now.release != module.release || now.uninstall != module.uninstall
                 });
                 shared.stop.run_until_cancelled(timeout(pause, changed)).await;
-                pause = LONGEST_PAUSE.min(pause * 2);
             }
         }
     }

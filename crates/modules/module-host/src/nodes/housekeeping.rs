@@ -3,29 +3,32 @@
 
 use crate::nodes::shared::NodesState;
 use charter_commands::{DisconnectAgent, EndQueuedJobs};
+use charter_control::PeriodicWork;
 use charter_events::AgentDisconnected;
 use charter_policy::{Agent, Policy};
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 use tonic::Status;
 
-const EVERY: Duration = Duration::from_millis(500);
+pub(crate) struct Housekeeping(pub(crate) Arc<NodesState>);
 
-pub(crate) async fn run(shared: Arc<NodesState>) -> Infallible {
-    loop {
+impl PeriodicWork for Housekeeping {
+    const PAUSE: Duration = Duration::from_millis(500);
+
+    async fn round(&mut self) {
+        let shared = &self.0;
         let policy = shared.control.policy();
         set_gauges(&policy);
         let agents: Vec<_> = policy.agents().filter(|_| shared.control.accepts_commands()).collect();
         for agent in agents {
-            if let Err(status) = tend(&shared, agent).await {
+            if let Err(status) = reconcile(shared, agent).await {
                 tracing::debug!(error = status.message(), "the housekeeping of agents will be repeated");
                 break;
             }
         }
-        tokio::time::sleep(EVERY).await;
     }
 }
 
-async fn tend(shared: &NodesState, agent: &Agent) -> Result<(), Status> {
+async fn reconcile(shared: &NodesState, agent: &Agent) -> Result<(), Status> {
     if agent.open_jobs().next().is_some() {
         shared.submit(EndQueuedJobs { agent: agent.id }).await?;
     }

@@ -12,7 +12,7 @@ mod shared;
 use self::shared::{NodesState, pseudonym, sha256};
 use crate::peers::Peers;
 use charter_agent_protocol::{Assignment, Token, relay_server::RelayServer};
-use charter_control::{ControlPlane, SecretText};
+use charter_control::{ControlPlane, PeriodicWork, SecretText};
 use charter_events::{Hash, Namespace, UserId};
 use charter_module_protocol::{Problem, Task};
 use charter_policy::Agent;
@@ -77,7 +77,7 @@ impl Nodes {
                 tls,
             )));
         }
-        tasks.spawn(stop.clone().run_until_cancelled_owned(housekeeping::run(Arc::clone(&self.0))));
+        tasks.spawn(housekeeping::Housekeeping(Arc::clone(&self.0)).repeat_until(stop.clone()));
         Ok(())
     }
 
