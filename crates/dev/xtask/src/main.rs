@@ -19,6 +19,7 @@ mod suites;
 mod targets;
 mod tidy;
 mod tree;
+mod tuples;
 
 use clap::{Parser, Subcommand};
 use std::{path::PathBuf, process::ExitCode};

@@ -3,6 +3,7 @@
 use crate::{
     links,
     tree::{File, Tree},
+    tuples,
 };
 
 /// The longest source file, in lines.
@@ -53,6 +54,7 @@ fn check_file(tree: &Tree, file: &File) -> Vec<String> {
     }
     if file.path.ends_with(".rs") {
         faults.extend(opening(file));
+        faults.extend(tuples::check(file));
     }
     if file.path.ends_with(".md") {
         faults.extend(links::check(tree, file));
@@ -201,8 +203,9 @@ mod tests {
             ("a.rs", format!("{opened}// {}{}: later\n", "FIX", "ME"), "finish it"),
             ("a.rs", format!("{opened}fn f() {{ todo{}) }}\n", "!("), "finish it"),
             ("a.rs", format!("{opened}fn f() {{ dbg{}1) }}\n", "!("), "debugging"),
-            ("a.rs", format!("{opened}#[all{}dead_code)]\n", "ow("), "expect"),
-            ("a.rs", format!("{opened}#[ign{}]\n", "ore"), "runs or is deleted"),
+            ("a.rs", format!("{opened}#[all{}dead_code)] fn f() {{}}\n", "ow("), "expect"),
+            ("a.rs", format!("{opened}#[ign{}] fn f() {{}}\n", "ore"), "runs or is deleted"),
+            ("a.rs", format!("{opened}fn f(pair: (u8, u8)) {{}}\n"), "a tuple as a parameter"),
             ("Cargo.toml", "[package]\nname = \"a\"\n".to_owned(), "lacks `[lints]`"),
             ("a.toml", format!("path = \"/{}/x\"\n", "home"), "path of one machine"),
             ("a.sh", format!("curl https://{}.example.org\n", "registry"), "package registry"),
