@@ -4,7 +4,6 @@ use anyhow::{Context, ensure};
 use serde_json::Value;
 use std::time::Duration;
 
-/// The timeout of a request.
 const REQUEST_SECONDS_MAX: u64 = 60;
 
 /// An HTTP client whose requests time out.
@@ -26,13 +25,11 @@ pub struct Caller {
 /// A complete response of the API.
 #[derive(Debug)]
 pub struct Response {
-    /// The HTTP status code.
     pub status: u16,
     /// The header `Policy-Version`.
     pub version: Option<u64>,
     /// The header `Policy-Stale`: for how many seconds the server has had no contact with the database.
     pub stale: Option<u64>,
-    /// The header `ETag`.
     pub etag: Option<String>,
     /// The body as JSON: null if it was empty, a string if it was not JSON.
     pub body: Value,
@@ -60,7 +57,6 @@ impl Response {
 }
 
 impl Caller {
-    /// Creates a caller.
     pub fn new(url: &str, secret: Option<String>) -> Self {
         Self { http: client(), url: url.to_owned(), secret }
     }
@@ -71,7 +67,6 @@ impl Caller {
         Self { url: url.to_owned(), ..self.clone() }
     }
 
-    /// The URL of the server.
     pub fn url(&self) -> &str {
         &self.url
     }

@@ -37,7 +37,6 @@ impl Fleet {
         Ok(Self { installation, servers, ports, urls, admin })
     }
 
-    /// The installation that the servers share.
     pub fn installation(&self) -> &Installation {
         &self.installation
     }

@@ -22,7 +22,7 @@ pub struct Installation {
     folder: tempfile::TempDir,
     database: Option<charter_test_services::Database>,
     environment: Vec<(String, String)>,
-    /// By server, where it accepts agents.
+    /// The address at which each server accepts agents, in the order of the servers.
     agent_addresses: Vec<String>,
     /// By server, how its clock differs, such as `+30m`.
     clock_offsets: Vec<String>,
@@ -125,7 +125,6 @@ impl Installation {
         Ok(self.with_nats(shared_nats()?))
     }
 
-    /// The kind of its database.
     pub fn kind(&self) -> DatabaseKind {
         if self.database.is_some() { DatabaseKind::Postgres } else { DatabaseKind::Sqlite }
     }

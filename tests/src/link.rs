@@ -25,7 +25,6 @@ const COMMIT: &[u8] = b"COMMIT\0";
 /// What a link does with its connections.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LinkMode {
-    /// Everything passes.
     Pass,
     /// Connections stay open, and their data waits until the mode changes.
     Silent,
@@ -75,7 +74,6 @@ impl Link {
         self.port
     }
 
-    /// Changes what the link does.
     pub fn set(&self, mode: LinkMode) {
         self.mode.send_replace(mode);
     }

@@ -17,7 +17,6 @@ use std::{
 const COMMAND_SECONDS_MAX: u64 = 120;
 /// How long a caller waits for one server before it tries the next.
 const RESPONSE_SECONDS_MAX: u64 = 5;
-/// The pause between two attempts.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// The pause before each command of a throttled load.
 const THROTTLED_PAUSE: Duration = Duration::from_millis(200);
@@ -27,7 +26,6 @@ const THROTTLED_PAUSE: Duration = Duration::from_millis(200);
 pub struct Urls(Arc<[String]>);
 
 impl Urls {
-    /// Collects the URLs of the servers.
     pub fn new(urls: impl IntoIterator<Item = String>) -> Self {
         Self(urls.into_iter().collect())
     }

@@ -18,7 +18,6 @@ const REACH_SECONDS_MAX: u64 = 30;
 
 /// All events of a log.
 pub struct Log {
-    /// The id of the log.
     pub id: LogId,
     /// Every event, with the JSON line it was read from.
     pub events: Vec<(StoredEvent, String)>,

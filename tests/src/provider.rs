@@ -76,7 +76,6 @@ impl Provider {
         Ok(())
     }
 
-    /// The issuer URL of the provider.
     pub fn issuer(&self) -> String {
         format!("http://127.0.0.1:{}", self.port)
     }
@@ -130,13 +129,10 @@ pub struct Browser {
 /// A response to the browser.
 #[derive(Debug)]
 pub struct Page {
-    /// The HTTP status code.
     pub status: u16,
     /// The target, if the response is a redirect.
     pub location: Option<String>,
-    /// All headers.
     pub headers: header::HeaderMap,
-    /// The body.
     pub text: String,
 }
 
@@ -164,7 +160,6 @@ impl Browser {
         self.cookies.get(name).map(String::as_str)
     }
 
-    /// Stores a cookie.
     pub fn set_cookie(&mut self, name: &str, value: &str) {
         self.cookies.insert(name.to_owned(), value.to_owned());
     }

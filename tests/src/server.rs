@@ -147,7 +147,6 @@ impl Server {
         Ok(self.child.try_wait()?)
     }
 
-    /// The process id.
     pub fn pid(&self) -> u32 {
         self.child.id()
     }

@@ -9,7 +9,6 @@ use futures_util::{StreamExt, TryStreamExt};
 /// The number of messages that are requested at the same time.
 const IN_FLIGHT: usize = 128;
 
-/// The event stream of a log.
 pub struct Stream {
     context: jetstream::Context,
     name: String,

@@ -99,7 +99,6 @@ async fn post(caller: &Caller, path: &str, body: Option<&serde_json::Value>) -> 
     caller.send(request).await.unwrap()
 }
 
-/// The id of the newest operation.
 async fn newest_operation(admin: &Caller) -> String {
     let all = admin.get("/api/v1/operations").await.unwrap().expect(200).unwrap();
     all.body["items"][0]["id"].as_str().unwrap().to_owned()

@@ -142,7 +142,6 @@ impl Canary {
     }
 }
 
-/// Percent-encodes a text for a URL.
 fn percent_encoded(text: &str) -> String {
     text.bytes().fold(String::new(), |mut percent_encoded, byte| {
         match byte {

@@ -21,7 +21,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A collector on loopback.
 struct Collector {
     url: String,
     connections: Arc<AtomicUsize>,

@@ -13,7 +13,6 @@ const HOPS_MAX: usize = 32;
 pub struct Peer {
     /// The address of the client, or of a proxy in front of it.
     pub address: SocketAddr,
-    /// Whether the connection uses TLS.
     pub encrypted: bool,
 }
 

@@ -34,7 +34,6 @@ use tokio::{
 };
 use tower::{Service, util::MapFuture};
 
-/// The most connections at once.
 pub const CONNECTIONS_MAX: usize = 4_096;
 /// How long a request's head may take to arrive, in seconds.
 const HEAD_SECONDS_MAX: u64 = 10;
@@ -43,7 +42,6 @@ const HEAD_SECONDS_MAX: u64 = 10;
 const IDLE_SECONDS_MAX: u64 = 130;
 /// The largest request head, in bytes.
 const HEAD_BYTES_MAX: usize = 32 * 1024;
-/// The most headers of a request.
 const HEADERS_MAX: usize = 100;
 /// The most requests at once on one HTTP/2 connection.
 const STREAMS_MAX: u32 = 128;
@@ -54,7 +52,6 @@ const DRAIN_SECONDS_MAX: u64 = 30;
 /// How long to wait after the system refused to accept a connection, in milliseconds.
 const ACCEPT_PAUSE_MILLISECONDS: u64 = 100;
 
-/// The options of a server.
 #[derive(Debug, Clone, Default)]
 pub struct ServerOptions {
     /// The certificate and its key. Without them, connections are not encrypted.

@@ -1,6 +1,5 @@
 //! The errors of signing in with a provider. No error repeats a token, a code, or a text from the provider.
 
-/// Why a sign-in failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum OidcError {
     /// The provider can't be reached, or its response is invalid. A retry may succeed.
@@ -18,39 +17,30 @@ pub enum OidcError {
     /// The callback had this error code instead of a code. The browser may have made it up.
     #[error("the identity provider returned the error `{0}`")]
     AuthorizationError(&'static str),
-    /// The user declined the sign-in.
     #[error("the sign-in was declined at the identity provider")]
     Declined,
-    /// The ID token is invalid.
     #[error("the ID token of the identity provider is not valid: {0}")]
     Token(#[source] TokenFault),
-    /// The provider has no device flow.
     #[error("the identity provider does not support sign-in with a code")]
     NoDeviceFlow,
-    /// The system gave no random bytes.
     #[error("the operating system provides no random numbers")]
     NoRandomness,
 }
 
-/// Why a provider is unavailable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ProviderFault {
-    /// It can't be reached.
     #[error("it can't be reached")]
     Unreachable,
-    /// It took too long.
     #[error("it took too long")]
     TimedOut,
     /// An unexpected status code. Redirects are not followed.
     #[error("it answered with status {0}")]
     Status(u16),
-    /// The response exceeds the size limit.
     #[error("its response is too large")]
     TooLarge,
     /// The named document can't be parsed.
     #[error("its {0} can't be read")]
     Unreadable(&'static str),
-    /// The provider's metadata names another issuer.
     #[error("its metadata names another issuer")]
     OtherIssuer,
     /// The named address in the metadata is not allowed.
@@ -64,7 +54,6 @@ pub enum ProviderFault {
     RecentlyFailed,
 }
 
-/// Why an ID token is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TokenFault {
     /// It is malformed, or it repeats a claim.
@@ -76,7 +65,6 @@ pub enum TokenFault {
     /// Its key is unknown or ambiguous.
     #[error("its key is not one of the provider's")]
     UnknownKey,
-    /// Its signature is invalid.
     #[error("its signature is wrong")]
     Signature,
     /// It was issued by another provider.
@@ -85,10 +73,8 @@ pub enum TokenFault {
     /// It was issued to another client.
     #[error("it is for another client")]
     Audience,
-    /// It has expired.
     #[error("it has expired")]
     Expired,
-    /// It is not valid yet.
     #[error("it is from the future")]
     NotYet,
     /// It belongs to another sign-in.

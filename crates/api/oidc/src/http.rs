@@ -18,7 +18,6 @@ const RESPONSE_BYTES_MAX: usize = 256 * 1024;
 /// How many requests run at a time. Further ones fail at once instead of waiting.
 const REQUESTS_MAX: usize = 32;
 
-/// An HTTP client for the provider.
 pub(crate) struct HttpClient {
     client: Client,
     slots: Semaphore,
@@ -43,7 +42,6 @@ impl HttpClient {
         Ok(Self { client, slots: Semaphore::new(REQUESTS_MAX) })
     }
 
-    /// Requests a document.
     pub(crate) async fn get(&self, url: Url) -> Result<Vec<u8>, OidcError> {
         let HttpResponse { status, bytes } = self.send(self.client.get(url)).await?;
         if status == 200 { Ok(bytes) } else { Err(ProviderFault::Status(status).into()) }

@@ -10,7 +10,6 @@ use jsonwebtoken::{
 use serde::Deserialize;
 use serde_json::Value;
 
-/// The most keys that are parsed.
 const KEYS_MAX: usize = 100;
 
 /// The allowed signature algorithms. Symmetric algorithms and `none` are never allowed.
@@ -26,7 +25,6 @@ pub(crate) const ALGORITHMS: [Algorithm; 9] = [
     Algorithm::EdDSA,
 ];
 
-/// The keys of a provider.
 #[derive(Debug, Default)]
 pub(crate) struct Keys(Vec<Key>);
 

@@ -125,7 +125,6 @@ impl Provider {
         Self { issuer, metadata: Cached::empty(), keys: Cached::empty() }
     }
 
-    /// Returns the provider's metadata.
     pub(crate) async fn metadata(
         &self,
         http: &HttpClient,

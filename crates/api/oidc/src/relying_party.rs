@@ -33,7 +33,6 @@ const INTERVAL_SECONDS: (u64, u64) = (5, 60);
 /// This installation as a client of the provider.
 #[derive(Debug, Clone)]
 pub struct Client {
-    /// The client id.
     pub id: String,
     /// The client secret; `None` for a public client.
     pub secret: Option<Secret>,
@@ -79,7 +78,6 @@ impl Client {
 /// A user of a provider. The pair is unique and never reassigned (OpenID Connect Core, 5.7).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subject {
-    /// The provider's issuer identifier.
     pub issuer: String,
     /// The provider's identifier of the user.
     pub subject: String,
@@ -90,7 +88,6 @@ pub struct Subject {
 pub struct AuthorizationResponse<'a> {
     /// The authorization code, unless there is an error.
     pub code: Option<&'a str>,
-    /// The error code.
     pub error: Option<&'a str>,
     /// The issuer, if it is included.
     pub issuer: Option<&'a str>,
@@ -171,7 +168,6 @@ impl RelyingParty {
         Self { device_client: Client { id, secret, ..self.device_client }, ..self }
     }
 
-    /// Returns the provider's issuer identifier.
     pub const fn issuer(&self) -> &Issuer {
         &self.issuer
     }

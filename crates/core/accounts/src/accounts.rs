@@ -21,7 +21,6 @@ use std::{
     time::Duration,
 };
 
-/// How many credentials are cached.
 const CACHED_CREDENTIALS_MAX: usize = 200_000;
 
 /// How many hashes are cached that match no credential. Their cache is separate, so that guesses evict no credentials.
@@ -70,13 +69,11 @@ pub struct Accounts {
     pub(crate) unknown_hashes: Cache<[u8; 32], charter_events::Timestamp>,
     pub(crate) last_uses: LastUses,
     pub(crate) sign_in_limiter: AttemptLimiter,
-    /// Limits password reset e-mails.
     pub(crate) reset_email_limiter: AttemptLimiter,
     /// Limits sessions that end because their user begins too many.
     pub(crate) surplus_session_limiter: AttemptLimiter,
     /// Limits changes that users make to their own accounts.
     pub(crate) own_change_limiter: AttemptLimiter,
-    /// Limits sign-ins at applications behind gateways.
     pub(crate) gateway_code_limiter: AttemptLimiter,
     pub(crate) passwords: Passwords,
     /// Locks for profile changes: a profile is read, changed and written as a whole.

@@ -17,13 +17,10 @@ use charter_policy::Caller;
 /// A password reset link that was sent, or that the caller hands over.
 #[derive(Debug, Clone)]
 pub struct IssuedResetLink {
-    /// The user whose password is reset.
     pub user: UserId,
-    /// When the link expires.
     pub expires_at: Timestamp,
     /// The link, returned once. None when it was sent by e-mail.
     pub link: Option<OneTimeLink>,
-    /// The receipt of the command.
     pub receipt: Receipt,
 }
 

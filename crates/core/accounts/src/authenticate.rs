@@ -39,14 +39,11 @@ pub enum AuthError {
     Unavailable,
 }
 
-/// A caller who has authenticated.
 #[derive(Debug, Clone)]
 pub struct Authenticated {
     /// The caller as which commands and checks are evaluated.
     pub caller: Caller,
-    /// The user who authenticated.
     pub user: UserId,
-    /// The credential they used.
     pub credential: Credential,
     /// The credential is valid until just before this time.
     pub expires_at: Option<Timestamp>,

@@ -43,7 +43,6 @@ impl Default for SignInLimits {
 /// The users that may have a password and sign in with it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum PasswordUsers {
-    /// All users.
     #[default]
     All,
     /// The users with these names, for as long as they are administrators.
@@ -69,7 +68,6 @@ impl FromStr for PasswordUsers {
     }
 }
 
-/// The configuration of accounts.
 #[derive(Clone)]
 pub struct AccountsConfig {
     /// How long a session lasts at most.
@@ -93,7 +91,6 @@ pub struct AccountsConfig {
     /// Whether the external ids of the directory are the subjects of that provider. The directory then links an account
     /// to an identity by setting its external id.
     pub oidc_scim_external_id: bool,
-    /// How long an invitation is valid.
     pub invitation_duration: Duration,
     /// How long a password reset link is valid.
     pub reset_link_duration: Duration,

@@ -7,13 +7,11 @@ use charter_store::StoreError;
 /// Why a use case of accounts and credentials failed.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum IdentityError {
-    /// The command failed.
     #[error(transparent)]
     Command(#[from] CommandError),
     /// A member of the profile or a password is invalid (422).
     #[error("{detail}")]
     Invalid {
-        /// The name of the member.
         field: &'static str,
         /// The stable code of what is wrong.
         code: &'static str,
@@ -58,7 +56,6 @@ pub enum IdentityError {
 }
 
 impl IdentityError {
-    /// The stable code of the error.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Command(error) => error.code(),

@@ -21,11 +21,9 @@ use charter_store::SecretWrite;
 pub struct IssuedInvitation {
     /// The invited account.
     pub user: UserId,
-    /// When the link expires.
     pub expires_at: Timestamp,
     /// The link, returned once. None when it was sent by e-mail.
     pub link: Option<OneTimeLink>,
-    /// The receipt of the command.
     pub receipt: Receipt,
 }
 

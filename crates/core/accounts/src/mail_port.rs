@@ -7,9 +7,7 @@ use std::fmt;
 /// An e-mail. It may contain a secret, so `Debug` shows nothing of it.
 #[derive(Clone)]
 pub struct Email {
-    /// The address of the recipient.
     pub to: String,
-    /// The subject.
     pub subject: String,
     /// The body, as plain text.
     pub text: SecretText,
@@ -39,6 +37,5 @@ fn reply(code: Option<u16>) -> String {
 /// Sends e-mails through a mail server.
 #[async_trait]
 pub trait Mailer: Send + Sync {
-    /// Sends one e-mail.
     async fn send(&self, email: &Email) -> Result<(), MailError>;
 }

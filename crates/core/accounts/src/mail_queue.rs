@@ -30,11 +30,9 @@ const SENDING_AT_ONCE_MAX: usize = 4;
 const QUEUED_ALARMS_MAX: usize = 20_000;
 /// How many alarms are sent at the same time, besides the other e-mails.
 const SENDING_ALARMS_AT_ONCE_MAX: usize = 2;
-/// How often an e-mail is attempted.
 const ATTEMPTS_MAX: u32 = 6;
 /// The pause before each further attempt grows by this factor.
 const PAUSE_FACTOR: u32 = 4;
-/// How long one attempt may take.
 const ATTEMPT_SECONDS_MAX: u64 = 30;
 
 /// A reserved slot of the queue, for one e-mail.

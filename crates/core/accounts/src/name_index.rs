@@ -20,7 +20,6 @@ pub(crate) struct IndexedUser {
     pub(crate) text: String,
     /// The name by which the user is sorted, in lower case.
     pub(crate) name: String,
-    /// The profile itself.
     pub(crate) profile: Arc<Profile>,
 }
 

@@ -19,7 +19,6 @@ use charter_store::{CredentialKind, CredentialRow, LinkDelivery, SecretHash, Sec
 use std::time::Duration;
 use uuid::Uuid;
 
-/// The prefix of an invitation's secret.
 pub const INVITATION_PREFIX: &str = "chi_";
 /// The prefix of a password reset link's secret.
 pub const RESET_PREFIX: &str = "chr_";
@@ -72,7 +71,6 @@ impl ValidLink {
     }
 }
 
-/// What a link is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LinkPurpose {
     Invitation,
@@ -122,7 +120,6 @@ fn has_form(secret: &str, purpose: LinkPurpose) -> bool {
 }
 
 impl Accounts {
-    /// Whether this installation sends e-mail.
     pub fn sends_mail(&self) -> bool {
         self.config.mailer.is_some()
     }

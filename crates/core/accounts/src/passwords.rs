@@ -70,7 +70,6 @@ fn phc(hash: &PasswordHash) -> &str {
     text.strip_prefix(TEMPORARY).or_else(|| text.strip_prefix(USED)).unwrap_or(text)
 }
 
-/// Too many password checks are waiting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Busy;
 

@@ -7,7 +7,6 @@ use crate::{cache::Cache, name_index::NameIndex};
 use charter_events::{Profile, Sealed, UserId};
 use std::sync::Arc;
 
-/// How many decrypted profiles are cached.
 const PROFILES_MAX: usize = 50_000;
 
 pub(crate) struct ProfileCache {

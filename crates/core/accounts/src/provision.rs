@@ -21,13 +21,10 @@ use std::{collections::BTreeSet, sync::Arc};
 pub struct NewAccount {
     /// The name with which the user signs in.
     pub login_name: String,
-    /// The display name.
     pub display_name: Option<DisplayName>,
-    /// The e-mail address.
     pub email: Option<String>,
     /// The user's id in the directory.
     pub external_id: Option<ExternalId>,
-    /// Whether the account is active.
     pub active: bool,
 }
 
@@ -50,7 +47,6 @@ pub struct NewGroup {
     pub name: DisplayName,
     /// The group's id in the directory.
     pub external_id: Option<ExternalId>,
-    /// The members.
     pub members: Vec<UserId>,
 }
 
@@ -61,23 +57,16 @@ pub struct GroupChange {
     pub name: Option<DisplayName>,
     /// The group's id in the directory, or none. Unchanged when absent.
     pub external_id: Option<Option<ExternalId>>,
-    /// The members.
     pub members: MemberChange,
     /// The last event that had changed the group when the directory read it. The change is refused (`stale`) when there
     /// is a later one.
     pub expected_version: Option<Offset>,
 }
 
-/// How a group's members change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MemberChange {
     /// Adds and removes users. No user is in both sets.
-    Edit {
-        /// The users to add.
-        add: BTreeSet<UserId>,
-        /// The users to remove.
-        remove: BTreeSet<UserId>,
-    },
+    Edit { add: BTreeSet<UserId>, remove: BTreeSet<UserId> },
     /// Makes these users the members. Only members that the directory knows of are removed.
     Replace(BTreeSet<UserId>),
 }

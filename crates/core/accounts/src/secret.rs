@@ -12,7 +12,6 @@ use zeroize::Zeroizing;
 pub struct SecretText(Zeroizing<String>);
 
 impl SecretText {
-    /// Wraps the text of a secret.
     pub fn new(text: impl Into<String>) -> Self {
         Self(Zeroizing::new(text.into()))
     }
@@ -41,7 +40,6 @@ impl<'de> Deserialize<'de> for SecretText {
     }
 }
 
-/// The prefix of a session's secret.
 pub const SESSION_PREFIX: &str = "chs_";
 
 /// The prefix of an API token's secret.

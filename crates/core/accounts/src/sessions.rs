@@ -10,11 +10,8 @@ use charter_store::{CredentialKind, CredentialRef, CredentialRow, SecretWrite, S
 /// A session, as shown to its user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SessionInfo {
-    /// The id of the session.
     pub id: SessionId,
-    /// When the session began.
     pub began_at: Timestamp,
-    /// When the session expires.
     pub expires_at: Timestamp,
     /// When the session was last used, to about a minute.
     pub last_used: Option<Timestamp>,

@@ -24,16 +24,13 @@ const CODE_ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 pub enum RecoveryTarget {
     /// An existing account. It gets a new password if one is given.
     Existing(UserId),
-    /// A new account with this profile.
     New(Profile),
 }
 
 /// An administrator recovered from the host.
 #[derive(Debug, Clone, Copy)]
 pub struct RecoveredAdministrator {
-    /// The account of the administrator.
     pub user: UserId,
-    /// The receipt of the command.
     pub receipt: Receipt,
 }
 

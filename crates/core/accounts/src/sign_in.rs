@@ -20,7 +20,6 @@ use uuid::Uuid;
 /// How many sessions a user may have. A further one ends the oldest.
 const SESSIONS_PER_USER_MAX: usize = 100;
 
-/// Why a sign-in failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SignInError {
     /// The name or the password is wrong, or the account is not active. The client does not learn which (401).
@@ -64,11 +63,8 @@ impl From<Busy> for SignInError {
 pub struct SignedIn {
     /// The secret that the client sends from now on. Returned once.
     pub secret: SecretText,
-    /// The id of the session.
     pub session: SessionId,
-    /// The user who signed in.
     pub user: UserId,
-    /// When the session expires.
     pub expires_at: Timestamp,
     /// Another user set the password, and it was valid for this sign-in only: the user must choose a new one now.
     pub must_change_password: bool,

@@ -15,12 +15,10 @@ use charter_store::{CredentialKind, CredentialRef, CredentialRow, SecretWrite, S
 use std::collections::HashMap;
 use uuid::Uuid;
 
-/// A token to issue.
 #[derive(Debug, Clone)]
 pub struct NewToken {
     /// The user that requests with the token act as.
     pub user: UserId,
-    /// The name of the token.
     pub name: DisplayName,
     /// The token is valid until just before this time. It never expires when absent.
     pub expires_at: Option<Timestamp>,
@@ -34,20 +32,15 @@ pub struct NewToken {
 pub struct IssuedToken {
     /// The secret that clients send. Returned once.
     pub secret: SecretText,
-    /// The id of the token.
     pub token: TokenId,
-    /// The receipt of the command.
     pub receipt: Receipt,
 }
 
 /// A token, as shown to its user.
 #[derive(Debug, Clone)]
 pub struct TokenInfo {
-    /// The id of the token.
     pub id: TokenId,
-    /// The name of the token.
     pub name: DisplayName,
-    /// When the token was issued.
     pub issued_at: Timestamp,
     /// The token is valid until just before this time. It never expires when absent.
     pub expires_at: Option<Timestamp>,

@@ -12,7 +12,6 @@ use std::{collections::HashMap, sync::Arc};
 /// The number of users up to which they can be searched and sorted by name.
 pub const NAMED_USERS_MAX: usize = 200_000;
 
-/// The order of listed users.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UserOrder {
     /// By the creation of the account.
@@ -28,13 +27,9 @@ pub enum UserOrder {
 pub struct UserQuery<'a> {
     /// A text that one of their names, their e-mail address or their external id contains, in any case.
     pub search: Option<&'a str>,
-    /// The kind of the users.
     pub kind: Option<UserKind>,
-    /// The status of the users.
     pub status: Option<UserStatus>,
-    /// The order of the result.
     pub order: UserOrder,
-    /// Whether the order is reversed.
     pub descending: bool,
 }
 
@@ -43,11 +38,7 @@ pub struct UserQuery<'a> {
 pub enum NameSearchError {
     /// There are more users than the index may hold.
     #[error("there are {users} users, and at most {NAMED_USERS_MAX} can be searched or sorted by name")]
-    TooMany {
-        /// The number of users.
-        users: usize,
-    },
-    /// The store can't be read.
+    TooMany { users: usize },
     #[error(transparent)]
     Store(#[from] StoreError),
 }

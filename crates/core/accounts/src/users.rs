@@ -25,7 +25,6 @@ use uuid::Uuid;
 /// How often a profile change is attempted when another server changes the profile meanwhile.
 pub(crate) const EDIT_ATTEMPTS_MAX: usize = 5;
 
-/// An account to create.
 #[derive(Clone)]
 pub struct NewUser {
     /// Whether the user is a person or a service.
@@ -39,28 +38,22 @@ pub struct NewUser {
 /// The result of changing the caller's own password.
 #[derive(Debug, Clone)]
 pub struct ChangedPassword {
-    /// The receipt of the command.
     pub receipt: Receipt,
     /// The caller's session, with its new secret. None when the caller used a token.
     pub session: Option<SignedIn>,
 }
 
-/// A change of an account. Absent members stay as they are.
+/// A change of an account. A member that is `None` stays as it is, and `Some(None)` removes its value.
 #[derive(Clone, Default)]
 pub struct ProfilePatch {
     /// Whether the user is a person or a service.
     pub kind: Option<UserKind>,
-    /// The username.
     pub username: Option<Slug>,
-    /// The display name, or none.
     pub display_name: Option<Option<DisplayName>>,
-    /// The e-mail address, or none.
     pub email: Option<Option<String>>,
-    /// The login name, or none.
     pub login_name: Option<Option<String>>,
-    /// The external id, or none.
     pub external_id: Option<Option<ExternalId>>,
-    /// The identity at a provider, or none.
+    /// The identity at a provider.
     pub identity: Option<Option<Identity>>,
 }
 

@@ -11,7 +11,6 @@ use charter_policy::{
 /// Checks permissions. Each method uses one policy version.
 #[async_trait]
 pub trait AccessControl: Send + Sync {
-    /// Checks a permission on a scope.
     async fn is_allowed(
         &self,
         actor: &Caller,

@@ -17,7 +17,6 @@ use std::sync::Arc;
 /// A policy at one version, and the time to evaluate it at.
 #[derive(Clone)]
 pub struct HistoricalPolicy {
-    /// The policy.
     pub policy: Arc<Policy>,
     /// The requested time, or that of the version's last event. Grants that expired later are active.
     pub now: Timestamp,

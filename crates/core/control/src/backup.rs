@@ -22,7 +22,6 @@ use std::{sync::Arc, time::Duration};
 /// How often progress is stored, and cancellation is checked.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Why a backup was not started.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     /// No folder for backups is configured (409).
@@ -34,7 +33,6 @@ pub enum BackupError {
 }
 
 impl BackupError {
-    /// The stable code of the error.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::NoFolder => "no_backup_folder",
@@ -72,7 +70,6 @@ pub enum BackupFailed {
     /// The file can't be written, or differs from what was written.
     #[error(transparent)]
     Taking(BoxError),
-    /// The store can't be read.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// This server has not reached the head of the log.

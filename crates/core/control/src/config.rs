@@ -14,7 +14,6 @@ pub struct Config {
     pub engine: EngineConfig,
     /// Sign-in, sessions, one-time links and e-mail.
     pub accounts: AccountsConfig,
-    /// The tables of projections.
     pub projector: ProjectorConfig,
     /// The name of a new installation.
     pub installation_name: Option<DisplayName>,

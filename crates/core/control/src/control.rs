@@ -20,7 +20,6 @@ pub struct ControlPlane {
 
 /// A control plane that has just started.
 pub struct Started {
-    /// The control plane.
     pub control: ControlPlane,
     /// A code to show once: the user who enters it becomes the first administrator. None if there ever was an
     /// administrator. All servers on a store share one code: the one that any of them made last.

@@ -19,7 +19,6 @@ const QUEUED_DIFFS_MAX: usize = 64;
 /// A policy, and the time to evaluate it at.
 pub type PolicyAt = (Arc<Policy>, Timestamp);
 
-/// Why two states were not compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum DiffError {
     /// Too many comparisons are running (503). Try again later.

@@ -59,7 +59,6 @@ impl HistoricalPolicies {
         }
     }
 
-    /// Returns how many replays were started.
     #[cfg(test)]
     pub(crate) fn started(&self) -> usize {
         self.started.load(std::sync::atomic::Ordering::SeqCst)
@@ -208,17 +207,13 @@ pub enum AsOfError {
     /// The requested version or time is in the future (422).
     #[error("`{requested}` is after the last event, which is at offset {head}")]
     BeyondHead {
-        /// The requested version or time.
         requested: AsOf,
         /// The last event's offset.
         head: Offset,
     },
     /// No command was complete at the requested version or time (422).
     #[error("`{requested}` is before the installation was created")]
-    BeforeFirstEvent {
-        /// The requested version or time.
-        requested: AsOf,
-    },
+    BeforeFirstEvent { requested: AsOf },
     /// Too many requests for historical policies are waiting (503). Try again later.
     #[error("too many historical states are being read: try again later")]
     Busy,
@@ -234,7 +229,6 @@ pub enum AsOfError {
 }
 
 impl AsOfError {
-    /// The stable code of the error.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::BeyondHead { .. } => "beyond_head",

@@ -44,7 +44,6 @@ pub enum TreeError {
         /// The first damaged offset, as far as it is known.
         offset: Offset,
     },
-    /// The log can't be read.
     #[error(transparent)]
     Store(#[from] StoreError),
 }
@@ -52,9 +51,7 @@ pub enum TreeError {
 /// A checkpoint, and the note that signs it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignedCheckpoint {
-    /// The checkpoint.
     pub checkpoint: Checkpoint,
-    /// The note with the signature.
     pub note: SignedNote,
 }
 

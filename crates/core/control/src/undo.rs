@@ -18,7 +18,6 @@ const LATER_EVENTS_MAX: u64 = 1_000_000;
 /// How often an undo is tried again if the log grew between reading it and a decision without the writer.
 const ATTEMPTS_MAX: usize = 5;
 
-/// The result of an undo.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct UndoneCommand {
     /// The first event of the command that was undone.
@@ -48,10 +47,7 @@ pub enum UndoError {
     #[error(
         "this change is too old to undo: {events} events followed it, and the limit is {LATER_EVENTS_MAX}"
     )]
-    TooLongAgo {
-        /// How many events followed it.
-        events: u64,
-    },
+    TooLongAgo { events: u64 },
     /// One of the events can't be undone, or nothing is left to undo.
     #[error(transparent)]
     NotUndoable(#[from] NotUndoable),
@@ -61,13 +57,10 @@ pub enum UndoError {
     /// This build can't read one of the events.
     #[error("the event at offset {offset} can't be read")]
     Unreadable {
-        /// The event's offset.
         offset: Offset,
-        /// Why it can't be read.
         #[source]
         source: DecodeError,
     },
-    /// The log can't be read.
     #[error(transparent)]
     Store(#[from] StoreError),
 }

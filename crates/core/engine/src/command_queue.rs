@@ -62,7 +62,6 @@ pub(crate) struct Job {
     pub(crate) place: Permits,
 }
 
-/// A message to the writer.
 pub(crate) enum WriterMessage {
     Command(Box<Job>),
     /// Lock the head and read what is missing. Answered once that was tried.

@@ -30,12 +30,10 @@ impl Default for ServerInfo {
     }
 }
 
-/// The configuration of the engine.
 #[derive(Clone)]
 pub struct EngineConfig {
     /// The limits of the model.
     pub limits: Limits,
-    /// The clock.
     pub clock: Arc<dyn Clock>,
     /// Called with the progress of the start.
     pub progress: Option<StartProgressFn>,

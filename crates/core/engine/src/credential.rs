@@ -10,7 +10,6 @@ use std::sync::Arc;
 pub enum Credential {
     /// A session of a browser or a command line.
     Session(SessionId),
-    /// An API token.
     Token(TokenId),
 }
 
@@ -32,7 +31,6 @@ impl CredentialCheck {
 
 /// A session or token that is valid.
 pub struct ValidCredential {
-    /// Its kind and id.
     pub credential: Credential,
     /// The token permissions. None if it has all permissions of its user.
     pub permissions: Option<Arc<[Pattern]>>,

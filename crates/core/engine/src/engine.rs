@@ -80,12 +80,10 @@ impl Engine {
         self.inner.published.load().head
     }
 
-    /// Returns the id of the log.
     pub fn log_id(&self) -> LogId {
         self.head().log_id
     }
 
-    /// Returns the limits of the model.
     pub fn limits(&self) -> &Limits {
         &self.inner.config.limits
     }
@@ -116,7 +114,6 @@ impl Engine {
         self.inner.health.set_stream_fault(fault);
     }
 
-    /// Returns the store.
     pub fn store(&self) -> Arc<dyn Store> {
         Arc::clone(&self.inner.store)
     }

@@ -48,7 +48,6 @@ pub enum CommandError {
 }
 
 impl CommandError {
-    /// The stable code of the error.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Refused(refusal) => refusal.code.as_str(),
@@ -78,13 +77,11 @@ impl From<StoreError> for CommandError {
     }
 }
 
-/// Why a server can't start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The log can't be read completely.
     #[error(transparent)]
     Load(#[from] LoadError),
-    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The first events could not be appended.
@@ -93,7 +90,6 @@ pub enum StartError {
     /// The name of the installation is invalid.
     #[error(transparent)]
     Name(#[from] charter_events::InvalidName),
-    /// The system provides no random numbers.
     #[error("the operating system provides no random numbers")]
     NoRandomness,
 }

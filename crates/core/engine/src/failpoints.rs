@@ -23,7 +23,6 @@ pub enum Point {
 /// What a hook makes of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Outcome {
-    /// The step is taken.
     Continue,
     /// The step fails as if the store had refused it, before it had any effect.
     Fail,

@@ -4,7 +4,6 @@
 use charter_events::Offset;
 use std::sync::{Mutex, PoisonError};
 
-/// Why a server is not ready.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NotReady {
     /// The log differs from what was written. Commands are refused.
@@ -23,17 +22,10 @@ pub enum NotReady {
     },
     /// The log holds an event that this build can't read. The policy ends before it.
     #[error("this version of Charter does not know the event at offset {offset}: upgrade the server")]
-    UnknownEvent {
-        /// The event's offset.
-        offset: Offset,
-    },
+    UnknownEvent { offset: Offset },
     /// The log holds an event that contradicts those before it.
     #[error("the event at offset {offset} contradicts earlier events")]
-    Inconsistent {
-        /// The event's offset.
-        offset: Offset,
-    },
-    /// The store can't be reached.
+    Inconsistent { offset: Offset },
     #[error("the database can't be reached")]
     StoreUnavailable,
     /// The writer's task has panicked.
@@ -59,7 +51,6 @@ pub enum NotReady {
 }
 
 impl NotReady {
-    /// The stable code of the reason.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Damaged { .. } => "log_damaged",
@@ -117,7 +108,6 @@ pub struct Readiness {
 }
 
 impl Readiness {
-    /// Whether the server is ready.
     pub const fn is_ready(&self) -> bool {
         self.not_ready.is_none()
     }

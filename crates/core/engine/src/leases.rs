@@ -27,7 +27,6 @@ pub(crate) struct Servers {
     started_at: Timestamp,
     knows: Vec<String>,
     active: Mutex<Vec<Lease>>,
-    /// When the lease was last renewed.
     renewed_at: Mutex<Option<BootInstant>>,
     previous: Mutex<Option<PreviousServers>>,
     /// Whether each active server can read every kind of event that this build writes.

@@ -20,7 +20,6 @@ const PAGE_EVENTS_MAX: usize = 2_000;
 /// How many pages wait between two stages of a fold.
 const QUEUED_PAGES_MAX: usize = 2;
 
-/// Why a log can't be folded.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// An event differs from what was written.
@@ -29,22 +28,17 @@ pub enum LoadError {
     /// This build can't read an event.
     #[error("the event at offset {offset} can't be read")]
     Unknown {
-        /// The event's offset.
         offset: Offset,
-        /// Why it can't be read.
         #[source]
         source: DecodeError,
     },
     /// An event contradicts those before it.
     #[error("the event at offset {offset} contradicts earlier events")]
     Inconsistent {
-        /// The event's offset.
         offset: Offset,
-        /// What the contradiction is.
         #[source]
         source: FoldError,
     },
-    /// The store can't be read.
     #[error(transparent)]
     Store(#[from] StoreError),
 }
@@ -62,12 +56,10 @@ impl LoadError {
     }
 }
 
-/// The result of folding a log.
 #[derive(Clone)]
 pub struct Folded {
     /// The policy at the head.
     pub policy: Policy,
-    /// The head of the log.
     pub head: Head,
     /// The version of the snapshot that the fold began with. None if it read the whole log.
     pub from_snapshot: Option<Offset>,

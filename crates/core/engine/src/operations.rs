@@ -39,10 +39,7 @@ pub enum OperationError {
     },
     /// Only a running operation can be cancelled (409).
     #[error("the operation is not running: it is {state}")]
-    NotRunning {
-        /// The state of the operation.
-        state: &'static str,
-    },
+    NotRunning { state: &'static str },
     /// Only a cancelled operation can be resumed, and only if no newer one has replaced it (409).
     #[error("the operation can't be resumed: {why}")]
     NotResumable {
@@ -58,7 +55,6 @@ pub enum OperationError {
 }
 
 impl OperationError {
-    /// The stable code of the error.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::NotFound => "not_found",
@@ -80,7 +76,6 @@ impl From<StoreError> for OperationError {
     }
 }
 
-/// Returns the name of a state.
 pub const fn operation_state(state: OperationState) -> &'static str {
     match state {
         OperationState::Running => "running",
@@ -116,7 +111,6 @@ pub struct OperationHandle {
 }
 
 impl OperationHandle {
-    /// Returns the id of the operation.
     pub const fn id(&self) -> Uuid {
         self.operation.id
     }

@@ -91,7 +91,6 @@ impl Published {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("this server is at version {current}, and did not reach version {requested} in time: try again")]
 pub struct VersionNotReached {
-    /// The requested version.
     pub requested: Offset,
     /// The version of this server.
     pub current: Offset,

@@ -10,7 +10,6 @@ use charter_store::{CredentialRow, SecretHash, SecretWrite};
 use std::sync::{Arc, atomic::AtomicUsize};
 use uuid::Uuid;
 
-/// The metadata of a command.
 #[derive(Debug, Clone)]
 pub struct RequestMeta {
     /// The interface that the command came through.
@@ -77,30 +76,24 @@ impl NewCredential {
 /// meanwhile.
 #[derive(Debug, Clone)]
 pub enum Precondition {
-    /// A user's profile.
     Profile {
-        /// The user.
         user: UserId,
         /// The encrypted profile that was read.
         encrypted: Sealed,
     },
     /// A user's password. Whenever it changes, the user's sessions end.
     Password {
-        /// The user.
         user: UserId,
         /// When the user's sessions had last ended.
         sessions_ended_at: Option<Offset>,
     },
-    /// A user's account.
     Account {
-        /// The user.
         user: UserId,
         /// The last event that had changed it.
         changed_at: Offset,
     },
     /// A group and its members.
     Group {
-        /// The group.
         group: GroupId,
         /// The last event that had changed it.
         changed_at: Offset,
@@ -108,7 +101,6 @@ pub enum Precondition {
     /// A user's one-time link. It is invalid once the user's sessions have ended or their profile has changed, or once
     /// it would give the user who created it more permissions than they have.
     Link {
-        /// The user.
         user: UserId,
         /// When the user's sessions had last ended.
         sessions_ended_at: Option<Offset>,
@@ -117,9 +109,7 @@ pub enum Precondition {
         /// The encrypted profile that was read.
         encrypted: Sealed,
     },
-    /// A token's secret.
     Token {
-        /// The token.
         token: TokenId,
         /// When the secret had last been renewed.
         renewed_at: Option<Offset>,
@@ -168,7 +158,6 @@ impl Precondition {
 /// A command for the writer.
 #[derive(Debug, Clone)]
 pub struct Request {
-    /// The caller.
     pub caller: Caller,
     /// The command. Its references are resolved and its personal data is encrypted.
     pub command: Command,
@@ -182,7 +171,6 @@ pub struct Request {
     /// The state that the command was built from. The command is refused (`stale`) if it has changed by the time it is
     /// decided.
     pub precondition: Option<Precondition>,
-    /// The metadata of the command.
     pub meta: RequestMeta,
 }
 
@@ -209,7 +197,6 @@ impl Request {
 /// The result of an accepted command. Its events are durable and published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Receipt {
-    /// The id of the command.
     pub command_id: CommandId,
     /// The first event of the command. The version it was decided at when nothing had to change.
     pub first: Offset,

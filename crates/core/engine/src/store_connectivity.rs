@@ -73,7 +73,6 @@ impl StoreConnectivity {
         self.failing().get_or_insert(now);
     }
 
-    /// Whether the last attempt failed.
     pub(crate) fn is_failing(&self) -> bool {
         self.failing().is_some()
     }

@@ -23,7 +23,6 @@ pub enum ProjectionError {
     /// There is no projection with this name (404).
     #[error("there is no projection `{name}`, only `{known}`")]
     Unknown {
-        /// The requested name.
         name: String,
         /// The names of all projections.
         known: String,
@@ -54,7 +53,6 @@ pub enum ProjectionError {
     /// The projection did not stop at this event (409).
     #[error("projection `{projection}` did not stop at offset {offset}")]
     NotStoppedThere {
-        /// The projection.
         projection: String,
         /// The requested offset.
         offset: Offset,
@@ -65,13 +63,11 @@ pub enum ProjectionError {
     /// The operation could not be started or read.
     #[error(transparent)]
     Operation(#[from] OperationError),
-    /// The command was not carried out.
     #[error(transparent)]
     Command(#[from] CommandError),
 }
 
 impl ProjectionError {
-    /// The stable code of the error.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Unknown { .. } => "not_found",

@@ -77,17 +77,14 @@ pub(crate) enum RunnerError {
     /// The log can't be read or folded.
     #[error(transparent)]
     Load(#[from] LoadError),
-    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// Folding the log panicked.
     #[error("reading events for the tables panicked")]
     Panicked,
 }
 
 /// The result of advancing a group.
 pub(crate) struct Step {
-    /// How many events were processed.
     pub(crate) events: u64,
     /// Generations that can continue only in a separate group, from where this one started.
     pub(crate) split_off: Option<BatchGroup>,

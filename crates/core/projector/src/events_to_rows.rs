@@ -16,7 +16,6 @@ const BATCH_CHANGES_MAX: usize = 100_000;
 pub(crate) struct Bounds {
     /// The batch ends with the command that reaches this many events.
     pub(crate) events_max: usize,
-    /// The most commands in the batch.
     pub(crate) commands_max: usize,
 }
 

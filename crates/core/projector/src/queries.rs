@@ -19,13 +19,11 @@ pub enum TablesError {
     Behind {
         /// The offset that they have reached.
         at: Offset,
-        /// The requested offset.
         wanted: Offset,
     },
     /// The tables were not built yet, or not by this build.
     #[error("the tables are not built yet: see `charter projections ls`")]
     NotBuilt,
-    /// The store can't be read.
     #[error(transparent)]
     Store(#[from] StoreError),
 }

@@ -54,7 +54,6 @@ pub(crate) fn state_of(
     }
 }
 
-/// Records the metrics of each projection.
 #[expect(clippy::cast_precision_loss, reason = "a gauge is a float; offsets stay far below 2^53")]
 pub(crate) fn record_metrics(projector: &Projector, all: &[Generation], leads: bool) {
     let version = projector.engine.version();

@@ -25,14 +25,11 @@ use uuid::Uuid;
 /// more that updates the tables, and one that stores the progress.
 const BACKGROUND_TASKS_MAX: usize = 2;
 
-/// The result of a round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Progress {
-    /// There is more to do.
     More,
     /// There is nothing to do until something happens.
     Idle,
-    /// The store supports no tables.
     Unsupported,
 }
 

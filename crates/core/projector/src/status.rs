@@ -23,7 +23,6 @@ const TABLES_DAMAGED: &str = "the file with the tables is damaged: restart the s
 pub struct GenerationState {
     /// The number of the generation, from 1.
     pub number: u32,
-    /// The version of the tables.
     pub version: u32,
     /// Whether this is the active generation, which queries read.
     pub active: bool,
@@ -33,11 +32,9 @@ pub struct GenerationState {
     pub offset: Offset,
     /// The event it stopped at, and why.
     pub fault: Option<TableFault>,
-    /// When it was created.
     pub created_at: Timestamp,
 }
 
-/// The state of a projection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ProjectionStatus {
     /// Its active tables follow the log.
@@ -50,10 +47,8 @@ pub enum ProjectionStatus {
     OtherVersion,
 }
 
-/// A projection and its generations.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProjectionState {
-    /// The name of the projection.
     pub name: &'static str,
     /// What the projection is for.
     pub about: &'static str,

@@ -13,7 +13,6 @@ pub(crate) const REPAIR: &str = "projection.repair";
 pub(crate) const BUILD: &str = "projection.build";
 /// Activates a generation that was built before.
 pub(crate) const SWITCH: &str = "projection.switch";
-/// Activates the previous generation again.
 pub(crate) const ROLLBACK: &str = "projection.rollback";
 
 pub(crate) fn target(projection: &str, generation: u32) -> String {

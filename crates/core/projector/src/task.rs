@@ -21,7 +21,7 @@ const ROUND_INTERVAL_MAX: Duration = Duration::from_millis(250);
 const FAILED_PAUSE_MIN: Duration = Duration::from_millis(100);
 const FAILED_PAUSE_MAX: Duration = Duration::from_secs(5);
 
-/// Reports it if the runner panics.
+/// Logs and records the end of the runner, if it panics.
 struct PanicGuard(Arc<Projector>, bool);
 
 impl Drop for PanicGuard {

@@ -65,7 +65,6 @@ pub(crate) struct Replay {
 
 /// The result of looking for the state at a checkpoint.
 pub(crate) enum StateLookup {
-    /// The state is available.
     Ready(Arc<State>),
     /// It is being replayed, or this server has not seen yet what another one committed.
     Pending,

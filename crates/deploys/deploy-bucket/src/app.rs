@@ -32,7 +32,6 @@ pub struct App {
 /// A whole version, with every digest checked. `Debug` shows no values.
 #[derive(Clone)]
 pub struct Version {
-    /// Its manifest.
     pub manifest: Manifest,
     /// The component of each class.
     pub components: BTreeMap<ClassName, Bytes>,
@@ -49,7 +48,6 @@ impl fmt::Debug for Version {
 /// The directory of a version.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredVersion {
-    /// The version.
     pub id: VersionId,
     /// When its newest object was written.
     pub written_at: DateTime<Utc>,
@@ -63,12 +61,10 @@ impl App {
         Self { bucket, name }
     }
 
-    /// Returns the bucket.
     pub fn bucket(&self) -> &Bucket {
         &self.bucket
     }
 
-    /// Returns the app's name.
     pub fn name(&self) -> &AppName {
         &self.name
     }

@@ -20,7 +20,6 @@ pub struct Retention {
 /// What a collection did.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Collection {
-    /// The versions that it deleted.
     pub deleted: Vec<VersionId>,
     /// Whether it stopped early, because a deploy or a rollback changed `current`.
     pub was_interrupted: bool,

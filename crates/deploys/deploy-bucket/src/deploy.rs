@@ -13,7 +13,6 @@ use crate::{
 use bytes::Bytes;
 use std::{collections::BTreeMap, io::Read, path::Path};
 
-/// The most bytes of a component.
 pub const COMPONENT_BYTES_MAX: usize = 64 << 20;
 
 /// What a deploy changes.

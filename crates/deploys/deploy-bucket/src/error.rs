@@ -1,26 +1,22 @@
 //! Why a deploy or a read fails. No message contains a configuration value.
 
-/// The result of this crate's functions.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// Why a deploy or a read fails.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// The input is wrong.
     #[error("{0}")]
     Invalid(String),
     /// An object in the bucket is missing, or is not what it has to be.
     #[error("`{object}` can't be used: {problem}")]
     Damaged {
-        /// The object's key.
+        /// The key of the object in the bucket.
         object: String,
-        /// What is wrong with it.
         problem: String,
     },
     /// The bucket has no manifest of this version.
     #[error("version {0} is not in the bucket: it was collected, or never existed")]
     NoSuchVersion(String),
-    /// There is no earlier version.
     #[error("there is no earlier version to roll back to")]
     NoPreviousVersion,
     /// A rollback would make these rules more open.

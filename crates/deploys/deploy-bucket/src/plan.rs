@@ -24,11 +24,8 @@ pub struct Plan {
     pub base: Option<Current>,
     /// What `current` will say. It equals `base` if nothing changes.
     pub target: Current,
-    /// The manifest of the target.
     pub manifest: Manifest,
-    /// What changes.
     pub differences: Vec<Difference>,
-    /// What the user should know.
     pub warnings: Vec<Warning>,
     revision: Option<Revision>,
     /// What a deploy was given. A rollback has nothing to upload.

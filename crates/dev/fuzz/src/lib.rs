@@ -24,7 +24,6 @@ use seeds::Seeds;
 /// A parser with its properties.
 #[derive(Debug)]
 pub struct Target {
-    /// The name for `make fuzz`.
     pub name: &'static str,
     /// Checks the properties for one input, and returns whether the parser accepted it.
     pub run: fn(&[u8]) -> bool,
@@ -32,7 +31,6 @@ pub struct Target {
     pub seeds: fn() -> Seeds,
 }
 
-/// All targets.
 pub const TARGETS: &[Target] = &[
     Target { name: "acl", run: acl::run, seeds: acl::seeds },
     Target { name: "descriptor", run: descriptor::run, seeds: descriptor::seeds },

@@ -26,7 +26,6 @@ fn generated() -> anyhow::Result<String> {
     asyncapi(&events).map_err(|error| anyhow!("describe the stream: {error}"))
 }
 
-/// Writes the document.
 pub(crate) fn write() -> anyhow::Result<Vec<String>> {
     std::fs::write(path(), generated()?).with_context(|| format!("write `{FILE}`"))?;
     Ok(Vec::new())

@@ -16,7 +16,6 @@ pub(crate) struct Workspace {
 /// One crate of the workspace.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Member {
-    /// The crate's name.
     pub(crate) name: String,
     /// Its direct dependencies.
     pub(crate) edges: Vec<Edge>,

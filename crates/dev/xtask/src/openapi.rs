@@ -14,7 +14,6 @@ fn generated() -> anyhow::Result<String> {
     Ok(text + "\n")
 }
 
-/// Writes the document.
 pub(crate) fn write() -> anyhow::Result<Vec<String>> {
     std::fs::write(path(), generated()?).context("write `crates/api/http/openapi.json`")?;
     Ok(Vec::new())

@@ -6,7 +6,6 @@ use crate::{
     tuples,
 };
 
-/// The longest source file, in lines.
 const FILE_LINES_MAX: usize = 600;
 /// Source files with more lines than this are listed as growing too long.
 const FILE_LINES_SOFT: usize = 400;

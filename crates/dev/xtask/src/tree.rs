@@ -13,16 +13,13 @@ pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3).map(Path::to_path_buf).unwrap_or_default()
 }
 
-/// One text file.
 #[derive(Debug, Clone)]
 pub(crate) struct File {
     /// The path from the root folder, with `/`.
     pub(crate) path: String,
-    /// The file's text.
     pub(crate) text: String,
 }
 
-/// The files of the checkout.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tree {
     /// All text files, ordered by path.
@@ -32,7 +29,6 @@ pub(crate) struct Tree {
 }
 
 impl Tree {
-    /// Reads the checkout.
     pub(crate) fn read() -> anyhow::Result<Self> {
         let mut tree = Self::default();
         tree.walk(&root(), "")?;

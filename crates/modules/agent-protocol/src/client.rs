@@ -20,7 +20,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// One connection to a server. Once it is lost, every call fails.
 pub type Client = ControlClient<Channel>;
 
-/// The private key of a node.
 pub struct NodeKey(KeyPair);
 
 impl NodeKey {
@@ -29,7 +28,6 @@ impl NodeKey {
         KeyPair::generate_for(&PKCS_ED25519).map(Self).map_err(io::Error::other)
     }
 
-    /// Reads a key.
     pub fn from_pem(text: &str) -> io::Result<Self> {
         KeyPair::from_pem(text).map(Self).map_err(io::Error::other)
     }
@@ -39,7 +37,6 @@ impl NodeKey {
         self.0.serialize_pem()
     }
 
-    /// Returns the public key.
     pub fn public_key(&self) -> Vec<u8> {
         self.0.public_key_raw().to_vec()
     }

@@ -51,7 +51,7 @@ pub struct Request {
     pub query: String,
     /// The few headers that Charter passes on, in lower case.
     pub headers: HashMap<String, String>,
-    /// The body.
+    /// The bytes that the client sent.
     pub body: Vec<u8>,
     /// The user whom Charter has authenticated.
     pub caller: Caller,

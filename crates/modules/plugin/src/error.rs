@@ -5,7 +5,6 @@ use std::{io, process::ExitStatus};
 /// Why a plugin was refused, or has ended.
 #[derive(Debug, thiserror::Error)]
 pub enum PluginError {
-    /// The operating system refused something.
     #[error("the program can't be started: {0}")]
     Io(#[from] io::Error),
     /// The process exited without a handshake.
@@ -21,12 +20,7 @@ pub enum PluginError {
     Handshake(&'static str),
     /// The plugin speaks another version of the application's protocol.
     #[error("the program speaks protocol version {found}, and this server speaks {expected}")]
-    Version {
-        /// The plugin's version.
-        found: u32,
-        /// The host's version.
-        expected: u32,
-    },
+    Version { found: u32, expected: u32 },
     /// The address is closed, or belongs to another process.
     #[error("no process with the program's certificate answers at the address of its handshake: {0}")]
     Connect(io::Error),

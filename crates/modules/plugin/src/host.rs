@@ -31,10 +31,8 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 const OUTPUT_TIMEOUT: Duration = Duration::from_millis(500);
 const TWO_HANDSHAKES: PluginError = PluginError::Handshake("it printed two handshake lines");
 
-/// What to start.
 #[derive(Debug, Clone, Copy)]
 pub struct Launch<'a> {
-    /// The application's protocol.
     pub protocol: Protocol,
     /// The plugin's name in the log.
     pub name: &'a str,

@@ -15,7 +15,6 @@ pub(crate) async fn next_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<
     (count > 0).then_some(line)
 }
 
-/// The log of one plugin.
 #[derive(Clone)]
 pub(crate) struct PluginLog {
     pub(crate) name: String,

@@ -50,7 +50,6 @@ impl Identity {
         Ok(Self { key, certificate })
     }
 
-    /// Returns the certificate.
     pub fn certificate(&self) -> &CertificateDer<'static> {
         self.certificate.der()
     }

@@ -31,21 +31,15 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
 type Stream = Either<UnixStream, TcpStream>;
 
-/// Where a process listens.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Address {
-    /// A Unix socket.
     Unix(PathBuf),
-    /// A TCP port.
     Tcp(SocketAddr),
 }
 
-/// A socket that accepts connections.
 #[derive(Debug)]
 pub enum Listener {
-    /// A Unix socket.
     Unix(UnixListener),
-    /// A TCP port.
     Tcp(TcpListener),
 }
 

@@ -24,7 +24,7 @@ pub type RawLine = (u64, Result<Map<String, Value>, String>);
 /// Why a whole file can't be read.
 #[derive(Debug)]
 pub struct InvalidFile {
-    /// What is wrong.
+    /// What is wrong, for the user who wrote the file.
     pub message: String,
     /// What the user can do about it.
     pub hint: Option<String>,

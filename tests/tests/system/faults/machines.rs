@@ -23,7 +23,7 @@ pub(super) struct Machines {
     /// By server. There is none on SQLite.
     pub(super) links: Vec<Link>,
     pub(super) postgres: Option<Postgres>,
-    /// By server.
+    /// One clock for each server, in the order of the servers.
     pub(super) clocks: Vec<SettableClock>,
     pub(super) database_clock: SettableClock,
     pub(super) shim: FsyncShim,
@@ -80,7 +80,6 @@ impl Machines {
         self.installation.kind()
     }
 
-    /// The number of servers.
     pub(super) fn count(&self) -> usize {
         self.clocks.len()
     }

@@ -3,9 +3,7 @@
 use charter_events::Timestamp;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// A clock.
 pub trait Clock: Send + Sync {
-    /// Returns the current time.
     fn now(&self) -> Timestamp;
 
     /// Whether it should advance like the monotonic clock, so that a jump is a fault. Other clocks are believed.
@@ -14,7 +12,6 @@ pub trait Clock: Send + Sync {
     }
 }
 
-/// The host's clock.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct SystemClock;
 

@@ -8,7 +8,6 @@ pub enum ClockFault {
     /// The clock has jumped ahead, or the store's is far ahead of both the host's and the log.
     #[error("the clock has jumped ahead")]
     JumpedAhead,
-    /// The clock has jumped back.
     #[error("the clock has jumped back")]
     JumpedBack,
     /// The last event was recorded at a time that is still to come.
@@ -17,7 +16,6 @@ pub enum ClockFault {
 }
 
 impl ClockFault {
-    /// The stable code of the fault.
     pub const fn code(self) -> &'static str {
         match self {
             Self::JumpedAhead => "jumped_ahead",

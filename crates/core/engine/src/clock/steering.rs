@@ -10,7 +10,6 @@ pub const JUMP_MICROS_MAX: i64 = 5 * 60 * 1_000_000;
 /// A clock that is further back than this was set back. Smaller differences are errors of measurement.
 pub(super) const JITTER_MICROS_MAX: i64 = 5_000_000;
 
-/// One reading of the clock.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Reading {
     pub(super) uptime: i64,

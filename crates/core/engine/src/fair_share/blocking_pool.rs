@@ -46,7 +46,6 @@ pub struct BlockingPermit(Arc<PoolState>, ClientKey);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct QueueFull;
 
-/// Why a task has no result.
 #[derive(Debug)]
 pub enum BlockingError {
     /// The queue is full, or the task got no permit in time.

@@ -25,7 +25,6 @@ const TRANSACTION_EVENTS_MAX: usize = 10_000;
 /// How often the writer checks whether the store still answers, while it waits for the lock on the head.
 const LOCK_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Why a batch failed.
 pub(super) enum BatchError {
     Store(StoreError),
     Load(LoadError),

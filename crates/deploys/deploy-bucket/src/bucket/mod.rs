@@ -33,7 +33,6 @@ pub struct Bucket {
 
 /// An object as it was read.
 pub struct Object {
-    /// Its content.
     pub bytes: Bytes,
     /// What a write can be conditioned on.
     pub revision: Revision,
@@ -53,7 +52,6 @@ pub struct Entry {
     pub name: String,
     /// When it was written, by the bucket's clock.
     pub written_at: DateTime<Utc>,
-    /// Its size.
     pub bytes: u64,
 }
 

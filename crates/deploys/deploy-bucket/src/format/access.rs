@@ -25,13 +25,11 @@ pub enum AccessRule {
 /// What a rule says about a request from outside to one actor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Admission<'rule> {
-    /// It is admitted.
     Always,
     /// It is admitted if the actor exists.
     IfActorExists,
     /// It is admitted if the caller has this permission.
     IfPermitted(&'rule str),
-    /// It is refused.
     Never,
 }
 

@@ -7,7 +7,6 @@ use std::{fmt, str::FromStr};
 /// Which version of an app the nodes run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Current {
-    /// The version.
     pub version: VersionId,
     /// The number of the switch. Every deploy and every rollback raises it.
     pub sequence: u64,

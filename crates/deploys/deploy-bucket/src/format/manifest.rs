@@ -7,7 +7,6 @@ use super::{
 use crate::error::{Error, Result, invalid};
 use std::{collections::BTreeMap, fmt, str::FromStr};
 
-/// The most classes of a version.
 pub const CLASSES_MAX: usize = 256;
 pub(crate) const MANIFEST_BYTES_MAX: usize = 1 << 20;
 const FORMAT_1: &str = "wasmkeep-manifest 1";
@@ -18,7 +17,6 @@ const FORMAT_2: &str = "wasmkeep-manifest 2";
 pub struct Class {
     /// The digest of `CLASS.wasm`.
     pub component: Digest,
-    /// The access rule.
     pub access: AccessRule,
     /// The digest of `CLASS.config`, if the class has configuration.
     pub config: Option<Digest>,

@@ -16,7 +16,6 @@ macro_rules! checked_text {
         pub struct $name(String);
 
         impl $name {
-            /// Returns the text.
             pub fn as_str(&self) -> &str {
                 &self.0
             }

@@ -6,7 +6,6 @@ use std::{collections::BTreeMap, fmt, io::Read, path::Path};
 
 /// The most bytes of the values of a class, in canonical form.
 pub const VALUES_BYTES_MAX: usize = 64 * 1024;
-/// The most values of a class.
 pub const VALUES_MAX: usize = 500;
 /// A file may also have comments, and may be UTF-16.
 const FILE_BYTES_MAX: usize = 16 * VALUES_BYTES_MAX;
@@ -115,7 +114,6 @@ impl Values {
         self.iter().map(|(name, value)| format!("{name}='{value}'\n")).collect()
     }
 
-    /// Returns one value.
     pub fn get(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(String::as_str)
     }
@@ -130,7 +128,6 @@ impl Values {
         self.0.keys().map(String::as_str)
     }
 
-    /// Returns whether there is no value.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -15,7 +15,6 @@ struct Reader<'a> {
     surface: Surface,
 }
 
-/// The sender of a message.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Sender {
     Client,

@@ -50,7 +50,6 @@ pub(super) struct Version {
 
 pub(super) struct Switch {
     pub(super) version: Version,
-    /// The number of the attempt.
     pub(super) attempt: usize,
     pub(super) began: Instant,
 }

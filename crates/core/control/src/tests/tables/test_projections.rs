@@ -119,7 +119,6 @@ pub(super) async fn server(store: &MemoryStore, projections: &[&'static dyn Proj
     start_server(store.clone(), config_with(projections)).await
 }
 
-/// Waits until a condition is true.
 pub(super) async fn wait_until<F: Future<Output = bool>>(what: &str, mut is_so: impl FnMut() -> F) {
     let waiting = async {
         while !is_so().await {
@@ -197,7 +196,6 @@ pub(super) async fn wait_until_ended(control: &ControlPlane, id: Uuid) -> Operat
     control.operations().get(id).await.unwrap()
 }
 
-/// Waits until an operation is done.
 pub(super) async fn wait_until_done(control: &ControlPlane, id: Uuid) -> Operation {
     let operation = wait_until_ended(control, id).await;
     assert_eq!(operation.state, OperationState::Done, "{operation:?}");
