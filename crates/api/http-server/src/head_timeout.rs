@@ -98,7 +98,8 @@ impl<S> HeadTimeout<S> {
 
     /// Also called for writes: what was read before a response was the rest of a body, and no head.
     fn end_head(&mut self) {
-        (self.head, self.timer) = (None, None);
+        self.head = None;
+        self.timer = None;
     }
 }
 

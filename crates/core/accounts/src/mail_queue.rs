@@ -120,10 +120,13 @@ impl MailQueue {
 
 /// How long it takes at most until an e-mail is sent or given up.
 pub(crate) fn max_delivery_time(pause: Duration) -> Duration {
-    let pauses = (1..ATTEMPTS_MAX).fold((pause, Duration::ZERO), |(pause, all), _| {
-        (pause.saturating_mul(PAUSE_FACTOR), all.saturating_add(pause))
-    });
-    pauses.1.saturating_add(Duration::from_secs(ATTEMPT_SECONDS_MAX * u64::from(ATTEMPTS_MAX)))
+    let mut next_pause = pause;
+    let mut all_pauses = Duration::ZERO;
+    for _ in 1..ATTEMPTS_MAX {
+        all_pauses = all_pauses.saturating_add(next_pause);
+        next_pause = next_pause.saturating_mul(PAUSE_FACTOR);
+    }
+    all_pauses.saturating_add(Duration::from_secs(ATTEMPT_SECONDS_MAX * u64::from(ATTEMPTS_MAX)))
 }
 
 /// Logs that a notice is not sent because the queue is full.
@@ -140,19 +143,22 @@ pub(crate) struct LinkRef {
 }
 
 /// Lists a link as in flight for as long as its e-mail is being sent.
-struct InFlight(Arc<MailQueue>, Option<Uuid>);
+struct InFlight {
+    queue: Arc<MailQueue>,
+    link: Option<Uuid>,
+}
 
 impl InFlight {
     fn new(queue: &Arc<MailQueue>, link: Option<Uuid>) -> Self {
         queue.in_flight_links().extend(link);
-        Self(Arc::clone(queue), link)
+        Self { queue: Arc::clone(queue), link }
     }
 }
 
 impl Drop for InFlight {
     fn drop(&mut self) {
-        if let Some(link) = self.1 {
-            self.0.in_flight_links().remove(&link);
+        if let Some(link) = self.link {
+            self.queue.in_flight_links().remove(&link);
         }
     }
 }

@@ -164,7 +164,8 @@ impl ControlPlane {
         loop {
             tokio::select! {
                 taken = &mut taking => {
-                    handle.set_progress(watch.progress());
+                    let (done, total) = watch.progress();
+                    handle.set_progress(done, total);
                     return taken;
                 }
                 () = tokio::time::sleep(PROGRESS_INTERVAL) => {

@@ -74,7 +74,10 @@ impl ControlPlane {
         keep: impl Fn(&DiffRow) -> bool + Send + 'static,
     ) -> Result<Diff, DiffError> {
         let bounds = DiffBounds { rows_max, steps_max: DIFF_STEPS_MAX };
-        let compare = move || before.0.diff_where(before.1, &after.0, after.1, &filter, bounds, &keep);
+        let (policy_before, time_before) = before;
+        let (policy_after, time_after) = after;
+        let compare =
+            move || policy_before.diff_where(time_before, &policy_after, time_after, &filter, bounds, &keep);
         self.run_comparison(client, compare).await
     }
 

@@ -86,7 +86,8 @@ impl Racer {
 
     async fn next_step(&mut self) {
         if let Some((position, release)) = self.arrivals.recv().await {
-            (self.position, self.release) = (position, release);
+            self.position = position;
+            self.release = release;
         }
     }
 

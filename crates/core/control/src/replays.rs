@@ -96,16 +96,13 @@ pub(crate) async fn state(
         Lookup::Running(outcome) => outcome,
     };
     let waiting = outcome.wait_for(Option::is_some);
-    let waited = tokio::time::timeout(policies.wait, waiting).await;
-    match waited {
-        Err(_) => Err(AsOfError::StillReplaying),
-        // The replay ended without an outcome, because the server is shutting down.
-        Ok(Err(_)) => Err(AsOfError::Busy),
-        Ok(Ok(outcome)) => match outcome.clone() {
-            Some(Ok(state)) => Ok(state),
-            Some(Err(error)) => Err(error.into()),
-            None => Err(AsOfError::StillReplaying),
-        },
+    let ended = tokio::time::timeout(policies.wait, waiting).await.map_err(|_| AsOfError::StillReplaying)?;
+    // A replay ends without an outcome if the server is shutting down.
+    let outcome = ended.map_err(|_| AsOfError::Busy)?;
+    match outcome.clone() {
+        Some(Ok(state)) => Ok(state),
+        Some(Err(error)) => Err(error.into()),
+        None => Err(AsOfError::StillReplaying),
     }
 }
 

@@ -36,19 +36,22 @@ const LISTEN_PAUSE_MIN: Duration = Duration::from_millis(100);
 const LISTEN_PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// Marks this server as not ready if the follower's task panics.
-struct PanicGuard(Arc<Shared>, bool);
+struct PanicGuard {
+    inner: Arc<Shared>,
+    has_returned: bool,
+}
 
 impl Drop for PanicGuard {
     fn drop(&mut self) {
-        if !self.1 {
-            self.0.health.fail(NotReady::FollowerEnded);
+        if !self.has_returned {
+            self.inner.health.fail(NotReady::FollowerEnded);
         }
     }
 }
 
 /// Follows until the server stops.
 pub(crate) async fn run(inner: Arc<Shared>) {
-    let mut guard = PanicGuard(Arc::clone(&inner), false);
+    let mut guard = PanicGuard { inner: Arc::clone(&inner), has_returned: false };
     let task = async {
         loop {
             tokio::select! {
@@ -59,7 +62,7 @@ pub(crate) async fn run(inner: Arc<Shared>) {
         }
     };
     inner.stop.run_until_cancelled(task).await;
-    guard.1 = true;
+    guard.has_returned = true;
 }
 
 async fn wait_for_notification(inner: &Shared) {

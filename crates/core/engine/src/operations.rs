@@ -120,7 +120,8 @@ impl OperationHandle {
     /// # Errors
     /// [`OperationCancelled`] once the operation was cancelled. A store that does not answer is not an error.
     pub async fn progress(&mut self, done: u64, total: u64, detail: &str) -> Result<(), OperationCancelled> {
-        (self.operation.done, self.operation.total) = (done, total);
+        self.operation.done = done;
+        self.operation.total = total;
         self.operation.detail = truncated(detail);
         if self.reported_at.is_none_or(|at| at.elapsed() >= PROGRESS_INTERVAL_MIN) {
             self.reported_at = Some(Instant::now());
@@ -138,8 +139,9 @@ impl OperationHandle {
     }
 
     /// Sets the progress without storing it. The next stored report includes it.
-    pub fn set_progress(&mut self, (done, total): (u64, u64)) {
-        (self.operation.done, self.operation.total) = (done, total);
+    pub fn set_progress(&mut self, done: u64, total: u64) {
+        self.operation.done = done;
+        self.operation.total = total;
     }
 
     async fn report(&mut self) {

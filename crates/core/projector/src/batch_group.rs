@@ -295,8 +295,8 @@ async fn stop_at_row(
         StoreError::Row { table, .. } => Some(table.as_str()),
         _ => None,
     };
-    let at = ((*before.policy).clone(), before.head);
-    let offset = find_faulty_event(at, &command, member.projection, table, &goal.policy)?;
+    let policy = (*before.policy).clone();
+    let offset = find_faulty_event(policy, before.head, &command, member.projection, table, &goal.policy)?;
     Ok(record_fault(projector, member, table_fault(offset, &causes(error))).await?)
 }
 

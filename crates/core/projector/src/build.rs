@@ -202,7 +202,8 @@ impl ProjectionRunner {
         }
         let comparison = Comparison { up_to: at.offset, digest: Hash::new(digest.finish()), differed };
         let build = self.builds.entry(context.operation.id).or_default();
-        (build.comparison, build.attempts) = (Some(comparison), 0);
+        build.comparison = Some(comparison);
+        build.attempts = 0;
         if context.operation.kind == BUILD {
             let detail = format!("built and compared at offset {}; ready to switch", at.offset);
             return self.end(&context.completed_operation(), OperationState::Done, &detail).await;

@@ -173,7 +173,8 @@ fn project_event(
 /// Finds the event of a command that results in a row which the database never accepts: the first whose rows don't fit
 /// their table, else the first that changes the named table, else the first of the command.
 pub(crate) fn find_faulty_event(
-    (policy, head): (Policy, Head),
+    policy: Policy,
+    head: Head,
     command: &[StoredEvent],
     projection: &'static dyn Projection,
     table: Option<&str>,

@@ -48,15 +48,14 @@ impl ProjectionRunner {
                 build.phase = Phase::Recording(task);
                 Ok(false)
             }
-            Phase::Recording(task) => match task.await {
-                Ok(Ok(())) => Ok(true),
-                Ok(Err(error)) => {
+            Phase::Recording(task) => match task.await.map_err(|_| RunnerError::Panicked)? {
+                Ok(()) => Ok(true),
+                Err(error) => {
                     build.retry_at = Some(Instant::now() + RECORD_RETRY_PAUSE);
                     let at = context.generation.checkpoint.offset;
                     let detail = truncated(&format!("in use, but not recorded yet: {error}"));
                     self.report_progress(context, at, at, &detail).await.map(|()| false)
                 }
-                Err(_) => Err(RunnerError::Panicked),
             },
             _ => {
                 let comparison = match build.comparison {

@@ -22,13 +22,16 @@ const FAILED_PAUSE_MIN: Duration = Duration::from_millis(100);
 const FAILED_PAUSE_MAX: Duration = Duration::from_secs(5);
 
 /// Logs and records the end of the runner, if it panics.
-struct PanicGuard(Arc<Projector>, bool);
+struct PanicGuard {
+    projector: Arc<Projector>,
+    has_returned: bool,
+}
 
 impl Drop for PanicGuard {
     fn drop(&mut self) {
-        if !self.1 {
+        if !self.has_returned {
             tracing::error!("the task that updates the tables has failed: restart the server");
-            self.0.tables.record_runner_end();
+            self.projector.tables.record_runner_end();
         }
     }
 }
@@ -38,9 +41,9 @@ async fn run(projector: Arc<Projector>) {
     if projector.config.projections.is_empty() {
         return;
     }
-    let mut guard = PanicGuard(Arc::clone(&projector), false);
+    let mut guard = PanicGuard { projector: Arc::clone(&projector), has_returned: false };
     projector.engine.stop_signal().run_until_cancelled(run_rounds(&projector)).await;
-    guard.1 = true;
+    guard.has_returned = true;
 }
 
 async fn run_rounds(projector: &Arc<Projector>) {

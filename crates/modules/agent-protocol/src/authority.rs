@@ -60,7 +60,8 @@ impl Authority {
     ) -> io::Result<Certificate> {
         let mut params = named(subject);
         let epoch = date_time_ymd(1970, 1, 1);
-        (params.not_before, params.not_after) = (epoch + valid.start, epoch + valid.end);
+        params.not_before = epoch + valid.start;
+        params.not_after = epoch + valid.end;
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         params.signed_by(&PublicKey(public_key), &self.issuer).map_err(io::Error::other)
     }

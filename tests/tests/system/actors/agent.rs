@@ -36,7 +36,7 @@ async fn start_site(s3: &S3) -> Site {
     let bucket = Bucket::open(&address, Some(&credentials)).unwrap();
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_agents(1).unwrap();
     let installation = credentials.iter().fold(installation, |it, (name, value)| it.with_env(name, value));
-    let site = Site::start(installation, (address, bucket, None), tempfile::tempdir().unwrap()).await;
+    let site = Site::start(installation, address, bucket, None, tempfile::tempdir().unwrap()).await;
     fs::create_dir_all(site.path("agent/runtimes/actors")).unwrap();
     site.write("agent/runtimes/actors/aws.env", credentials.to_canonical());
     site.write("agent/runtimes/actors/room.env", "GREETING=Moin\n");

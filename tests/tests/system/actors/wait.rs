@@ -28,8 +28,9 @@ async fn deploy_waits_for_the_nodes_and_names_one_that_refuses() {
     assert!(refused.stdout.contains("(sequence 3)"), "{refused:?}");
 
     // The paused node still reports its problem with the version before, which is no refusal of this one.
-    let have_refused =
-        async || site.stored().heartbeats().await.unwrap().iter().all(|it| it.1.problem.is_some());
+    let have_refused = async || {
+        site.stored().heartbeats().await.unwrap().iter().all(|(_, heartbeat, _)| heartbeat.problem.is_some())
+    };
     eventually("both nodes report their problem", PATIENCE_SECONDS, have_refused).await.unwrap();
     nodes[1].signal("STOP");
     let late = site.deploy("--rollback --wait 2s").await;

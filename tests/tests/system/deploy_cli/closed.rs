@@ -83,7 +83,7 @@ async fn versions_of_one_app_are_limited_in_bytes() {
     let bucket = Bucket::open(&address, None).unwrap();
     let installation =
         Installation::new(DatabaseKind::Sqlite).unwrap().with_env("CHARTER_APP_MEBIBYTES_MAX", "1");
-    let site = Site::start(installation, (address, bucket, None), folder).await;
+    let site = Site::start(installation, address, bucket, None, folder).await;
     let mut component = fs::read(site.path("x.wasm")).unwrap();
     // With a custom section of 256 KiB without a name, three copies fit.
     component.extend([0, 0x80, 0x80, 0x10]);

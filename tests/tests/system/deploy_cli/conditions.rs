@@ -138,7 +138,7 @@ async fn neither_server_nor_node_starts_on_a_bucket_that_ignores_conditions() {
 async fn server_that_could_not_probe_starts_and_probes_before_a_deploy() {
     let (mock, address) = Mock::start(Some(Fault::DeniesAll)).await;
     let bucket = open(&address);
-    let site = Site::start(installation(), (address, bucket, None), tempfile::tempdir().unwrap()).await;
+    let site = Site::start(installation(), address, bucket, None, tempfile::tempdir().unwrap()).await;
     mock.lock().unwrap().fault = Some(Fault::IgnoresIfMatch);
 
     site.deploy("--actor room=x.wasm").await.fails(5, "(bucket_ignores_conditions)");

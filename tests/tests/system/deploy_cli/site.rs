@@ -81,7 +81,7 @@ impl Site {
         let address = folder.path().join("bucket").display().to_string();
         let bucket = Bucket::open(&address, None).unwrap();
         let installation = Installation::new(DatabaseKind::Sqlite);
-        Self::start(installation.unwrap(), (address, bucket, None), folder).await
+        Self::start(installation.unwrap(), address, bucket, None, folder).await
     }
 
     /// Starts two servers on PostgreSQL.
@@ -93,12 +93,14 @@ impl Site {
         let installation =
             credentials.iter().fold(installation, |it, (name, value)| it.with_env(name, value));
         let address = s3.address_through(proxy.port, "cli");
-        Self::start(installation, (address, bucket, Some(proxy)), tempfile::tempdir().unwrap()).await
+        Self::start(installation, address, bucket, Some(proxy), tempfile::tempdir().unwrap()).await
     }
 
     pub(crate) async fn start(
         installation: Installation,
-        (address, bucket, proxy): (String, Bucket, Option<Proxy>),
+        address: String,
+        bucket: Bucket,
+        proxy: Option<Proxy>,
         folder: tempfile::TempDir,
     ) -> Self {
         let installation = installation.with_env("CHARTER_BUCKET", &address).with_env(

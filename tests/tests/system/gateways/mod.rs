@@ -109,7 +109,7 @@ async fn gateway_enforces(program: &str) {
         assert_eq!(got, Value::Null, "the application got a request for another host");
     }
 
-    expect_statuses(&mut front, by_token, by_cookie, &narrow).await;
+    expect_statuses(&mut front, &token, &cookies, &narrow).await;
     // The gateway may replace or drop such headers. The decision is about the real request in any case.
     let forged = [("X-Forwarded-Uri", "/static/a"), ("X-Forwarded-Method", "GET")];
     assert_eq!(front.send(SURVIVAL, &forged).await.0, 401);
@@ -128,7 +128,9 @@ async fn gateway_enforces(program: &str) {
     }
 }
 
-async fn expect_statuses(front: &mut Front, token: (&str, &str), cookie: (&str, &str), narrow: &str) {
+async fn expect_statuses(front: &mut Front, bearer: &str, cookies: &str, narrow: &str) {
+    let token = ("Authorization", bearer);
+    let cookie = ("Cookie", cookies);
     let unknown = format!("Bearer cht_{}", "A".repeat(43));
     for (request, headers, expected) in [
         ("GET /servers/surviva%6C/logs?next=/../x", &[token][..], 200),

@@ -148,7 +148,8 @@ async fn no_admission_webhook() {
     );
     site.refused("admin", "charter-kubernetes check", "problem  admission policies");
     let (_, end) = site.escalate(9).await;
-    (site.connector, site.server) = (None, None);
+    site.connector = None;
+    site.server = None;
     site.wait_for_end("expiry, with the connector and Charter killed", end).await;
 }
 

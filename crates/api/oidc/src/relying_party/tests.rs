@@ -316,7 +316,8 @@ async fn unknown_key_requests_new_keys_at_most_every_30_seconds() {
     // The provider switches to another key.
     {
         let mut state = provider.state.lock().unwrap();
-        (state.key, state.kid) = (rcgen::KeyPair::generate().unwrap(), "two");
+        state.key = rcgen::KeyPair::generate().unwrap();
+        state.kid = "two";
     }
     sign_in(NOW + 30).await.unwrap();
     assert_eq!(provider.take_requests(), ["token", "keys"]);

@@ -110,7 +110,8 @@ pub(super) async fn set_up_with_mail(
     });
     change(&mut config);
     let started = start(&store, config).await.unwrap();
-    (fixture.control, fixture.setup_code) = (started.control, started.setup_code);
+    fixture.control = started.control;
+    fixture.setup_code = started.setup_code;
     let code = fixture.setup_code.clone().unwrap();
     let receipt = fixture
         .control

@@ -40,7 +40,10 @@ struct WaitingTask {
 }
 
 /// The permit to run a task. It is released when this is dropped.
-pub struct BlockingPermit(Arc<PoolState>, ClientKey);
+pub struct BlockingPermit {
+    pool: Arc<PoolState>,
+    client: ClientKey,
+}
 
 /// As many tasks wait as may, or other clients need the rest of the queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -126,7 +129,7 @@ impl BlockingPool {
         let starts_now = self.0.can_start(&queue, client);
         starts_now.then(|| {
             queue.running.add(client, 1);
-            BlockingPermit(Arc::clone(&self.0), client)
+            BlockingPermit { pool: Arc::clone(&self.0), client }
         })
     }
 }
@@ -144,7 +147,7 @@ impl PoolState {
     fn start_waiting(self: &Arc<Self>) {
         while let Some(WaitingTask { client, sender, .. }) = self.take_next() {
             // A permit that no task waits for any more is released when it is dropped here, with the queue unlocked.
-            drop(sender.send(BlockingPermit(Arc::clone(self), client)));
+            drop(sender.send(BlockingPermit { pool: Arc::clone(self), client }));
         }
     }
 
@@ -163,8 +166,8 @@ impl PoolState {
 
 impl Drop for BlockingPermit {
     fn drop(&mut self) {
-        self.0.queue().running.remove(self.1, 1);
-        self.0.start_waiting();
+        self.pool.queue().running.remove(self.client, 1);
+        self.pool.start_waiting();
     }
 }
 

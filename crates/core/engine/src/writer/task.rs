@@ -61,21 +61,24 @@ impl From<LoadError> for BatchError {
 }
 
 /// Marks this server as not ready if the writer's task panics.
-struct PanicGuard(Arc<Shared>, bool);
+struct PanicGuard {
+    inner: Arc<Shared>,
+    has_returned: bool,
+}
 
 impl Drop for PanicGuard {
     fn drop(&mut self) {
-        if !self.1 {
-            self.0.health.fail(NotReady::WriterEnded);
+        if !self.has_returned {
+            self.inner.health.fail(NotReady::WriterEnded);
         }
     }
 }
 
 /// Writes until the server stops, then completes what is queued.
 pub(crate) async fn run(inner: Arc<Shared>, jobs: Jobs) {
-    let mut guard = PanicGuard(Arc::clone(&inner), false);
+    let mut guard = PanicGuard { inner: Arc::clone(&inner), has_returned: false };
     process_queue(&inner, jobs).await;
-    guard.1 = true;
+    guard.has_returned = true;
 }
 
 /// Messages that were taken from the queue.

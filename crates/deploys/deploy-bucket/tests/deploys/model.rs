@@ -22,17 +22,27 @@ const RULES: &[&str] = &[
 const CLASSES: &[&str] = &["room", "clock"];
 const CONFIGS: &[&str] = &["", "A='1'\n", "A='2'\nB='1'\n"];
 
-/// Every kind of request: the actor's name, whether the actor exists, and the caller's permission.
-fn requests() -> impl Iterator<Item = (&'static str, bool, &'static str)> {
-    let actors = ["a", "b", "c"].into_iter().flat_map(|name| [(name, false), (name, true)]);
-    actors.flat_map(|(name, exists)| ["none", "x.p", "x.q"].map(|held| (name, exists, held)))
+#[derive(Debug, Clone, Copy)]
+struct Request {
+    actor: &'static str,
+    actor_exists: bool,
+    /// The one permission that the caller has.
+    permission: &'static str,
 }
 
-fn admits(rule: &str, (name, exists, held): (&str, bool, &str)) -> bool {
-    let is_listed = rule.split([':', ',']).any(|word| word == name);
+/// Every kind of request.
+fn requests() -> impl Iterator<Item = Request> {
+    let actors = ["a", "b", "c"].into_iter().flat_map(|name| [(name, false), (name, true)]);
+    actors.flat_map(|(actor, actor_exists)| {
+        ["none", "x.p", "x.q"].map(|permission| Request { actor, actor_exists, permission })
+    })
+}
+
+fn admits(rule: &str, request: Request) -> bool {
+    let is_listed = rule.split([':', ',']).any(|word| word == request.actor);
     rule == "open"
-        || (rule.starts_with("existing") && (exists || is_listed))
-        || rule == format!("permission:{held}")
+        || (rule.starts_with("existing") && (request.actor_exists || is_listed))
+        || rule == format!("permission:{}", request.permission)
 }
 
 fn admits_more(rule: &str, other: &str) -> bool {
@@ -43,11 +53,11 @@ fn admits_more(rule: &str, other: &str) -> bool {
 fn every_rule_admits_what_the_model_admits() {
     for text in RULES {
         let rule: AccessRule = text.parse().unwrap();
-        for request @ (name, exists, held) in requests() {
-            let is_admitted = match rule.admission(&name.parse().unwrap()) {
+        for request in requests() {
+            let is_admitted = match rule.admission(&request.actor.parse().unwrap()) {
                 Admission::Always => true,
-                Admission::IfActorExists => exists,
-                Admission::IfPermitted(key) => key == held,
+                Admission::IfActorExists => request.actor_exists,
+                Admission::IfPermitted(key) => key == request.permission,
                 Admission::Never => false,
             };
             assert_eq!(is_admitted, admits(text, request), "{text}: {request:?}");

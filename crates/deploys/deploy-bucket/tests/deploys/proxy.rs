@@ -45,7 +45,8 @@ impl Proxy {
     /// path, `step_in` runs while the client waits.
     pub(crate) async fn start(
         server: u16,
-        (method, path_end): (&'static str, &'static str),
+        method: &'static str,
+        path_end: &'static str,
         step_in: impl Future<Output = Reply> + Send + 'static,
     ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -34,7 +34,7 @@ async fn everything_holds_on_s3() {
 async fn deploy_of_rules_copies_inside_the_server(server: &S3) {
     let direct = open(server, server.port(), "copies");
     deploy(&direct, &["actor room=A", "config room=A=1"]).await;
-    let proxy = Proxy::start(server.port(), ("PUT", ""), ready(Reply::Original)).await;
+    let proxy = Proxy::start(server.port(), "PUT", "", ready(Reply::Original)).await;
 
     let plan = deploy(&open(server, proxy.port, "copies"), &["access room=internal"]).await;
 
@@ -57,7 +57,7 @@ async fn deploy_of_rules_copies_inside_the_server(server: &S3) {
 /// The client repeats the write, and the server refuses that because of the first one.
 async fn lost_response_is_no_conflict(server: &S3) {
     for (code, current) in [("actor room=A", format!("{X} 1")), ("actor room=B", format!("{Y} 2"))] {
-        let proxy = Proxy::start(server.port(), ("PUT", "/current"), ready(Reply::ServerError)).await;
+        let proxy = Proxy::start(server.port(), "PUT", "/current", ready(Reply::ServerError)).await;
         let app = open(server, proxy.port, "lost");
         let plan = uploaded(&app, &[code]).await;
 
@@ -75,7 +75,7 @@ async fn lost_response_is_no_conflict_after_the_next_deploy(server: &S3) {
         deploy(&direct, &["actor room=B"]).await;
         Reply::ServerError
     };
-    let proxy = Proxy::start(server.port(), ("PUT", "/current"), next_deploy).await;
+    let proxy = Proxy::start(server.port(), "PUT", "/current", next_deploy).await;
     let app = open(server, proxy.port, "built-upon");
 
     assert_eq!(app.switch(&plan).await, Ok(()));
@@ -88,7 +88,7 @@ async fn lost_refusal_is_still_a_conflict(server: &S3) {
     history(&direct, "A").await;
     let plan = uploaded(&direct, &["actor room=C"]).await;
     history(&direct, "B").await;
-    let proxy = Proxy::start(server.port(), ("PUT", "/current"), ready(Reply::ServerError)).await;
+    let proxy = Proxy::start(server.port(), "PUT", "/current", ready(Reply::ServerError)).await;
 
     assert_eq!(open(server, proxy.port, "refused").switch(&plan).await, Err(Error::Conflict));
 
@@ -105,7 +105,7 @@ async fn collection_deletes_the_manifest_first_and_stops_when_current_changes(se
         history(&direct, "D").await;
         Reply::Original
     };
-    let proxy = Proxy::start(server.port(), ("DELETE", ""), other_deploy).await;
+    let proxy = Proxy::start(server.port(), "DELETE", "", other_deploy).await;
     let app = open(server, proxy.port, "collected");
 
     let collection = app.collect(keeping(0)).await.unwrap();

@@ -102,7 +102,8 @@ impl Version {
     /// Returns `ran`, or the code of the refusal.
     pub(super) fn decide(
         &self,
-        (class, name): (&str, &str),
+        class: &str,
+        name: &str,
         credential: Credential,
         exists: bool,
     ) -> &'static str {
@@ -122,7 +123,7 @@ impl Version {
             let cases = [Credential::None, Credential::Permitted].map(|it| [(it, false), (it, true)]);
             names.into_iter().any(|name| {
                 cases.as_flattened().iter().any(|(credential, exists)| {
-                    let ran = |version: &Self| version.decide((class, name), *credential, *exists) == "ran";
+                    let ran = |version: &Self| version.decide(class, name, *credential, *exists) == "ran";
                     ran(self) && !ran(other)
                 })
             })
@@ -175,7 +176,8 @@ pub(super) async fn replay(site: &Site, attempts: &[Attempt]) -> Vec<Switch> {
             }
             Change::Deploy { build, rule } => {
                 let mut version = lineage.last().cloned().unwrap_or_default();
-                (version.id, version.greeting) = (event.switch.version.clone(), label(attempt));
+                version.id = event.switch.version.clone();
+                version.greeting = label(attempt);
                 version.build = build.unwrap_or(version.build);
                 version.rules.extend(rule);
                 version.assert_stored(site, lineage.last()).await;

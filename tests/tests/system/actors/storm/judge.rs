@@ -64,7 +64,7 @@ impl Judge<'_> {
             return outcome;
         }
         let decide =
-            |it: &Exchange, exists| self.version(it).decide((class, name), it.request.credential, exists);
+            |it: &Exchange, exists| self.version(it).decide(class, name, it.request.credential, exists);
         let may_have_created = |it: &&Exchange| {
             it.began < exchange.ended
                 && (it.is_uncertain() || it.outcome() == "ran" && decide(it, false) == "ran")

@@ -285,7 +285,8 @@ impl Storm {
     }
 
     async fn cut_all(&mut self) {
-        let [during, after] = [self.any_change(), self.any_deploy()];
+        let during = self.any_change();
+        let after = self.any_deploy();
         let delay = self.rng.below(20);
         let set = |mode| self.proxies.iter().chain(&self.site.proxy).for_each(|proxy| proxy.set(mode));
         tokio::join!(self.attempt(during), async {
