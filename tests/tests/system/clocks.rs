@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 const HOUR: u32 = 3_600;
 const DAY: u32 = 24 * HOUR;
 const FORTY_DAYS: i64 = 40 * DAY as i64;
-const PATIENCE_SECONDS: u64 = 60;
+const TIMEOUT_SECONDS: u64 = 60;
 
 fn installation_with(clock: &SettableClock) -> Installation {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
@@ -38,7 +38,7 @@ async fn may(admin: &Caller, permission: &str) -> bool {
 
 async fn wait_for_fault(admin: &Caller, fault: Option<&str>) {
     let is_reported = async || get(admin, "/clock").await["fault"].as_str() == fault;
-    eventually("the state of the clock is reported", PATIENCE_SECONDS, is_reported).await.unwrap();
+    eventually("the state of the clock is reported", TIMEOUT_SECONDS, is_reported).await.unwrap();
 }
 
 async fn degraded(server: &Server) -> String {
@@ -77,7 +77,7 @@ async fn jumps_of_a_running_server_end_nothing_early_and_prolong_nothing() {
     wait_for_fault(&admin, Some("log_ahead")).await;
     let end = SystemClock.now().plus_seconds(4);
     post(&admin, "/grants", grant_until("core.role.read", end), 201).await;
-    eventually("its end passes", PATIENCE_SECONDS, async || SystemClock.now() > end).await.unwrap();
+    eventually("its end passes", TIMEOUT_SECONDS, async || SystemClock.now() > end).await.unwrap();
     assert!(!may(&admin, "core.role.read").await);
 
     clock.set_offset(0).unwrap();
@@ -106,7 +106,7 @@ async fn start_with_a_clock_that_is_ahead_erases_no_user_and_can_be_corrected() 
     let for_an_hour = grant_until("core.role.read", began.plus_seconds(40 * DAY + HOUR));
     post(&signed_in_ahead, "/grants", for_an_hour, 201).await;
     let erasures_wait = async || degraded(&server).await.contains("erasures wait");
-    eventually("erasures wait", PATIENCE_SECONDS, erasures_wait).await.unwrap();
+    eventually("erasures wait", TIMEOUT_SECONDS, erasures_wait).await.unwrap();
     server.stop().unwrap();
 
     clock.set_offset(0).unwrap();

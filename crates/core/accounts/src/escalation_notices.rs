@@ -16,11 +16,11 @@ const RECIPIENTS_MAX: usize = 50;
 /// Returns who hears of an event, the start of the subject, and the verb of the command that they may want to run.
 fn audience(
     policy: &Policy,
-    it: &Escalation,
+    escalation: &Escalation,
     event: EscalationEvent<'_>,
 ) -> Option<(BTreeSet<UserId>, &'static str, &'static str)> {
-    let rules = &it.request.rules;
-    let requester = [it.request.user].into();
+    let rules = &escalation.request.rules;
+    let requester = [escalation.request.user].into();
     let members = rules.approvers.into_iter().flat_map(|group| policy.members(group));
     let approvers =
         members.filter(|user| policy.user(*user).is_some_and(|user| user.is_active())).take(RECIPIENTS_MAX);
@@ -57,9 +57,9 @@ impl Accounts {
         };
         for event in &events {
             let Area::Escalation(event) = event.area() else { continue };
-            let Some(it) = event.escalation().and_then(|id| policy.escalation(id)) else { continue };
-            let Some((users, headline, verb)) = audience(&policy, it, event) else { continue };
-            let Escalation { id, request, role_name, scope_name, ends_at, .. } = it;
+            let Some(escalation) = event.escalation().and_then(|id| policy.escalation(id)) else { continue };
+            let Some((users, headline, verb)) = audience(&policy, escalation, event) else { continue };
+            let Escalation { id, request, role_name, scope_name, ends_at, .. } = escalation;
             let requester = self
                 .profile(request.user)
                 .await
@@ -75,7 +75,7 @@ impl Accounts {
                 duration_text(request.seconds),
                 request.reason,
                 request.ticket.as_deref().unwrap_or("none"),
-                it.state(self.engine.now()).as_str()
+                escalation.state(self.engine.now()).as_str()
             );
             for user in users.into_iter().filter(|user| Some(*user) != actor) {
                 let names = self.profile(user).await;

@@ -3,7 +3,7 @@
 use crate::{
     clock::{ClockFault, ClockStatus, LogTime},
     engine::Engine,
-    shared::Shared,
+    engine_state::EngineState,
 };
 use charter_commands::CLOCK_TOLERANCE_MICROS;
 use charter_events::Timestamp;
@@ -28,7 +28,7 @@ impl Engine {
     }
 }
 
-fn status(inner: &Shared) -> ClockStatus {
+fn status(inner: &EngineState) -> ClockStatus {
     let log = LogTime::of(&inner.published.policy());
     inner.clock.read_host(log);
     let now = inner.clock.now(log);
@@ -38,7 +38,7 @@ fn status(inner: &Shared) -> ClockStatus {
     ClockStatus { clock, now, fault }
 }
 
-pub(crate) async fn run(inner: Arc<Shared>) {
+pub(crate) async fn run(inner: Arc<EngineState>) {
     let mut last_fault = None;
     let mut readings: u32 = 0;
     loop {

@@ -57,9 +57,9 @@ pub(crate) struct Job {
     pub(crate) reply: oneshot::Sender<Result<Receipt, CommandError>>,
     /// The span of the command, from the queue to its answer.
     pub(crate) span: Span,
-    /// The place of the command in the queue. If the caller stops waiting, it is free only after the command was
-    /// decided.
-    pub(crate) place: Permits,
+    /// Counts the command against its caller's share of the queue until it is decided, even if the caller stops
+    /// waiting.
+    pub(crate) permit: Permits,
 }
 
 pub(crate) enum WriterMessage {
@@ -74,13 +74,13 @@ pub(crate) type Jobs = mpsc::Receiver<WriterMessage>;
 /// The sending end of the queue, and the pool that limits what each caller may have in it.
 pub(crate) struct Queue {
     pub(crate) sender: mpsc::Sender<WriterMessage>,
-    pub(crate) places: PermitPool,
+    pub(crate) permits: PermitPool,
 }
 
 impl Queue {
     pub(crate) fn new(commands_max: usize) -> (Self, Jobs) {
         let (sender, jobs) = mpsc::channel(commands_max.max(1));
-        (Self { sender, places: PermitPool::new(commands_max.max(1)) }, jobs)
+        (Self { sender, permits: PermitPool::new(commands_max.max(1)) }, jobs)
     }
 
     /// Returns how many commands wait.

@@ -2,13 +2,13 @@
 
 use crate::{
     config::EngineConfig,
+    engine_state::EngineState,
     error::CommandError,
     health::{NotReady, Readiness, StreamFault},
     listener::Listener,
     log_follower,
     published_policy::{State, VersionNotReached},
     request::{Receipt, Request, RequestMeta},
-    shared::Shared,
     snapshots,
     store_connectivity::{Freshness, with_timeout},
     writer,
@@ -25,7 +25,7 @@ use uuid::Uuid;
 /// A running engine. Clones share the same state.
 #[derive(Clone)]
 pub struct Engine {
-    pub(crate) inner: Arc<Shared>,
+    pub(crate) inner: Arc<EngineState>,
 }
 
 impl std::fmt::Debug for Engine {

@@ -11,6 +11,7 @@ mod command_queue;
 mod config;
 mod credential;
 mod engine;
+mod engine_state;
 mod error;
 #[cfg(feature = "failpoints")]
 pub mod failpoints;
@@ -27,7 +28,6 @@ mod periodic;
 mod preview;
 mod published_policy;
 mod request;
-mod shared;
 mod snapshots;
 mod start;
 mod store_connectivity;

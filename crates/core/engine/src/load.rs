@@ -233,12 +233,12 @@ pub(crate) async fn usable_snapshot(
     store: &dyn Store,
     head: &Head,
 ) -> Result<Option<(Policy, Head)>, LoadError> {
-    let wanted = SnapshotFilter {
+    let filter = SnapshotFilter {
         format: Policy::SNAPSHOT_FORMAT,
         code_version: CODE_VERSION.to_owned(),
         at_most: Some(head.offset),
     };
-    let SnapshotSearch { snapshot, skipped: ignored } = store.latest(&wanted).await?;
+    let SnapshotSearch { snapshot, skipped: ignored } = store.latest(&filter).await?;
     for SkippedSnapshot { name, why } in ignored {
         tracing::info!(name, why, "a snapshot was skipped");
     }

@@ -9,10 +9,10 @@
 use crate::{
     boot_time::BootInstant,
     clock::LogTime,
+    engine_state::EngineState,
     follower_signals::FollowerSignals,
     health::NotReady,
     load::{LoadError, folding_if_behind, page_limit},
-    shared::Shared,
     store_connectivity::with_timeout,
 };
 use charter_events::Offset;
@@ -37,7 +37,7 @@ const LISTEN_PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// Marks this server as not ready if the follower's task panics.
 struct PanicGuard {
-    inner: Arc<Shared>,
+    inner: Arc<EngineState>,
     has_returned: bool,
 }
 
@@ -50,7 +50,7 @@ impl Drop for PanicGuard {
 }
 
 /// Follows until the server stops.
-pub(crate) async fn run(inner: Arc<Shared>) {
+pub(crate) async fn run(inner: Arc<EngineState>) {
     let mut guard = PanicGuard { inner: Arc::clone(&inner), has_returned: false };
     let task = async {
         loop {
@@ -65,7 +65,7 @@ pub(crate) async fn run(inner: Arc<Shared>) {
     guard.has_returned = true;
 }
 
-async fn wait_for_notification(inner: &Shared) {
+async fn wait_for_notification(inner: &EngineState) {
     sleep(NOTIFICATION_INTERVAL_MIN).await;
     tokio::select! {
         () = inner.log_follower.head_announced.notified() => {}
@@ -73,7 +73,7 @@ async fn wait_for_notification(inner: &Shared) {
     }
 }
 
-async fn wait_for_interval(inner: &Shared) {
+async fn wait_for_interval(inner: &EngineState) {
     let outcome_unknown = inner.log_follower.outcome_unknown.load(Ordering::Relaxed);
     match inner.config.follow_every {
         Some(every) if inner.connectivity.is_failing() => sleep(every.max(RETRY_PAUSE)).await,
@@ -85,7 +85,7 @@ async fn wait_for_interval(inner: &Shared) {
 
 /// Runs another round and waits for it, with a timeout. Returns whether it succeeded. For callers that must not decide
 /// on less than what the log held when they called.
-pub(crate) async fn follow_now(inner: &Shared) -> bool {
+pub(crate) async fn follow_now(inner: &EngineState) -> bool {
     let follower = &inner.log_follower;
     let before = follower.rounds_started.load(Ordering::SeqCst);
     let mut progress = follower.progress.subscribe();
@@ -98,7 +98,7 @@ pub(crate) async fn follow_now(inner: &Shared) -> bool {
     }
 }
 
-async fn run_round(inner: &Arc<Shared>) {
+async fn run_round(inner: &Arc<EngineState>) {
     let number = inner.log_follower.rounds_started.fetch_add(1, Ordering::SeqCst).saturating_add(1);
     let result = follow(inner).await;
     if let Err(error) = &result {
@@ -120,7 +120,7 @@ async fn run_round(inner: &Arc<Shared>) {
 
 /// Does not report damage, because the answer may come from a replica that lags behind. Locking the head shows the
 /// truth.
-fn report_failure(inner: &Shared, error: &LoadError) {
+fn report_failure(inner: &EngineState, error: &LoadError) {
     let reason = match error.not_ready() {
         NotReady::Damaged { .. } => NotReady::StoreUnavailable,
         reason => reason,
@@ -142,12 +142,12 @@ fn has_store_answered(result: &Result<(), LoadError>) -> bool {
     }
 }
 
-pub(crate) fn record_unavailability(inner: &Shared) {
+pub(crate) fn record_unavailability(inner: &EngineState) {
     let duration = inner.connectivity.unavailable_for().unwrap_or_default();
     metrics::gauge!("charter_store_unavailable_seconds").set(duration.as_secs_f64());
 }
 
-async fn follow(inner: &Shared) -> Result<(), LoadError> {
+async fn follow(inner: &EngineState) -> Result<(), LoadError> {
     // Read before the log is polled, because the writer's own commits may overtake the answer.
     let state = inner.published.load();
     let polled_at = BootInstant::now();
@@ -188,7 +188,7 @@ pub(crate) fn record_head_metrics(head: Offset, lag_events: u64) {
 }
 
 /// Receives the notifications of other servers. This is only an optimization: without it, the log is still polled.
-pub(crate) async fn listen(inner: Arc<Shared>) {
+pub(crate) async fn listen(inner: Arc<EngineState>) {
     if inner.config.follow_every.is_none() {
         return;
     }
@@ -228,7 +228,7 @@ async fn forward_notifications(
 }
 
 /// Notifies the other servers of this server's commits. Several commits may share a notification.
-pub(crate) async fn announce(inner: Arc<Shared>) {
+pub(crate) async fn announce(inner: Arc<EngineState>) {
     let mut committed_head = inner.log_follower.committed_head.subscribe();
     let task = async {
         while committed_head.changed().await.is_ok() {

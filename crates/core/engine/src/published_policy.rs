@@ -70,19 +70,19 @@ impl Published {
     /// Waits until the policy has reached a version, and returns the newest one. Fails after the given time.
     pub(crate) async fn wait_for_version(
         &self,
-        wanted: Offset,
+        requested: Offset,
         wait: Duration,
     ) -> Result<Arc<Policy>, VersionNotReached> {
         let policy = self.policy();
-        if policy.version() >= wanted {
+        if policy.version() >= requested {
             return Ok(policy);
         }
         let mut versions = self.version.subscribe();
-        let reached = tokio::time::timeout(wait, versions.wait_for(|version| *version >= wanted)).await;
+        let reached = tokio::time::timeout(wait, versions.wait_for(|version| *version >= requested)).await;
         let policy = self.policy();
         match reached {
-            _ if policy.version() >= wanted => Ok(policy),
-            Ok(_) | Err(_) => Err(VersionNotReached { requested: wanted, current: policy.version() }),
+            _ if policy.version() >= requested => Ok(policy),
+            Ok(_) | Err(_) => Err(VersionNotReached { requested, current: policy.version() }),
         }
     }
 }

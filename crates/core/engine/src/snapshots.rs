@@ -1,7 +1,7 @@
 //! Writes snapshots of the policy, regularly and at shutdown. Without a snapshot, the next start is slower, and nothing
 //! else.
 
-use crate::shared::Shared;
+use crate::engine_state::EngineState;
 use charter_policy::{CODE_VERSION, Policy};
 use charter_store::{Snapshot, SnapshotHeader, background::Priority, causes};
 use std::{
@@ -10,7 +10,7 @@ use std::{
 };
 
 /// Checks regularly whether enough events or enough time have passed since the last snapshot.
-pub(crate) async fn run(inner: Arc<Shared>) {
+pub(crate) async fn run(inner: Arc<EngineState>) {
     let config = &inner.config;
     let mut last_written = Instant::now();
     while inner.stop.run_until_cancelled(tokio::time::sleep(config.snapshot_check_every)).await.is_some() {
@@ -24,7 +24,7 @@ pub(crate) async fn run(inner: Arc<Shared>) {
 }
 
 /// Writes a snapshot of the published policy, unless the last one has the same version.
-pub(crate) async fn write_if_newer(inner: &Arc<Shared>) {
+pub(crate) async fn write_if_newer(inner: &Arc<EngineState>) {
     let state = inner.published.load();
     let version = state.head.offset;
     if version.get() <= inner.last_snapshot.load(Ordering::Relaxed) {

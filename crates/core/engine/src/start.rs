@@ -7,6 +7,7 @@ use crate::{
     command_queue::{Jobs, Queue},
     config::EngineConfig,
     engine::Engine,
+    engine_state::EngineState,
     error::StartError,
     fair_share::BlockingPool,
     follower_signals::FollowerSignals,
@@ -16,7 +17,6 @@ use crate::{
     load::{Folded, fold_log},
     log_follower,
     published_policy::Published,
-    shared::Shared,
     snapshots,
     store_connectivity::StoreConnectivity,
     verify, writer,
@@ -111,9 +111,9 @@ fn assemble(
     clock: SteeredClock,
     servers: Servers,
     folded: Folded,
-) -> (Arc<Shared>, Jobs) {
+) -> (Arc<EngineState>, Jobs) {
     let (queue, jobs) = Queue::new(config.queue_commands_max);
-    let inner = Shared {
+    let inner = EngineState {
         published: Published::new(folded.policy, folded.head),
         health: Health::default(),
         connectivity: StoreConnectivity::new(config.follow_every.map(|every| every + config.store_wait)),
@@ -133,7 +133,7 @@ fn assemble(
 }
 
 /// Renews the lease of this server until it stops.
-async fn renew_lease(inner: Arc<Shared>) {
+async fn renew_lease(inner: Arc<EngineState>) {
     let config = &inner.config;
     let every = config.lease_renew_every.min(config.lease_duration / 2);
     let mut failing = false;

@@ -1,7 +1,7 @@
 //! Verifies the whole log in the background, because a start verifies only what it folds. After a fault the server is
 //! not ready and refuses commands, and reports the first damaged offset.
 
-use crate::{engine::Engine, load::LoadError, shared::Shared};
+use crate::{engine::Engine, engine_state::EngineState, load::LoadError};
 use charter_events::{Head, Offset};
 use charter_store::{
     Fault, FaultKind, StoreError,
@@ -15,7 +15,7 @@ use std::{sync::Arc, time::Duration};
 const PAGE_EVENTS_MAX: u32 = 1_000;
 
 /// Verifies the log once after the start, then at an interval.
-pub(crate) async fn run(inner: Arc<Shared>) {
+pub(crate) async fn run(inner: Arc<EngineState>) {
     let Some(every) = inner.config.verify_every else { return };
     let pace = inner.config.verify_events_per_second.max(1);
     let task = async {
@@ -30,7 +30,7 @@ pub(crate) async fn run(inner: Arc<Shared>) {
     inner.stop.run_until_cancelled(task).await;
 }
 
-fn report(inner: &Shared, error: &LoadError) {
+fn report(inner: &EngineState, error: &LoadError) {
     tracing::error!(error = %causes(&error), "the log can't be verified");
     if !matches!(error, LoadError::Store(store) if store.fault().is_none()) {
         inner.health.fail(error.not_ready());
@@ -38,7 +38,7 @@ fn report(inner: &Shared, error: &LoadError) {
 }
 
 /// Verifies every event up to the published head. The last one must be that head.
-async fn verify_once(inner: &Shared, events_per_second: Option<u32>) -> Result<Head, LoadError> {
+async fn verify_once(inner: &EngineState, events_per_second: Option<u32>) -> Result<Head, LoadError> {
     let head = inner.published.load().head;
     let mut verifier = Verifier::from_start(head.log_id);
     while verifier.head().offset < head.offset {

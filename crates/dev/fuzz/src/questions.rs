@@ -26,7 +26,7 @@ fn answers(policy: &Policy) -> impl PartialEq + std::fmt::Debug {
             Some((policy.check(user?, key?, scope, now), policy.who_can(key?, scope, now, Page::first(10))))
         })
         .collect();
-    let places: Vec<_> =
+    let depths: Vec<_> =
         policy.objects().map(|object| (policy.depth(object.id), policy.subtree_height(object.id))).collect();
-    (decisions, places, policy.grants().count(), policy.administrators(now))
+    (decisions, depths, policy.grants().count(), policy.administrators(now))
 }

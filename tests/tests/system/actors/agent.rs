@@ -1,6 +1,6 @@
 //! The node as a runtime of a real agent, with the `apps.toml` of the manual.
 
-use super::node::{Client, PATIENCE_SECONDS, program};
+use super::node::{Client, TIMEOUT_SECONDS, program};
 use crate::deploy_cli::site::Site;
 use charter_deploy_bucket::{Bucket, NodeId, Values};
 use charter_test_services::{S3, free_port, signal};
@@ -35,7 +35,9 @@ async fn start_site(s3: &S3) -> Site {
     let credentials = Values::from_pairs(s3.credentials()).unwrap();
     let bucket = Bucket::open(&address, Some(&credentials)).unwrap();
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_agents(1).unwrap();
-    let installation = credentials.iter().fold(installation, |it, (name, value)| it.with_env(name, value));
+    let installation = credentials
+        .iter()
+        .fold(installation, |installation, (name, value)| installation.with_env(name, value));
     let site = Site::start(installation, address, bucket, None, tempfile::tempdir().unwrap()).await;
     fs::create_dir_all(site.path("agent/runtimes/actors")).unwrap();
     site.write("agent/runtimes/actors/aws.env", credentials.to_canonical());
@@ -63,7 +65,7 @@ async fn start_agent(site: &Site) -> Background {
 async fn until_logged(site: &Site, level: &str, text: &str) {
     let log = || fs::read_to_string(site.path("agent.log")).unwrap();
     let has_it = async || log().lines().any(|line| line.contains(level) && line.contains(text));
-    assert!(eventually(text, PATIENCE_SECONDS, has_it).await.is_ok(), "`{text}` is not in: {}", log());
+    assert!(eventually(text, TIMEOUT_SECONDS, has_it).await.is_ok(), "`{text}` is not in: {}", log());
 }
 
 async fn leases(site: &Site) -> Vec<NodeId> {
@@ -85,7 +87,7 @@ async fn agent_runs_the_nodes_of_its_file() {
     let state = first.get("room/a/add").await.done();
     assert!(state["count"] == 1 && state["greeting"] == "Moin" && state["caller"] == "user:ada", "{state}");
     let is_listed = async || site.run("agent ls").await.done().stdout.contains("actors");
-    eventually("the agent reports its runtime", PATIENCE_SECONDS, is_listed).await.unwrap();
+    eventually("the agent reports its runtime", TIMEOUT_SECONDS, is_listed).await.unwrap();
 
     // A broken file leaves the node alone.
     let before = leases(&site).await;

@@ -13,7 +13,7 @@ use std::{
 };
 
 /// How long anything may take that has to happen. A machine that runs other tests is slow.
-pub(super) const PATIENCE_SECONDS: u64 = 120;
+pub(super) const TIMEOUT_SECONDS: u64 = 120;
 
 /// A node. It is killed when this is dropped.
 pub(super) struct Node {
@@ -26,7 +26,7 @@ pub(super) struct Node {
 impl Node {
     /// Starts a node of the site's app with flags that are separated by spaces, and waits until it is ready.
     pub(super) async fn start(site: &Site, flags: &str) -> Self {
-        Self::spawn(site, &site.address, flags).ready(PATIENCE_SECONDS).await
+        Self::spawn(site, &site.address, flags).ready(TIMEOUT_SECONDS).await
     }
 
     pub(super) fn spawn(site: &Site, bucket: &str, flags: &str) -> Self {
@@ -53,7 +53,7 @@ impl Node {
     /// Waits until the process ends by itself, and returns its exit code.
     pub(super) async fn exit_code(&mut self) -> Option<i32> {
         let has_ended = async || self.process.0.try_wait().unwrap().is_some();
-        eventually("the node exits", PATIENCE_SECONDS, has_ended).await.unwrap();
+        eventually("the node exits", TIMEOUT_SECONDS, has_ended).await.unwrap();
         self.process.0.wait().unwrap().code()
     }
 
@@ -192,7 +192,7 @@ impl Client {
     pub(super) async fn read_patiently(&self, path: &str, body: &str) -> Value {
         let mut last = None;
         let is_answered = async || ![502, 503].contains(&last.insert(self.post(path, body).await).status);
-        eventually("the actor answers", PATIENCE_SECONDS, is_answered).await.unwrap();
+        eventually("the actor answers", TIMEOUT_SECONDS, is_answered).await.unwrap();
         last.unwrap().done()
     }
 
@@ -203,12 +203,12 @@ impl Client {
 
     pub(super) async fn until_ready_at(&self, sequence: u64) {
         let has_reached = async || self.ready_sequence().await >= Some(sequence);
-        eventually("the node applies the sequence", PATIENCE_SECONDS, has_reached).await.unwrap();
+        eventually("the node applies the sequence", TIMEOUT_SECONDS, has_reached).await.unwrap();
     }
 
     pub(super) async fn until_it_has_a_problem(&self) {
         let has_one = async || self.0.get("/readyz").await.is_ok_and(|it| it.text("problem").is_some());
-        eventually("the node has a problem", PATIENCE_SECONDS, has_one).await.unwrap();
+        eventually("the node has a problem", TIMEOUT_SECONDS, has_one).await.unwrap();
     }
 
     pub(super) async fn is_listening(&self) -> bool {

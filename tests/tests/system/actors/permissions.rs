@@ -89,8 +89,8 @@ async fn each_request_is_decided_by_the_server() {
     assert_eq!(game.stored_objects().await, 0);
 
     // The second node forwards to the first.
-    let clients =
-        [&game.session, &fitting].map(|it| game.nodes.each_ref().map(|node| node.client.with_credential(it)));
+    let clients = [&game.session, &fitting]
+        .map(|credential| game.nodes.each_ref().map(|node| node.client.with_credential(credential)));
     let clients = clients.as_flattened();
     for (count, client) in (1..).zip(clients) {
         let state = client.get("server/survival/add").await.done();

@@ -1,7 +1,7 @@
 //! The chat room in Python, beside the counter in Rust.
 
 use super::{
-    node::{Node, PATIENCE_SECONDS},
+    node::{Node, TIMEOUT_SECONDS},
     socket::Socket,
 };
 use crate::deploy_cli::site::Site;
@@ -51,5 +51,5 @@ async fn room_chats_keeps_its_history_and_calls_the_counter() {
     site.deploy("--config room=room.env --wait").await.done();
     client.post("room/room%201", "soon gone").await.done();
     let is_pruned = async || client.get("room/room%201").await.done() == json!([]);
-    eventually("the alarm prunes the history", PATIENCE_SECONDS, is_pruned).await.unwrap();
+    eventually("the alarm prunes the history", TIMEOUT_SECONDS, is_pruned).await.unwrap();
 }

@@ -1,6 +1,6 @@
 //! An actor whose node is killed.
 
-use super::node::{Node, PATIENCE_SECONDS};
+use super::node::{Node, TIMEOUT_SECONDS};
 use crate::deploy_cli::site::Site;
 
 pub(super) async fn state_survives_kill_and_continues_on_the_other_node(site: &Site) {
@@ -19,7 +19,7 @@ pub(super) async fn state_survives_kill_and_continues_on_the_other_node(site: &S
     assert!(state["count"] == 3 && state["inits"] == 1 && state["events"] == 1, "{state}");
     assert_eq!(second.client.get("room/a/add").await.done()["count"], 4);
     first.restart();
-    let first = first.ready(PATIENCE_SECONDS).await;
+    let first = first.ready(TIMEOUT_SECONDS).await;
     let state = first.client.get("room/a/add").await.done();
     assert!(state["count"] == 5 && state["events"] == 3, "{state}");
 }

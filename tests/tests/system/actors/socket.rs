@@ -1,6 +1,6 @@
 //! A client's WebSocket.
 
-use super::node::{Client, PATIENCE_SECONDS};
+use super::node::{Client, TIMEOUT_SECONDS};
 use futures_util::{SinkExt, StreamExt};
 use std::time::Duration;
 use tokio::{net::TcpStream, time::timeout};
@@ -42,7 +42,7 @@ impl Socket {
     /// Returns the next text, or `closed CODE`.
     pub(super) async fn next(&mut self) -> String {
         loop {
-            let frame = timeout(Duration::from_secs(PATIENCE_SECONDS), self.stream.next()).await;
+            let frame = timeout(Duration::from_secs(TIMEOUT_SECONDS), self.stream.next()).await;
             match frame.unwrap().unwrap().unwrap() {
                 Message::Text(text) => return text.to_string(),
                 Message::Close(frame) => return format!("closed {}", frame.unwrap().code),

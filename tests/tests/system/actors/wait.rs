@@ -1,6 +1,6 @@
 //! `charter deploy --wait`.
 
-use super::node::{Node, PATIENCE_SECONDS};
+use super::node::{Node, TIMEOUT_SECONDS};
 use crate::deploy_cli::{closed::EMPTY_COMPONENT, site::Site};
 use charter_tests::{Caller, eventually};
 
@@ -31,7 +31,7 @@ async fn deploy_waits_for_the_nodes_and_names_one_that_refuses() {
     let have_refused = async || {
         site.stored().heartbeats().await.unwrap().iter().all(|(_, heartbeat, _)| heartbeat.problem.is_some())
     };
-    eventually("both nodes report their problem", PATIENCE_SECONDS, have_refused).await.unwrap();
+    eventually("both nodes report their problem", TIMEOUT_SECONDS, have_refused).await.unwrap();
     nodes[1].signal("STOP");
     let late = site.deploy("--rollback --wait 2s").await;
     nodes[1].signal("CONT");

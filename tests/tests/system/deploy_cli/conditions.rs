@@ -93,7 +93,9 @@ fn open(address: &str) -> Bucket {
 
 fn installation() -> Installation {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
-    CREDENTIALS.into_iter().fold(installation, |it, (name, value)| it.with_env(name, value))
+    CREDENTIALS
+        .into_iter()
+        .fold(installation, |installation, (name, value)| installation.with_env(name, value))
 }
 
 #[tokio::test]

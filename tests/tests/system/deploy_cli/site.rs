@@ -90,8 +90,9 @@ impl Site {
         let credentials = Values::from_pairs(s3.credentials()).unwrap();
         let bucket = Bucket::open(&s3.address("cli"), Some(&credentials)).unwrap();
         let installation = Installation::new(DatabaseKind::Postgres).unwrap();
-        let installation =
-            credentials.iter().fold(installation, |it, (name, value)| it.with_env(name, value));
+        let installation = credentials
+            .iter()
+            .fold(installation, |installation, (name, value)| installation.with_env(name, value));
         let address = s3.address_through(proxy.port, "cli");
         Self::start(installation, address, bucket, Some(proxy), tempfile::tempdir().unwrap()).await
     }

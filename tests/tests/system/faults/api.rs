@@ -22,22 +22,22 @@ pub(super) const PERMISSION: &str = "core.user.read";
 /// A group that has the permission.
 pub(super) const GROUP: &str = "readers";
 /// How long anything may take that has to happen. It is no promise: the machine may be busy.
-pub(super) const PATIENCE: Duration = Duration::from_secs(90);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(90);
 /// How long a client waits for one server.
 const RESPONSE_WAIT: Duration = Duration::from_secs(3);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// Repeats an attempt until it succeeds. After [`PATIENCE`], returns its last error.
+/// Repeats an attempt until it succeeds. After [`TIMEOUT`], returns its last error.
 pub(super) async fn patiently<T>(
     what: &str,
     mut attempt: impl AsyncFnMut() -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         match attempt().await {
             Ok(value) => return Ok(value),
             Err(error) if Instant::now() >= deadline => {
-                return Err(error.context(format!("not within {PATIENCE:?}: {what}")));
+                return Err(error.context(format!("not within {TIMEOUT:?}: {what}")));
             }
             Err(_) => tokio::time::sleep(RETRY_PAUSE).await,
         }
@@ -122,7 +122,7 @@ impl Api {
 
     /// Sends a command to one server after the other, until one says whether it is carried out.
     pub(super) async fn outcome(&self, command: &Command, first_server: usize) -> anyhow::Result<Response> {
-        let deadline = Instant::now() + 2 * PATIENCE;
+        let deadline = Instant::now() + 2 * TIMEOUT;
         let mut server = first_server;
         loop {
             match self.attempt(command, server, RESPONSE_WAIT).await {

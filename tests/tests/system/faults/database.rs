@@ -1,7 +1,7 @@
 //! Faults of PostgreSQL, and of the links between it and the servers.
 
 use super::{
-    api::{PATIENCE, patiently},
+    api::{TIMEOUT, patiently},
     load::{STALE_DECISIONS, USERS},
     processes::{LEADERSHIPS, check_others_take_over},
     site::Site,
@@ -70,7 +70,7 @@ pub(super) async fn repeat_late(site: &mut Site, slow: usize) -> anyhow::Result<
     };
     if let Some(link) = site.machines.links.get(slow) {
         link.set(LinkMode::Silent);
-        let (late, removed) = tokio::join!(api.attempt(&add, slow, PATIENCE), async {
+        let (late, removed) = tokio::join!(api.attempt(&add, slow, TIMEOUT), async {
             let removed = add_and_remove.await;
             link.set(LinkMode::Pass);
             removed

@@ -1,6 +1,6 @@
 //! Faults of the disk that has the log: that of the server on SQLite, and that of the database on PostgreSQL.
 
-use super::{api::PATIENCE, site::Site};
+use super::{api::TIMEOUT, site::Site};
 use anyhow::Context;
 use charter_test_services::StopMode;
 use charter_testkit::Rng;
@@ -24,7 +24,7 @@ pub(super) async fn kill_within_commit(site: &mut Site) -> anyhow::Result<()> {
 pub(super) async fn fail(site: &mut Site, rng: &mut Rng) -> anyhow::Result<()> {
     site.machines.shim.fail();
     site.refusal().await?;
-    site.server(0).wait_for_readiness(false, PATIENCE.as_secs()).await?;
+    site.server(0).wait_for_readiness(false, TIMEOUT.as_secs()).await?;
     if rng.percent(50) {
         site.kill_all()?;
     }

@@ -1,7 +1,7 @@
 //! Compares the log with the record, and every copy with the log, while the load is paused.
 
 use super::{
-    api::{COMMAND_PREFIX, PATIENCE, patiently},
+    api::{COMMAND_PREFIX, TIMEOUT, patiently},
     invariant::Invariant,
     load::USERS,
     site::{LEAVING_USER, Site},
@@ -108,7 +108,7 @@ impl Seen {
         loop {
             let (last, _) = self.log.events.last().context("the log is empty")?;
             let head = last.offset;
-            let policy = self.follower.wait_for_version(head, PATIENCE).await?;
+            let policy = self.follower.wait_for_version(head, TIMEOUT).await?;
             if policy.version() == head {
                 let digest: String = policy.digest().iter().map(|byte| format!("{byte:02x}")).collect();
                 ensure!(digest == self.log.state_digest()?, "the follower has another state than the log");

@@ -41,11 +41,11 @@ const REPEATED_PERCENT: usize = 15;
 pub(super) type Tasks = JoinSet<anyhow::Result<()>>;
 
 pub(super) struct Load {
-    shared: Arc<Shared>,
+    state: Arc<LoadState>,
     paused: Option<OwnedRwLockWriteGuard<()>>,
 }
 
-struct Shared {
+struct LoadState {
     api: Arc<Api>,
     /// A task reads this while it is at work.
     gate: Arc<RwLock<()>>,
@@ -60,7 +60,7 @@ impl Load {
         let paused = Arc::clone(&gate).try_write_owned().ok();
         let resumed_at = watch::Sender::new(Instant::now());
         Self {
-            shared: Arc::new(Shared { api, gate, resumed_at, may_time_be_ahead: AtomicBool::new(false) }),
+            state: Arc::new(LoadState { api, gate, resumed_at, may_time_be_ahead: AtomicBool::new(false) }),
             paused,
         }
     }
@@ -68,20 +68,20 @@ impl Load {
     pub(super) fn spawn(&self, seed: u64) -> Tasks {
         let mut tasks = Tasks::new();
         for (number, user) in (0..).zip(USERS) {
-            let shared = Arc::clone(&self.shared);
+            let state = Arc::clone(&self.state);
             let mut rng = Rng::part(seed, 1, number);
             tasks.spawn(async move {
                 loop {
-                    shared.give_and_revoke(user, &mut rng).await?;
-                    shared.rest(&mut rng).await;
+                    state.give_and_revoke(user, &mut rng).await?;
+                    state.rest(&mut rng).await;
                 }
             });
         }
-        for server in 0..self.shared.api.admins.len() {
-            let shared = Arc::clone(&self.shared);
+        for server in 0..self.state.api.admins.len() {
+            let state = Arc::clone(&self.state);
             tasks.spawn(async move {
                 loop {
-                    shared.watch(server).await?;
+                    state.watch(server).await?;
                     sleep(WATCH_EVERY).await;
                 }
             });
@@ -92,18 +92,18 @@ impl Load {
     /// Returns once every command is acknowledged, and no user has access.
     pub(super) async fn pause(&mut self) {
         if self.paused.is_none() {
-            self.paused = Some(Arc::clone(&self.shared.gate).write_owned().await);
+            self.paused = Some(Arc::clone(&self.state.gate).write_owned().await);
         }
     }
 
     pub(super) fn resume(&mut self) {
         self.paused = None;
-        self.shared.resumed_at.send_replace(Instant::now());
+        self.state.resumed_at.send_replace(Instant::now());
     }
 
     /// A server that starts with a clock that is ahead can't tell that from downtime.
     pub(super) fn allow_time_ahead(&self, is_allowed: bool) {
-        self.shared.may_time_be_ahead.store(is_allowed, Ordering::SeqCst);
+        self.state.may_time_be_ahead.store(is_allowed, Ordering::SeqCst);
     }
 }
 
@@ -119,7 +119,7 @@ pub(super) async fn beside<T>(
     }
 }
 
-impl Shared {
+impl LoadState {
     async fn give_and_revoke(&self, user: &str, rng: &mut Rng) -> anyhow::Result<()> {
         let _at_work = self.gate.read().await;
         let api = &self.api;

@@ -1,6 +1,6 @@
 //! Escalate, extend, revoke and expire while each part is away or wrong.
 
-use super::site::{LEASE, PATIENCE, SETTINGS, Site};
+use super::site::{LEASE, SETTINGS, Site, TIMEOUT_SECONDS};
 use charter_tests::{DatabaseKind, Installation, eventually, wrong_clock};
 use serde_json::json;
 use std::time::{Duration, Instant};
@@ -48,7 +48,7 @@ async fn without_the_connector_access_ends_and_the_record_stays() {
     site.start_connector(&[]);
     site.events("EscalationRevoked", 2).await;
     site.events("EscalationExpired", 0).await;
-    eventually("the Jobs are gone", PATIENCE, async || site.managed("jobs").is_empty()).await.unwrap();
+    eventually("the Jobs are gone", TIMEOUT_SECONDS, async || site.managed("jobs").is_empty()).await.unwrap();
     assert_eq!(site.access().await, [false; 2]);
 }
 

@@ -1,6 +1,6 @@
 //! One test for each row of kube-escalate's security model, which each test quotes.
 
-use super::site::{AS_CLUSTER_ADMIN, LEASE, PATIENCE, SETTINGS, Site, TARGETS};
+use super::site::{AS_CLUSTER_ADMIN, LEASE, SETTINGS, Site, TARGETS, TIMEOUT_SECONDS};
 use charter_tests::{DatabaseKind, Installation, eventually};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -41,9 +41,11 @@ async fn tamper_proof_identity() {
         .expect(200)
         .unwrap();
     site.ok("alice", "kubectl escalate targets --kubeconfig bob.kubeconfig");
-    eventually("bob is bound", PATIENCE, async || site.run("bob", "kubectl get secrets -n payments").0)
-        .await
-        .unwrap();
+    eventually("bob is bound", TIMEOUT_SECONDS, async || {
+        site.run("bob", "kubectl get secrets -n payments").0
+    })
+    .await
+    .unwrap();
     assert_eq!(site.access().await, [false; 2]);
 }
 
@@ -56,7 +58,7 @@ async fn automatic_expiry() {
     site.wait_for_end("expiry", end).await;
     assert!(site.events("EscalationExpired", 2).await.starts_with("Warning"));
     site.events("EscalationInterrupted", 0).await;
-    eventually("the Jobs are gone", PATIENCE, async || site.managed("jobs").is_empty()).await.unwrap();
+    eventually("the Jobs are gone", TIMEOUT_SECONDS, async || site.managed("jobs").is_empty()).await.unwrap();
 }
 
 fn binding(namespace: &str, role: &str, metadata: Value) -> String {

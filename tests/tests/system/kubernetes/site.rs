@@ -11,7 +11,7 @@ use std::{
 
 pub(super) const LEASE: Duration = Duration::from_secs(10);
 /// How long a test waits for what has to happen by itself.
-pub(super) const PATIENCE: u64 = 45;
+pub(super) const TIMEOUT_SECONDS: u64 = 45;
 pub(super) const AS_CLUSTER_ADMIN: &str = "system:serviceaccount:kube-escalate-roles:cluster-admin";
 pub(super) const SETTINGS: &str =
     "cluster: prod\nlease: 10s\ncluster_roles: [cluster-admin]\nnamespaces: {payments: [edit, admin]}\n";
@@ -189,12 +189,14 @@ impl Site {
     }
 
     pub(super) async fn wait_for_access(&self) {
-        eventually("alice has access", PATIENCE, async || self.access().await == [true; 2]).await.unwrap();
+        eventually("alice has access", TIMEOUT_SECONDS, async || self.access().await == [true; 2])
+            .await
+            .unwrap();
     }
 
     /// Waits until alice has no access, and prints by how much it outlived `end`.
     pub(super) async fn wait_for_end(&self, case: &str, end: Instant) {
-        eventually(case, PATIENCE, async || self.access().await == [false; 2]).await.unwrap();
+        eventually(case, TIMEOUT_SECONDS, async || self.access().await == [false; 2]).await.unwrap();
         let seconds = end.elapsed().as_secs_f64() - end.duration_since(Instant::now()).as_secs_f64();
         println!("access outlived its end by {seconds:+.2} s: {case}");
     }
@@ -218,7 +220,7 @@ impl Site {
     pub(super) async fn events(&self, reason: &str, count: usize) -> String {
         let columns = "-o custom-columns=TYPE:type,MESSAGE:message --no-headers";
         let mut text = String::new();
-        let listed = eventually(reason, PATIENCE, async || {
+        let listed = eventually(reason, TIMEOUT_SECONDS, async || {
             tokio::time::sleep(Duration::from_millis(200)).await;
             text = self
                 .ok("admin", &format!("kubectl get events -A --field-selector reason={reason} {columns}"));
@@ -233,7 +235,7 @@ impl Site {
     pub(super) async fn metric(&self, line: &str) {
         let metrics = Caller::new(&format!("http://127.0.0.1:{}", self.metrics_port), None);
         let mut text = String::new();
-        let found = eventually(line, PATIENCE, async || {
+        let found = eventually(line, TIMEOUT_SECONDS, async || {
             text = metrics.get_text("/metrics").await.unwrap_or_default();
             text.lines().any(|known| known == line)
         });

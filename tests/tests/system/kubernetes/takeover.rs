@@ -1,6 +1,6 @@
 //! The bindings that kube-escalate left, as its plug-in and its operator write them.
 
-use super::site::{PATIENCE, SETTINGS, Site};
+use super::site::{SETTINGS, Site, TIMEOUT_SECONDS};
 use charter_control::{Clock, SystemClock};
 use charter_tests::{DatabaseKind, Installation, eventually};
 use serde_json::json;
@@ -27,7 +27,7 @@ async fn wait_for_names(site: &Site, expected: &[&str]) {
         let last_part = |name: &str| name.rsplit('-').next().unwrap().to_owned();
         all.iter().map(|it| last_part(it["metadata"]["name"].as_str().unwrap())).collect::<Vec<_>>()
     };
-    let found = eventually("the bindings", PATIENCE, async || {
+    let found = eventually("the bindings", TIMEOUT_SECONDS, async || {
         tokio::time::sleep(std::time::Duration::from_millis(300)).await;
         names() == expected
     });

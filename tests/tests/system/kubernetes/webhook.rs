@@ -1,6 +1,6 @@
 //! An API server that asks Charter, configured as the manual says.
 
-use super::site::{PATIENCE, SETTINGS, Site};
+use super::site::{SETTINGS, Site, TIMEOUT_SECONDS};
 use charter_test_services::free_port;
 use charter_tests::{Background, DatabaseKind, Installation, documented_file, eventually};
 use serde_json::json;
@@ -55,7 +55,7 @@ async fn start() -> (Site, Background) {
 async fn api_server_asks_the_evaluator() {
     let (mut site, _webhook) = start().await;
     let becomes = async |site: &Site, path: &str, expected: bool| {
-        eventually(path, PATIENCE, async || site.may_get(path, None).await == expected).await.unwrap();
+        eventually(path, TIMEOUT_SECONDS, async || site.may_get(path, None).await == expected).await.unwrap();
     };
     // alice gets each role from Charter, and bob from RBAC.
     for (role, object, kind) in
@@ -64,15 +64,17 @@ async fn api_server_asks_the_evaluator() {
         site.ok("admin", &format!("kubectl create {kind} same -n payments --clusterrole {role} --user bob"));
         site.ok("admin", &format!("charter grant allow alice --role kubernetes-{role} --on {object}"));
         let answers = |user: &str| {
-            let places =
-                REQUESTS.iter().flat_map(|it| [format!("{it} -n payments"), format!("{it} -n default")]);
-            let lines =
-                places.map(|it| format!("echo {it}: $(kubectl auth can-i {it} 2>/dev/null | cut -c1-3)\n"));
+            let requests = REQUESTS
+                .iter()
+                .flat_map(|request| [format!("{request} -n payments"), format!("{request} -n default")]);
+            let lines = requests.map(|request| {
+                format!("echo {request}: $(kubectl auth can-i {request} 2>/dev/null | cut -c1-3)\n")
+            });
             site.ok(user, &lines.collect::<String>()).replace("no \n", "no\n")
         };
         let allowed = if role == "edit" { "get secrets -n payments" } else { "get /logs/x" };
         let is_ready = async || site.run("alice", &format!("kubectl auth can-i {allowed}")).0;
-        eventually("the webhook allows", PATIENCE, is_ready).await.unwrap();
+        eventually("the webhook allows", TIMEOUT_SECONDS, is_ready).await.unwrap();
         assert_eq!(answers("alice"), answers("bob"));
     }
 

@@ -2,7 +2,7 @@
 
 use super::{
     POSTGRES_4, SQLITE_4, copy_data_folder, restore_dump,
-    site::{Files, PATIENCE_SECONDS, Site},
+    site::{Files, Site, TIMEOUT_SECONDS},
 };
 use charter_tests::{DatabaseKind, Installation, eventually};
 use serde_json::{Value, json};
@@ -30,7 +30,7 @@ async fn check_answers(site: &Site) {
         let path = earlier["path"].as_str().unwrap();
         // After a restore, the tables are still being built.
         let is_answered = async || site.ada.get(path).await.unwrap().status != 503;
-        eventually(path, PATIENCE_SECONDS, is_answered).await.unwrap();
+        eventually(path, TIMEOUT_SECONDS, is_answered).await.unwrap();
         let now = site.ada.get(path).await.unwrap().expect(200).unwrap().body;
         for item in earlier["body"]["items"].as_array().into_iter().flatten() {
             assert!(contains(&now["items"], &json!([item])), "{path} lacks {item}: {now}");

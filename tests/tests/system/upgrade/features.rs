@@ -5,7 +5,7 @@ use super::{
     SQLITE_4,
     answers::contains,
     copy_data_folder,
-    site::{Files, PATIENCE_SECONDS, Site},
+    site::{Files, Site, TIMEOUT_SECONDS},
 };
 use charter_test_services::free_port;
 use charter_tests::{Background, Caller, companion, eventually};
@@ -137,7 +137,7 @@ async fn agent_connects_with_its_folder_and_modules_keep_their_data() {
 
     site.until_printed("agent ls", "connected").await;
     let has_run = async || site.json(jobs)["items"][0]["state"] == "succeeded";
-    eventually("the queued job has run", PATIENCE_SECONDS, has_run).await.unwrap();
+    eventually("the queued job has run", TIMEOUT_SECONDS, has_run).await.unwrap();
     check_game_server(&site, "survival", 1);
     check_game_server(&site, "island", 2);
     let target = Target { site: &site, name: "node", flags: "--target acl-target:eu-1.files" };
@@ -169,7 +169,7 @@ async fn node_runs_the_app_of_the_bucket_with_its_state() {
     let _node = Background(command.spawn().unwrap());
     let client = Caller::new(&format!("http://{address}"), None);
     let is_ready = async || client.get("/readyz").await.is_ok_and(|response| response.status == 200);
-    eventually("the node is ready", PATIENCE_SECONDS, is_ready).await.unwrap();
+    eventually("the node is ready", TIMEOUT_SECONDS, is_ready).await.unwrap();
     let version = &site.json("deploy ls --app acme/site")[0]["version"];
 
     let ready = client.get("/readyz").await.unwrap().body;
@@ -182,6 +182,6 @@ async fn node_runs_the_app_of_the_bucket_with_its_state() {
 
     site.run("deploy --app acme/site --access counter=open");
     let has_followed = async || client.get("/readyz").await.unwrap().body["sequence"] == 4;
-    eventually("the node applies the deploy", PATIENCE_SECONDS, has_followed).await.unwrap();
+    eventually("the node applies the deploy", TIMEOUT_SECONDS, has_followed).await.unwrap();
     assert_eq!(client.get_text("/actors/counter/other").await.unwrap(), "Moin, the count is 0\n");
 }

@@ -10,7 +10,7 @@ use std::{
 };
 
 /// How long anything may take that has to happen. A machine that runs other tests is slow.
-pub(super) const PATIENCE_SECONDS: u64 = 120;
+pub(super) const TIMEOUT_SECONDS: u64 = 120;
 
 /// A copy of a fixture's files, which a test may change.
 pub(super) struct Files {
@@ -99,7 +99,7 @@ impl Site {
     }
 
     pub(super) async fn until_printed(&self, arguments: &str, text: &str) {
-        let printed = eventually(text, PATIENCE_SECONDS, async || self.run(arguments).contains(text)).await;
+        let printed = eventually(text, TIMEOUT_SECONDS, async || self.run(arguments).contains(text)).await;
         assert!(printed.is_ok(), "`{text}` is not in: {}", self.run(arguments));
     }
 }

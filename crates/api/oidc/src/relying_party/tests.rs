@@ -27,14 +27,18 @@ struct ProviderState {
     requests: Vec<String>,
 }
 
-type Shared = Arc<Mutex<ProviderState>>;
+type SharedProviderState = Arc<Mutex<ProviderState>>;
 
 struct Provider {
     issuer: String,
-    state: Shared,
+    state: SharedProviderState,
 }
 
-fn respond(request: String, state: &Shared, of: impl Fn(&ProviderState) -> (u16, Value)) -> Response {
+fn respond(
+    request: String,
+    state: &SharedProviderState,
+    of: impl Fn(&ProviderState) -> (u16, Value),
+) -> Response {
     let mut state = state.lock().unwrap();
     state.requests.push(request);
     let (status, body) = of(&state);
@@ -58,7 +62,7 @@ impl Provider {
             "jwks_uri": format!("{issuer}/keys"),
             "device_authorization_endpoint": format!("{issuer}/device"),
         });
-        let state: Shared = Arc::new(Mutex::new(ProviderState {
+        let state: SharedProviderState = Arc::new(Mutex::new(ProviderState {
             metadata: (200, metadata),
             key: rcgen::KeyPair::generate().unwrap(),
             kid: "one",
@@ -69,13 +73,13 @@ impl Provider {
         let router = Router::new()
             .route(
                 "/.well-known/openid-configuration",
-                get(|State(state): State<Shared>| async move {
+                get(|State(state): State<SharedProviderState>| async move {
                     respond("description".to_owned(), &state, |state| state.metadata.clone())
                 }),
             )
             .route(
                 "/keys",
-                get(|State(state): State<Shared>| async move {
+                get(|State(state): State<SharedProviderState>| async move {
                     respond("keys".to_owned(), &state, |state| {
                         let raw = state.key.public_key_raw();
                         let coded = |bytes: &[u8]| URL_SAFE_NO_PAD.encode(bytes);
@@ -88,19 +92,23 @@ impl Provider {
             )
             .route(
                 "/token",
-                post(|State(state): State<Shared>, headers: HeaderMap, body: Bytes| async move {
-                    respond(form("token", &headers, &body), &state, |state| state.token.clone())
-                }),
+                post(
+                    |State(state): State<SharedProviderState>, headers: HeaderMap, body: Bytes| async move {
+                        respond(form("token", &headers, &body), &state, |state| state.token.clone())
+                    },
+                ),
             )
             .route(
                 "/device",
-                post(|State(state): State<Shared>, headers: HeaderMap, body: Bytes| async move {
-                    respond(form("device", &headers, &body), &state, |state| state.device.clone())
-                }),
+                post(
+                    |State(state): State<SharedProviderState>, headers: HeaderMap, body: Bytes| async move {
+                        respond(form("device", &headers, &body), &state, |state| state.device.clone())
+                    },
+                ),
             )
             .route(
                 "/elsewhere",
-                get(|State(state): State<Shared>| async move {
+                get(|State(state): State<SharedProviderState>| async move {
                     respond("elsewhere".to_owned(), &state, |state| state.metadata.clone())
                 }),
             )

@@ -31,9 +31,9 @@ async fn append(store: &MemoryStore, steps: &[Step], snapshot_every: Option<usiz
     for (number, chunk) in steps.chunks(snapshot_every.unwrap_or(usize::MAX)).enumerate() {
         let mut append = store.append().await.unwrap();
         let mut chain = Chain::new(append.head());
-        for (place, step) in chunk.iter().enumerate() {
+        for (index, step) in chunk.iter().enumerate() {
             let mut ids = (0..).map(|n: u64| Uuid::from_u64_pair(step.at.as_micros() as u64, n));
-            let command_id = CommandId::from_u128(((number as u128) << 64) + place as u128 + 1);
+            let command_id = CommandId::from_u128(((number as u128) << 64) + index as u128 + 1);
             let actor = Actor::System;
             let via = Via::System;
             let meta = CommandMeta { command_id, actor, via, request_id: None, reason: None };
@@ -117,8 +117,8 @@ async fn assert_equals_fresh_fold(seed: u64, snapshot_every: Option<usize>) {
     let control = start(&store, quiet_config(ManualClock::new())).await.unwrap().control;
     let mut order: Vec<u64> = expected.keys().copied().collect();
     let mut rng = Rng::new(seed);
-    for place in (1..order.len()).rev() {
-        order.swap(place, rng.below(place + 1));
+    for index in (1..order.len()).rev() {
+        order.swap(index, rng.below(index + 1));
     }
     let mut allowed = 0;
     for requested in order {

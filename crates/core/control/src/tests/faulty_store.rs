@@ -389,7 +389,7 @@ impl SnapshotStore for FaultyStore {
         self.log().save(snapshot).await
     }
 
-    async fn latest(&self, wanted: &SnapshotFilter) -> Result<SnapshotSearch, StoreError> {
-        if self.snapshots { self.log().latest(wanted).await } else { Ok(SnapshotSearch::default()) }
+    async fn latest(&self, filter: &SnapshotFilter) -> Result<SnapshotSearch, StoreError> {
+        if self.snapshots { self.log().latest(filter).await } else { Ok(SnapshotSearch::default()) }
     }
 }

@@ -74,12 +74,12 @@ async fn snapshot_without_anchor_in_the_log_is_ignored() {
     fixture.control.clone().shutdown().await;
     let other = MemoryStore::default();
     Fixture::on_store(other.clone()).await;
-    let wanted = SnapshotFilter {
+    let filter = SnapshotFilter {
         format: Policy::SNAPSHOT_FORMAT,
         code_version: charter_policy::CODE_VERSION.to_owned(),
         at_most: None,
     };
-    let mut snapshot = fixture.store.latest(&wanted).await.unwrap().snapshot.unwrap();
+    let mut snapshot = fixture.store.latest(&filter).await.unwrap().snapshot.unwrap();
     snapshot.header.offset = other.head().await.unwrap().offset;
     let _ = other.save(snapshot).await;
     let started = start(&other, quiet_config(ManualClock::new())).await.unwrap();

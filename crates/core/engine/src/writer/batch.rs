@@ -7,13 +7,13 @@ use super::{obsolete_secrets::obsolete_secrets, timed_access::require_timeable};
 use crate::{
     TRACES,
     command_queue::{Job, Work},
+    engine_state::EngineState,
     error::CommandError,
     listener::{AfterCommit, Listener},
     log_follower::record_head_metrics,
     preview::{Preview, PreviewSlot},
     published_policy::State,
     request::{Receipt, Request, RequestMeta},
-    shared::Shared,
 };
 use charter_commands::{Code, Command, CommandEvents, Context, Refusal, decide};
 use charter_events::{CommandId, CommandMeta, Event, Hash, Head, Offset, StoredEvent, Timestamp};
@@ -58,7 +58,7 @@ pub(super) struct StagedBatch {
 
 impl StagedBatch {
     /// Starts with the state at the head, which is locked.
-    pub(super) fn new(inner: &Shared, state: &State) -> Self {
+    pub(super) fn new(inner: &EngineState, state: &State) -> Self {
         Self {
             policy: (*state.policy).clone(),
             policy_before: Arc::clone(&state.policy),
@@ -106,11 +106,11 @@ impl StagedBatch {
     /// Decides one command. An error is one of the store, and fails the whole transaction.
     pub(super) async fn process(
         &mut self,
-        inner: &Shared,
+        inner: &EngineState,
         append: &mut dyn Append,
         job: Job,
     ) -> Result<(), StoreError> {
-        let Job { work, reply, span, place: _until_decided } = job;
+        let Job { work, reply, span, permit: _until_decided } = job;
         let result = match self.result_of(inner, append, work, &span).await {
             Ok(result) => result,
             Err(error) => {
@@ -129,7 +129,7 @@ impl StagedBatch {
     /// Returns what the caller is told once the batch is durable.
     async fn result_of(
         &mut self,
-        inner: &Shared,
+        inner: &EngineState,
         append: &mut dyn Append,
         work: Work,
         span: &Span,
@@ -179,7 +179,7 @@ impl StagedBatch {
         Ok(())
     }
 
-    fn decide(&mut self, inner: &Shared, request: Request) -> Result<Receipt, CommandError> {
+    fn decide(&mut self, inner: &EngineState, request: Request) -> Result<Receipt, CommandError> {
         let _deciding = tracing::info_span!(target: TRACES, "decide").entered();
         // A rule that panics is a bug. It must fail this command only, not the writer.
         let decided = catch_unwind(AssertUnwindSafe(|| {
@@ -300,7 +300,7 @@ impl StagedBatch {
     }
 
     /// Publishes the new policy, and begins the work of listeners. Everything in the batch must be durable.
-    pub(super) fn publish(&mut self, inner: &Arc<Shared>) {
+    pub(super) fn publish(&mut self, inner: &Arc<EngineState>) {
         if !self.batch.events.is_empty() {
             let head = self.chain.head();
             inner.published.publish(std::mem::take(&mut self.policy), head);
@@ -314,7 +314,7 @@ impl StagedBatch {
 
     /// Does before the commit what must come after it, if a test seeded that bug.
     #[cfg(feature = "failpoints")]
-    pub(super) fn apply_seeded_bug(&mut self, inner: &Shared) {
+    pub(super) fn apply_seeded_bug(&mut self, inner: &EngineState) {
         use crate::failpoints::Bug;
         match inner.config.seeded_bug {
             Some(Bug::PublishEarly) => drop(inner.published.publish(self.policy.clone(), self.head())),
@@ -353,7 +353,7 @@ impl StagedBatch {
 
 /// Decides a command as the writer would, on a copy of the published policy, and stores what it would do in the slot.
 /// The staged events are dropped.
-pub(crate) fn preview(inner: &Shared, request: Request, slot: &PreviewSlot) -> CommandError {
+pub(crate) fn preview(inner: &EngineState, request: Request, slot: &PreviewSlot) -> CommandError {
     let state = inner.published.load();
     let mut stage = StagedBatch::new(inner, &state);
     match stage.decide(inner, request) {
@@ -422,7 +422,7 @@ fn too_large(error: ChainError) -> CommandError {
 }
 
 pub(super) fn decide_at(
-    inner: &Shared,
+    inner: &EngineState,
     policy: &Policy,
     request: &Request,
     now: Timestamp,

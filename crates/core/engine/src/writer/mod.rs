@@ -24,11 +24,11 @@ mod timed_access;
 use crate::{
     TRACES,
     command_queue::{Job, Origin, Work, WriterMessage},
+    engine_state::EngineState,
     error::CommandError,
     fair_share::{BlockingError, ClientKey},
     preview::PreviewSlot,
     request::{Receipt, Request, RequestMeta},
-    shared::Shared,
     store_connectivity::with_timeout,
 };
 use batch::{decide_at, idempotency_key};
@@ -44,7 +44,7 @@ pub(crate) use task::run;
 const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
 
 /// Queues a command, and waits for its result. A preview is decided here and not queued.
-pub(crate) async fn submit(inner: &Arc<Shared>, request: Request) -> Result<Receipt, CommandError> {
+pub(crate) async fn submit(inner: &Arc<EngineState>, request: Request) -> Result<Receipt, CommandError> {
     require_acceptable(inner, &request.meta)?;
     if let Some(slot) = request.meta.preview.clone() {
         return Err(preview(inner, request, slot).await);
@@ -58,7 +58,7 @@ pub(crate) async fn submit(inner: &Arc<Shared>, request: Request) -> Result<Rece
 
 /// Acknowledges a request that has nothing to change, once the state that it has seen is durable.
 pub(crate) async fn acknowledge_unchanged(
-    inner: &Shared,
+    inner: &EngineState,
     caller: Caller,
     meta: RequestMeta,
 ) -> Result<Receipt, CommandError> {
@@ -69,7 +69,7 @@ pub(crate) async fn acknowledge_unchanged(
     enqueue(inner, Work::Unchanged(Box::new(Origin { caller, meta }))).await
 }
 
-fn require_acceptable(inner: &Shared, meta: &RequestMeta) -> Result<(), CommandError> {
+fn require_acceptable(inner: &EngineState, meta: &RequestMeta) -> Result<(), CommandError> {
     check_meta(meta)?;
     if inner.stop.is_cancelled() {
         return Err(CommandError::Unavailable { reason: "the server is shutting down" });
@@ -80,19 +80,21 @@ fn require_acceptable(inner: &Shared, meta: &RequestMeta) -> Result<(), CommandE
     }
 }
 
-async fn enqueue(inner: &Shared, work: Work) -> Result<Receipt, CommandError> {
+async fn enqueue(inner: &EngineState, work: Work) -> Result<Receipt, CommandError> {
     let (reply, answer) = oneshot::channel();
     let span = tracing::info_span!(target: TRACES, "command", charter.command = work.name());
-    let place =
-        inner.queue.places.try_acquire(ClientKey::caller(work.caller()), 1).ok_or(CommandError::QueueFull)?;
-    inner.queue.sender.try_send(WriterMessage::Command(Box::new(Job { work, reply, span, place }))).map_err(
-        |error| match error {
-            mpsc::error::TrySendError::Full(_) => CommandError::QueueFull,
-            mpsc::error::TrySendError::Closed(_) => {
-                CommandError::Unavailable { reason: "the server is shutting down" }
-            }
-        },
-    )?;
+    let permit = inner
+        .queue
+        .permits
+        .try_acquire(ClientKey::caller(work.caller()), 1)
+        .ok_or(CommandError::QueueFull)?;
+    let job = Box::new(Job { work, reply, span, permit });
+    inner.queue.sender.try_send(WriterMessage::Command(job)).map_err(|error| match error {
+        mpsc::error::TrySendError::Full(_) => CommandError::QueueFull,
+        mpsc::error::TrySendError::Closed(_) => {
+            CommandError::Unavailable { reason: "the server is shutting down" }
+        }
+    })?;
     answer
         .await
         .unwrap_or(Err(CommandError::Unavailable { reason: "the writer has failed: restart the server" }))
@@ -100,7 +102,7 @@ async fn enqueue(inner: &Shared, work: Work) -> Result<Receipt, CommandError> {
 
 /// Makes the writer lock the head and read what is missing, and waits until that was tried. If the queue is full, the
 /// writer will do so anyway.
-pub(crate) async fn catch_up(inner: &Shared) {
+pub(crate) async fn catch_up(inner: &EngineState) {
     let (reply, done) = oneshot::channel();
     if inner.queue.sender.try_send(WriterMessage::CatchUp(reply)).is_ok() {
         let _ = done.await;
@@ -118,7 +120,7 @@ pub(crate) fn register_counters() {
 /// Refuses a command on the published policy if the writer would refuse it anyway, so that an expensive guard does not
 /// delay the writer. The refusal counts only if the policy is at the head of the log, and the request can't be a repeat
 /// of one that was accepted.
-pub(crate) async fn precheck(inner: &Arc<Shared>, request: &Request) -> Result<(), CommandError> {
+pub(crate) async fn precheck(inner: &Arc<EngineState>, request: &Request) -> Result<(), CommandError> {
     let state = inner.published.load();
     // The writer passes to the undo what it has not seen.
     if matches!(&request.command, Command::Undo(undo) if undo.last_observed() < state.policy.version()) {
@@ -145,7 +147,7 @@ pub(crate) async fn precheck(inner: &Arc<Shared>, request: &Request) -> Result<(
 
 /// Returns the result of an earlier request with the same idempotency key, once that is durable.
 pub(crate) async fn earlier_receipt(
-    inner: &Shared,
+    inner: &EngineState,
     caller: &Caller,
     meta: &RequestMeta,
 ) -> Result<Option<Receipt>, CommandError> {
@@ -159,7 +161,11 @@ pub(crate) async fn earlier_receipt(
 }
 
 /// Decides a request on a policy, without writing anything.
-pub(crate) fn dry_run(inner: &Shared, policy: &Policy, request: &Request) -> Result<CommandEvents, Refusal> {
+pub(crate) fn dry_run(
+    inner: &EngineState,
+    policy: &Policy,
+    request: &Request,
+) -> Result<CommandEvents, Refusal> {
     let now = inner.now_of(policy);
     decide_at(inner, policy, request, now)
 }
@@ -186,7 +192,7 @@ fn check_meta(meta: &RequestMeta) -> Result<(), CommandError> {
 }
 
 /// Decides a command on a copy of the policy, on a blocking thread. Waits for a free one, with a timeout.
-async fn preview(inner: &Arc<Shared>, request: Request, slot: PreviewSlot) -> CommandError {
+async fn preview(inner: &Arc<EngineState>, request: Request, slot: PreviewSlot) -> CommandError {
     let name = request.command.name();
     let client = ClientKey::caller(&request.caller);
     let shared = Arc::clone(inner);

@@ -4,10 +4,10 @@ use super::{batch::StagedBatch, follow};
 use crate::{
     boot_time::BootInstant,
     command_queue::{Job, Jobs, WriterMessage},
+    engine_state::EngineState,
     error::CommandError,
     health::NotReady,
     load::LoadError,
-    shared::Shared,
 };
 use charter_events::{Head, Offset};
 use charter_store::{Append, StoreError, causes};
@@ -62,7 +62,7 @@ impl From<LoadError> for BatchError {
 
 /// Marks this server as not ready if the writer's task panics.
 struct PanicGuard {
-    inner: Arc<Shared>,
+    inner: Arc<EngineState>,
     has_returned: bool,
 }
 
@@ -75,7 +75,7 @@ impl Drop for PanicGuard {
 }
 
 /// Writes until the server stops, then completes what is queued.
-pub(crate) async fn run(inner: Arc<Shared>, jobs: Jobs) {
+pub(crate) async fn run(inner: Arc<EngineState>, jobs: Jobs) {
     let mut guard = PanicGuard { inner: Arc::clone(&inner), has_returned: false };
     process_queue(&inner, jobs).await;
     guard.has_returned = true;
@@ -97,7 +97,7 @@ impl Pending {
     }
 
     /// Catches up if a caller has requested it.
-    async fn catch_up(&mut self, inner: &Arc<Shared>) {
+    async fn catch_up(&mut self, inner: &Arc<EngineState>) {
         if self.catch_up_requests.is_empty() {
             return;
         }
@@ -108,7 +108,7 @@ impl Pending {
     }
 }
 
-async fn process_queue(inner: &Arc<Shared>, mut jobs: Jobs) {
+async fn process_queue(inner: &Arc<EngineState>, mut jobs: Jobs) {
     let mut pending = Pending::default();
     loop {
         if pending.waiting.is_empty() {
@@ -138,7 +138,7 @@ async fn process_queue(inner: &Arc<Shared>, mut jobs: Jobs) {
 
 /// Locks the head, reads what is missing and writes nothing. Only after this does a store that failed count as working
 /// again.
-async fn catch_up(inner: &Arc<Shared>) {
+async fn catch_up(inner: &Arc<EngineState>) {
     if inner.health.write_blocker().is_some() {
         return;
     }
@@ -156,14 +156,14 @@ async fn catch_up(inner: &Arc<Shared>) {
 }
 
 /// The store has returned its head while that was locked.
-fn record_store_contact(inner: &Shared, as_of: BootInstant) {
+fn record_store_contact(inner: &EngineState, as_of: BootInstant) {
     inner.health.clear_store_failure();
     inner.connectivity.record_contact(as_of);
     inner.log_follower.set_outcome_unknown(false);
 }
 
 /// Locks the head, with a timeout: other servers may hold the lock, or the store may hang.
-pub(super) async fn lock_head(inner: &Shared) -> Result<Box<dyn Append>, BatchError> {
+pub(super) async fn lock_head(inner: &EngineState) -> Result<Box<dyn Append>, BatchError> {
     let started_at = Instant::now();
     loop {
         let requested_at = Instant::now();
@@ -181,7 +181,7 @@ pub(super) async fn lock_head(inner: &Shared) -> Result<Box<dyn Append>, BatchEr
     }
 }
 
-async fn try_lock_head(inner: &Shared, started_at: Instant) -> Result<Box<dyn Append>, BatchError> {
+async fn try_lock_head(inner: &EngineState, started_at: Instant) -> Result<Box<dyn Append>, BatchError> {
     let mut append = pin!(inner.store.append());
     loop {
         match timeout(LOCK_CHECK_INTERVAL, append.as_mut()).await {
@@ -197,13 +197,13 @@ async fn try_lock_head(inner: &Shared, started_at: Instant) -> Result<Box<dyn Ap
 }
 
 /// Whether a store that did not give the lock is still available: it waited for the lock, and polls are answered.
-fn is_lock_contention(inner: &Shared, requested_at: Instant) -> bool {
+fn is_lock_contention(inner: &EngineState, requested_at: Instant) -> bool {
     let polls = inner.config.follow_every.is_some() && inner.connectivity.unavailable_for().is_none();
     polls && requested_at.elapsed() >= LOCK_CHECK_INTERVAL
 }
 
 /// Runs one transaction, and answers every command in it.
-async fn write_batch(inner: &Arc<Shared>, waiting: &mut VecDeque<Job>) {
+async fn write_batch(inner: &Arc<EngineState>, waiting: &mut VecDeque<Job>) {
     if let Some(reason) = inner.write_blocker() {
         return reject_all(waiting, reason.reason());
     }
@@ -221,7 +221,7 @@ async fn write_batch(inner: &Arc<Shared>, waiting: &mut VecDeque<Job>) {
 }
 
 /// Logs a failure and updates the readiness. Returns the reason for the callers.
-fn report_failure(inner: &Shared, failed: &BatchError) -> &'static str {
+fn report_failure(inner: &EngineState, failed: &BatchError) -> &'static str {
     match failed {
         BatchError::Store(StoreError::Damaged(fault)) => {
             inner.health.fail(NotReady::Damaged { offset: fault.offset });
@@ -257,7 +257,7 @@ fn report_failure(inner: &Shared, failed: &BatchError) -> &'static str {
 }
 
 /// A server that polls learns from that whether it is behind. Another one has only this sign.
-fn mark_store_unavailable(inner: &Shared) {
+fn mark_store_unavailable(inner: &EngineState) {
     inner.health.fail(NotReady::StoreUnavailable);
     if inner.config.follow_every.is_none() {
         inner.connectivity.record_failure();
@@ -272,7 +272,7 @@ fn reject_all(waiting: &mut VecDeque<Job>, reason: &'static str) {
 }
 
 async fn transaction(
-    inner: &Arc<Shared>,
+    inner: &Arc<EngineState>,
     waiting: &mut VecDeque<Job>,
     slot: &mut Option<StagedBatch>,
 ) -> Result<BootInstant, BatchError> {
@@ -321,7 +321,7 @@ async fn transaction(
 /// events (`staged` is its head then). A batch with only idempotency records leaves no trace in the log, but repeating
 /// its requests is harmless.
 async fn commit(
-    inner: &Arc<Shared>,
+    inner: &Arc<EngineState>,
     append: Box<dyn Append>,
     staged: Option<Head>,
 ) -> Result<(), BatchError> {
@@ -358,7 +358,7 @@ async fn commit(
 
 /// Whether a batch that ends with this head is durable, for a commit whose outcome is unknown. The head is locked for
 /// this: then the transaction of the batch has ended, so a no is final. Other servers may have appended since.
-async fn is_committed(inner: &Shared, staged: &Head) -> Result<bool, BatchError> {
+async fn is_committed(inner: &EngineState, staged: &Head) -> Result<bool, BatchError> {
     let before = Offset::new(staged.offset.get().saturating_sub(1)).unwrap_or(Offset::ZERO);
     let mut append = lock_head(inner).await?;
     let events = append.read_since(before, 1).await?;

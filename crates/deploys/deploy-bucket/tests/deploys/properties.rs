@@ -48,11 +48,11 @@ fn currents() -> impl Strategy<Value = Current> {
 fn mutated(texts: impl Strategy<Value = String>) -> impl Strategy<Value = Vec<u8>> {
     let byte = select(b" \t\r\n,:='\"#012aA\0\xc3\xff".to_vec());
     (texts, vec((0..7, any::<Index>(), byte), 1..3)).prop_map(|(text, changes)| {
-        changes.into_iter().fold(text.into_bytes(), |bytes, (kind, place, byte)| {
+        changes.into_iter().fold(text.into_bytes(), |bytes, (kind, position, byte)| {
             let is_end = |found: &u8| kind < 4 || *found == b'\n';
             let mut parts: Vec<Vec<u8>> = bytes.split_inclusive(is_end).map(Vec::from).collect();
             parts.push(Vec::new());
-            let at = place.index(parts.len());
+            let at = position.index(parts.len());
             match kind {
                 0 => parts.insert(at, vec![byte]),
                 1 => parts[at] = vec![byte],

@@ -91,11 +91,11 @@ impl Games {
         let id = Uuid::try_parse(id).map_err(|_| Error::invalid("the id of a server is a UUID"))?.to_string();
         Ok(match self.by_id.lock().await.entry(id) {
             Entry::Occupied(known) => Arc::clone(known.get()),
-            Entry::Vacant(place) => {
-                let folder = self.data_folder.join("servers").join(place.key());
-                let mut server = Server::open(place.key().clone(), folder)?;
+            Entry::Vacant(vacant) => {
+                let folder = self.data_folder.join("servers").join(vacant.key());
+                let mut server = Server::open(vacant.key().clone(), folder)?;
                 Arc::clone(
-                    place.insert(Arc::new(Slot {
+                    vacant.insert(Arc::new(Slot {
                         last_status: server.status().into(),
                         server: server.into(),
                     })),
@@ -262,8 +262,8 @@ impl Games {
     pub(crate) async fn supervise(&self, id: &str) -> Result<Option<Intervention>> {
         let slot = self.slot(id).await?;
         // A user who keeps a server busy must not keep its game from being measured.
-        let patience = if self.quotas.is_measurement_due(id) { CALL_WAIT } else { Duration::ZERO };
-        let Ok(mut server) = timeout(patience, slot.server.lock()).await else { return Ok(None) };
+        let wait = if self.quotas.is_measurement_due(id) { CALL_WAIT } else { Duration::ZERO };
+        let Ok(mut server) = timeout(wait, slot.server.lock()).await else { return Ok(None) };
         self.note(&slot, &mut server).await;
         let intervention = if server.running().is_ok() {
             self.limit(&mut server).await

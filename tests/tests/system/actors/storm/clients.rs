@@ -1,7 +1,7 @@
 //! Clients that keep sending requests through both nodes, and note everything that they get.
 
 use super::history::CLASSES;
-use crate::actors::node::{Answer, Client, PATIENCE_SECONDS};
+use crate::actors::node::{Answer, Client, TIMEOUT_SECONDS};
 use charter_testkit::Rng;
 use charter_tests::eventually;
 use reqwest::Method;
@@ -132,7 +132,7 @@ impl Clients {
                 let operation = Operation::Read;
                 let credential = Credential::None;
                 let read = Request { number: 0, node, class, name: name.to_owned(), operation, credential };
-                eventually("a read runs", PATIENCE_SECONDS, async || self.send(read.clone()).await)
+                eventually("a read runs", TIMEOUT_SECONDS, async || self.send(read.clone()).await)
                     .await
                     .unwrap();
             }
@@ -144,7 +144,7 @@ impl Clients {
         let start = self.exchanges.lock().unwrap().len();
         let seen =
             async || self.exchanges.lock().unwrap()[start..].iter().filter(|it| is_one(it)).count() >= count;
-        eventually(what, PATIENCE_SECONDS, seen).await.unwrap();
+        eventually(what, TIMEOUT_SECONDS, seen).await.unwrap();
     }
 
     pub(super) async fn until_more(&self, count: usize) {

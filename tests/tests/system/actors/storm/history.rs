@@ -120,7 +120,8 @@ impl Version {
     fn admits_more_than(&self, other: &Self) -> bool {
         CLASSES.into_iter().any(|class| {
             let names = ["any", self.rule(class).strip_prefix("existing:").unwrap_or("any")];
-            let cases = [Credential::None, Credential::Permitted].map(|it| [(it, false), (it, true)]);
+            let cases = [Credential::None, Credential::Permitted]
+                .map(|credential| [(credential, false), (credential, true)]);
             names.into_iter().any(|name| {
                 cases.as_flattened().iter().any(|(credential, exists)| {
                     let ran = |version: &Self| version.decide(class, name, *credential, *exists) == "ran";
@@ -196,7 +197,8 @@ pub(super) async fn replay(site: &Site, attempts: &[Attempt]) -> Vec<Switch> {
     assert_eq!(current.trim_end(), format!("{} {} 2", lineage.last().unwrap().id, switches.len()));
     for (number, attempt) in attempts.iter().enumerate() {
         let made = (1..).zip(&switches).find(|(_, switch)| switch.attempt == number);
-        let made = made.map(|(sequence, it)| Report::Switched { version: it.version.id.clone(), sequence });
+        let made =
+            made.map(|(sequence, switch)| Report::Switched { version: switch.version.id.clone(), sequence });
         match &attempt.report {
             Report::Switched { .. } => assert_eq!(made.as_ref(), Some(&attempt.report), "attempt {number}"),
             Report::Refused(_) => assert_eq!(made, None, "{attempt:?}"),

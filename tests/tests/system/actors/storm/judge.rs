@@ -49,7 +49,7 @@ impl Judge<'_> {
         let named = exchange.answer.as_ref().and_then(|answer| answer.decided_by.as_ref());
         let (id, sequence) = named.unwrap_or_else(|| panic!("no version is named: {exchange:?}"));
         let switch = self.switches.get(usize::try_from(*sequence).unwrap() - 1);
-        let switch = switch.filter(|it| it.version.id == *id && it.began < exchange.ended);
+        let switch = switch.filter(|switch| switch.version.id == *id && switch.began < exchange.ended);
         let version = &switch.unwrap_or_else(|| panic!("no such switch has happened: {exchange:?}")).version;
         let is_old = self.floors.iter().any(|(since, floor)| *since < exchange.began && sequence < floor);
         assert!(!is_old && version.build != BROKEN_BUILD, "no node had this version: {exchange:?}");
@@ -63,14 +63,15 @@ impl Judge<'_> {
         if exchange.is_uncertain() || matches!(outcome, "unavailable" | "behind") {
             return outcome;
         }
-        let decide =
-            |it: &Exchange, exists| self.version(it).decide(class, name, it.request.credential, exists);
-        let may_have_created = |it: &&Exchange| {
-            it.began < exchange.ended
-                && (it.is_uncertain() || it.outcome() == "ran" && decide(it, false) == "ran")
+        let decide = |other: &Exchange, exists| {
+            self.version(other).decide(class, name, other.request.credential, exists)
+        };
+        let may_have_created = |other: &&Exchange| {
+            other.began < exchange.ended
+                && (other.is_uncertain() || other.outcome() == "ran" && decide(other, false) == "ran")
         };
         let may_exist = all.iter().any(may_have_created);
-        let must_exist = all.iter().any(|it| it.ended < exchange.began && it.outcome() == "ran");
+        let must_exist = all.iter().any(|other| other.ended < exchange.began && other.outcome() == "ran");
         let version = self.version(exchange);
         let allowed = [decide(exchange, may_exist), decide(exchange, must_exist)];
         assert!(allowed.contains(&outcome), "{version:?} decides {allowed:?}: {exchange:?}");
@@ -102,15 +103,16 @@ struct Run<'a> {
 
 /// Asserts that one actor has behaved like one counter, whose sequence never falls.
 pub(super) fn check_order(all: &[&Exchange]) {
-    let runs = all.iter().filter(|it| it.outcome() == "ran").map(|exchange| {
+    let runs = all.iter().filter(|exchange| exchange.outcome() == "ran").map(|exchange| {
         let answer = exchange.answer.as_ref().unwrap();
         let sequence = answer.decided_by.as_ref().unwrap().1;
         let count = answer.body["count"].as_u64();
         Run { exchange, sequence, count, is_add: exchange.request.operation == Operation::Add }
     });
     let runs: Vec<_> = runs.collect();
-    let adds = all.iter().filter(|it| it.request.operation == Operation::Add);
-    let possible: Vec<_> = adds.filter(|it| it.is_uncertain() || it.outcome() == "ran").collect();
+    let adds = all.iter().filter(|exchange| exchange.request.operation == Operation::Add);
+    let possible: Vec<_> =
+        adds.filter(|exchange| exchange.is_uncertain() || exchange.outcome() == "ran").collect();
     let mut increments = BTreeSet::new();
     for run in &runs {
         let Run { exchange, count, .. } = run;
@@ -133,7 +135,10 @@ pub(super) fn check_order(all: &[&Exchange]) {
 
 /// Asserts that every confirmed write is kept, and that no refused one has happened.
 pub(super) fn check_marks(all: &[&Exchange], stored: &BTreeSet<usize>) {
-    for mark in all.iter().filter(|it| it.request.operation == Operation::Mark && !it.is_uncertain()) {
+    for mark in all
+        .iter()
+        .filter(|exchange| exchange.request.operation == Operation::Mark && !exchange.is_uncertain())
+    {
         assert_eq!(stored.contains(&mark.request.number), mark.outcome() == "ran", "is it stored? {mark:?}");
     }
 }

@@ -9,7 +9,7 @@ mod history;
 mod judge;
 mod steps;
 
-use super::node::{Node, PATIENCE_SECONDS};
+use super::node::{Node, TIMEOUT_SECONDS};
 use crate::deploy_cli::{closed::EMPTY_COMPONENT, proxy::Proxy, site::Site};
 use charter_events::Actor;
 use charter_test_services::S3;
@@ -133,11 +133,12 @@ async fn judge(storm: &Storm) -> BTreeMap<String, usize> {
     let last = (Some(switches.last().unwrap().version.id.clone()), switches.len() as u64);
     let have_converged = async || {
         let heartbeats = site.stored().heartbeats().await.unwrap();
-        let states =
-            heartbeats.iter().map(|(_, it, _)| (it.version.as_ref().map(ToString::to_string), it.sequence));
+        let states = heartbeats.iter().map(|(_, heartbeat, _)| {
+            (heartbeat.version.as_ref().map(ToString::to_string), heartbeat.sequence)
+        });
         states.eq([last.clone(), last.clone()])
     };
-    eventually("only two nodes are left, at the last version", PATIENCE_SECONDS, have_converged)
+    eventually("only two nodes are left, at the last version", TIMEOUT_SECONDS, have_converged)
         .await
         .unwrap();
 

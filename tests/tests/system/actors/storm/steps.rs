@@ -5,7 +5,7 @@ use super::{
     history::{Attempt, BROKEN_BUILD, CLASSES, Change, PERMISSION_RULE, Report, label},
 };
 use crate::{
-    actors::node::{Node, PATIENCE_SECONDS},
+    actors::node::{Node, TIMEOUT_SECONDS},
     deploy_cli::{
         proxy::{Mode, Proxy},
         site::Site,
@@ -110,7 +110,7 @@ impl Storm {
                 let has_locks = self.proxies.is_empty();
                 self.hit_node(|storm| storm.nodes[victim].signal("STOP"), until_takeover && !has_locks).await;
                 if until_takeover {
-                    self.clients.until(1, "a client gives up", |it| it.answer.is_none()).await;
+                    self.clients.until(1, "a client gives up", |exchange| exchange.answer.is_none()).await;
                 }
                 self.nodes[victim].signal("CONT");
             }
@@ -178,7 +178,9 @@ impl Storm {
         self.floors.push((Instant::now(), sequence));
         for node in [0, 1] {
             self.clients
-                .until(5, "both nodes serve", |it| it.request.node == node && it.outcome() == "ran")
+                .until(5, "both nodes serve", |exchange| {
+                    exchange.request.node == node && exchange.outcome() == "ran"
+                })
                 .await;
         }
     }
@@ -187,7 +189,7 @@ impl Storm {
         self.insist(rule("room", mode)).await;
         self.settle().await;
         for outcome in outcomes {
-            self.clients.until(2, outcome, |it| is_from_room(it, outcome)).await;
+            self.clients.until(2, outcome, |exchange| is_from_room(exchange, outcome)).await;
         }
     }
 
@@ -196,17 +198,19 @@ impl Storm {
         let name = format!("guest-{guest}");
         self.show_rule(&format!("existing:{name}"), &[]).await;
         self.clients.guest.store(guest, SeqCst);
-        self.clients.until(1, "a guest", |it| it.request.name == name && is_from_room(it, "ran")).await;
+        self.clients
+            .until(1, "a guest", |exchange| exchange.request.name == name && is_from_room(exchange, "ran"))
+            .await;
     }
 
     /// Waits until the server has permitted the attempts with these numbers, so that only their switches are left.
     async fn until_started(&self, numbers: &[usize]) {
         let have_started = async || {
             let reasons: Vec<_> =
-                self.site.events().await.into_iter().filter_map(|it| it.command.reason).collect();
+                self.site.events().await.into_iter().filter_map(|event| event.command.reason).collect();
             numbers.iter().all(|number| reasons.contains(&label(*number)))
         };
-        eventually("the deploys have begun", PATIENCE_SECONDS, have_started).await.unwrap();
+        eventually("the deploys have begun", TIMEOUT_SECONDS, have_started).await.unwrap();
     }
 
     async fn conflict(&mut self) {
@@ -269,19 +273,26 @@ impl Storm {
         if until_takeover {
             let app = self.site.stored();
             let name = self.victim.to_string();
-            let is_over = async || app.heartbeats().await.unwrap().iter().all(|(_, it, _)| it.name != name);
-            eventually("the lease is over", PATIENCE_SECONDS, is_over).await.unwrap();
+            let is_over = async || {
+                app.heartbeats().await.unwrap().iter().all(|(_, heartbeat, _)| heartbeat.name != name)
+            };
+            eventually("the lease is over", TIMEOUT_SECONDS, is_over).await.unwrap();
             for name in COUNTERS {
-                let is_counter = |it: &Exchange| it.request.class == "hall" && it.request.name == name;
+                let is_counter =
+                    |exchange: &Exchange| exchange.request.class == "hall" && exchange.request.name == name;
                 self.clients
-                    .until(2, "the other node goes on", |it| is_counter(it) && it.outcome() == "ran")
+                    .until(2, "the other node goes on", |exchange| {
+                        is_counter(exchange) && exchange.outcome() == "ran"
+                    })
                     .await;
             }
         }
     }
 
     async fn until_unavailable(&self, node: usize) {
-        self.clients.until(5, "503", |it| it.request.node == node && it.outcome() == "unavailable").await;
+        self.clients
+            .until(5, "503", |exchange| exchange.request.node == node && exchange.outcome() == "unavailable")
+            .await;
     }
 
     async fn cut_all(&mut self) {
@@ -311,7 +322,7 @@ impl Storm {
         tokio::join!(self.attempt(change), async {
             self.until_started(&[next]).await;
             let is_time = async || !has_switched || self.site.current().await.sequence > before;
-            eventually("`current` is written", PATIENCE_SECONDS, is_time).await.unwrap();
+            eventually("`current` is written", TIMEOUT_SECONDS, is_time).await.unwrap();
             signal(self.site.fleet.server(0).unwrap().pid(), "KILL").unwrap();
         });
         drop(hold);

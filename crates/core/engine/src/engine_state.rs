@@ -19,7 +19,7 @@ use charter_store::Store;
 use std::sync::{Arc, atomic::AtomicU64};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-pub(crate) struct Shared {
+pub(crate) struct EngineState {
     pub(crate) store: Arc<dyn Store>,
     pub(crate) config: EngineConfig,
     pub(crate) published: Published,
@@ -38,7 +38,7 @@ pub(crate) struct Shared {
     pub(crate) stop: CancellationToken,
 }
 
-impl Shared {
+impl EngineState {
     /// Returns the time of the store's clock, which all servers share. If the store has none, the time of this server's
     /// own.
     pub(crate) fn time(&self) -> Timestamp {
