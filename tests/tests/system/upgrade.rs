@@ -4,7 +4,7 @@
 
 mod answers;
 mod features;
-mod site;
+mod upgraded_server;
 
 use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, PASSWORD, Server};
 use serde_json::{Value, json};

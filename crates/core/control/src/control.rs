@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 /// A running control plane. Clones share the same state.
 #[derive(Clone)]
 pub struct ControlPlane {
-    pub(crate) inner: Arc<Shared>,
+    pub(crate) inner: Arc<ControlState>,
 }
 
 /// A control plane that has just started.
@@ -41,7 +41,7 @@ impl std::fmt::Debug for Started {
 }
 
 /// The parts of a control plane, and the state of its own use cases.
-pub(crate) struct Shared {
+pub(crate) struct ControlState {
     pub(crate) engine: Engine,
     pub(crate) store: Arc<dyn Store>,
     pub(crate) config: Config,

@@ -4,7 +4,7 @@
 
 use crate::{
     backup,
-    control::{ControlPlane, Shared},
+    control::{ControlPlane, ControlState},
     erasures,
 };
 use charter_commands::{Command, EraseUser, ExpireEscalations, ExpireGrants, UpsertCoreCatalog};
@@ -153,7 +153,7 @@ impl ControlPlane {
 }
 
 /// Whether this server leads housekeeping. If two servers both believe so, the second one finds nothing left to do.
-async fn is_leader(inner: &Shared) -> bool {
+async fn is_leader(inner: &ControlState) -> bool {
     let mut lead = inner.housekeeping_lead.lock().await;
     let leads = inner.engine.ensure_leadership(Task::Housekeeping, &mut lead).await;
     metrics::gauge!("charter_housekeeping_leads").set(if leads { 1.0 } else { 0.0 });

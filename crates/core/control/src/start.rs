@@ -2,7 +2,7 @@
 
 use crate::{
     config::Config,
-    control::{ControlPlane, Shared, Started},
+    control::{ControlPlane, ControlState, Started},
     diff,
     housekeeping::{self, bring_catalog_up_to_date},
     replays::HistoricalPolicies,
@@ -59,7 +59,7 @@ async fn assemble(engine: &Engine, config: Config) -> Result<ControlPlane, Start
             tracing::warn!(error = %causes(&error), "operations of stopped servers can't be ended now")
         }
     }
-    let shared = Shared {
+    let state = ControlState {
         transparency_log: Arc::new(TransparencyLog::new(engine, &secrets)?),
         accounts: Accounts::start(engine, config.accounts.clone(), secrets.tag_key),
         projector: Arc::new(Projector::new(engine, operations.clone(), config.projector.clone())),
@@ -75,7 +75,7 @@ async fn assemble(engine: &Engine, config: Config) -> Result<ControlPlane, Start
         store,
         config,
     };
-    Ok(ControlPlane { inner: Arc::new(shared) })
+    Ok(ControlPlane { inner: Arc::new(state) })
 }
 
 /// Initializes an empty log, upgrades core's catalog to this build's, and returns a new setup code if one is needed.

@@ -1,7 +1,7 @@
 //! The flags and the log of `charter-actors serve --app`.
 
 use super::node::{Node, is_in_bucket, program};
-use crate::deploy_cli::site::Site;
+use crate::deploy_cli::fixture::Fixture;
 
 const NEVER_DEPLOYED: &str = "has never deployed access rules, so every class is open";
 const IGNORED: &str = "--access is ignored";
@@ -9,22 +9,22 @@ const IGNORED: &str = "--access is ignored";
 /// "serve --app starting on a format-2 version"
 ///
 /// "Each applied version logs every class's effective mode"
-pub(super) async fn node_starts_on_a_version_of_format_2(site: &Site) {
-    site.write("room.env", "GREETING=Servus\n");
+pub(super) async fn node_starts_on_a_version_of_format_2(fixture: &Fixture) {
+    fixture.write("room.env", "GREETING=Servus\n");
     let classes = "--actor room=x.wasm --actor vault=x.wasm --actor door=x.wasm";
     let rules = "--access room=existing:lobby --access vault=internal";
-    site.deploy(&format!("{classes} {rules} --config room=room.env")).await.done();
-    assert!(site.manifest().await.to_string().starts_with("wasmkeep-manifest 2\n"));
+    fixture.deploy(&format!("{classes} {rules} --config room=room.env")).await.done();
+    assert!(fixture.manifest().await.to_string().starts_with("wasmkeep-manifest 2\n"));
 
-    let node = Node::start(site, "").await;
+    let node = Node::start(fixture, "").await;
 
     let listed = node.client.get("room/lobby/state").await;
-    assert_eq!(listed.decided_by, Some((site.current().await.version.to_string(), 1)));
+    assert_eq!(listed.decided_by, Some((fixture.current().await.version.to_string(), 1)));
     assert_eq!(listed.done()["greeting"], "Servus");
     node.client.get("room/other/state").await.refused(404, "no_such_actor");
     node.client.get("vault/a/state").await.refused(403, "internal_class");
     node.client.get("door/a/call/vault/a/state").await.done();
-    site.deploy("--access vault=existing --wait").await.done();
+    fixture.deploy("--access vault=existing --wait").await.done();
     let modes = ["room is existing:lobby", "door is open", "vault is internal", "vault is existing"];
     assert_eq!(modes.map(|mode| node.logged("INFO", &format!("class {mode}"))), [2, 2, 1, 1]);
     assert_eq!(node.logged("WARN", NEVER_DEPLOYED), 0);
@@ -32,26 +32,26 @@ pub(super) async fn node_starts_on_a_version_of_format_2(site: &Site) {
 
 /// "serve --app --access accepted without the marker (and the flag ignored after a version with rules), refused with
 /// it"
-pub(super) async fn access_flag_lasts_until_rules_are_deployed(site: &Site) {
+pub(super) async fn access_flag_lasts_until_rules_are_deployed(fixture: &Fixture) {
     const FLAG: &str = "--access room=internal";
-    site.deploy("--actor room=x.wasm --actor hall=x.wasm").await.done();
-    let node = Node::start(site, FLAG).await;
+    fixture.deploy("--actor room=x.wasm --actor hall=x.wasm").await.done();
+    let node = Node::start(fixture, FLAG).await;
     node.client.get("room/a/state").await.refused(403, "internal_class");
     node.client.get("hall/a/state").await.done();
     assert_eq!(node.logged("INFO", "class room is internal"), 1);
     assert_eq!([node.logged("WARN", NEVER_DEPLOYED), node.logged("WARN", IGNORED)], [0, 0]);
 
-    site.deploy("--access hall=internal --wait").await.done();
+    fixture.deploy("--access hall=internal --wait").await.done();
     node.client.get("room/a/state").await.done();
     node.client.get("hall/a/state").await.refused(403, "internal_class");
     assert_eq!([node.logged("INFO", "class room is open"), node.logged("WARN", IGNORED)], [1, 1]);
 
     // The marker outlives the rules.
-    site.deploy("--rollback --allow-reopen --wait").await.done();
+    fixture.deploy("--rollback --allow-reopen --wait").await.done();
     node.client.get("room/a/state").await.done();
-    let mut late = Node::spawn(site, &site.address, FLAG);
+    let mut late = Node::spawn(fixture, &fixture.address, FLAG);
     assert_eq!(late.exit_code().await, Some(1));
-    let instead = format!("charter deploy --app {} --access 'room=internal'", site.app);
+    let instead = format!("charter deploy --app {} --access 'room=internal'", fixture.app);
     assert!(late.log().contains(&instead) && !late.log().contains("listening on"));
 }
 
@@ -61,12 +61,12 @@ pub(super) async fn access_flag_lasts_until_rules_are_deployed(site: &Site) {
 ///
 /// "A name set by both is logged once per version applied, as a warning naming the class and the variable, never a
 /// value."
-pub(super) async fn values_stay_out_of_the_log_and_secrets_out_of_the_bucket(site: &Site) {
+pub(super) async fn values_stay_out_of_the_log_and_secrets_out_of_the_bucket(fixture: &Fixture) {
     const BOTH: &str = "API_TOKEN of class room is deployed, and also set by --env";
-    site.write("room.env", "GREETING=deployed-value-1\nAPI_TOKEN=deployed-value-2\n");
-    site.write("secrets.env", "API_TOKEN=node-value-1\nPASSWORD=node-value-2\n");
-    site.deploy("--actor room=x.wasm --config room=room.env").await.done();
-    let mut node = Node::start(site, "--env room=secrets.env").await;
+    fixture.write("room.env", "GREETING=deployed-value-1\nAPI_TOKEN=deployed-value-2\n");
+    fixture.write("secrets.env", "API_TOKEN=node-value-1\nPASSWORD=node-value-2\n");
+    fixture.deploy("--actor room=x.wasm --config room=room.env").await.done();
+    let mut node = Node::start(fixture, "--env room=secrets.env").await;
     let values =
         [("GREETING", "deployed-value-1"), ("API_TOKEN", "node-value-1"), ("PASSWORD", "node-value-2")];
     for (name, value) in values {
@@ -75,28 +75,28 @@ pub(super) async fn values_stay_out_of_the_log_and_secrets_out_of_the_bucket(sit
     node.client.get("room/a/add").await.done();
     node.client.get("room/a/trap").await.refused(500, "actor_failed");
     assert_eq!(node.logged("WARN", BOTH), 1);
-    site.deploy("--access room=existing --wait").await.done();
+    fixture.deploy("--access room=existing --wait").await.done();
     assert_eq!([node.logged("WARN", BOTH), node.logged("WARN", "also set by --env")], [2, 2]);
 
     // Another tool switches back to a version whose values are damaged, which the node logs as its problem.
-    site.write("room.env", "GREETING=deployed-value-3\n");
-    site.deploy("--config room=room.env").await.done();
-    let app = site.stored();
-    let version = site.current().await.version;
-    site.deploy("--access room=open --wait").await.done();
-    let key = format!("apps/{}/{version}/room.config", site.app);
+    fixture.write("room.env", "GREETING=deployed-value-3\n");
+    fixture.deploy("--config room=room.env").await.done();
+    let app = fixture.stored();
+    let version = fixture.current().await.version;
+    fixture.deploy("--access room=open --wait").await.done();
+    let key = format!("apps/{}/{version}/room.config", fixture.app);
     app.bucket().put(&key, "GREETING='deployed-value-4\n".into()).await.unwrap();
     let current = format!("{version} 5 2");
-    app.bucket().put(&format!("apps/{}/current", site.app), current.into()).await.unwrap();
+    app.bucket().put(&format!("apps/{}/current", fixture.app), current.into()).await.unwrap();
     node.client.until_it_has_a_problem().await;
     assert_eq!(node.logged("ERROR", &key), 1);
 
-    site.write("broken.env", "API_TOKEN='node-value-3\n");
-    let mut refused = Node::spawn(site, &site.address, "--env room=broken.env");
+    fixture.write("broken.env", "API_TOKEN='node-value-3\n");
+    let mut refused = Node::spawn(fixture, &fixture.address, "--env room=broken.env");
     assert_eq!(refused.exit_code().await, Some(1));
     assert!(refused.log().contains("broken.env") && refused.log().contains("line 1"));
 
-    assert!(is_in_bucket(site, "deployed-value-1").await && !is_in_bucket(site, "node-value").await);
+    assert!(is_in_bucket(fixture, "deployed-value-1").await && !is_in_bucket(fixture, "node-value").await);
     node.signal("TERM");
     assert_eq!(node.exit_code().await, Some(0));
     assert!(!(node.log() + &refused.log()).contains("-value-"));
@@ -106,22 +106,22 @@ pub(super) async fn values_stay_out_of_the_log_and_secrets_out_of_the_bucket(sit
 ///
 /// "--env for a class not served is refused at start without --app, as before. With --app it is a warning: […] the
 /// values reach the class if a later deploy brings it (back)."
-pub(super) async fn open_app_and_missing_class_are_warned_about(site: &Site) {
+pub(super) async fn open_app_and_missing_class_are_warned_about(fixture: &Fixture) {
     const MISSING: &str = "--env names class hall";
-    site.write("hall.env", "GREETING=Moin\n");
-    site.deploy("--actor room=x.wasm").await.done();
+    fixture.write("hall.env", "GREETING=Moin\n");
+    fixture.deploy("--actor room=x.wasm").await.done();
 
-    let node = Node::start(site, "--env hall=hall.env").await;
+    let node = Node::start(fixture, "--env hall=hall.env").await;
 
     assert_eq!([node.logged("WARN", NEVER_DEPLOYED), node.logged("WARN", MISSING)], [1, 1]);
     assert!(node.client.get("room/a/state").await.done()["greeting"].is_null());
-    site.deploy("--actor room=x.wasm --actor hall=x.wasm --wait").await.done();
+    fixture.deploy("--actor room=x.wasm --actor hall=x.wasm --wait").await.done();
     assert_eq!(node.client.get("hall/a/state").await.done()["greeting"], "Moin");
     assert_eq!(node.logged("WARN", MISSING), 1);
 
     let mut without_app = tokio::process::Command::new(program("actors"));
     without_app.args("serve --actor room=x.wasm --env hall=hall.env --listen 127.0.0.1:0".split(' '));
-    let ended = without_app.current_dir(site.path(".")).kill_on_drop(true).output().await.unwrap();
+    let ended = without_app.current_dir(fixture.path(".")).kill_on_drop(true).output().await.unwrap();
     let log = String::from_utf8_lossy(&ended.stderr);
     assert!(ended.status.code() == Some(1) && log.contains("--env names class `hall`"), "{log}");
 }

@@ -10,26 +10,26 @@ mod socket;
 mod storm;
 mod wait;
 
-use crate::deploy_cli::site::Site;
+use crate::deploy_cli::fixture::Fixture;
 use charter_test_services::S3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_case_holds_on_a_folder() {
-    run_every_case(Site::on_folder().await).await;
+    run_every_case(Fixture::on_folder().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_case_holds_on_s3() {
     let s3 = S3::start().unwrap();
-    run_every_case(Site::on_s3(&s3).await).await;
+    run_every_case(Fixture::on_s3(&s3).await).await;
 }
 
 /// The cases share their servers, which take seconds to start. Each has an app of its own.
-async fn run_every_case(mut site: Site) {
+async fn run_every_case(mut fixture: Fixture) {
     macro_rules! run {
         ($($file:ident::$case:ident),+ $(,)?) => {$(
-            site.app = format!("acme/{}", stringify!($case));
-            Box::pin($file::$case(&site)).await;
+            fixture.app = format!("acme/{}", stringify!($case));
+            Box::pin($file::$case(&fixture)).await;
         )+};
     }
     run!(

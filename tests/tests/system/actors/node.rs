@@ -1,6 +1,6 @@
 //! A process of `charter-actors serve`, and what its clients get.
 
-use crate::deploy_cli::site::Site;
+use crate::deploy_cli::fixture::Fixture;
 use charter_test_services::{free_port, signal};
 use charter_tests::{Background, Caller, companion, eventually};
 use reqwest::{Method, RequestBuilder};
@@ -24,17 +24,17 @@ pub(super) struct Node {
 }
 
 impl Node {
-    /// Starts a node of the site's app with flags that are separated by spaces, and waits until it is ready.
-    pub(super) async fn start(site: &Site, flags: &str) -> Self {
-        Self::spawn(site, &site.address, flags).ready(TIMEOUT_SECONDS).await
+    /// Starts a node of the fixture's app with flags that are separated by spaces, and waits until it is ready.
+    pub(super) async fn start(fixture: &Fixture, flags: &str) -> Self {
+        Self::spawn(fixture, &fixture.address, flags).ready(TIMEOUT_SECONDS).await
     }
 
-    pub(super) fn spawn(site: &Site, bucket: &str, flags: &str) -> Self {
+    pub(super) fn spawn(fixture: &Fixture, bucket: &str, flags: &str) -> Self {
         let port = free_port().unwrap();
         let mut command = Command::new(program("actors"));
-        let log = site.path(&format!("node-{port}.log"));
-        command.env_clear().envs(credentials(site)).current_dir(site.path("."));
-        command.args(["serve", "--app", &site.app, "--bucket", bucket, "--heartbeat", "300ms"]);
+        let log = fixture.path(&format!("node-{port}.log"));
+        command.env_clear().envs(credentials(fixture)).current_dir(fixture.path("."));
+        command.args(["serve", "--app", &fixture.app, "--bucket", bucket, "--heartbeat", "300ms"]);
         command.args(["--listen", &format!("127.0.0.1:{port}"), "--event-timeout", "60s"]);
         let output = fs::File::create(&log).unwrap();
         command.args(flags.split_whitespace()).stdout(output.try_clone().unwrap()).stderr(output);
@@ -107,17 +107,17 @@ pub(super) fn program(name: &str) -> PathBuf {
     companion(&format!("charter-{name}")).unwrap()
 }
 
-/// Returns the variables with which the site's servers reach the bucket.
-fn credentials(site: &Site) -> Vec<(String, String)> {
-    let server = site.fleet.installation().command().unwrap();
+/// Returns the variables with which the fixture's servers reach the bucket.
+fn credentials(fixture: &Fixture) -> Vec<(String, String)> {
+    let server = fixture.fleet.installation().command().unwrap();
     let variables = server.get_envs().filter_map(|(name, value)| Some((name.to_str()?, value?.to_str()?)));
     let wanted = variables.filter(|(name, _)| name.starts_with("AWS_"));
     wanted.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
-/// Returns whether any object of the site's bucket contains a text.
-pub(super) async fn is_in_bucket(site: &Site, text: &str) -> bool {
-    let app = site.stored();
+/// Returns whether any object of the fixture's bucket contains a text.
+pub(super) async fn is_in_bucket(fixture: &Fixture, text: &str) -> bool {
+    let app = fixture.stored();
     for entry in app.bucket().list("").await.unwrap() {
         let object = app.bucket().get(&entry.name, usize::MAX).await.unwrap();
         if object.is_some_and(|object| String::from_utf8_lossy(&object.bytes).contains(text)) {

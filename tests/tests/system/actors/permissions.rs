@@ -4,7 +4,7 @@ use super::{
     node::{Node, is_in_bucket},
     socket::Socket,
 };
-use crate::deploy_cli::site::Site;
+use crate::deploy_cli::fixture::Fixture;
 use charter_tests::{Caller, PASSWORD};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -18,36 +18,36 @@ struct Game {
     nodes: [Node; 2],
     session: String,
     grant: String,
-    site: Site,
+    fixture: Fixture,
 }
 
 impl Game {
     async fn start() -> Self {
-        let site = Site::on_folder().await;
-        site.write("catalog.yaml", include_str!("../../../../crates/cli/examples/minecraft.yaml"));
-        site.run("catalog apply catalog.yaml").await.done();
+        let fixture = Fixture::on_folder().await;
+        fixture.write("catalog.yaml", include_str!("../../../../crates/cli/examples/minecraft.yaml"));
+        fixture.run("catalog apply catalog.yaml").await.done();
         for name in ["survival", "creative"] {
-            site.run(&format!("object create server:{name} --name {name}")).await.done();
+            fixture.run(&format!("object create server:{name} --name {name}")).await.done();
         }
-        create(&site, "users", json!({"username": "bob", "password": PASSWORD})).await;
-        let bob = site.fleet.server(0).unwrap().sign_in("bob", PASSWORD).await.unwrap();
+        create(&fixture, "users", json!({"username": "bob", "password": PASSWORD})).await;
+        let bob = fixture.fleet.server(0).unwrap().sign_in("bob", PASSWORD).await.unwrap();
         let rules = format!("--access server=permission:{RESTART} --access room=permission:{RESTART}");
-        site.deploy(&format!("--actor server=x.wasm --actor room=x.wasm {rules}")).await.done();
+        fixture.deploy(&format!("--actor server=x.wasm --actor room=x.wasm {rules}")).await.done();
         let flags = format!("--server {}", bob.url());
-        let nodes = tokio::join!(Node::start(&site, &flags), Node::start(&site, &flags)).into();
-        let grant = allow(&site, "server:survival").await;
-        Self { nodes, session: bob.secret().unwrap().to_owned(), grant, site }
+        let nodes = tokio::join!(Node::start(&fixture, &flags), Node::start(&fixture, &flags)).into();
+        let grant = allow(&fixture, "server:survival").await;
+        Self { nodes, session: bob.secret().unwrap().to_owned(), grant, fixture }
     }
 
     async fn token(&self, permission: &str) -> String {
         let token = json!({"name": permission, "permissions": [permission]});
-        let bob = Caller::new(self.site.admin().url(), Some(self.session.clone()));
+        let bob = Caller::new(self.fixture.admin().url(), Some(self.session.clone()));
         let created = bob.post("/api/v1/user/me/tokens", &token).await.unwrap().expect(201).unwrap();
         created.text("secret").unwrap().to_owned()
     }
 
     async fn revoke(&self) {
-        self.site
+        self.fixture
             .admin()
             .delete(&format!("/api/v1/grants/{}", self.grant))
             .await
@@ -57,17 +57,17 @@ impl Game {
     }
 
     async fn stored_objects(&self) -> usize {
-        self.site.stored().bucket().list("actors").await.unwrap().len()
+        self.fixture.stored().bucket().list("actors").await.unwrap().len()
     }
 }
 
-async fn create(site: &Site, collection: &str, body: Value) -> Value {
-    site.admin().post(&format!("/api/v1/{collection}"), &body).await.unwrap().expect(201).unwrap().body
+async fn create(fixture: &Fixture, collection: &str, body: Value) -> Value {
+    fixture.admin().post(&format!("/api/v1/{collection}"), &body).await.unwrap().expect(201).unwrap().body
 }
 
-async fn allow(site: &Site, scope: &str) -> String {
+async fn allow(fixture: &Fixture, scope: &str) -> String {
     let grant = json!({"subject": "user:bob", "scope": scope, "permissions": [RESTART]});
-    create(site, "grants", grant).await["id"].as_str().unwrap().to_owned()
+    create(fixture, "grants", grant).await["id"].as_str().unwrap().to_owned()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -75,7 +75,7 @@ async fn each_request_is_decided_by_the_server() {
     let mut game = Game::start().await;
     let fitting = game.token(RESTART).await;
     let other = game.token("minecraft.server.read").await;
-    let ended = game.site.fleet.server(0).unwrap().sign_in("bob", PASSWORD).await.unwrap();
+    let ended = game.fixture.fleet.server(0).unwrap().sign_in("bob", PASSWORD).await.unwrap();
     ended.delete("/api/v1/session").await.unwrap().expect(204).unwrap();
     for node in game.nodes.each_ref().map(|node| &node.client) {
         node.get("server/survival/add").await.refused(401, "unauthenticated");
@@ -103,20 +103,20 @@ async fn each_request_is_decided_by_the_server() {
         client.get("server/survival/add").await.refused(403, "forbidden");
     }
 
-    allow(&game.site, "global").await;
+    allow(&game.fixture, "global").await;
     clients[0].get("room/any/add").await.done();
     let stored = game.stored_objects().await;
-    game.site.fleet.stop(0).unwrap();
+    game.fixture.fleet.stop(0).unwrap();
     for client in clients {
         client.get("server/survival/add").await.refused(503, "unavailable");
         client.get("room/new/add").await.refused(503, "unavailable");
     }
     assert_eq!(game.stored_objects().await, stored);
-    game.site.fleet.restart(0).await.unwrap();
+    game.fixture.fleet.restart(0).await.unwrap();
     assert_eq!(clients[1].get("server/survival/state").await.done()["count"], 4);
 
     for secret in [&game.session, &fitting, &other] {
-        assert!(!is_in_bucket(&game.site, secret).await);
+        assert!(!is_in_bucket(&game.fixture, secret).await);
         assert!(game.nodes.iter().all(|node| !node.log().contains(secret)));
     }
 }
@@ -146,20 +146,20 @@ async fn revocation_closes_open_sockets_with_1008() {
     for socket in &mut sockets {
         assert_eq!(socket.say("two").await, "closed 1008");
     }
-    allow(&game.site, "server:survival").await;
+    allow(&game.fixture, "server:survival").await;
     assert_eq!(first.with_credential(session).get("server/survival/state").await.done()["count"], 4);
     let mut socket = Socket::open(second, "server/survival", as_protocol).await.unwrap();
     assert_eq!(socket.next().await, "hello");
-    game.site.fleet.stop(0).unwrap();
+    game.fixture.fleet.stop(0).unwrap();
     assert_eq!(socket.say("three").await, "closed 1013");
 }
 
 /// A listener closes a connection 10 seconds after the first bytes of a request head. A frame is no such head.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn socket_stays_open_while_it_is_silent() {
-    let site = Site::on_folder().await;
-    site.deploy("--actor room=x.wasm").await.done();
-    let node = Node::start(&site, "").await;
+    let fixture = Fixture::on_folder().await;
+    fixture.deploy("--actor room=x.wasm").await.done();
+    let node = Node::start(&fixture, "").await;
     let mut socket = Socket::open(&node.client, "room/a", None).await.unwrap();
     assert_eq!(socket.next().await, "hello");
 

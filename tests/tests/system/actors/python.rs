@@ -4,7 +4,7 @@ use super::{
     node::{Node, TIMEOUT_SECONDS},
     socket::Socket,
 };
-use crate::deploy_cli::site::Site;
+use crate::deploy_cli::fixture::Fixture;
 use charter_tests::eventually;
 use serde_json::{Value, json};
 use std::{fs, time::Instant};
@@ -20,12 +20,15 @@ async fn next_message(socket: &mut Socket) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn room_chats_keeps_its_history_and_calls_the_counter() {
     charter_test_services::Tool::COMPONENTIZE.require().unwrap();
-    let site = Site::on_folder().await;
-    site.write("room.wasm", fs::read(ROOM).expect("`make test` builds the room"));
-    site.write("counter.wasm", include_bytes!("../../../../crates/deploys/actors/examples/counter.wasm"));
-    site.deploy("--actor room=room.wasm --actor counter=counter.wasm --access counter=existing").await.done();
+    let fixture = Fixture::on_folder().await;
+    fixture.write("room.wasm", fs::read(ROOM).expect("`make test` builds the room"));
+    fixture.write("counter.wasm", include_bytes!("../../../../crates/deploys/actors/examples/counter.wasm"));
+    fixture
+        .deploy("--actor room=room.wasm --actor counter=counter.wasm --access counter=existing")
+        .await
+        .done();
     let began = Instant::now();
-    let node = Node::spawn(&site, &site.address, "").ready(COMPILE_SECONDS_MAX).await;
+    let node = Node::spawn(&fixture, &fixture.address, "").ready(COMPILE_SECONDS_MAX).await;
     println!("the node was ready after {:?}", began.elapsed());
     let client = &node.client;
     client.get("counter/messages").await.refused(404, "no_such_actor");
@@ -47,8 +50,8 @@ async fn room_chats_keeps_its_history_and_calls_the_counter() {
     assert_eq!(client.get("room/other").await.done(), json!([]));
     assert_eq!(client.get("counter/messages").await.done(), "Hello, the count is 2\n");
 
-    site.write("room.env", "KEEP_SECONDS=1\n");
-    site.deploy("--config room=room.env --wait").await.done();
+    fixture.write("room.env", "KEEP_SECONDS=1\n");
+    fixture.deploy("--config room=room.env --wait").await.done();
     client.post("room/room%201", "soon gone").await.done();
     let is_pruned = async || client.get("room/room%201").await.done() == json!([]);
     eventually("the alarm prunes the history", TIMEOUT_SECONDS, is_pruned).await.unwrap();

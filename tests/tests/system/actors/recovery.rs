@@ -1,11 +1,12 @@
 //! An actor whose node is killed.
 
 use super::node::{Node, TIMEOUT_SECONDS};
-use crate::deploy_cli::site::Site;
+use crate::deploy_cli::fixture::Fixture;
 
-pub(super) async fn state_survives_kill_and_continues_on_the_other_node(site: &Site) {
-    site.deploy("--actor room=x.wasm").await.done();
-    let (mut first, second) = tokio::join!(Node::start(site, "--lease 6s"), Node::start(site, "--lease 6s"));
+pub(super) async fn state_survives_kill_and_continues_on_the_other_node(fixture: &Fixture) {
+    fixture.deploy("--actor room=x.wasm").await.done();
+    let (mut first, second) =
+        tokio::join!(Node::start(fixture, "--lease 6s"), Node::start(fixture, "--lease 6s"));
     // The actor lives on the node that first needs it, so one instance gets all three events.
     for (count, node) in (1..).zip([&first, &second, &first]) {
         let state = node.client.get("room/a/add").await.done();

@@ -1,6 +1,6 @@
 //! What is closed stays closed, and no deploy takes the nodes or the bucket from others.
 
-use super::site::Site;
+use super::fixture::Fixture;
 use charter_deploy_bucket::{Bucket, Deploy};
 use charter_tests::{DatabaseKind, Installation};
 use serde_json::json;
@@ -9,71 +9,71 @@ use std::fs;
 /// A valid component without exports.
 pub(crate) const EMPTY_COMPONENT: &[u8] = b"\0asm\x0d\0\x01\0";
 
-pub(super) async fn class_that_had_a_rule_returns_only_with_an_explicit_one(site: &Site) {
+pub(super) async fn class_that_had_a_rule_returns_only_with_an_explicit_one(fixture: &Fixture) {
     const ALL: &str = "--actor room=x.wasm --actor debug=x.wasm --actor vault=x.wasm";
-    site.deploy(&format!("{ALL} --access vault=internal")).await.done();
-    site.deploy("--actor room=x.wasm").await.done();
-    site.deploy("--actor room=y.wasm").await.done();
-    let collected = site.run("deploy collect --app APP --keep 1 --older-than 0").await.done();
+    fixture.deploy(&format!("{ALL} --access vault=internal")).await.done();
+    fixture.deploy("--actor room=x.wasm").await.done();
+    fixture.deploy("--actor room=y.wasm").await.done();
+    let collected = fixture.run("deploy collect --app APP --keep 1 --older-than 0").await.done();
     assert!(collected.stdout.contains("Deleted"), "{collected:?}");
 
     for flags in ["", "--dry-run"] {
-        let refused = site.deploy(&format!("{ALL} {flags}")).await;
+        let refused = fixture.deploy(&format!("{ALL} {flags}")).await;
         refused.fails(1, "it had the rule internal at sequence 1: give --access vault=MODE");
     }
-    assert_eq!(site.current().await.sequence, 3);
+    assert_eq!(fixture.current().await.sequence, 3);
 
-    site.deploy(&format!("{ALL} --actor new=x.wasm --access vault=open")).await.done();
-    site.deploy("--actor room=x.wasm").await.done();
-    site.deploy(ALL).await.done();
+    fixture.deploy(&format!("{ALL} --actor new=x.wasm --access vault=open")).await.done();
+    fixture.deploy("--actor room=x.wasm").await.done();
+    fixture.deploy(ALL).await.done();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn class_needs_a_rule_if_the_log_lacks_a_switch_that_may_have_had_it() {
-    let site = Site::on_folder().await;
-    site.deploy("--actor room=x.wasm").await.done();
-    let mut unseen = site.components(&[("room", "x.wasm"), ("vault", "x.wasm")]);
+    let fixture = Fixture::on_folder().await;
+    fixture.deploy("--actor room=x.wasm").await.done();
+    let mut unseen = fixture.components(&[("room", "x.wasm"), ("vault", "x.wasm")]);
     unseen.access.insert("vault".parse().unwrap(), "internal".parse().unwrap());
-    site.deploy_as_another_tool(unseen).await;
-    site.deploy_as_another_tool(site.components(&[("room", "x.wasm")])).await;
+    fixture.deploy_as_another_tool(unseen).await;
+    fixture.deploy_as_another_tool(fixture.components(&[("room", "x.wasm")])).await;
 
-    let refused = site.deploy("--actor room=x.wasm --actor vault=x.wasm").await;
+    let refused = fixture.deploy("--actor room=x.wasm --actor vault=x.wasm").await;
 
     refused.fails(1, "it is not known whether it had a rule before sequence 3");
-    site.deploy("--actor room=x.wasm --actor vault=x.wasm --access vault=internal").await.done();
+    fixture.deploy("--actor room=x.wasm --actor vault=x.wasm --access vault=internal").await.done();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rollback_that_brings_back_a_reachable_class_needs_the_flag() {
-    let site = Site::on_folder().await;
-    site.deploy("--actor room=x.wasm --actor debug=x.wasm").await.done();
-    site.deploy("--actor room=x.wasm").await.done();
+    let fixture = Fixture::on_folder().await;
+    fixture.deploy("--actor room=x.wasm --actor debug=x.wasm").await.done();
+    fixture.deploy("--actor room=x.wasm").await.done();
 
-    site.deploy("--rollback").await.fails(5, "(class debug: added, open): add --allow-reopen");
+    fixture.deploy("--rollback").await.fails(5, "(class debug: added, open): add --allow-reopen");
 
     // The dashboard asks for the flag if a difference has this member.
-    let difference = &site.deploy("--rollback --allow-reopen -o json").await.json()["differences"][0];
+    let difference = &fixture.deploy("--rollback --allow-reopen -o json").await.json()["differences"][0];
     assert_eq!(json!([difference["kind"], difference["reopens"]]), json!(["class_added", true]));
 }
 
-pub(super) async fn component_that_nodes_can_not_run_is_refused_before_the_switch(site: &Site) {
-    site.write("empty.wasm", EMPTY_COMPONENT);
-    site.write("cut.wasm", &fs::read(site.path("x.wasm")).unwrap()[..1_000]);
-    site.deploy("--actor room=x.wasm").await.done();
+pub(super) async fn component_that_nodes_can_not_run_is_refused_before_the_switch(fixture: &Fixture) {
+    fixture.write("empty.wasm", EMPTY_COMPONENT);
+    fixture.write("cut.wasm", &fs::read(fixture.path("x.wasm")).unwrap()[..1_000]);
+    fixture.deploy("--actor room=x.wasm").await.done();
 
     for (flags, message) in [
         ("--actor room=empty.wasm", "it does not export `fetch`"),
         ("--actor room=empty.wasm --dry-run", "it does not export `fetch`"),
         ("--actor room=y.wasm --actor spare=cut.wasm", "class `spare`: it is not valid for nodes"),
     ] {
-        site.deploy(flags).await.fails(1, message);
+        fixture.deploy(flags).await.fails(1, message);
     }
-    assert_eq!(site.stored().stored_versions().await.unwrap().len(), 1);
+    assert_eq!(fixture.stored().stored_versions().await.unwrap().len(), 1);
 
-    site.deploy_as_another_tool(site.components(&[("room", "empty.wasm")])).await;
-    site.deploy("--actor room=y.wasm").await.done();
-    site.deploy("--rollback").await.fails(1, "it does not export `fetch`");
-    assert_eq!(site.current().await.sequence, 3);
+    fixture.deploy_as_another_tool(fixture.components(&[("room", "empty.wasm")])).await;
+    fixture.deploy("--actor room=y.wasm").await.done();
+    fixture.deploy("--rollback").await.fails(1, "it does not export `fetch`");
+    assert_eq!(fixture.current().await.sequence, 3);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -83,28 +83,28 @@ async fn versions_of_one_app_are_limited_in_bytes() {
     let bucket = Bucket::open(&address, None).unwrap();
     let installation =
         Installation::new(DatabaseKind::Sqlite).unwrap().with_env("CHARTER_APP_MEBIBYTES_MAX", "1");
-    let site = Site::start(installation, address, bucket, None, folder).await;
-    let mut component = fs::read(site.path("x.wasm")).unwrap();
+    let fixture = Fixture::start(installation, address, bucket, None, folder).await;
+    let mut component = fs::read(fixture.path("x.wasm")).unwrap();
     // With a custom section of 256 KiB without a name, three copies fit.
     component.extend([0, 0x80, 0x80, 0x10]);
     component.resize(component.len() + (256 << 10), 0);
-    site.write("large.wasm", component);
-    site.deploy("--actor room=large.wasm").await.done();
-    site.deploy("--access room=existing:1").await.done();
-    site.deploy("--access room=existing:2").await.done();
+    fixture.write("large.wasm", component);
+    fixture.deploy("--actor room=large.wasm").await.done();
+    fixture.deploy("--access room=existing:1").await.done();
+    fixture.deploy("--access room=existing:2").await.done();
 
     for flags in ["--access room=internal", "--access room=internal --dry-run"] {
-        site.deploy(flags).await.fails(1, "would have 2 MiB, and may have 1 MiB");
+        fixture.deploy(flags).await.fails(1, "would have 2 MiB, and may have 1 MiB");
     }
 
-    assert_eq!(site.stored().stored_versions().await.unwrap().len(), 3);
-    site.run("deploy --app acme/other --actor room=large.wasm").await.done();
-    site.run("deploy collect --app APP --keep 1 --older-than 0").await.done();
-    site.deploy("--access room=internal").await.done();
-    site.deploy("--rollback --allow-reopen").await.done();
+    assert_eq!(fixture.stored().stored_versions().await.unwrap().len(), 3);
+    fixture.run("deploy --app acme/other --actor room=large.wasm").await.done();
+    fixture.run("deploy collect --app APP --keep 1 --older-than 0").await.done();
+    fixture.deploy("--access room=internal").await.done();
+    fixture.deploy("--rollback --allow-reopen").await.done();
 }
 
-impl Site {
+impl Fixture {
     /// Returns a deploy of classes with the files of their components.
     pub(crate) fn components(&self, classes: &[(&str, &str)]) -> Deploy {
         let read = |(class, file): &(&str, &str)| {

@@ -1,6 +1,6 @@
 //! Servers and nodes refuse a bucket that ignores conditional writes. A mock on loopback stands for such a service.
 
-use super::site::Site;
+use super::fixture::Fixture;
 use axum::{
     body::Bytes,
     http::{HeaderMap, Method, StatusCode, Uri},
@@ -140,10 +140,10 @@ async fn neither_server_nor_node_starts_on_a_bucket_that_ignores_conditions() {
 async fn server_that_could_not_probe_starts_and_probes_before_a_deploy() {
     let (mock, address) = Mock::start(Some(Fault::DeniesAll)).await;
     let bucket = open(&address);
-    let site = Site::start(installation(), address, bucket, None, tempfile::tempdir().unwrap()).await;
+    let fixture = Fixture::start(installation(), address, bucket, None, tempfile::tempdir().unwrap()).await;
     mock.lock().unwrap().fault = Some(Fault::IgnoresIfMatch);
 
-    site.deploy("--actor room=x.wasm").await.fails(5, "(bucket_ignores_conditions)");
+    fixture.deploy("--actor room=x.wasm").await.fails(5, "(bucket_ignores_conditions)");
 
     assert!(mock.lock().unwrap().objects.is_empty());
 }

@@ -4,26 +4,26 @@ mod clauses;
 pub(crate) mod closed;
 mod conditions;
 mod faults;
+pub(crate) mod fixture;
 mod permissions;
 pub(crate) mod proxy;
-pub(crate) mod site;
 mod versions;
 
 use charter_test_services::S3;
-use site::Site;
+use fixture::Fixture;
 
 /// Makes each case a test on a folder, and all of them one test on S3, which takes seconds to start.
 macro_rules! on_both_buckets {
     ($($file:ident::$case:ident),+ $(,)?) => {
         $(#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
         async fn $case() {
-            $file::$case(&Site::on_folder().await).await;
+            $file::$case(&Fixture::on_folder().await).await;
         })+
 
-        async fn run_every_case(site: &mut Site) {
+        async fn run_every_case(fixture: &mut Fixture) {
             $(
-                site.app = format!("acme/{}", stringify!($case));
-                Box::pin($file::$case(site)).await;
+                fixture.app = format!("acme/{}", stringify!($case));
+                Box::pin($file::$case(fixture)).await;
             )+
         }
     };
@@ -55,8 +55,8 @@ on_both_buckets!(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_case_holds_on_s3_with_two_servers() {
     let s3 = S3::start().unwrap();
-    let mut site = Site::on_s3(&s3).await;
-    run_every_case(&mut site).await;
-    site.app = "acme/crashes".to_owned();
-    faults::crash_after_the_switch_is_recorded_once(&mut site).await;
+    let mut fixture = Fixture::on_s3(&s3).await;
+    run_every_case(&mut fixture).await;
+    fixture.app = "acme/crashes".to_owned();
+    faults::crash_after_the_switch_is_recorded_once(&mut fixture).await;
 }

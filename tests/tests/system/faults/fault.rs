@@ -1,7 +1,7 @@
 //! The kinds of fault. Each happens while the load runs, and is repaired as the manual says.
 
 use super::{
-    clocks, database, disks, judge::Seen, losses, machines::Machines, processes, site::Site, stream,
+    clocks, database, disks, fixture::Fixture, judge::Seen, losses, machines::Machines, processes, stream,
 };
 use anyhow::ensure;
 use charter_test_services::StopMode;
@@ -95,38 +95,43 @@ impl Fault {
         Ok(selected)
     }
 
-    pub(super) async fn happen(self, site: &mut Site, seen: &mut Seen, rng: &mut Rng) -> anyhow::Result<()> {
-        let server = rng.below(site.count());
+    pub(super) async fn happen(
+        self,
+        fixture: &mut Fixture,
+        seen: &mut Seen,
+        rng: &mut Rng,
+    ) -> anyhow::Result<()> {
+        let server = rng.below(fixture.count());
         match self {
-            Self::Kill => processes::kill(site, rng).await,
-            Self::KillWithinCommit => disks::kill_within_commit(site).await,
-            Self::Terminate => processes::terminate(site, server).await,
-            Self::Hangup => processes::hang_up(site, server).await,
-            Self::Pause => processes::pause(site, server, rng).await,
-            Self::StalledLogReader => processes::stall_log_reader(site, server).await,
-            Self::LateRepeat => database::repeat_late(site, server).await,
-            Self::FailingDisk => disks::fail(site, rng).await,
-            Self::FullDisk => disks::fill(site).await,
-            Self::NatsAway => stream::stop_nats(site).await,
-            Self::StreamDeleted => stream::delete(site, seen).await,
-            Self::StreamRestored => stream::restore_old_copy(site).await,
-            Self::ClockAhead => clocks::jump_on_server(site, server, clocks::AHEAD).await,
-            Self::ClockBehind => clocks::jump_on_server(site, server, clocks::BEHIND).await,
-            Self::ClockAheadAtStart => clocks::start_ahead(site).await,
-            Self::LostEnd => losses::lose_end(site, seen).await,
-            Self::KillWithinAppend => processes::kill_within_append(site, server).await,
-            Self::PausedLeader => processes::pause_leader(site, rng).await,
-            Self::SilentLink => database::silence_link_of_leader(site, rng).await,
-            Self::CommitLost => database::cut_commit(site, server, CommitFault::LoseRequest).await,
-            Self::CommitUnanswered => database::cut_commit(site, server, CommitFault::LoseResponse).await,
-            Self::ConnectionsEnded => database::end_sessions(site, database::ALL_SESSIONS).await,
-            Self::LeadershipsEnded => database::end_sessions(site, database::LEADING_SESSIONS).await,
-            Self::DatabaseCrash => database::restart(site, StopMode::Immediate).await,
-            Self::DatabaseRestart => database::restart(site, StopMode::Fast).await,
-            Self::DatabaseClockAhead => clocks::jump_on_database(site, clocks::AHEAD).await,
-            Self::DatabaseClockBehind => clocks::jump_on_database(site, clocks::BEHIND).await,
-            Self::Failover => losses::fail_over(site).await,
-            Self::FailoverWhileCommitWaits => losses::fail_over_while_commit_waits(site, seen, rng).await,
+            Self::Kill => processes::kill(fixture, rng).await,
+            Self::KillWithinCommit => disks::kill_within_commit(fixture).await,
+            Self::Terminate => processes::terminate(fixture, server).await,
+            Self::Hangup => processes::hang_up(fixture, server).await,
+            Self::Pause => processes::pause(fixture, server, rng).await,
+            Self::StalledLogReader => processes::stall_log_reader(fixture, server).await,
+            Self::LateRepeat => database::repeat_late(fixture, server).await,
+            Self::FailingDisk => disks::fail(fixture, rng).await,
+            Self::FullDisk => disks::fill(fixture).await,
+            Self::NatsAway => stream::stop_nats(fixture).await,
+            Self::StreamDeleted => stream::delete(fixture, seen).await,
+            Self::StreamRestored => stream::restore_old_copy(fixture).await,
+            Self::ClockAhead => clocks::jump_on_server(fixture, server, clocks::AHEAD).await,
+            Self::ClockBehind => clocks::jump_on_server(fixture, server, clocks::BEHIND).await,
+            Self::ClockAheadAtStart => clocks::start_ahead(fixture).await,
+            Self::LostEnd => losses::lose_end(fixture, seen).await,
+            Self::KillWithinAppend => processes::kill_within_append(fixture, server).await,
+            Self::PausedLeader => processes::pause_leader(fixture, rng).await,
+            Self::SilentLink => database::silence_link_of_leader(fixture, rng).await,
+            Self::CommitLost => database::cut_commit(fixture, server, CommitFault::LoseRequest).await,
+            Self::CommitUnanswered => database::cut_commit(fixture, server, CommitFault::LoseResponse).await,
+            Self::ConnectionsEnded => database::end_sessions(fixture, database::ALL_SESSIONS).await,
+            Self::LeadershipsEnded => database::end_sessions(fixture, database::LEADING_SESSIONS).await,
+            Self::DatabaseCrash => database::restart(fixture, StopMode::Immediate).await,
+            Self::DatabaseRestart => database::restart(fixture, StopMode::Fast).await,
+            Self::DatabaseClockAhead => clocks::jump_on_database(fixture, clocks::AHEAD).await,
+            Self::DatabaseClockBehind => clocks::jump_on_database(fixture, clocks::BEHIND).await,
+            Self::Failover => losses::fail_over(fixture).await,
+            Self::FailoverWhileCommitWaits => losses::fail_over_while_commit_waits(fixture, seen, rng).await,
         }
     }
 }

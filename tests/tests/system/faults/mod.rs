@@ -9,6 +9,7 @@ mod clocks;
 mod database;
 mod disks;
 mod fault;
+mod fixture;
 mod invariant;
 mod judge;
 mod load;
@@ -17,7 +18,6 @@ mod machines;
 mod processes;
 mod record;
 mod seeded_bugs;
-mod site;
 mod soak;
 mod stream;
 
@@ -25,10 +25,10 @@ use anyhow::Context;
 use charter_testkit::Rng;
 use charter_tests::DatabaseKind;
 use fault::Fault;
+use fixture::Fixture;
 use judge::Seen;
 use load::beside;
 use machines::Machines;
-use site::Site;
 use std::time::Instant;
 
 /// How many commands are acknowledged before a fault, and after it.
@@ -61,18 +61,18 @@ async fn run_all_kinds(store: DatabaseKind) -> anyhow::Result<()> {
 }
 
 async fn run(machines: Machines, kinds: &[Fault], rounds: usize, seed: u64) -> anyhow::Result<()> {
-    let mut site = Site::start(machines).await?;
-    let mut tasks = site.load.spawn(seed);
-    let outcome = beside(&mut tasks, run_rounds(&mut site, kinds, rounds, seed)).await;
+    let mut fixture = Fixture::start(machines).await?;
+    let mut tasks = fixture.load.spawn(seed);
+    let outcome = beside(&mut tasks, run_rounds(&mut fixture, kinds, rounds, seed)).await;
     if outcome.is_err() {
-        site.print_logs();
+        fixture.print_logs();
     }
     outcome
 }
 
-async fn run_rounds(site: &mut Site, kinds: &[Fault], rounds: usize, seed: u64) -> anyhow::Result<()> {
+async fn run_rounds(fixture: &mut Fixture, kinds: &[Fault], rounds: usize, seed: u64) -> anyhow::Result<()> {
     let mut rng = Rng::new(seed);
-    let mut seen = Seen::start(site).await?;
+    let mut seen = Seen::start(fixture).await?;
     let mut remaining = Vec::new();
     let started_at = Instant::now();
     for round in 1..=rounds {
@@ -81,17 +81,17 @@ async fn run_rounds(site: &mut Site, kinds: &[Fault], rounds: usize, seed: u64) 
         }
         let fault = remaining.swap_remove(rng.below(remaining.len()));
         println!("{:>5} s, seed {seed}, round {round}: {fault:?}", started_at.elapsed().as_secs());
-        site.commands(COMMANDS_AROUND_A_FAULT).await?;
-        fault.happen(site, &mut seen, &mut Rng::part(seed, 2, round as u64)).await?;
-        site.commands(COMMANDS_AROUND_A_FAULT).await?;
+        fixture.commands(COMMANDS_AROUND_A_FAULT).await?;
+        fault.happen(fixture, &mut seen, &mut Rng::part(seed, 2, round as u64)).await?;
+        fixture.commands(COMMANDS_AROUND_A_FAULT).await?;
         match remaining.is_empty() || round == rounds {
-            true => seen.judge_all(site).await?,
-            false => seen.judge(site).await?,
+            true => seen.judge_all(fixture).await?,
+            false => seen.judge(fixture).await?,
         }
     }
     seen.end().await;
-    site.stop().await?;
-    let record = site.api.record();
+    fixture.stop().await?;
+    let record = fixture.api.record();
     println!(
         "No violation in {rounds} rounds of {} kinds, {} s: {} commands acknowledged and kept, {} removed on purpose, \
          {} attempts got 503, {} got no response, {} decisions checked.",

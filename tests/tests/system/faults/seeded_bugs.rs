@@ -2,12 +2,12 @@
 
 use super::{
     fault::Fault,
+    fixture::Fixture,
     invariant::Invariant,
     judge::Seen,
     losses::check_servers_refuse_to_start,
     machines::{Machines, copy_folder},
     run,
-    site::Site,
 };
 use charter_control::failpoints::Bug;
 use charter_tests::DatabaseKind;
@@ -26,8 +26,8 @@ async fn run_with(bug: Bug, store: DatabaseKind, fault: Fault) -> anyhow::Result
     run(Machines::with_faults(store).await?.with_seeded_bug(bug), &[fault], ROUNDS_MAX, 1).await
 }
 
-async fn site_on_sqlite() -> Site {
-    Site::start(Machines::plain(DatabaseKind::Sqlite).await.unwrap()).await.unwrap()
+async fn fixture_on_sqlite() -> Fixture {
+    Fixture::start(Machines::plain(DatabaseKind::Sqlite).await.unwrap()).await.unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -58,33 +58,33 @@ async fn trust_in_a_wrong_clock_is_noticed() {
 /// Without any evidence a server can't know of a loss, like one that ignores the evidence.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn silent_loss_is_noticed() -> anyhow::Result<()> {
-    let mut site = site_on_sqlite().await;
-    let _tasks = site.load.spawn(1);
-    let folder = site.machines.data_folder(0);
+    let mut fixture = fixture_on_sqlite().await;
+    let _tasks = fixture.load.spawn(1);
+    let folder = fixture.machines.data_folder(0);
     let copy = tempfile::tempdir()?;
-    site.kill_all()?;
+    fixture.kill_all()?;
     copy_folder(&folder, copy.path())?;
-    site.start_all().await?;
-    site.commands(2).await?;
-    site.load.pause().await;
-    site.kill_all()?;
+    fixture.start_all().await?;
+    fixture.commands(2).await?;
+    fixture.load.pause().await;
+    fixture.kill_all()?;
     std::fs::remove_dir_all(&folder)?;
     copy_folder(copy.path(), &folder)?;
-    site.nats.stop()?;
+    fixture.nats.stop()?;
 
-    assert_violates(check_servers_refuse_to_start(&mut site).await, &[Invariant::LossIsReported]);
+    assert_violates(check_servers_refuse_to_start(&mut fixture).await, &[Invariant::LossIsReported]);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn missing_row_of_a_table_is_noticed() -> anyhow::Result<()> {
-    let mut site = site_on_sqlite().await;
-    let mut seen = Seen::start(&site).await?;
-    seen.judge_all(&mut site).await?;
-    let url = format!("sqlite://{}", site.machines.data_folder(0).join("tables.db").display());
+    let mut fixture = fixture_on_sqlite().await;
+    let mut seen = Seen::start(&fixture).await?;
+    seen.judge_all(&mut fixture).await?;
+    let url = format!("sqlite://{}", fixture.machines.data_folder(0).join("tables.db").display());
     let mut tables = SqliteConnection::connect(&url).await?;
     sqlx::query("DELETE FROM groups_g1").execute(&mut tables).await?;
 
-    assert_violates(seen.judge_all(&mut site).await, &[Invariant::CopiesEqualLog]);
+    assert_violates(seen.judge_all(&mut fixture).await, &[Invariant::CopiesEqualLog]);
     Ok(())
 }

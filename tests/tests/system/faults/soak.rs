@@ -3,12 +3,12 @@
 
 use super::{
     api::{Api, PERMISSION},
+    fixture::Fixture,
     invariant::Invariant,
     judge::Seen,
     load::{USERS, beside},
     machines::Machines,
     setting,
-    site::Site,
 };
 use anyhow::{Context, ensure};
 use charter_tests::{ADMIN, Caller, DatabaseKind, PASSWORD};
@@ -64,15 +64,15 @@ impl Sample {
 async fn soak(store: DatabaseKind) -> anyhow::Result<()> {
     let minutes: Option<u64> = setting("CHARTER_TEST_SOAK_MINUTES")?;
     let duration = minutes.map_or(SHORT, |minutes| Duration::from_secs(60 * minutes));
-    let mut site = Site::start(Machines::plain(store).await?).await?;
-    let mut tasks = site.load.spawn(1);
-    let reader = tasks.spawn(read_all_the_time(Arc::clone(&site.api)));
-    let samples = beside(&mut tasks, take_samples(&mut site, duration)).await?;
+    let mut fixture = Fixture::start(Machines::plain(store).await?).await?;
+    let mut tasks = fixture.load.spawn(1);
+    let reader = tasks.spawn(read_all_the_time(Arc::clone(&fixture.api)));
+    let samples = beside(&mut tasks, take_samples(&mut fixture, duration)).await?;
     reader.abort();
 
-    let mut seen = Seen::start(&site).await?;
-    seen.judge(&mut site).await?;
-    println!("{} events, {} decisions checked", seen.log.head(), site.api.record().decisions);
+    let mut seen = Seen::start(&fixture).await?;
+    seen.judge(&mut fixture).await?;
+    println!("{} events, {} decisions checked", seen.log.head(), fixture.api.record().decisions);
     seen.end().await;
     if duration < JUDGED_FROM {
         println!("NOT JUDGED: growth, which takes {JUDGED_FROM:?}");
@@ -82,17 +82,17 @@ async fn soak(store: DatabaseKind) -> anyhow::Result<()> {
 }
 
 /// Returns the samples of each server.
-async fn take_samples(site: &mut Site, duration: Duration) -> anyhow::Result<Vec<Vec<Sample>>> {
-    let mut samples: Vec<_> = (0..site.count()).map(|_| Vec::new()).collect();
+async fn take_samples(fixture: &mut Fixture, duration: Duration) -> anyhow::Result<Vec<Vec<Sample>>> {
+    let mut samples: Vec<_> = (0..fixture.count()).map(|_| Vec::new()).collect();
     let started_at = Instant::now();
-    site.commands(1).await?;
+    fixture.commands(1).await?;
     println!("seconds\tevents\tserver\tKiB\tfiles\tthreads");
     for number in 1..=SAMPLES {
         sleep_until(started_at + duration * number / SAMPLES).await;
         let seconds = started_at.elapsed().as_secs();
-        let events = site.api.record().version();
+        let events = fixture.api.record().version();
         for (server, samples) in samples.iter_mut().enumerate() {
-            let sample = Sample::take(site.server(server).pid(), events)?;
+            let sample = Sample::take(fixture.server(server).pid(), events)?;
             let Sample { kibibytes, files, threads, .. } = sample;
             println!("{seconds}\t{events}\t{server}\t{kibibytes}\t{files}\t{threads}");
             samples.push(sample);

@@ -1,6 +1,6 @@
 //! One test for each row of kube-escalate's security model, which each test quotes.
 
-use super::site::{AS_CLUSTER_ADMIN, LEASE, SETTINGS, Site, TARGETS, TIMEOUT_SECONDS};
+use super::fixture::{AS_CLUSTER_ADMIN, Fixture, LEASE, SETTINGS, TARGETS, TIMEOUT_SECONDS};
 use charter_tests::{DatabaseKind, Installation, eventually};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -15,50 +15,53 @@ fn escalate(flags: &str) -> String {
 /// "Requester read from SelfSubjectReview — populated by the API server, never from CLI arguments"
 #[tokio::test]
 async fn tamper_proof_identity() {
-    let site = Site::start().await;
+    let fixture = Fixture::start().await;
     for flags in FLAGS {
-        site.refused(
+        fixture.refused(
             "alice",
             &escalate(&format!("{flags} --kubeconfig bob.kubeconfig")),
             "knows you as `bob`",
         );
-        site.refused("alice", &escalate(&format!("{flags} --as bob")), "unexpected argument");
-        assert!(site.ok("alice", &escalate(flags)).starts_with("✓ Escalated  requester=alice  role="));
+        fixture.refused("alice", &escalate(&format!("{flags} --as bob")), "unexpected argument");
+        assert!(fixture.ok("alice", &escalate(flags)).starts_with("✓ Escalated  requester=alice  role="));
     }
-    assert_eq!(site.access().await, [true; 2]);
-    site.refused("bob", "kubectl get secrets -n payments", "Forbidden");
-    site.refused("bob", &format!("kubectl --as {AS_CLUSTER_ADMIN} get nodes"), "cannot impersonate");
+    assert_eq!(fixture.access().await, [true; 2]);
+    fixture.refused("bob", "kubectl get secrets -n payments", "Forbidden");
+    fixture.refused("bob", &format!("kubectl --as {AS_CLUSTER_ADMIN} get nodes"), "cannot impersonate");
 
     // Where the cluster uses external ids, a username means another user.
-    site.write("prod.yaml", &format!("{SETTINGS}user_name: external_id\nuser_prefix: b"));
-    site.ok("admin", "charter-kubernetes manifests prod.yaml | kubectl apply -f -");
-    site.wait_for_end("the user has no name in the cluster", Instant::now()).await;
-    site.refused("alice", "kubectl escalate targets --kubeconfig bob.kubeconfig", "knows you as `bob`");
-    site.admin
+    fixture.write("prod.yaml", &format!("{SETTINGS}user_name: external_id\nuser_prefix: b"));
+    fixture.ok("admin", "charter-kubernetes manifests prod.yaml | kubectl apply -f -");
+    fixture.wait_for_end("the user has no name in the cluster", Instant::now()).await;
+    fixture.refused("alice", "kubectl escalate targets --kubeconfig bob.kubeconfig", "knows you as `bob`");
+    fixture
+        .admin
         .patch("/api/v1/users/alice", &json!({"external_id": "ob"}))
         .await
         .unwrap()
         .expect(200)
         .unwrap();
-    site.ok("alice", "kubectl escalate targets --kubeconfig bob.kubeconfig");
+    fixture.ok("alice", "kubectl escalate targets --kubeconfig bob.kubeconfig");
     eventually("bob is bound", TIMEOUT_SECONDS, async || {
-        site.run("bob", "kubectl get secrets -n payments").0
+        fixture.run("bob", "kubectl get secrets -n payments").0
     })
     .await
     .unwrap();
-    assert_eq!(site.access().await, [false; 2]);
+    assert_eq!(fixture.access().await, [false; 2]);
 }
 
 /// "Reconciler requeues at the exact effective-expiry instant; no polling gap"
 #[tokio::test]
 async fn automatic_expiry() {
-    let site = Site::start().await;
-    let (_, end) = site.escalate(18).await;
-    site.stays([true; 2], (end - Duration::from_secs(4)).duration_since(Instant::now())).await;
-    site.wait_for_end("expiry", end).await;
-    assert!(site.events("EscalationExpired", 2).await.starts_with("Warning"));
-    site.events("EscalationInterrupted", 0).await;
-    eventually("the Jobs are gone", TIMEOUT_SECONDS, async || site.managed("jobs").is_empty()).await.unwrap();
+    let fixture = Fixture::start().await;
+    let (_, end) = fixture.escalate(18).await;
+    fixture.stays([true; 2], (end - Duration::from_secs(4)).duration_since(Instant::now())).await;
+    fixture.wait_for_end("expiry", end).await;
+    assert!(fixture.events("EscalationExpired", 2).await.starts_with("Warning"));
+    fixture.events("EscalationInterrupted", 0).await;
+    eventually("the Jobs are gone", TIMEOUT_SECONDS, async || fixture.managed("jobs").is_empty())
+        .await
+        .unwrap();
 }
 
 fn binding(namespace: &str, role: &str, metadata: Value) -> String {
@@ -73,8 +76,8 @@ fn binding(namespace: &str, role: &str, metadata: Value) -> String {
 /// "the operator can never create a binding". Ours creates them, so it is held to the offered roles and to Jobs.
 #[tokio::test]
 async fn least_privilege_operator() {
-    let site = Site::start().await;
-    site.escalate(600).await;
+    let fixture = Fixture::start().await;
+    fixture.escalate(600).await;
     let labels = json!({"kube-escalate/managed": "true"});
     let owners = json!([{"apiVersion": "batch/v1", "kind": "Job", "name": "x", "uid": "x"}]);
     let right = json!({"labels": labels, "ownerReferences": owners});
@@ -103,20 +106,20 @@ async fn least_privilege_operator() {
             "forbidden",
         ),
     ] {
-        site.refused("connector", &script, cause);
+        fixture.refused("connector", &script, cause);
     }
     // kubectl reads what it patches, which the connector has no need to.
-    site.ok(
+    fixture.ok(
         "admin",
         "kubectl create clusterrole reads --verb get --resource rolebindings
          kubectl create clusterrolebinding reads --clusterrole reads --serviceaccount kube-escalate:charter-kubernetes",
     );
-    for metadata in site.managed("rolebindings").iter().map(|binding| &binding["metadata"]) {
+    for metadata in fixture.managed("rolebindings").iter().map(|binding| &binding["metadata"]) {
         let patch = json!({"metadata": {"ownerReferences": null}});
         let name = &metadata["name"];
         let namespace = &metadata["namespace"];
         let script = format!("kubectl patch rolebinding {name} -n {namespace} --type merge -p '{patch}'");
-        site.refused("connector", &script, "keeps its user and its Job");
+        fixture.refused("connector", &script, "keeps its user and its Job");
     }
 }
 
@@ -124,54 +127,55 @@ async fn least_privilege_operator() {
 #[tokio::test]
 async fn ttl_ceiling() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
-    let mut site = Site::install(&format!("{SETTINGS}max_duration: 12s"), installation).await;
-    site.start_connector(&[]);
+    let mut fixture = Fixture::install(&format!("{SETTINGS}max_duration: 12s"), installation).await;
+    fixture.start_connector(&[]);
     let mut end = Instant::now();
     for flags in FLAGS {
         end = Instant::now() + Duration::from_secs(12);
-        assert!(site.ok("alice", &escalate(flags)).contains("the ceiling shortens it to 12s"));
+        assert!(fixture.ok("alice", &escalate(flags)).contains("the ceiling shortens it to 12s"));
     }
-    assert!(site.events("EscalationClamped", 2).await.starts_with("Warning"));
-    site.wait_for_end("the ceiling of the cluster", end).await;
-    site.events("EscalationExpired", 2).await;
+    assert!(fixture.events("EscalationClamped", 2).await.starts_with("Warning"));
+    fixture.wait_for_end("the ceiling of the cluster", end).await;
+    fixture.events("EscalationExpired", 2).await;
     // Charter still calls them active.
-    site.stays([false; 2], Duration::from_secs(3)).await;
-    site.ok("alice", &escalate(FLAGS[0]));
+    fixture.stays([false; 2], Duration::from_secs(3)).await;
+    fixture.ok("alice", &escalate(FLAGS[0]));
 }
 
 /// "The TTL/deletion guarantee has no availability dependency on an admission component"
 #[tokio::test]
 async fn no_admission_webhook() {
-    let mut site = Site::start().await;
-    site.ok("admin", "kubectl delete validatingadmissionpolicies,validatingadmissionpolicybindings --all");
+    let mut fixture = Fixture::start().await;
+    fixture.ok("admin", "kubectl delete validatingadmissionpolicies,validatingadmissionpolicybindings --all");
     assert_eq!(
-        site.ok("admin", "kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations -o name"),
+        fixture
+            .ok("admin", "kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations -o name"),
         ""
     );
-    site.refused("admin", "charter-kubernetes check", "problem  admission policies");
-    let (_, end) = site.escalate(9).await;
-    site.connector = None;
-    site.server = None;
-    site.wait_for_end("expiry, with the connector and Charter killed", end).await;
+    fixture.refused("admin", "charter-kubernetes check", "problem  admission policies");
+    let (_, end) = fixture.escalate(9).await;
+    fixture.connector = None;
+    fixture.server = None;
+    fixture.wait_for_end("expiry, with the connector and Charter killed", end).await;
 }
 
 /// "Uses standard rbac.authorization.k8s.io/v1"
 #[tokio::test]
 async fn no_crd() {
-    let site = Site::start().await;
-    site.escalate(600).await;
-    assert_eq!(site.ok("admin", "kubectl get customresourcedefinitions,pods -A -o name"), "");
-    let bindings = site.managed("rolebindings,clusterrolebindings");
+    let fixture = Fixture::start().await;
+    fixture.escalate(600).await;
+    assert_eq!(fixture.ok("admin", "kubectl get customresourcedefinitions,pods -A -o name"), "");
+    let bindings = fixture.managed("rolebindings,clusterrolebindings");
     let kinds: Vec<String> =
         bindings.iter().map(|it| format!("{} {}", it["apiVersion"], it["kind"])).collect();
     assert_eq!(kinds, [r#""rbac.authorization.k8s.io/v1" "RoleBinding""#; 2]);
 
-    site.write(
+    fixture.write(
         "prod.yaml",
         &format!("{SETTINGS}deployment: {{image: charter-kubernetes, server: 'https://charter.example'}}"),
     );
-    site.ok("admin", "kubectl label namespace kube-escalate pod-security.kubernetes.io/warn=restricted");
-    let applied = site.ok("admin", "charter-kubernetes manifests prod.yaml | kubectl apply -f -");
+    fixture.ok("admin", "kubectl label namespace kube-escalate pod-security.kubernetes.io/warn=restricted");
+    let applied = fixture.ok("admin", "charter-kubernetes manifests prod.yaml | kubectl apply -f -");
     assert!(
         applied.contains("deployment.apps/charter-kubernetes created") && !applied.contains("Warning"),
         "{applied}"
@@ -181,24 +185,25 @@ async fn no_crd() {
 /// "All state lives in Kubernetes etcd"
 #[tokio::test]
 async fn no_database() {
-    let mut site = Site::start().await;
-    site.escalate(600).await;
-    let uids =
-        |site: &Site| site.managed("rolebindings").iter().map(|it| it["metadata"]["uid"].clone()).collect();
-    let before: Vec<Value> = uids(&site);
-    site.connector = None;
-    site.start_connector(&[("HOME", "/nonexistent".to_owned())]);
-    site.stays([true; 2], LEASE + Duration::from_secs(2)).await;
-    assert_eq!(uids(&site), before);
+    let mut fixture = Fixture::start().await;
+    fixture.escalate(600).await;
+    let uids = |fixture: &Fixture| {
+        fixture.managed("rolebindings").iter().map(|it| it["metadata"]["uid"].clone()).collect()
+    };
+    let before: Vec<Value> = uids(&fixture);
+    fixture.connector = None;
+    fixture.start_connector(&[("HOME", "/nonexistent".to_owned())]);
+    fixture.stays([true; 2], LEASE + Duration::from_secs(2)).await;
+    assert_eq!(uids(&fixture), before);
 }
 
 /// "Every expiry, revocation, and clamp emits a Kubernetes Event; requester and reason are stored as annotations"
 #[tokio::test]
 async fn audit_trail() {
-    let site = Site::start().await;
-    site.ok("admin", "charter group create on-call; charter group add on-call alice");
-    let (ids, _) = site.escalate(600).await;
-    for object in site.managed("jobs,rolebindings") {
+    let fixture = Fixture::start().await;
+    fixture.ok("admin", "charter group create on-call; charter group add on-call alice");
+    let (ids, _) = fixture.escalate(600).await;
+    for object in fixture.managed("jobs,rolebindings") {
         let annotation =
             |name: &str| object["metadata"]["annotations"][format!("kube-escalate/{name}")].to_string();
         assert_eq!(
@@ -208,14 +213,14 @@ async fn audit_trail() {
         assert!(annotation("expires-at").ends_with("Z\""));
         assert_eq!(object["metadata"]["finalizers"].is_array(), object["kind"] == "Job");
     }
-    assert_eq!(site.ok("admin", "kubectl escalate status --all").matches("\nalice ").count(), 2);
-    assert_eq!(site.ok("bob", "kubectl escalate status --all"), "No active escalations.\n");
+    assert_eq!(fixture.ok("admin", "kubectl escalate status --all").matches("\nalice ").count(), 2);
+    assert_eq!(fixture.ok("bob", "kubectl escalate status --all"), "No active escalations.\n");
     let labels = [r#"role="edit",namespace="ns/payments""#, r#"role="cluster-admin",namespace="cluster""#];
     for labels in labels {
-        site.metric(&format!("kube_escalate_active_escalations{{user=\"alice\",{labels}}} 1")).await;
+        fixture.metric(&format!("kube_escalate_active_escalations{{user=\"alice\",{labels}}} 1")).await;
     }
-    site.wait_for_end("revocation", site.revoke(&ids).await).await;
-    let events = site.events("EscalationRevoked", 2).await;
+    fixture.wait_for_end("revocation", fixture.revoke(&ids).await).await;
+    let events = fixture.events("EscalationRevoked", 2).await;
     assert!(events.contains("Normal   alice → edit (ns/payments): revoked by ada: enough"), "{events}");
     for labels in labels {
         let all = [
@@ -225,7 +230,7 @@ async fn audit_trail() {
             ("duration_seconds_count", 1),
         ];
         for (name, value) in all {
-            site.metric(&format!("kube_escalate_{name}{{user=\"alice\",{labels}}} {value}")).await;
+            fixture.metric(&format!("kube_escalate_{name}{{user=\"alice\",{labels}}} {value}")).await;
         }
     }
 }
@@ -233,39 +238,39 @@ async fn audit_trail() {
 /// "kube-escalate enforces no allow-list of who may escalate to what". Here Charter does, within what RBAC allows.
 #[tokio::test]
 async fn rbac_boundary() {
-    let site = Site::start().await;
-    assert_eq!(site.ok("bob", "kubectl escalate targets"), "You may not escalate to any role.\n");
+    let fixture = Fixture::start().await;
+    assert_eq!(fixture.ok("bob", "kubectl escalate targets"), "You may not escalate to any role.\n");
     for flags in FLAGS {
-        site.refused("bob", &escalate(flags), "you may not escalate");
+        fixture.refused("bob", &escalate(flags), "you may not escalate");
     }
     // A role of Charter gives what its permissions say, whatever its name is.
-    site.ok(
+    fixture.ok(
         "admin",
         "charter role create kubernetes-view --scope object -p kubernetes.cluster.read
          charter eligibility give user:alice --role kubernetes-view --on cluster:prod",
     );
-    site.refused("alice", &escalate("--to kubernetes-view"), "do not offer this role");
-    site.escalate(600).await;
-    assert!(!site.may_get("/api/v1/namespaces/default/secrets", None).await);
+    fixture.refused("alice", &escalate("--to kubernetes-view"), "do not offer this role");
+    fixture.escalate(600).await;
+    assert!(!fixture.may_get("/api/v1/namespaces/default/secrets", None).await);
     for (role, scope) in TARGETS {
-        site.ok(
+        fixture.ok(
             "admin",
             &format!("charter grant deny alice -p {} --on {scope}", role.replacen('-', ".role.", 1)),
         );
     }
-    site.wait_for_end("a deny", Instant::now()).await;
-    assert!(site.events("EscalationRevoked", 2).await.contains("no longer allowed"));
+    fixture.wait_for_end("a deny", Instant::now()).await;
+    assert!(fixture.events("EscalationRevoked", 2).await.contains("no longer allowed"));
 }
 
 #[tokio::test]
 async fn escalated_user_cannot_prolong_their_access() {
-    let mut site = Site::start().await;
-    site.ok(
+    let mut fixture = Fixture::start().await;
+    fixture.ok(
         "admin",
         "charter eligibility give user:alice --role kubernetes-admin --on namespace:prod/payments",
     );
-    site.ok("alice", &escalate("--to admin -n payments"));
-    site.escalate(600).await;
+    fixture.ok("alice", &escalate("--to admin -n payments"));
+    fixture.escalate(600).await;
     for (as_whom, namespace) in
         [(String::new(), "payments"), (format!("--as {AS_CLUSTER_ADMIN}"), "kube-escalate-roles")]
     {
@@ -280,12 +285,12 @@ async fn escalated_user_cannot_prolong_their_access() {
             r#"patch rolebinding NAME --type merge -p '{"metadata":{"finalizers":["a.b/c"]}}'"#,
         ] {
             let script = format!("kubectl {as_whom} -n {namespace} {}", change.replace("NAME", &name));
-            site.refused("alice", &script, "only Charter's connector");
+            fixture.refused("alice", &script, "only Charter's connector");
         }
     }
-    site.connector = None;
+    fixture.connector = None;
     // A Job waits for its pods, and a finalizer keeps a pod.
-    for job in site.managed("jobs").iter().filter(|job| job["metadata"]["namespace"] == "payments") {
+    for job in fixture.managed("jobs").iter().filter(|job| job["metadata"]["namespace"] == "payments") {
         let name = &job["metadata"]["name"];
         let uid = &job["metadata"]["uid"];
         let create = |mut metadata: Value| {
@@ -294,7 +299,7 @@ async fn escalated_user_cannot_prolong_their_access() {
             let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec});
             format!("kubectl create -n payments -f - <<<'{pod}'")
         };
-        site.refused(
+        fixture.refused(
             "alice",
             &create(json!({"labels": job["spec"]["selector"]["matchLabels"]})),
             "no pod may",
@@ -302,7 +307,7 @@ async fn escalated_user_cannot_prolong_their_access() {
         let owner =
             json!({"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": uid, "controller": true});
         let labels = json!({"batch.kubernetes.io/controller-uid": uid});
-        site.ok("alice", &create(json!({"labels": labels, "ownerReferences": [owner]})));
+        fixture.ok("alice", &create(json!({"labels": labels, "ownerReferences": [owner]})));
     }
-    site.wait_for_end("the connector is killed, and its user works against the end", Instant::now()).await;
+    fixture.wait_for_end("the connector is killed, and its user works against the end", Instant::now()).await;
 }

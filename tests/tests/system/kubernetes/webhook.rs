@@ -1,6 +1,6 @@
 //! An API server that asks Charter, configured as the manual says.
 
-use super::site::{SETTINGS, Site, TIMEOUT_SECONDS};
+use super::fixture::{Fixture, SETTINGS, TIMEOUT_SECONDS};
 use charter_test_services::free_port;
 use charter_tests::{Background, DatabaseKind, Installation, documented_file, eventually};
 use serde_json::json;
@@ -32,37 +32,43 @@ rules:
   - {nonResourceURLs: ['/logs/*'], verbs: [get]}
 ";
 
-async fn start() -> (Site, Background) {
+async fn start() -> (Fixture, Background) {
     let settings = SETTINGS.replace("[cluster-admin]", "[cluster-admin, narrow]");
-    let mut site = Site::install(&settings, Installation::new(DatabaseKind::Sqlite).unwrap()).await;
-    site.ok("admin", &format!("kubectl create -f - <<<\"{NARROW}\""));
+    let mut fixture = Fixture::install(&settings, Installation::new(DatabaseKind::Sqlite).unwrap()).await;
+    fixture.ok("admin", &format!("kubectl create -f - <<<\"{NARROW}\""));
     let address = format!("127.0.0.1:{}", free_port().unwrap());
     for name in ["authorization.yaml", "webhook.yaml"] {
         let text = documented_file("kubernetes.md", name).unwrap().replace("127.0.0.1:7404", &address);
-        site.write(name, &text.replace("/etc/kubernetes/charter", site.cluster.folder().to_str().unwrap()));
+        fixture.write(
+            name,
+            &text.replace("/etc/kubernetes/charter", fixture.cluster.folder().to_str().unwrap()),
+        );
     }
-    site.cluster.control("stop api").unwrap();
-    site.cluster.control("start api").unwrap();
+    fixture.cluster.control("stop api").unwrap();
+    fixture.cluster.control("start api").unwrap();
     let command = format!(
         "exec charter-kubernetes webhook --listen {address} --tls-certificate server.crt --tls-key server.key"
     );
     let webhook =
-        Background(site.shell("connector", &command).env_remove("CHARTER_TOKEN_FILE").spawn().unwrap());
-    (site, webhook)
+        Background(fixture.shell("connector", &command).env_remove("CHARTER_TOKEN_FILE").spawn().unwrap());
+    (fixture, webhook)
 }
 
 #[tokio::test]
 async fn api_server_asks_the_evaluator() {
-    let (mut site, _webhook) = start().await;
-    let becomes = async |site: &Site, path: &str, expected: bool| {
-        eventually(path, TIMEOUT_SECONDS, async || site.may_get(path, None).await == expected).await.unwrap();
+    let (mut fixture, _webhook) = start().await;
+    let becomes = async |fixture: &Fixture, path: &str, expected: bool| {
+        eventually(path, TIMEOUT_SECONDS, async || fixture.may_get(path, None).await == expected)
+            .await
+            .unwrap();
     };
     // alice gets each role from Charter, and bob from RBAC.
     for (role, object, kind) in
         [("narrow", "cluster:prod", "clusterrolebinding"), ("edit", "namespace:prod/payments", "rolebinding")]
     {
-        site.ok("admin", &format!("kubectl create {kind} same -n payments --clusterrole {role} --user bob"));
-        site.ok("admin", &format!("charter grant allow alice --role kubernetes-{role} --on {object}"));
+        fixture
+            .ok("admin", &format!("kubectl create {kind} same -n payments --clusterrole {role} --user bob"));
+        fixture.ok("admin", &format!("charter grant allow alice --role kubernetes-{role} --on {object}"));
         let answers = |user: &str| {
             let requests = REQUESTS
                 .iter()
@@ -70,36 +76,37 @@ async fn api_server_asks_the_evaluator() {
             let lines = requests.map(|request| {
                 format!("echo {request}: $(kubectl auth can-i {request} 2>/dev/null | cut -c1-3)\n")
             });
-            site.ok(user, &lines.collect::<String>()).replace("no \n", "no\n")
+            fixture.ok(user, &lines.collect::<String>()).replace("no \n", "no\n")
         };
         let allowed = if role == "edit" { "get secrets -n payments" } else { "get /logs/x" };
-        let is_ready = async || site.run("alice", &format!("kubectl auth can-i {allowed}")).0;
+        let is_ready = async || fixture.run("alice", &format!("kubectl auth can-i {allowed}")).0;
         eventually("the webhook allows", TIMEOUT_SECONDS, is_ready).await.unwrap();
         assert_eq!(answers("alice"), answers("bob"));
     }
 
     // Charter finds a user by their external id too. In the cluster, that name is another user.
-    site.admin
+    fixture
+        .admin
         .patch("/api/v1/users/alice", &json!({"external_id": "carol"}))
         .await
         .unwrap()
         .expect(200)
         .unwrap();
-    site.refused("admin", "kubectl get secrets -n payments --as carol", "Forbidden");
+    fixture.refused("admin", "kubectl get secrets -n payments --as carol", "Forbidden");
 
-    site.ok("admin", "charter grant deny alice -p kubernetes.role.edit --on namespace:prod/payments");
-    becomes(&site, SECRETS, false).await;
-    let (ids, _) = site.request(600).await;
-    becomes(&site, "/api/v1/nodes", true).await;
-    let revoked = site.revoke(&ids).await;
-    becomes(&site, "/api/v1/nodes", false).await;
-    site.wait_for_end("revocation, with the webhook", revoked).await;
+    fixture.ok("admin", "charter grant deny alice -p kubernetes.role.edit --on namespace:prod/payments");
+    becomes(&fixture, SECRETS, false).await;
+    let (ids, _) = fixture.request(600).await;
+    becomes(&fixture, "/api/v1/nodes", true).await;
+    let revoked = fixture.revoke(&ids).await;
+    becomes(&fixture, "/api/v1/nodes", false).await;
+    fixture.wait_for_end("revocation, with the webhook", revoked).await;
 
-    site.request(600).await;
-    becomes(&site, "/api/v1/nodes", true).await;
-    site.server = None;
+    fixture.request(600).await;
+    becomes(&fixture, "/api/v1/nodes", true).await;
+    fixture.server = None;
     let killed = Instant::now();
-    becomes(&site, "/api/v1/nodes", false).await;
-    site.wait_for_end("the webhook, with Charter killed", killed).await;
-    site.ok("bob", "kubectl get secrets -n payments");
+    becomes(&fixture, "/api/v1/nodes", false).await;
+    fixture.wait_for_end("the webhook, with Charter killed", killed).await;
+    fixture.ok("bob", "kubectl get secrets -n payments");
 }

@@ -4,9 +4,9 @@ use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn module_gets_the_verified_caller_and_no_secret() {
-    let (site, olga) = Site::with_server("echo", 2).await;
+    let (fixture, olga) = Fixture::with_server("echo", 2).await;
     for server in 0..2 {
-        let olga = olga.with_url(&site.fleet.server(server).unwrap().url);
+        let olga = olga.with_url(&fixture.fleet.server(server).unwrap().url);
         let mut request = olga.request(reqwest::Method::POST, "/api/v1/modules/echo/api/echo/a%20b?x=1");
         for name in
             ["x-user", "x_user", "x-forwarded-for", "x-forwarded-user", "remote-user", "cookie", "connection"]
@@ -26,26 +26,26 @@ async fn module_gets_the_verified_caller_and_no_secret() {
             assert!(!seen.to_string().contains(secret), "{secret}");
         }
     }
-    site.call(&olga, "GET echo/..%2Fup", Value::Null, 404).await;
-    site.call(&site.user("sam").await, "GET echo", Value::Null, 403).await;
-    site.call(&Caller::new(olga.url(), None), "GET echo", Value::Null, 401).await;
-    let log = site.fleet.server(0).unwrap().output();
+    fixture.call(&olga, "GET echo/..%2Fup", Value::Null, 404).await;
+    fixture.call(&fixture.user("sam").await, "GET echo", Value::Null, 403).await;
+    fixture.call(&Caller::new(olga.url(), None), "GET echo", Value::Null, 401).await;
+    let log = fixture.fleet.server(0).unwrap().output();
     assert!(log.contains("WARN charter::module: started with [cookie] module=echo"), "{log}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_call_is_limited_by_both_the_user_and_the_module() {
-    let (site, olga) = Site::with_server("echo", 1).await;
-    let finn = site.user("finn").await;
-    site.cli("folder create eu");
-    site.cli("grant allow finn -p echo.server.read --on echo-server:survival");
-    let token = site
+    let (fixture, olga) = Fixture::with_server("echo", 1).await;
+    let finn = fixture.user("finn").await;
+    fixture.cli("folder create eu");
+    fixture.cli("grant allow finn -p echo.server.read --on echo-server:survival");
+    let token = fixture
         .admin
         .post("/api/v1/user/me/tokens", &json!({"name": "t", "mask": ["echo.server.read"]}))
         .await
         .unwrap();
     let narrow = Caller::new(olga.url(), token.text("secret").map(str::to_owned));
-    let used = site.call(&site.admin, "GET echo", Value::Null, 200).await["request"]["caller"].take();
+    let used = fixture.call(&fixture.admin, "GET echo", Value::Null, 200).await["request"]["caller"].take();
     let key = "echo.server.start";
     let object = "echo-server:survival";
     // Each call with its status for finn, and what an administrator gets.
@@ -79,56 +79,68 @@ async fn every_call_is_limited_by_both_the_user_and_the_module() {
     );
     for (name, call, status, answer) in calls {
         for delegation in [&used["delegation"], &used["id"], &json!("")] {
-            site.call(&finn, "POST call", json!({name: call, "delegation": delegation}), 403).await;
+            fixture.call(&finn, "POST call", json!({name: call, "delegation": delegation}), 403).await;
         }
-        site.call(&finn, "POST call", json!({name: call}), 403).await;
+        fixture.call(&finn, "POST call", json!({name: call}), 403).await;
         if matches!(name, "move_object" | "transfer_object") {
-            site.call(&finn, "POST call", json!({name: call, "own_initiative": {}}), 403).await;
+            fixture.call(&finn, "POST call", json!({name: call, "own_initiative": {}}), 403).await;
         }
         let call = json!({name: call, "delegation": "caller"});
         assert!(
-            !site.call(&finn, "POST call", call.clone(), status).await.to_string().contains(answer),
+            !fixture.call(&finn, "POST call", call.clone(), status).await.to_string().contains(answer),
             "{name}"
         );
-        let limited =
-            site.call(&narrow, "POST call", call.clone(), if name == "effective" { 200 } else { 403 }).await;
+        let limited = fixture
+            .call(&narrow, "POST call", call.clone(), if name == "effective" { 200 } else { 403 })
+            .await;
         assert!(!limited.to_string().contains(answer), "{name}");
-        let allowed = site.call(&site.admin, "POST call", call, 200).await.to_string();
+        let allowed = fixture.call(&fixture.admin, "POST call", call, 200).await.to_string();
         assert!(allowed.contains(answer) && !allowed.contains("core."), "{name}: {allowed}");
     }
+    assert_other_namespaces_are_refused(&fixture).await;
+}
+
+/// Not even for an administrator may a module use the permissions or the object types of the core.
+async fn assert_other_namespaces_are_refused(fixture: &Fixture) {
     for (name, call) in [
         ("require", json!({"permission": "core.user.read", "scope": "global"})),
-        ("allowed_objects", json!({"permission": key, "object_type": "folder"})),
+        ("allowed_objects", json!({"permission": "echo.server.start", "object_type": "folder"})),
         ("create_object", json!({"object_type": "folder", "name": "new", "parent": "global"})),
         ("delete_object", json!({"object": "folder:eu"})),
     ] {
         for call in [json!({name: call, "delegation": "caller"}), json!({name: call, "own_initiative": {}})] {
-            assert_eq!(site.call(&site.admin, "POST call", call, 403).await["code"], "foreign_namespace");
+            assert_eq!(
+                fixture.call(&fixture.admin, "POST call", call, 403).await["code"],
+                "foreign_namespace"
+            );
         }
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_permanent_administrator_makes_a_program_run() {
-    let site = Site::new("echo", 1).await;
-    let ran = site.folder.path().join("ran");
-    let install = format!("module install {}", site.script(&format!("touch {}", ran.display())));
-    let olga = site.user("olga").await;
+    let fixture = Fixture::new("echo", 1).await;
+    let ran = fixture.folder.path().join("ran");
+    let install = format!("module install {}", fixture.script(&format!("touch {}", ran.display())));
+    let olga = fixture.user("olga").await;
     for grant in ["-p core.module.install", "--role administrator --until 1h"] {
-        site.cli(&format!("grant allow olga {grant} --on global"));
+        fixture.cli(&format!("grant allow olga {grant} --on global"));
         for preview in ["", " --preview"] {
             assert!(
-                site.try_cli(&olga, &format!("{install}{preview}")).1.contains("administrator can do this")
+                fixture
+                    .try_cli(&olga, &format!("{install}{preview}"))
+                    .1
+                    .contains("administrator can do this")
             );
         }
     }
     assert!(!ran.exists());
-    site.refused(&install, "ended before its handshake");
+    fixture.refused(&install, "ended before its handshake");
     assert!(ran.exists());
-    site.refused("module install /bin/true", "must begin with `charter-module-`");
-    site.script(&format!("CHARTER_MODULE=other exec {}", site.program()));
-    site.refused(&install, "another magic cookie");
-    site.script(&format!("exec {} core.user.other", site.program()));
-    site.refused(&install, "outside_namespace");
-    assert_eq!(site.cli("module ls -o name"), "");
+    fixture.refused("module install /bin/true", "must begin with `charter-module-`");
+    fixture.script(&format!("CHARTER_MODULE=other exec {}", fixture.program()));
+    fixture.refused(&install, "another magic cookie");
+    fixture.script(&format!("exec {} core.user.other", fixture.program()));
+    fixture.refused(&install, "outside_namespace");
+    assert_eq!(fixture.cli("module ls -o name"), "");
 }

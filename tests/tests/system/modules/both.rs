@@ -22,98 +22,99 @@ macro_rules! with_both_modules {
 with_both_modules!(from_install_to_uninstall, crashes_leave_no_process, one_of_two_servers_runs_it);
 
 async fn from_install_to_uninstall(module: &'static str) {
-    let (site, olga) = Site::with_server(module, 1).await;
-    let friend = site.user("finn").await;
-    let stranger = site.user("sam").await;
-    site.call(&olga, "POST servers/survival/start", json!({}), 200).await;
-    site.until_game_answers().await;
+    let (fixture, olga) = Fixture::with_server(module, 1).await;
+    let friend = fixture.user("finn").await;
+    let stranger = fixture.user("sam").await;
+    fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
+    fixture.until_game_answers().await;
 
-    let shared = site.try_cli(
+    let shared = fixture.try_cli(
         &olga,
         "grant allow finn -p NAME.server.restart -p NAME.server.console --on NAME-server:survival",
     );
     assert!(shared.0, "{}", shared.1);
-    site.call(&friend, "POST servers/survival/restart", json!({}), 200).await;
-    site.until_game_answers().await;
+    fixture.call(&friend, "POST servers/survival/restart", json!({}), 200).await;
+    fixture.until_game_answers().await;
     let console =
-        site.call(&friend, "POST servers/survival/console", json!({"command": "time 6000"}), 200).await;
+        fixture.call(&friend, "POST servers/survival/console", json!({"command": "time 6000"}), 200).await;
     assert_eq!(console["succeeded"], true);
-    site.call(&stranger, "POST servers/survival/restart", json!({}), 403).await;
-    site.call(&friend, "POST servers", json!({"name": "other"}), 403).await;
-    let forbidden = site.call(&friend, "POST servers/survival/start", json!({}), 403).await;
-    assert_eq!(site.call(&friend, "POST servers/missing/start", json!({}), 403).await, forbidden);
-    site.until_printed("audit --actor finn", "module restarted server survival").await;
+    fixture.call(&stranger, "POST servers/survival/restart", json!({}), 403).await;
+    fixture.call(&friend, "POST servers", json!({"name": "other"}), 403).await;
+    let forbidden = fixture.call(&friend, "POST servers/survival/start", json!({}), 403).await;
+    assert_eq!(fixture.call(&friend, "POST servers/missing/start", json!({}), 403).await, forbidden);
+    fixture.until_printed("audit --actor finn", "module restarted server survival").await;
 
-    site.cli("role create runner --scope both -p NAME.* -p NAME.server.start");
-    site.cli("grant allow sam --role runner --on global");
-    site.cli("grant allow finn -p NAME.server.read -p core.user.read --on global");
-    site.cli("grant deny finn -p NAME.server.start --on global");
+    fixture.cli("role create runner --scope both -p NAME.* -p NAME.server.start");
+    fixture.cli("grant allow sam --role runner --on global");
+    fixture.cli("grant allow finn -p NAME.server.read -p core.user.read --on global");
+    fixture.cli("grant deny finn -p NAME.server.start --on global");
     for line in ["deletes 1 object", "ends 3 grants", "permissions from 1 grant", "permissions from 1 role"] {
-        site.until_printed("module uninstall NAME --preview", line).await;
+        fixture.until_printed("module uninstall NAME --preview", line).await;
     }
-    site.refused("module uninstall NAME", "--yes");
-    site.call(&olga, "PATCH servers/survival", json!({"protected": true}), 200).await;
-    site.refused("module uninstall NAME --yes", "stays installed: server survival is protected");
-    site.until_game_answers().await;
-    site.call(&olga, "PATCH servers/survival", json!({"protected": false}), 200).await;
-    site.cli("module uninstall NAME --yes");
+    fixture.refused("module uninstall NAME", "--yes");
+    fixture.call(&olga, "PATCH servers/survival", json!({"protected": true}), 200).await;
+    fixture.refused("module uninstall NAME --yes", "stays installed: server survival is protected");
+    fixture.until_game_answers().await;
+    fixture.call(&olga, "PATCH servers/survival", json!({"protected": false}), 200).await;
+    fixture.cli("module uninstall NAME --yes");
 
-    site.until_no_process_is_left().await;
-    assert_eq!(fs::read_dir(site.folder.path()).unwrap().count(), 0);
+    fixture.until_no_process_is_left().await;
+    assert_eq!(fs::read_dir(fixture.folder.path()).unwrap().count(), 0);
     for (list, mentions) in [("module", 0), ("object", 0), ("permission", 0), ("role", 0), ("grant", 1)] {
         assert_eq!(
-            site.cli(&format!("{list} ls")).matches(module).count(),
+            fixture.cli(&format!("{list} ls")).matches(module).count(),
             mentions,
             "only the deny stays: {list}"
         );
     }
-    site.cli("role get runner");
-    site.cli("check finn core.user.read");
+    fixture.cli("role get runner");
+    fixture.cli("check finn core.user.read");
 
-    site.cli(&format!("module install {}", site.program()));
-    site.call(&site.admin, "POST servers", json!({"name": "survival"}), 201).await;
+    fixture.cli(&format!("module install {}", fixture.program()));
+    fixture.call(&fixture.admin, "POST servers", json!({"name": "survival"}), 201).await;
     for user in [&olga, &friend, &stranger] {
-        site.call(user, "POST servers/survival/restart", json!({}), 403).await;
+        fixture.call(user, "POST servers/survival/restart", json!({}), 403).await;
     }
-    site.refused("why finn NAME.server.start", "denied by 1 grant");
-    site.fleet.stop_and_verify().unwrap();
+    fixture.refused("why finn NAME.server.start", "denied by 1 grant");
+    fixture.fleet.stop_and_verify().unwrap();
 }
 
 async fn crashes_leave_no_process(module: &'static str) {
-    let (mut site, olga) = Site::with_server(module, 1).await;
-    site.call(&olga, "POST servers/survival/start", json!({}), 200).await;
-    let before = site.processes("");
-    signal(site.processes("charter-module-")[0], "KILL").unwrap();
-    site.until_printed("audit", "module stopped: the program ended (signal: 9").await;
-    site.until_printed("module ls", "running").await;
-    assert!(site.processes("").iter().all(|process| !before.contains(process)));
+    let (mut fixture, olga) = Fixture::with_server(module, 1).await;
+    fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
+    let before = fixture.processes("");
+    signal(fixture.processes("charter-module-")[0], "KILL").unwrap();
+    fixture.until_printed("audit", "module stopped: the program ended (signal: 9").await;
+    fixture.until_printed("module ls", "running").await;
+    assert!(fixture.processes("").iter().all(|process| !before.contains(process)));
 
     for end in [Fleet::kill, Fleet::stop] {
-        site.call(&olga, "POST servers/survival/start", json!({}), 200).await;
-        site.until_game_answers().await;
-        end(&mut site.fleet, 0).unwrap();
-        site.until_no_process_is_left().await;
-        site.fleet.restart(0).await.unwrap();
-        site.until_printed("module ls", "running").await;
+        fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
+        fixture.until_game_answers().await;
+        end(&mut fixture.fleet, 0).unwrap();
+        fixture.until_no_process_is_left().await;
+        fixture.fleet.restart(0).await.unwrap();
+        fixture.until_printed("module ls", "running").await;
     }
-    site.until_printed("audit", "module stopped: its server stopped").await;
+    fixture.until_printed("audit", "module stopped: its server stopped").await;
 }
 
 async fn one_of_two_servers_runs_it(module: &'static str) {
-    let (mut site, olga) = Site::with_server(module, 2).await;
-    site.admin = site.fleet.admin(1).unwrap();
-    let olga = olga.with_url(site.admin.url());
-    site.call(&olga, "POST servers/survival/start", json!({}), 200).await;
-    site.until_printed("audit --actor olga", "module started server survival").await;
-    assert_eq!(site.processes("charter-module-").len(), 1);
+    let (mut fixture, olga) = Fixture::with_server(module, 2).await;
+    fixture.admin = fixture.fleet.admin(1).unwrap();
+    let olga = olga.with_url(fixture.admin.url());
+    fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
+    fixture.until_printed("audit --actor olga", "module started server survival").await;
+    assert_eq!(fixture.processes("charter-module-").len(), 1);
 
-    site.fleet.kill(0).unwrap();
-    let starts = async || site.try_call(&olga, "POST servers/survival/start", json!({})).await.status == 200;
+    fixture.fleet.kill(0).unwrap();
+    let starts =
+        async || fixture.try_call(&olga, "POST servers/survival/start", json!({})).await.status == 200;
     eventually("the second server takes over", 60, starts).await.unwrap();
-    site.fleet.restart(0).await.unwrap();
-    site.admin = site.fleet.admin(0).unwrap();
-    site.until_game_answers().await;
-    assert_eq!(site.processes("charter-module-").len(), 1);
-    site.cli("module uninstall NAME --yes");
-    site.until_no_process_is_left().await;
+    fixture.fleet.restart(0).await.unwrap();
+    fixture.admin = fixture.fleet.admin(0).unwrap();
+    fixture.until_game_answers().await;
+    assert_eq!(fixture.processes("charter-module-").len(), 1);
+    fixture.cli("module uninstall NAME --yes");
+    fixture.until_no_process_is_left().await;
 }

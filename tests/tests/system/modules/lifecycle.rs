@@ -6,47 +6,47 @@ const UNINSTALL: &str = "/api/v1/modules/echo/uninstall";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn module_takes_over_a_catalog_and_runs_only_the_installed_bytes() {
-    let mut site = Site::new("echo", 1).await;
+    let mut fixture = Fixture::new("echo", 1).await;
     let catalog = json!({"permissions": [{"key": "echo.old.key"}]});
-    site.admin.put("/api/v1/catalog/echo", &catalog).await.unwrap().expect(200).unwrap();
-    site.cli("catalog rm echo --yes");
-    assert!(!site.cli("permission ls").contains("echo."));
-    site.admin.put("/api/v1/catalog/echo", &catalog).await.unwrap().expect(200).unwrap();
-    let install = format!("module install {}", site.script(&format!("exec {}", site.program())));
-    site.refused(&install, "catalog.permissions_deprecated");
-    site.cli(&format!("{install} --yes"));
-    site.refused(&install, "already_installed");
-    site.refused("catalog rm echo --yes", "belongs to a module");
-    site.admin.put("/api/v1/catalog/echo", &catalog).await.unwrap().expect(409).unwrap();
+    fixture.admin.put("/api/v1/catalog/echo", &catalog).await.unwrap().expect(200).unwrap();
+    fixture.cli("catalog rm echo --yes");
+    assert!(!fixture.cli("permission ls").contains("echo."));
+    fixture.admin.put("/api/v1/catalog/echo", &catalog).await.unwrap().expect(200).unwrap();
+    let install = format!("module install {}", fixture.script(&format!("exec {}", fixture.program())));
+    fixture.refused(&install, "catalog.permissions_deprecated");
+    fixture.cli(&format!("{install} --yes"));
+    fixture.refused(&install, "already_installed");
+    fixture.refused("catalog rm echo --yes", "belongs to a module");
+    fixture.admin.put("/api/v1/catalog/echo", &catalog).await.unwrap().expect(409).unwrap();
 
-    site.script(&format!("exec {} echo.new.key", site.program()));
-    site.fleet.stop(0).unwrap();
-    site.fleet.restart(0).await.unwrap();
-    site.until_printed("module ls", "running").await;
-    assert!(!site.cli("permission ls").contains("echo.new.key"));
-    site.fleet.stop(0).unwrap();
-    fs::remove_dir_all(site.data().with_file_name("program")).unwrap();
-    site.fleet.restart(0).await.unwrap();
-    site.until_printed("module ls", "is not the program that was installed").await;
-    assert!(site.cli("module upgrade echo --preview").contains("echo.new.key"));
-    site.refused("check ada echo.new.key", "unknown_permission");
-    site.cli("module upgrade echo");
-    site.cli("check ada echo.new.key");
+    fixture.script(&format!("exec {} echo.new.key", fixture.program()));
+    fixture.fleet.stop(0).unwrap();
+    fixture.fleet.restart(0).await.unwrap();
+    fixture.until_printed("module ls", "running").await;
+    assert!(!fixture.cli("permission ls").contains("echo.new.key"));
+    fixture.fleet.stop(0).unwrap();
+    fs::remove_dir_all(fixture.data().with_file_name("program")).unwrap();
+    fixture.fleet.restart(0).await.unwrap();
+    fixture.until_printed("module ls", "is not the program that was installed").await;
+    assert!(fixture.cli("module upgrade echo --preview").contains("echo.new.key"));
+    fixture.refused("check ada echo.new.key", "unknown_permission");
+    fixture.cli("module upgrade echo");
+    fixture.cli("check ada echo.new.key");
 
-    let old = site.processes("");
-    site.cli(&format!("module upgrade echo {}", site.program()));
-    site.until_printed("audit", "deprecated=echo.new.key").await;
-    assert!(!site.processes("").contains(&old[0]));
+    let old = fixture.processes("");
+    fixture.cli(&format!("module upgrade echo {}", fixture.program()));
+    fixture.until_printed("audit", "deprecated=echo.new.key").await;
+    assert!(!fixture.processes("").contains(&old[0]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn module_that_hangs_is_restarted() {
-    let (site, olga) = Site::with_server("echo", 1).await;
-    charter_test_services::signal(site.processes("")[0], "STOP").unwrap();
-    site.call(&olga, "GET echo", Value::Null, 502).await;
-    site.until_printed("audit", "does not pass its health check").await;
-    site.until_printed("module ls", "running").await;
-    let metrics = charter_tests::Metrics::fetch(&site.admin).await.unwrap();
+    let (fixture, olga) = Fixture::with_server("echo", 1).await;
+    charter_test_services::signal(fixture.processes("")[0], "STOP").unwrap();
+    fixture.call(&olga, "GET echo", Value::Null, 502).await;
+    fixture.until_printed("audit", "does not pass its health check").await;
+    fixture.until_printed("module ls", "running").await;
+    let metrics = charter_tests::Metrics::fetch(&fixture.admin).await.unwrap();
     assert_eq!(
         (metrics.value("charter_module_starts_total"), metrics.value("charter_module_running")),
         (Some(2.0), Some(1.0))
@@ -55,13 +55,14 @@ async fn module_that_hangs_is_restarted() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn uninstallation_needs_a_current_preview_and_survives_a_crash() {
-    let (mut site, olga) = Site::with_server("echo", 1).await;
-    let old = site.admin.get(UNINSTALL).await.unwrap().version;
-    let new = site.try_call(&olga, "POST servers", json!({"name": "second"})).await.version;
-    let hang = site.data().join("hang-once");
+    let (mut fixture, olga) = Fixture::with_server("echo", 1).await;
+    let old = fixture.admin.get(UNINSTALL).await.unwrap().version;
+    let new = fixture.try_call(&olga, "POST servers", json!({"name": "second"})).await.version;
+    let hang = fixture.data().join("hang-once");
     fs::write(&hang, "").unwrap();
     for (name, version, status) in [("echo", old, 412), ("yes", new, 422), ("echo", new, 202)] {
-        site.admin
+        fixture
+            .admin
             .post(UNINSTALL, &json!({"name": name, "policy_version": version}))
             .await
             .unwrap()
@@ -69,23 +70,24 @@ async fn uninstallation_needs_a_current_preview_and_survives_a_crash() {
             .unwrap();
     }
     eventually("the module deletes its data", 60, async || !hang.exists()).await.unwrap();
-    site.call(&olga, "GET echo", Value::Null, 409).await;
-    site.cli("object get echo-server:survival");
-    site.fleet.kill(0).unwrap();
-    site.fleet.restart(0).await.unwrap();
-    site.until_printed("audit", "the Echo module was uninstalled").await;
-    assert_eq!(site.cli("object ls -o name"), "");
+    fixture.call(&olga, "GET echo", Value::Null, 409).await;
+    fixture.cli("object get echo-server:survival");
+    fixture.fleet.kill(0).unwrap();
+    fixture.fleet.restart(0).await.unwrap();
+    fixture.until_printed("audit", "the Echo module was uninstalled").await;
+    assert_eq!(fixture.cli("object ls -o name"), "");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_uninstallation_can_be_abandoned_or_forced() {
-    let (site, olga) = Site::with_server("echo", 1).await;
-    fs::write(site.data().join("fail"), "").unwrap();
-    site.refused("module uninstall echo --yes", "the disk is broken");
-    site.cli("module uninstall echo --abandon");
-    let works = async || site.try_call(&olga, "POST servers/survival/start", json!({})).await.status == 200;
+    let (fixture, olga) = Fixture::with_server("echo", 1).await;
+    fs::write(fixture.data().join("fail"), "").unwrap();
+    fixture.refused("module uninstall echo --yes", "the disk is broken");
+    fixture.cli("module uninstall echo --abandon");
+    let works =
+        async || fixture.try_call(&olga, "POST servers/survival/start", json!({})).await.status == 200;
     eventually("the module works again", 60, works).await.unwrap();
-    site.cli("module uninstall echo --yes --force");
-    site.until_no_process_is_left().await;
-    assert!(site.data().join("fail").exists());
+    fixture.cli("module uninstall echo --yes --force");
+    fixture.until_no_process_is_left().await;
+    assert!(fixture.data().join("fail").exists());
 }

@@ -31,14 +31,14 @@ fn host_settings_from(port: u16) -> String {
     format!("{ports}program = '{}'\n", game.display())
 }
 
-struct Site {
+struct Fixture {
     fleet: Fleet,
     admin: Caller,
     module: &'static str,
     folder: tempfile::TempDir,
 }
 
-impl Site {
+impl Fixture {
     /// Starts one server on SQLite, or several on PostgreSQL with one module folder.
     async fn new(module: &'static str, servers: usize) -> Self {
         let tool = if module == "echo" {
@@ -60,17 +60,17 @@ impl Site {
 
     /// Also installs the module, and lets olga create `survival`. Returns that user too.
     async fn with_server(module: &'static str, servers: usize) -> (Self, Caller) {
-        let site = Self::new(module, servers).await;
-        site.cli(&format!("module install {}", site.program()));
+        let fixture = Self::new(module, servers).await;
+        fixture.cli(&format!("module install {}", fixture.program()));
         let port = charter_test_services::free_port().unwrap();
-        fs::write(site.data().join("host.toml"), host_settings_from(port)).unwrap();
-        let olga = site.user("olga").await;
+        fs::write(fixture.data().join("host.toml"), host_settings_from(port)).unwrap();
+        let olga = fixture.user("olga").await;
         // Only this build's Minetest module has a permission for Charter's own host.
         let has_key = module == "minetest" && std::env::var_os("CHARTER_EARLIER").is_none();
         let local = if has_key { " -p NAME.node.local" } else { "" };
-        site.cli(&format!("grant allow olga -p NAME.server.create{local} --on global"));
-        site.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
-        (site, olga)
+        fixture.cli(&format!("grant allow olga -p NAME.server.create{local} --on global"));
+        fixture.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
+        (fixture, olga)
     }
 
     fn program(&self) -> String {
@@ -157,7 +157,7 @@ impl Site {
         eventually("the game answers", 60, answers).await.unwrap();
     }
 
-    /// Returns the processes that work in this site's module folder, and whose program contains a text.
+    /// Returns the processes that work in this fixture's module folder, and whose program contains a text.
     fn processes(&self, program: &str) -> Vec<u32> {
         let matches = |process: &Path| {
             let is_ours =

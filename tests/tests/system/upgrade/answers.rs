@@ -2,7 +2,7 @@
 
 use super::{
     POSTGRES_4, SQLITE_4, copy_data_folder, restore_dump,
-    site::{Files, Site, TIMEOUT_SECONDS},
+    upgraded_server::{Files, TIMEOUT_SECONDS, UpgradedServer},
 };
 use charter_tests::{DatabaseKind, Installation, eventually};
 use serde_json::{Value, json};
@@ -22,16 +22,16 @@ pub(super) fn contains(now: &Value, earlier: &Value) -> bool {
     }
 }
 
-async fn check_answers(site: &Site) {
-    let answers = site.files.read("answers.jsonl");
+async fn check_answers(upgraded: &UpgradedServer) {
+    let answers = upgraded.files.read("answers.jsonl");
     assert!(!answers.is_empty());
     for line in answers.lines() {
         let earlier: Value = serde_json::from_str(line).unwrap();
         let path = earlier["path"].as_str().unwrap();
         // After a restore, the tables are still being built.
-        let is_answered = async || site.ada.get(path).await.unwrap().status != 503;
+        let is_answered = async || upgraded.ada.get(path).await.unwrap().status != 503;
         eventually(path, TIMEOUT_SECONDS, is_answered).await.unwrap();
-        let now = site.ada.get(path).await.unwrap().expect(200).unwrap().body;
+        let now = upgraded.ada.get(path).await.unwrap().expect(200).unwrap().body;
         for item in earlier["body"]["items"].as_array().into_iter().flatten() {
             assert!(contains(&now["items"], &json!([item])), "{path} lacks {item}: {now}");
         }
@@ -41,14 +41,14 @@ async fn check_answers(site: &Site) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn data_folder_has_its_content() {
-    check_answers(&Site::start(copy_data_folder(&SQLITE_4), Files::of(&SQLITE_4)).await).await;
+    check_answers(&UpgradedServer::start(copy_data_folder(&SQLITE_4), Files::of(&SQLITE_4)).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn database_has_its_content() {
     let installation = restore_dump(&POSTGRES_4);
     installation.run_ok(&["migrate"]).unwrap();
-    check_answers(&Site::start(installation, Files::of(&POSTGRES_4)).await).await;
+    check_answers(&UpgradedServer::start(installation, Files::of(&POSTGRES_4)).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -64,9 +64,9 @@ async fn backup_is_restored_with_its_content() {
 
     installation.run_ok(&["restore", &backup, "--keys", &keys, "--keep-passwords"]).unwrap();
 
-    let site = Site::start(installation, files).await;
-    check_answers(&site).await;
-    assert_eq!(site.json("audit --type operations.backup_restored").as_array().unwrap().len(), 1);
+    let upgraded = UpgradedServer::start(installation, files).await;
+    check_answers(&upgraded).await;
+    assert_eq!(upgraded.json("audit --type operations.backup_restored").as_array().unwrap().len(), 1);
 }
 
 #[test]

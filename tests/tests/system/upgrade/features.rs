@@ -5,7 +5,7 @@ use super::{
     SQLITE_4,
     answers::contains,
     copy_data_folder,
-    site::{Files, Site, TIMEOUT_SECONDS},
+    upgraded_server::{Files, TIMEOUT_SECONDS, UpgradedServer},
 };
 use charter_test_services::free_port;
 use charter_tests::{Background, Caller, companion, eventually};
@@ -18,31 +18,31 @@ const SOON_AFTER: i64 = 1_798_292_100;
 /// What `files.sddl` had before the first apply.
 const FIRST_DESCRIPTORS: &str = "lab/\nO:BAG:BAD:AI(A;OICI;FA;;;BA)\n";
 
-async fn start_site() -> Site {
-    Site::start(copy_data_folder(&SQLITE_4), Files::of(&SQLITE_4)).await
+async fn start_server() -> UpgradedServer {
+    UpgradedServer::start(copy_data_folder(&SQLITE_4), Files::of(&SQLITE_4)).await
 }
 
 /// Starts a server whose clock is set back to the time of the fixture.
-async fn start_site_soon_after() -> Site {
+async fn start_server_soon_after() -> UpgradedServer {
     let now = i64::try_from(SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs()).unwrap();
     let offset = format!("{:+}", SOON_AFTER - now);
     let installation = copy_data_folder(&SQLITE_4).with_agents(1).unwrap().with_clock_offsets(&[&offset]);
-    Site::start(installation, Files::of(&SQLITE_4)).await
+    UpgradedServer::start(installation, Files::of(&SQLITE_4)).await
 }
 
-fn start_agent(site: &Site) -> Background {
-    fs::create_dir(site.files.path("runtimes")).unwrap();
+fn start_agent(upgraded: &UpgradedServer) -> Background {
+    fs::create_dir(upgraded.files.path("runtimes")).unwrap();
     for name in ["charter-runtime-acl", "charter-runtime-minetest"] {
-        symlink(companion(name).unwrap(), site.files.path("runtimes").join(name)).unwrap();
+        symlink(companion(name).unwrap(), upgraded.files.path("runtimes").join(name)).unwrap();
     }
     let mut agent = Command::new(companion("charter-agent").unwrap());
-    agent.args(["run", "--state", "agent", "--runtimes", "runtimes"]).current_dir(site.files.path(""));
-    Background(agent.args(["--server", &site.installation.agent_addresses()[0]]).spawn().unwrap())
+    agent.args(["run", "--state", "agent", "--runtimes", "runtimes"]).current_dir(upgraded.files.path(""));
+    Background(agent.args(["--server", &upgraded.installation.agent_addresses()[0]]).spawn().unwrap())
 }
 
 /// A target of `charter acl`, on which one file was applied and the plan of another one was saved.
 struct Target<'a> {
-    site: &'a Site,
+    upgraded: &'a UpgradedServer,
     /// What the names of its files in the folder `acl` begin with.
     name: &'a str,
     flags: &'a str,
@@ -50,33 +50,33 @@ struct Target<'a> {
 
 impl Target<'_> {
     fn is_as_in(&self, file: &str) -> bool {
-        let Self { site, name, flags } = self;
-        site.json(&format!("acl plan acl/{name}-{file}.pp {flags}"))["changes"] == json!([])
+        let Self { upgraded, name, flags } = self;
+        upgraded.json(&format!("acl plan acl/{name}-{file}.pp {flags}"))["changes"] == json!([])
     }
 
     fn check_first_apply(&self) {
-        let history = self.site.json(&format!("acl history {}", self.flags));
+        let history = self.upgraded.json(&format!("acl history {}", self.flags));
         assert_eq!(history.as_array().unwrap().len(), 1, "{history}");
         assert_eq!(history[0]["reason"], "Für das Labor");
         assert!(self.is_as_in("applied") && !self.is_as_in("planned"));
     }
 
     fn apply_saved_plan(&self) {
-        self.site.run(&format!("acl apply acl/{}-plan.json {}", self.name, self.flags));
+        self.upgraded.run(&format!("acl apply acl/{}-plan.json {}", self.name, self.flags));
         assert!(self.is_as_in("planned"));
     }
 
     fn undo_all(&self) {
-        let applies = self.site.run(&format!("acl history -o name {}", self.flags));
+        let applies = self.upgraded.run(&format!("acl history -o name {}", self.flags));
         for id in applies.lines() {
-            self.site.run(&format!("acl undo {id} {}", self.flags));
+            self.upgraded.run(&format!("acl undo {id} {}", self.flags));
         }
         assert!(!self.is_as_in("applied") && !self.is_as_in("planned"));
     }
 }
 
-fn check_game_server(site: &Site, name: &str, backups: usize) {
-    let get = |path: &str| site.json(&format!("module call minetest GET servers/{name}{path}"));
+fn check_game_server(upgraded: &UpgradedServer, name: &str, backups: usize) {
+    let get = |path: &str| upgraded.json(&format!("module call minetest GET servers/{name}{path}"));
     let settings = &get("")["settings"];
     assert_eq!((&settings["motd"], &settings["max_users"]), (&json!("Moin ⚓"), &json!(7)), "{}", get(""));
     assert_eq!(get("/files/rules"), "be kind");
@@ -85,34 +85,37 @@ fn check_game_server(site: &Site, name: &str, backups: usize) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn journal_and_saved_plan_of_a_file_are_applied_and_undone() {
-    let site = start_site().await;
-    site.files.relocate_journal("acl/journals", "acl/files.sddl");
-    site.files.relocate(&site.files.path("acl/file-plan.json"));
-    let target =
-        Target { site: &site, name: "file", flags: "--target sddl:acl/files.sddl --state acl/journals" };
+    let upgraded = start_server().await;
+    upgraded.files.relocate_journal("acl/journals", "acl/files.sddl");
+    upgraded.files.relocate(&upgraded.files.path("acl/file-plan.json"));
+    let target = Target {
+        upgraded: &upgraded,
+        name: "file",
+        flags: "--target sddl:acl/files.sddl --state acl/journals",
+    };
 
     target.check_first_apply();
     target.apply_saved_plan();
     target.undo_all();
 
-    assert_eq!(site.files.read("acl/files.sddl"), FIRST_DESCRIPTORS);
+    assert_eq!(upgraded.files.read("acl/files.sddl"), FIRST_DESCRIPTORS);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn saved_plan_for_objects_is_applied() {
-    let site = start_site().await;
+    let upgraded = start_server().await;
     // The plan names the server, which has another port here.
-    let mut plan: Value = serde_json::from_str(&site.files.read("acl/charter-plan.json")).unwrap();
-    plan["target"] = site.server.url.as_str().into();
-    fs::write(site.files.path("acl/charter-plan.json"), plan.to_string()).unwrap();
+    let mut plan: Value = serde_json::from_str(&upgraded.files.read("acl/charter-plan.json")).unwrap();
+    plan["target"] = upgraded.server.url.as_str().into();
+    fs::write(upgraded.files.path("acl/charter-plan.json"), plan.to_string()).unwrap();
 
-    Target { site: &site, name: "charter", flags: "--target charter" }.apply_saved_plan();
+    Target { upgraded: &upgraded, name: "charter", flags: "--target charter" }.apply_saved_plan();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn apply_on_objects_is_undone() {
-    let site = start_site().await;
-    let target = Target { site: &site, name: "charter", flags: "--target charter" };
+    let upgraded = start_server().await;
+    let target = Target { upgraded: &upgraded, name: "charter", flags: "--target charter" };
 
     target.check_first_apply();
     target.undo_all();
@@ -120,39 +123,39 @@ async fn apply_on_objects_is_undone() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn agent_connects_with_its_folder_and_modules_keep_their_data() {
-    let site = start_site_soon_after().await;
-    site.files.relocate_journal("agent/runtimes/acl/journals", "agent/runtimes/acl/files.sddl");
-    for plan in fs::read_dir(site.files.path("agent/runtimes/acl/plans/files")).unwrap() {
-        site.files.relocate(&plan.unwrap().path());
+    let upgraded = start_server_soon_after().await;
+    upgraded.files.relocate_journal("agent/runtimes/acl/journals", "agent/runtimes/acl/files.sddl");
+    for plan in fs::read_dir(upgraded.files.path("agent/runtimes/acl/plans/files")).unwrap() {
+        upgraded.files.relocate(&plan.unwrap().path());
     }
     // The fixture lacks the programs of its modules.
     for module in ["acl", "minetest"] {
         let program = companion(&format!("charter-module-{module}")).unwrap();
-        site.run(&format!("module upgrade {module} {}", program.display()));
+        upgraded.run(&format!("module upgrade {module} {}", program.display()));
     }
     let jobs = "module call minetest GET servers/island/jobs";
-    assert_eq!(site.json(jobs)["items"][0]["state"], "queued");
+    assert_eq!(upgraded.json(jobs)["items"][0]["state"], "queued");
 
-    let _agent = start_agent(&site);
+    let _agent = start_agent(&upgraded);
 
-    site.until_printed("agent ls", "connected").await;
-    let has_run = async || site.json(jobs)["items"][0]["state"] == "succeeded";
+    upgraded.until_printed("agent ls", "connected").await;
+    let has_run = async || upgraded.json(jobs)["items"][0]["state"] == "succeeded";
     eventually("the queued job has run", TIMEOUT_SECONDS, has_run).await.unwrap();
-    check_game_server(&site, "survival", 1);
-    check_game_server(&site, "island", 2);
-    let target = Target { site: &site, name: "node", flags: "--target acl-target:eu-1.files" };
+    check_game_server(&upgraded, "survival", 1);
+    check_game_server(&upgraded, "island", 2);
+    let target = Target { upgraded: &upgraded, name: "node", flags: "--target acl-target:eu-1.files" };
     target.check_first_apply();
     target.apply_saved_plan();
     target.undo_all();
-    assert_eq!(site.files.read("agent/runtimes/acl/files.sddl"), FIRST_DESCRIPTORS);
+    assert_eq!(upgraded.files.read("agent/runtimes/acl/files.sddl"), FIRST_DESCRIPTORS);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn active_escalation_counts_and_its_extension_is_approved() {
-    let site = start_site_soon_after().await;
-    assert_eq!(site.run("check nina core.user.read").trim(), "yes");
-    let pending = site.run("escalate status --state pending -o name");
-    let lea = site.server.sign_in("lea", "a long night shift").await.unwrap();
+    let upgraded = start_server_soon_after().await;
+    assert_eq!(upgraded.run("check nina core.user.read").trim(), "yes");
+    let pending = upgraded.run("escalate status --state pending -o name");
+    let lea = upgraded.server.sign_in("lea", "a long night shift").await.unwrap();
 
     let approved = lea.post(&format!("/api/v1/escalations/{}/approve", pending.trim()), &json!({})).await;
 
@@ -161,16 +164,16 @@ async fn active_escalation_counts_and_its_extension_is_approved() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_runs_the_app_of_the_bucket_with_its_state() {
-    let site = start_site().await;
+    let upgraded = start_server().await;
     let address = format!("127.0.0.1:{}", free_port().unwrap());
     let mut command = Command::new(companion("charter-actors").unwrap());
     command.args(["serve", "--app", "acme/site", "--bucket", "bucket", "--heartbeat", "300ms"]);
-    command.args(["--listen", &address]).current_dir(site.files.path(""));
+    command.args(["--listen", &address]).current_dir(upgraded.files.path(""));
     let _node = Background(command.spawn().unwrap());
     let client = Caller::new(&format!("http://{address}"), None);
     let is_ready = async || client.get("/readyz").await.is_ok_and(|response| response.status == 200);
     eventually("the node is ready", TIMEOUT_SECONDS, is_ready).await.unwrap();
-    let version = &site.json("deploy ls --app acme/site")[0]["version"];
+    let version = &upgraded.json("deploy ls --app acme/site")[0]["version"];
 
     let ready = client.get("/readyz").await.unwrap().body;
     assert!(
@@ -180,7 +183,7 @@ async fn node_runs_the_app_of_the_bucket_with_its_state() {
     assert_eq!(client.get_text("/actors/counter/visits").await.unwrap(), "Moin, the count is 3\n");
     assert_eq!(client.get("/actors/counter/other").await.unwrap().code(), "no_such_actor");
 
-    site.run("deploy --app acme/site --access counter=open");
+    upgraded.run("deploy --app acme/site --access counter=open");
     let has_followed = async || client.get("/readyz").await.unwrap().body["sequence"] == 4;
     eventually("the node applies the deploy", TIMEOUT_SECONDS, has_followed).await.unwrap();
     assert_eq!(client.get_text("/actors/counter/other").await.unwrap(), "Moin, the count is 0\n");

@@ -4,7 +4,7 @@
 //! and the bucket has to hold exactly that.
 
 use super::clients::Credential;
-use crate::deploy_cli::site::{Ran, Site};
+use crate::deploy_cli::fixture::{Fixture, Ran};
 use charter_deploy_bucket::Digest;
 use std::{collections::BTreeMap, fs, time::Instant};
 
@@ -60,14 +60,14 @@ pub(super) fn label(attempt: usize) -> String {
 }
 
 impl Change {
-    pub(super) fn flags(&self, site: &Site, attempt: usize) -> String {
+    pub(super) fn flags(&self, fixture: &Fixture, attempt: usize) -> String {
         let label = label(attempt);
         let mut flags = vec![format!("-o json --reason {label}")];
         match self {
             Self::Rollback { allow_reopen: false } => flags.push("--rollback".into()),
             Self::Rollback { allow_reopen: true } => flags.push("--rollback --allow-reopen".into()),
             Self::Deploy { build, rule } => {
-                site.write(&label, format!("GREETING={label}\n"));
+                fixture.write(&label, format!("GREETING={label}\n"));
                 flags.extend(rule.iter().map(|(class, rule)| format!("--access {class}={rule}")));
                 for class in CLASSES {
                     flags.push(format!("--config {class}={label}"));
@@ -131,8 +131,8 @@ impl Version {
         })
     }
 
-    async fn assert_stored(&self, site: &Site, previous: Option<&Self>) {
-        let code = fs::read(site.path(&format!("{}.wasm", self.build))).unwrap();
+    async fn assert_stored(&self, fixture: &Fixture, previous: Option<&Self>) {
+        let code = fs::read(fixture.path(&format!("{}.wasm", self.build))).unwrap();
         let config = format!("GREETING='{}'\n", self.greeting).into_bytes();
         let mut lines = vec!["wasmkeep-manifest 2".to_owned()];
         lines.extend(previous.map(|previous| format!("previous {}", previous.id)));
@@ -140,25 +140,25 @@ impl Version {
         let restricted = self.rules.iter().filter(|(_, rule)| *rule != "open");
         lines.extend(restricted.map(|(class, rule)| format!("access {class} {rule}")));
         lines.extend(CLASSES.map(|class| format!("config {class} {}", Digest::of(&config))));
-        let manifest = stored(site, &format!("{}/manifest", self.id)).await;
+        let manifest = stored(fixture, &format!("{}/manifest", self.id)).await;
         assert_eq!(String::from_utf8(manifest).unwrap(), lines.join("\n") + "\n");
         for class in CLASSES {
-            assert!(stored(site, &format!("{}/{class}.wasm", self.id)).await == code, "{self:?}");
-            assert_eq!(stored(site, &format!("{}/{class}.config", self.id)).await, config);
+            assert!(stored(fixture, &format!("{}/{class}.wasm", self.id)).await == code, "{self:?}");
+            assert_eq!(stored(fixture, &format!("{}/{class}.config", self.id)).await, config);
         }
     }
 }
 
-async fn stored(site: &Site, name: &str) -> Vec<u8> {
-    let key = format!("apps/{}/{name}", site.app);
-    site.stored().bucket().get(&key, usize::MAX).await.unwrap().unwrap().bytes.to_vec()
+async fn stored(fixture: &Fixture, name: &str) -> Vec<u8> {
+    let key = format!("apps/{}/{name}", fixture.app);
+    fixture.stored().bucket().get(&key, usize::MAX).await.unwrap().unwrap().bytes.to_vec()
 }
 
 /// Returns all switches, by sequence. Asserts that each has one event, and that no rule was lost.
-pub(super) async fn replay(site: &Site, attempts: &[Attempt]) -> Vec<Switch> {
+pub(super) async fn replay(fixture: &Fixture, attempts: &[Attempt]) -> Vec<Switch> {
     let mut lineage = Vec::<Version>::new();
     let mut switches = Vec::<Switch>::new();
-    for (sequence, event) in (1..).zip(site.recorded().await) {
+    for (sequence, event) in (1..).zip(fixture.recorded().await) {
         let reported = Report::Switched { version: event.switch.version.clone(), sequence };
         let is_its_attempt = |number: &usize| match &event.reason {
             Some(reason) => *reason == label(*number),
@@ -181,7 +181,7 @@ pub(super) async fn replay(site: &Site, attempts: &[Attempt]) -> Vec<Switch> {
                 version.greeting = label(attempt);
                 version.build = build.unwrap_or(version.build);
                 version.rules.extend(rule);
-                version.assert_stored(site, lineage.last()).await;
+                version.assert_stored(fixture, lineage.last()).await;
                 lineage.push(version);
             }
         }
@@ -193,7 +193,7 @@ pub(super) async fn replay(site: &Site, attempts: &[Attempt]) -> Vec<Switch> {
         );
         switches.push(Switch { version, attempt, began: *began });
     }
-    let current = String::from_utf8(stored(site, "current").await).unwrap();
+    let current = String::from_utf8(stored(fixture, "current").await).unwrap();
     assert_eq!(current.trim_end(), format!("{} {} 2", lineage.last().unwrap().id, switches.len()));
     for (number, attempt) in attempts.iter().enumerate() {
         let made = (1..).zip(&switches).find(|(_, switch)| switch.attempt == number);

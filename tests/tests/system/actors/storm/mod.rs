@@ -10,7 +10,7 @@ mod judge;
 mod steps;
 
 use super::node::{Node, TIMEOUT_SECONDS};
-use crate::deploy_cli::{closed::EMPTY_COMPONENT, proxy::Proxy, site::Site};
+use crate::deploy_cli::{closed::EMPTY_COMPONENT, fixture::Fixture, proxy::Proxy};
 use charter_events::Actor;
 use charter_test_services::S3;
 use charter_testkit::Rng;
@@ -52,29 +52,29 @@ const REQUIRED_WITH_PROXIES: [&str; 3] =
 async fn every_answer_belongs_to_one_version_on_s3() {
     let s3 = S3::start().unwrap();
     let proxies = vec![Proxy::start(s3.port()).await, Proxy::start(s3.port()).await];
-    let site = Site::on_s3(&s3).await;
-    let server_port = site.proxy.as_ref().unwrap().port;
+    let fixture = Fixture::on_s3(&s3).await;
+    let server_port = fixture.proxy.as_ref().unwrap().port;
     let buckets = [0, 1]
-        .map(|node| site.address.replace(&format!(":{server_port}"), &format!(":{}", proxies[node].port)));
-    run(site, buckets, proxies).await;
+        .map(|node| fixture.address.replace(&format!(":{server_port}"), &format!(":{}", proxies[node].port)));
+    run(fixture, buckets, proxies).await;
 }
 
 /// A folder has no outages here, because nothing can stand between it and its users.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_answer_belongs_to_one_version_on_a_folder() {
-    let site = Site::on_folder().await;
-    let buckets = [site.address.clone(), site.address.clone()];
-    run(site, buckets, Vec::new()).await;
+    let fixture = Fixture::on_folder().await;
+    let buckets = [fixture.address.clone(), fixture.address.clone()];
+    run(fixture, buckets, Vec::new()).await;
 }
 
 fn setting(name: &str) -> u64 {
     std::env::var(name).map_or(1, |number| number.parse().expect(name))
 }
 
-async fn run(site: Site, buckets: [String; 2], proxies: Vec<Proxy>) {
+async fn run(fixture: Fixture, buckets: [String; 2], proxies: Vec<Proxy>) {
     let seed = setting("CHARTER_TEST_STORM_SEED");
     let has_proxies = !proxies.is_empty();
-    let mut storm = start(site, buckets, proxies, seed).await;
+    let mut storm = start(fixture, buckets, proxies, seed).await;
     let mut tasks = JoinSet::new();
     for number in 0..2 * CLIENTS_PER_NODE {
         let clients = Arc::clone(&storm.clients);
@@ -101,23 +101,23 @@ async fn run(site: Site, buckets: [String; 2], proxies: Vec<Proxy>) {
     }
 }
 
-async fn start(site: Site, buckets: [String; 2], proxies: Vec<Proxy>, seed: u64) -> Storm {
-    let mut probe = fs::read(site.path("x.wasm")).unwrap();
+async fn start(fixture: Fixture, buckets: [String; 2], proxies: Vec<Proxy>, seed: u64) -> Storm {
+    let mut probe = fs::read(fixture.path("x.wasm")).unwrap();
     let digit = probe.windows(10).position(|bytes| bytes == b"BUILD-0000").unwrap() + 9;
     for (build, name) in (0..BROKEN_BUILD).zip(b'0'..) {
         probe[digit] = name;
-        site.write(&format!("{build}.wasm"), &probe);
+        fixture.write(&format!("{build}.wasm"), &probe);
     }
-    site.write(&format!("{BROKEN_BUILD}.wasm"), EMPTY_COMPONENT);
-    let services = [site.service("permitted").await, site.service("other").await];
+    fixture.write(&format!("{BROKEN_BUILD}.wasm"), EMPTY_COMPONENT);
+    let services = [fixture.service("permitted").await, fixture.service("other").await];
     let tokens = services.map(|(service, _)| service.secret().unwrap().to_owned());
     let grant = json!({"subject": "user:permitted", "scope": "global", "permissions": ["core.user.read"]});
-    site.admin().post("/api/v1/grants", &grant).await.unwrap().expect(201).unwrap();
-    let flags = |node| format!("--name {node} --lease 3s --server {}", site.admin().url());
-    let nodes = [0, 1].map(|node| Node::spawn(&site, &buckets[node], &flags(node)));
+    fixture.admin().post("/api/v1/grants", &grant).await.unwrap().expect(201).unwrap();
+    let flags = |node| format!("--name {node} --lease 3s --server {}", fixture.admin().url());
+    let nodes = [0, 1].map(|node| Node::spawn(&fixture, &buckets[node], &flags(node)));
     let clients = Arc::new(Clients::new(nodes.each_ref().map(|node| node.client.clone()), tokens));
     let (attempts, floors) = Default::default();
-    let storm = Storm { nodes, proxies, clients, rng: Rng::new(seed), attempts, floors, victim: 1, site };
+    let storm = Storm { nodes, proxies, clients, rng: Rng::new(seed), attempts, floors, victim: 1, fixture };
     storm.insist(Change::Deploy { build: Some(0), rule: None }).await;
     // This creates the counters, on the node that is the first victim.
     storm.clients.read_all().await;
@@ -126,13 +126,13 @@ async fn start(site: Site, buckets: [String; 2], proxies: Vec<Proxy>, seed: u64)
 
 /// Returns how often each kind of outcome occurred.
 async fn judge(storm: &Storm) -> BTreeMap<String, usize> {
-    let site = &storm.site;
+    let fixture = &storm.fixture;
     let attempts = storm.attempts.take();
     storm.clients.read_all().await;
-    let switches = history::replay(site, &attempts).await;
+    let switches = history::replay(fixture, &attempts).await;
     let last = (Some(switches.last().unwrap().version.id.clone()), switches.len() as u64);
     let have_converged = async || {
-        let heartbeats = site.stored().heartbeats().await.unwrap();
+        let heartbeats = fixture.stored().heartbeats().await.unwrap();
         let states = heartbeats.iter().map(|(_, heartbeat, _)| {
             (heartbeat.version.as_ref().map(ToString::to_string), heartbeat.sequence)
         });
@@ -154,7 +154,7 @@ async fn judge(storm: &Storm) -> BTreeMap<String, usize> {
         };
         *counts.entry(format!("{verb}: {outcome}")).or_default() += 1;
     }
-    for event in site.recorded().await {
+    for event in fixture.recorded().await {
         let who = match (event.actor, event.switch.requested_by) {
             (_, None) => "of another tool",
             (Actor::System, _) => "completed by the system",

@@ -7,8 +7,8 @@ use super::{
 use crate::{
     actors::node::{Node, TIMEOUT_SECONDS},
     deploy_cli::{
+        fixture::Fixture,
         proxy::{Mode, Proxy},
-        site::Site,
     },
 };
 use charter_deploy_bucket::{Error, Values};
@@ -70,7 +70,7 @@ pub(super) struct Storm {
     pub(super) floors: Vec<(Instant, u64)>,
     /// The node that the last fault has hit. The other one has its actors then, and is next.
     pub(super) victim: usize,
-    pub(super) site: Site,
+    pub(super) fixture: Fixture,
 }
 
 pub(super) fn rule(class: &'static str, rule: &str) -> Change {
@@ -153,9 +153,9 @@ impl Storm {
 
     async fn attempt(&self, change: Change) -> Report {
         let number = self.attempts.borrow().len();
-        let flags = change.flags(&self.site, number);
+        let flags = change.flags(&self.fixture, number);
         self.attempts.borrow_mut().push(Attempt { change, began: Instant::now(), report: Report::Unknown });
-        let report = Report::of(self.site.deploy(&flags).await);
+        let report = Report::of(self.fixture.deploy(&flags).await);
         self.attempts.borrow_mut()[number].report = report.clone();
         report
     }
@@ -171,7 +171,7 @@ impl Storm {
 
     /// Waits until both nodes have the current version, and clients have used it.
     pub(super) async fn settle(&mut self) {
-        let sequence = self.site.current().await.sequence;
+        let sequence = self.fixture.current().await.sequence;
         for node in &self.nodes {
             node.client.until_ready_at(sequence).await;
         }
@@ -207,7 +207,7 @@ impl Storm {
     async fn until_started(&self, numbers: &[usize]) {
         let have_started = async || {
             let reasons: Vec<_> =
-                self.site.events().await.into_iter().filter_map(|event| event.command.reason).collect();
+                self.fixture.events().await.into_iter().filter_map(|event| event.command.reason).collect();
             numbers.iter().all(|number| reasons.contains(&label(*number)))
         };
         eventually("the deploys have begun", TIMEOUT_SECONDS, have_started).await.unwrap();
@@ -217,7 +217,7 @@ impl Storm {
         let code = Change::Deploy { build: Some(self.rng.below(BROKEN_BUILD)), rule: None };
         let access = rule("room", "existing");
         let next = self.attempts.borrow().len();
-        let hold = self.site.hold_switches();
+        let hold = self.fixture.hold_switches();
         let release = async {
             self.until_started(&[next, next + 1]).await;
             drop(hold);
@@ -242,14 +242,14 @@ impl Storm {
         let file = format!("{BROKEN_BUILD}.wasm");
         let greeting = format!("GREETING={}", label(self.attempts.borrow().len()));
         let values = Values::from_file(greeting.as_bytes()).unwrap();
-        let mut deploy = self.site.components(&CLASSES.map(|class| (class, file.as_str())));
+        let mut deploy = self.fixture.components(&CLASSES.map(|class| (class, file.as_str())));
         deploy.config = CLASSES.map(|class| (class.parse().unwrap(), values.clone())).into();
         deploy.access.insert("room".parse().unwrap(), "internal".parse().unwrap());
-        let app = self.site.stored();
+        let app = self.fixture.stored();
         let began = Instant::now();
         let plan = app.plan_deploy(deploy).await.unwrap();
         // Once it is replaced, no server could record the base.
-        self.site.recorded_up_to(plan.base.as_ref().unwrap().sequence).await;
+        self.fixture.recorded_up_to(plan.base.as_ref().unwrap().sequence).await;
         app.upload(&plan).await.unwrap();
         app.switch(&plan).await?;
         let change =
@@ -271,7 +271,7 @@ impl Storm {
         });
         self.attempt(after).await;
         if until_takeover {
-            let app = self.site.stored();
+            let app = self.fixture.stored();
             let name = self.victim.to_string();
             let is_over = async || {
                 app.heartbeats().await.unwrap().iter().all(|(_, heartbeat, _)| heartbeat.name != name)
@@ -299,7 +299,7 @@ impl Storm {
         let during = self.any_change();
         let after = self.any_deploy();
         let delay = self.rng.below(20);
-        let set = |mode| self.proxies.iter().chain(&self.site.proxy).for_each(|proxy| proxy.set(mode));
+        let set = |mode| self.proxies.iter().chain(&self.fixture.proxy).for_each(|proxy| proxy.set(mode));
         tokio::join!(self.attempt(during), async {
             self.clients.until_more(delay).await;
             set(Mode::Cut);
@@ -316,19 +316,23 @@ impl Storm {
         self.insist(rule("room", PERMISSION_RULE)).await;
         let change = self.any_deploy();
         let next = self.attempts.borrow().len();
-        let before = self.site.current().await.sequence;
-        let hold = (!has_switched).then(|| self.site.hold_switches());
-        self.site.proxy.iter().filter(|_| has_switched).for_each(|proxy| proxy.set(Mode::LoseNextResponse));
+        let before = self.fixture.current().await.sequence;
+        let hold = (!has_switched).then(|| self.fixture.hold_switches());
+        self.fixture
+            .proxy
+            .iter()
+            .filter(|_| has_switched)
+            .for_each(|proxy| proxy.set(Mode::LoseNextResponse));
         tokio::join!(self.attempt(change), async {
             self.until_started(&[next]).await;
-            let is_time = async || !has_switched || self.site.current().await.sequence > before;
+            let is_time = async || !has_switched || self.fixture.current().await.sequence > before;
             eventually("`current` is written", TIMEOUT_SECONDS, is_time).await.unwrap();
-            signal(self.site.fleet.server(0).unwrap().pid(), "KILL").unwrap();
+            signal(self.fixture.fleet.server(0).unwrap().pid(), "KILL").unwrap();
         });
         drop(hold);
-        self.site.fleet.kill(0).unwrap();
+        self.fixture.fleet.kill(0).unwrap();
         self.clients.until_more(30).await;
-        self.site.fleet.restart(0).await.unwrap();
+        self.fixture.fleet.restart(0).await.unwrap();
     }
 }
 

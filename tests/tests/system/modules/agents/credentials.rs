@@ -17,8 +17,8 @@ use tonic::{Code, Status, Streaming};
 
 const BOUND: Duration = Duration::from_secs(5);
 
-fn token(site: &Site, name: &str) -> Token {
-    Token::parse(site.cli(&format!("agent enroll {name} -q")).as_bytes()).unwrap()
+fn token(fixture: &Fixture, name: &str) -> Token {
+    Token::parse(fixture.cli(&format!("agent enroll {name} -q")).as_bytes()).unwrap()
 }
 
 fn new_key() -> NodeKey {
@@ -37,10 +37,10 @@ struct Enrolled {
 }
 
 impl Enrolled {
-    async fn new(site: &Site, name: &str) -> Self {
-        let token = token(site, name);
+    async fn new(fixture: &Fixture, name: &str) -> Self {
+        let token = token(fixture, name);
         let key = new_key();
-        Self { certificate: enroll(&site.agent_addresses()[0], token, &key).await.unwrap(), token, key }
+        Self { certificate: enroll(&fixture.agent_addresses()[0], token, &key).await.unwrap(), token, key }
     }
 
     async fn client(&self, address: &str) -> Result<Client, Status> {
@@ -91,19 +91,19 @@ async fn race(addresses: &[String], token: Token, keys: &[NodeKey]) -> Vec<Resul
 }
 
 async fn one_credential_for_200_uses(servers: usize) {
-    let mut site = Site::new("minetest", servers).await;
-    let addresses = site.agent_addresses().to_vec();
+    let mut fixture = Fixture::new("minetest", servers).await;
+    let addresses = fixture.agent_addresses().to_vec();
     let mut tokens = Vec::new();
     for (round, kill_after) in
         [None, Some(0), Some(50), Some(150), Some(300), Some(600)].into_iter().enumerate()
     {
-        let token = token(&site, &format!("eu-{round}"));
+        let token = token(&fixture, &format!("eu-{round}"));
         let keys = [(); 200].map(|()| new_key());
         let kill = async {
             if let Some(millis) = kill_after {
                 sleep(Duration::from_millis(millis)).await;
-                site.fleet.kill(0).unwrap();
-                site.fleet.restart(0).await.unwrap();
+                fixture.fleet.kill(0).unwrap();
+                fixture.fleet.restart(0).await.unwrap();
             }
         };
         let first = tokio::join!(race(&addresses, token, &keys), kill).0;
@@ -121,9 +121,9 @@ async fn one_credential_for_200_uses(servers: usize) {
         );
         tokens.push(token.expose());
     }
-    let log = site.fleet.installation().run_ok(&["replay", "export"]).unwrap();
+    let log = fixture.fleet.installation().run_ok(&["replay", "export"]).unwrap();
     assert_eq!(log.matches("agent.enrolled").count(), tokens.len());
-    let written = log + &site.fleet.server(0).unwrap().output();
+    let written = log + &fixture.fleet.server(0).unwrap().output();
     assert!(tokens.iter().all(|token| !written.contains(&token[4..40])));
 }
 
@@ -139,26 +139,26 @@ async fn token_gives_one_credential_on_two_servers() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn restore_revives_no_token_and_no_certificate() {
-    let mut site = Site::new("minetest", 1).await;
-    let kept = Enrolled::new(&site, "kept").await;
-    let stolen = Enrolled::new(&site, "stolen").await;
-    let token = token(&site, "late");
-    let backup: Value = serde_json::from_str(&site.cli("backup -q -o json")).unwrap();
+    let mut fixture = Fixture::new("minetest", 1).await;
+    let kept = Enrolled::new(&fixture, "kept").await;
+    let stolen = Enrolled::new(&fixture, "stolen").await;
+    let token = token(&fixture, "late");
+    let backup: Value = serde_json::from_str(&fixture.cli("backup -q -o json")).unwrap();
     let keys = [(); 200].map(|()| new_key());
-    assert_eq!(race(site.agent_addresses(), token, &keys).await.iter().flatten().count(), 1);
-    site.cli("agent revoke stolen --yes");
-    site.fleet.kill(0).unwrap();
+    assert_eq!(race(fixture.agent_addresses(), token, &keys).await.iter().flatten().count(), 1);
+    fixture.cli("agent revoke stolen --yes");
+    fixture.fleet.kill(0).unwrap();
 
     let restored = Installation::new(DatabaseKind::Postgres).unwrap().with_agents(1).unwrap();
     let [file, key_file] = ["file", "keys_file"].map(|member| backup["result"][member].as_str().unwrap());
     restored.run_ok(&["restore", file, "--keys", key_file, "--keep-passwords"]).unwrap();
     let server = charter_tests::Server::start(&restored).await.unwrap();
-    site.admin = server.sign_in(charter_tests::ADMIN, PASSWORD).await.unwrap();
+    fixture.admin = server.sign_in(charter_tests::ADMIN, PASSWORD).await.unwrap();
     for result in race(restored.agent_addresses(), token, &keys).await {
         assert_eq!(result.unwrap_err().code(), Code::Unauthenticated);
     }
-    site.until_printed("agent ls", "kept suspended").await;
-    site.cli("agent rotate kept");
+    fixture.until_printed("agent ls", "kept suspended").await;
+    fixture.cli("agent rotate kept");
     let address = &restored.agent_addresses()[0];
     assert!(next(&mut kept.attach(address).await.unwrap(), Some).await.rotate);
     assert!(stolen.attach(address).await.unwrap_err().message().contains("suspended"));
@@ -166,15 +166,15 @@ async fn restore_revives_no_token_and_no_certificate() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn stalled_handshakes_keep_no_agent_out_and_are_cut() {
-    let site = Site::new("minetest", 1).await;
-    let address = &site.agent_addresses()[0];
-    let tokens = ["eu-1", "eu-2"].map(|name| token(&site, name));
+    let fixture = Fixture::new("minetest", 1).await;
+    let address = &fixture.agent_addresses()[0];
+    let tokens = ["eu-1", "eu-2"].map(|name| token(&fixture, name));
     let timed = async |token| {
         let began = Instant::now();
         timeout(BOUND, enroll(address, token, &new_key())).await.unwrap().unwrap();
         began.elapsed()
     };
-    let mut connected = Enrolled::new(&site, "earlier").await.client(address).await.unwrap();
+    let mut connected = Enrolled::new(&fixture, "earlier").await.client(address).await.unwrap();
     let alone = timed(tokens[0]).await;
     let mut stalled = Vec::new();
     rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
@@ -205,10 +205,10 @@ async fn stalled_handshakes_keep_no_agent_out_and_are_cut() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn revocation_cuts_one_agent_off_from_every_server() {
-    let site = Site::new("minetest", 2).await;
-    let lost = Enrolled::new(&site, "lost").await;
-    let other = Enrolled::new(&site, "other").await;
-    let addresses = site.agent_addresses();
+    let fixture = Fixture::new("minetest", 2).await;
+    let lost = Enrolled::new(&fixture, "lost").await;
+    let other = Enrolled::new(&fixture, "other").await;
+    let addresses = fixture.agent_addresses();
     let mut work = lost.attach(&addresses[1]).await.unwrap();
     assert!(lost.attach(&addresses[0]).await.unwrap_err().message().contains("another process"));
     let mut idle = join_all(addresses.iter().map(async |address| lost.client(address).await.unwrap())).await;
@@ -217,8 +217,9 @@ async fn revocation_cuts_one_agent_off_from_every_server() {
     }
 
     let began = Instant::now();
-    site.admin
-        .send(site.admin.request(reqwest::Method::POST, "/api/v1/agents/lost/revoke"))
+    fixture
+        .admin
+        .send(fixture.admin.request(reqwest::Method::POST, "/api/v1/agents/lost/revoke"))
         .await
         .unwrap()
         .expect(204)
@@ -240,10 +241,10 @@ async fn revocation_cuts_one_agent_off_from_every_server() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_certificate_of_the_installation_is_a_credential() {
-    let site = Site::new("minetest", 1).await;
-    let mut agent = Enrolled::new(&site, "eu-1").await;
-    let address = &site.agent_addresses()[0];
-    let unused = token(&site, "eu-2");
+    let fixture = Fixture::new("minetest", 1).await;
+    let mut agent = Enrolled::new(&fixture, "eu-1").await;
+    let address = &fixture.agent_addresses()[0];
+    let unused = token(&fixture, "eu-2");
     let mut anonymous = connect(address, &unused.authority, None).await.unwrap();
     let codes = [
         probe(&mut anonymous).await,
@@ -255,18 +256,18 @@ async fn only_a_certificate_of_the_installation_is_a_credential() {
     assert_eq!(codes, [Code::Unauthenticated; 5]);
     let session = CertificateRequest {
         public_key: new_key().public_key(),
-        secret: site.admin.secret().unwrap().into(),
+        secret: fixture.admin.secret().unwrap().into(),
     };
     assert_eq!(anonymous.enroll(session).await.unwrap_err().code(), Code::Unauthenticated);
     let large = CertificateRequest { public_key: Vec::new(), secret: vec![0; 2_000] };
     assert_eq!(anonymous.enroll(large).await.unwrap_err().code(), Code::OutOfRange);
     assert_eq!(
-        Caller::new(site.admin.url(), Some(unused.expose())).get("/api/v1/agents").await.unwrap().status,
+        Caller::new(fixture.admin.url(), Some(unused.expose())).get("/api/v1/agents").await.unwrap().status,
         401
     );
 
     let foreign = Authority::from_seed(&[1; 32]).unwrap();
-    let id = site.admin.get("/api/v1/agents/eu-1").await.unwrap();
+    let id = fixture.admin.get("/api/v1/agents/eu-1").await.unwrap();
     assert!(
         connect(address, &foreign.public_key(), None)
             .await
@@ -286,9 +287,9 @@ async fn only_a_certificate_of_the_installation_is_a_credential() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn parallel_rotations_have_one_successor_and_raise_the_alarm() {
-    let site = Site::new("minetest", 2).await;
-    let agent = Enrolled::new(&site, "eu-1").await;
-    let addresses = site.agent_addresses();
+    let fixture = Fixture::new("minetest", 2).await;
+    let agent = Enrolled::new(&fixture, "eu-1").await;
+    let addresses = fixture.agent_addresses();
     let keys = [new_key(), new_key()];
     let rotate = async |number: usize| {
         let request = CertificateRequest { public_key: keys[number].public_key(), secret: Vec::new() };
@@ -302,23 +303,23 @@ async fn parallel_rotations_have_one_successor_and_raise_the_alarm() {
             .map(tonic::Response::into_inner)
     };
     assert!(rotate(0).await.is_none(), "no rotation is due");
-    site.cli("agent rotate eu-1");
+    fixture.cli("agent rotate eu-1");
     let results = tokio::join!(rotate(0), rotate(1));
     assert_ne!(results.0.is_some(), results.1.is_some());
     assert_eq!(tokio::join!(rotate(0), rotate(1)), results);
-    site.until_printed("agent ls", "its key may have been copied").await;
+    fixture.until_printed("agent ls", "its key may have been copied").await;
     agent.attach(&addresses[1]).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn agent_gets_only_its_own_work_and_nothing_about_users() {
-    let site = Site::new("minetest", 1).await;
-    let own = Enrolled::new(&site, "eu-1").await;
-    let other = Enrolled::new(&site, "eu-2").await;
-    let address = &site.agent_addresses()[0];
+    let fixture = Fixture::new("minetest", 1).await;
+    let own = Enrolled::new(&fixture, "eu-1").await;
+    let other = Enrolled::new(&fixture, "eu-2").await;
+    let address = &fixture.agent_addresses()[0];
     let mut work = own.attach(address).await.unwrap();
-    let olga = site.create_server_on_node().await;
-    let finn = site.user("finn").await;
+    let olga = fixture.create_server_on_node().await;
+    let finn = fixture.user("finn").await;
     let repeated = async || {
         let request =
             olga.request(reqwest::Method::POST, "/api/v1/modules/minetest/api/servers/survival/start");
@@ -331,22 +332,22 @@ async fn agent_gets_only_its_own_work_and_nothing_about_users() {
     };
     assert_eq!(repeated().await, repeated().await);
     let job = next(&mut work, |mut work| work.jobs.pop()).await;
-    let object = site.admin.get("/api/v1/objects/minetest-server/survival").await.unwrap();
+    let object = fixture.admin.get("/api/v1/objects/minetest-server/survival").await.unwrap();
     let task = job.task.unwrap();
     let pseudonym = task.pseudonym.clone();
     assert_eq!(pseudonym.len(), 64, "it is a hash, and no id or name");
     assert_eq!(task, Task { pseudonym, ..Task::new("start", object.text("id").unwrap()) });
     assert_eq!(next(&mut other.attach(address).await.unwrap(), Some).await, Work::default());
-    site.cli("grant allow finn -p NAME.server.restart --on NAME-server:survival");
+    fixture.cli("grant allow finn -p NAME.server.restart --on NAME-server:survival");
     for route in ["GET servers/survival/jobs", "GET servers/missing/jobs"] {
-        assert_eq!(site.call(&finn, route, Value::Null, 200).await, json!({"items": []}));
+        assert_eq!(fixture.call(&finn, route, Value::Null, 200).await, json!({"items": []}));
     }
-    let waiting = site.queue(&finn, "restart", 600).await;
-    site.until_job(&finn, &waiting, "queued").await;
-    let cancel = |job: &str| site.try_cli(&finn, &format!("agent cancel-job {job}"));
+    let waiting = fixture.queue(&finn, "restart", 600).await;
+    fixture.until_job(&finn, &waiting, "queued").await;
+    let cancel = |job: &str| fixture.try_cli(&finn, &format!("agent cancel-job {job}"));
     assert!(!cancel(&job.id).0, "it is another user's");
     assert!(cancel(waiting.as_str().unwrap()).0);
-    site.until_printed("audit --actor finn", "restart on node eu-1 was cancelled").await;
+    fixture.until_printed("audit --actor finn", "restart on node eu-1 was cancelled").await;
 
     let mut own = own.client(address).await.unwrap();
     let mut other = other.client(address).await.unwrap();
@@ -366,25 +367,26 @@ async fn agent_gets_only_its_own_work_and_nothing_about_users() {
         assert_eq!(other.answer(result.clone()).await.unwrap_err().code(), Code::NotFound);
         own.answer(result).await.unwrap();
     };
-    tokio::join!(site.call(&olga, "GET servers/survival/console", Value::Null, 502), answer);
+    tokio::join!(fixture.call(&olga, "GET servers/survival/console", Value::Null, 502), answer);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_user_leaves_calls_of_a_node_to_the_others() {
-    let site = Site::new("minetest", 2).await;
-    let node = Enrolled::new(&site, "eu-1").await;
+    let fixture = Fixture::new("minetest", 2).await;
+    let node = Enrolled::new(&fixture, "eu-1").await;
     // The module runs on the other server, so the user has to be passed on with each call.
-    let address = &site.agent_addresses()[1];
+    let address = &fixture.agent_addresses()[1];
     let mut work = node.attach(address).await.unwrap();
     let mut client = node.client(address).await.unwrap();
     let mut answer = async |call: String| {
         client.answer(CallResult { call, result: Some(TaskResult::default()) }).await.unwrap();
     };
     let adoption = async { answer(next(&mut work, |work| work.call).await.id).await };
-    let (olga, ()) = tokio::join!(site.create_server_on_node(), adoption);
+    let (olga, ()) = tokio::join!(fixture.create_server_on_node(), adoption);
 
     let route = "GET servers/survival/console";
-    let mut flood: FuturesUnordered<_> = (0..16).map(|_| site.try_call(&olga, route, Value::Null)).collect();
+    let mut flood: FuturesUnordered<_> =
+        (0..16).map(|_| fixture.try_call(&olga, route, Value::Null)).collect();
     for _ in 0..7 {
         assert_eq!(flood.next().await.unwrap().status, 503);
     }
@@ -399,7 +401,10 @@ async fn one_user_leaves_calls_of_a_node_to_the_others() {
             answer(call.id).await;
         }
     };
-    let (_, rest, ()) =
-        tokio::join!(site.call(&site.admin, route, Value::Null, 200), flood.collect::<Vec<_>>(), answers);
+    let (_, rest, ()) = tokio::join!(
+        fixture.call(&fixture.admin, route, Value::Null, 200),
+        flood.collect::<Vec<_>>(),
+        answers
+    );
     assert!(rest.iter().all(|response| response.status == 200));
 }

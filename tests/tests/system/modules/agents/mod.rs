@@ -12,7 +12,7 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
-/// An agent with the Minetest runtime, in the site's folder.
+/// An agent with the Minetest runtime, in the fixture's folder.
 struct Node {
     folder: PathBuf,
     /// The program and arguments that the agent is started through.
@@ -21,9 +21,9 @@ struct Node {
 }
 
 impl Node {
-    fn new(site: &Site, launcher: &str, host_settings: &str) -> Self {
+    fn new(fixture: &Fixture, launcher: &str, host_settings: &str) -> Self {
         let node =
-            Self { folder: site.folder.path().join("node"), launcher: launcher.to_owned(), process: None };
+            Self { folder: fixture.folder.path().join("node"), launcher: launcher.to_owned(), process: None };
         fs::create_dir_all(node.data()).unwrap();
         // Another user may not be able to read the checkout.
         for program in ["charter-agent", "charter-runtime-minetest"] {
@@ -48,20 +48,20 @@ impl Node {
         command
     }
 
-    fn enroll(&self, site: &Site, servers: &[String]) {
+    fn enroll(&self, fixture: &Fixture, servers: &[String]) {
         let mut child = self
             .command("enroll")
             .args(["--server", &servers.join(",")])
             .stdin(Stdio::piped())
             .spawn()
             .unwrap();
-        child.stdin.take().unwrap().write_all(site.cli("agent enroll eu-1 -q").as_bytes()).unwrap();
+        child.stdin.take().unwrap().write_all(fixture.cli("agent enroll eu-1 -q").as_bytes()).unwrap();
         assert!(child.wait().unwrap().success());
     }
 
-    async fn start(&mut self, site: &Site) {
+    async fn start(&mut self, fixture: &Fixture) {
         self.process = Some(self.command("run").spawn().unwrap());
-        site.until_printed("agent ls", "eu-1 connected").await;
+        fixture.until_printed("agent ls", "eu-1 connected").await;
     }
 
     /// Returns whether the agent exited in order.
@@ -78,7 +78,7 @@ impl Drop for Node {
     }
 }
 
-impl Site {
+impl Fixture {
     fn agent_addresses(&self) -> &[String] {
         self.fleet.installation().agent_addresses()
     }

@@ -16,25 +16,25 @@ exec minetestserver "$@"
 
 struct Story {
     node: Node,
-    site: Site,
+    fixture: Fixture,
     network: Network,
     olga: Caller,
 }
 
 impl Story {
     async fn begin() -> Self {
-        let site = Site::new("minetest", 2).await;
+        let fixture = Fixture::new("minetest", 2).await;
         let network = Network::new();
         let launcher = format!(
             "ip netns exec {} setpriv --reuid {NODE_USER} --regid {NODE_USER} --clear-groups",
             network.node
         );
         let mut node =
-            Node::new(&site, &launcher, &format!("address = '{NODE_ADDRESS}'\nprogram = './game'"));
+            Node::new(&fixture, &launcher, &format!("address = '{NODE_ADDRESS}'\nprogram = './game'"));
         let program = charter_test_services::installed("minetestserver").unwrap();
         let script = GAME.replace("minetestserver", &format!("'{}'", program.display()));
         fs::write(node.data().join("game"), script).unwrap();
-        for path in [&node.data().join("game"), site.folder.path()] {
+        for path in [&node.data().join("game"), fixture.folder.path()] {
             fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
         }
         assert!(
@@ -46,11 +46,15 @@ impl Story {
                 .success()
         );
         node.enroll(
-            &site,
-            &site.agent_addresses().iter().map(|server| network.forward(server.clone())).collect::<Vec<_>>(),
+            &fixture,
+            &fixture
+                .agent_addresses()
+                .iter()
+                .map(|server| network.forward(server.clone()))
+                .collect::<Vec<_>>(),
         );
-        node.start(&site).await;
-        Self { olga: site.create_server_on_node().await, node, site, network }
+        node.start(&fixture).await;
+        Self { olga: fixture.create_server_on_node().await, node, fixture, network }
     }
 
     fn starts(&self) -> u64 {
@@ -58,7 +62,7 @@ impl Story {
     }
 
     async fn game_answers_after_starts(&self, starts: u64) {
-        self.site.until_game_answers_to(|| self.network.player()).await;
+        self.fixture.until_game_answers_to(|| self.network.player()).await;
         assert_eq!(self.starts(), starts);
     }
 
@@ -67,9 +71,9 @@ impl Story {
         let before = self.starts();
         let hold = self.node.data().join("hold");
         fs::write(&hold, "").unwrap();
-        let job = self.site.queue(&self.olga, "restart", 600).await;
+        let job = self.fixture.queue(&self.olga, "restart", 600).await;
         eventually("the restart is half done", 60, async || self.starts() > before).await.unwrap();
-        self.site.until_job(&self.olga, &job, "running").await;
+        self.fixture.until_job(&self.olga, &job, "running").await;
         fault(self);
         fs::remove_file(hold).unwrap();
         job
@@ -77,20 +81,20 @@ impl Story {
 
     async fn cable_is_pulled(&mut self) {
         let running = self.during_a_restart(|story| story.network.set_cable("down")).await;
-        let site = &self.site;
+        let fixture = &self.fixture;
         let olga = &self.olga;
-        let patient = site.queue(olga, "restart", 600).await;
-        let hurried = site.queue(olga, "restart", 1).await;
-        site.until_printed("audit", "node eu-1 disconnected: it sent no heartbeat").await;
-        site.until_job(olga, &hurried, "expired").await;
+        let patient = fixture.queue(olga, "restart", 600).await;
+        let hurried = fixture.queue(olga, "restart", 1).await;
+        fixture.until_printed("audit", "node eu-1 disconnected: it sent no heartbeat").await;
+        fixture.until_job(olga, &hurried, "expired").await;
         assert_eq!(
-            site.call(olga, "GET servers/survival", Value::Null, 503).await["code"],
+            fixture.call(olga, "GET servers/survival", Value::Null, 503).await["code"],
             "node_unavailable"
         );
-        assert!(site.call(olga, "GET servers", Value::Null, 200).await["items"][0]["running"].is_null());
+        assert!(fixture.call(olga, "GET servers", Value::Null, 200).await["items"][0]["running"].is_null());
         self.network.set_cable("up");
-        site.until_job(olga, &running, "succeeded").await;
-        site.until_job(olga, &patient, "succeeded").await;
+        fixture.until_job(olga, &running, "succeeded").await;
+        fixture.until_job(olga, &patient, "succeeded").await;
     }
 }
 
@@ -98,34 +102,34 @@ impl Story {
 async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
     charter_test_services::Tool::NETWORK_NAMESPACES.require().unwrap();
     let mut story = Story::begin().await;
-    story.site.call(&story.olga, "POST servers/survival/start", json!({}), 200).await;
-    story.site.call(&story.olga, "POST servers/survival/restart", json!({}), 200).await;
+    story.fixture.call(&story.olga, "POST servers/survival/start", json!({}), 200).await;
+    story.fixture.call(&story.olga, "POST servers/survival/restart", json!({}), 200).await;
     story.game_answers_after_starts(2).await;
-    let game = story.site.processes("minetestserver")[0];
+    let game = story.fixture.processes("minetestserver")[0];
     assert_eq!(fs::metadata(format!("/proc/{game}")).unwrap().uid(), NODE_USER);
-    story.site.until_printed("audit --actor ada", "enrolled node eu-1").await;
-    story.site.until_printed("audit", "restart on node eu-1 is running: starting the game").await;
+    story.fixture.until_printed("audit --actor ada", "enrolled node eu-1").await;
+    story.fixture.until_printed("audit", "restart on node eu-1 is running: starting the game").await;
 
     story.cable_is_pulled().await;
     story.game_answers_after_starts(4).await;
 
     let job = story.during_a_restart(|story| assert!(!story.node.end("KILL"))).await;
-    story.site.until_printed("agent ls", "eu-1 offline").await;
-    story.node.start(&story.site).await;
-    story.site.until_job(&story.olga, &job, "unknown").await;
+    story.fixture.until_printed("agent ls", "eu-1 offline").await;
+    story.node.start(&story.fixture).await;
+    story.fixture.until_job(&story.olga, &job, "unknown").await;
     // One start was cut short. The other is the runtime's own, because the game should run.
     story.game_answers_after_starts(6).await;
 
-    let holder = async |site: &Site| {
-        site.admin.get("/api/v1/agents/eu-1").await.unwrap().body["server"].as_str().unwrap().to_owned()
+    let holder = async |fixture: &Fixture| {
+        fixture.admin.get("/api/v1/agents/eu-1").await.unwrap().body["server"].as_str().unwrap().to_owned()
     };
-    assert!(story.site.fleet.server(0).unwrap().output().contains(&holder(&story.site).await));
-    let job = story.during_a_restart(|story| story.site.fleet.kill(0).unwrap()).await;
-    story.site.admin = story.site.fleet.admin(1).unwrap();
-    story.olga = story.olga.with_url(story.site.admin.url());
-    story.site.until_job(&story.olga, &job, "succeeded").await;
-    story.site.call(&story.olga, "POST servers/survival/restart", json!({}), 200).await;
+    assert!(story.fixture.fleet.server(0).unwrap().output().contains(&holder(&story.fixture).await));
+    let job = story.during_a_restart(|story| story.fixture.fleet.kill(0).unwrap()).await;
+    story.fixture.admin = story.fixture.fleet.admin(1).unwrap();
+    story.olga = story.olga.with_url(story.fixture.admin.url());
+    story.fixture.until_job(&story.olga, &job, "succeeded").await;
+    story.fixture.call(&story.olga, "POST servers/survival/restart", json!({}), 200).await;
     story.game_answers_after_starts(8).await;
     assert!(story.node.end("TERM"));
-    story.site.fleet.stop_and_verify().unwrap();
+    story.fixture.fleet.stop_and_verify().unwrap();
 }

@@ -3,62 +3,63 @@
 use super::*;
 
 /// The agent connects to the last server, and the module runs on the first.
-async fn with_node(servers: usize, host_settings: &str) -> (Site, Node, Caller) {
-    let site = Site::new("minetest", servers).await;
-    let mut node = Node::new(&site, "", host_settings);
-    node.enroll(&site, &site.agent_addresses()[servers - 1..]);
-    node.start(&site).await;
-    let olga = site.create_server_on_node().await;
-    (site, node, olga)
+async fn with_node(servers: usize, host_settings: &str) -> (Fixture, Node, Caller) {
+    let fixture = Fixture::new("minetest", servers).await;
+    let mut node = Node::new(&fixture, "", host_settings);
+    node.enroll(&fixture, &fixture.agent_addresses()[servers - 1..]);
+    node.start(&fixture).await;
+    let olga = fixture.create_server_on_node().await;
+    (fixture, node, olga)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_route_reaches_a_node_through_another_server() {
-    let (site, node, olga) = with_node(2, "mods = false").await;
-    let nodes = site.call(&site.admin, "GET nodes", Value::Null, 200).await;
+    let (fixture, node, olga) = with_node(2, "mods = false").await;
+    let nodes = fixture.call(&fixture.admin, "GET nodes", Value::Null, 200).await;
     assert_eq!(
         [0, 1].map(|node| nodes["items"][node].to_string().contains("minetest.mod.install")),
         [true, false]
     );
-    site.call(&olga, "GET nodes", Value::Null, 403).await;
-    site.call(&site.admin, "PUT servers/survival/files/worldmods/a", json!(""), 409).await;
-    site.call(&site.admin, "POST servers", json!({"name": "lost", "node": "eu-2"}), 422).await;
+    fixture.call(&olga, "GET nodes", Value::Null, 403).await;
+    fixture.call(&fixture.admin, "PUT servers/survival/files/worldmods/a", json!(""), 409).await;
+    fixture.call(&fixture.admin, "POST servers", json!({"name": "lost", "node": "eu-2"}), 422).await;
 
-    site.call(&olga, "PUT servers/survival/files/large", json!("a".repeat(1_000_000)), 204).await;
+    fixture.call(&olga, "PUT servers/survival/files/large", json!("a".repeat(1_000_000)), 204).await;
     let world =
         fs::read_dir(node.data().join("servers")).unwrap().next().unwrap().unwrap().path().join("world");
     let largest = json!("b".repeat(15 * 1024 * 1024 - 2));
     fs::write(world.join("large"), largest.to_string()).unwrap();
-    assert!(site.call(&olga, "GET servers/survival/files/large", Value::Null, 200).await == largest);
-    minetest::use_every_route(&site, olga, &node.data()).await;
+    assert!(fixture.call(&olga, "GET servers/survival/files/large", Value::Null, 200).await == largest);
+    minetest::use_every_route(&fixture, olga, &node.data()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn game_runs_its_mod_within_limits_and_is_restarted_as_its_policy_says() {
-    let (site, mut node, olga) = with_node(1, "memory_mib = 512\nfile_mib = 64").await;
-    site.put_mod(
-        r#"minetest.register_chatcommand("eat", {func = function(_, mib)
+    let (fixture, mut node, olga) = with_node(1, "memory_mib = 512\nfile_mib = 64").await;
+    fixture
+        .put_mod(
+            r#"minetest.register_chatcommand("eat", {func = function(_, mib)
             return true, #string.rep("x", mib * 2 ^ 20)
         end})
         minetest.register_on_shutdown(function() minetest.log("action", "the world is saved") end)"#,
-    )
-    .await;
-    site.call(&olga, "POST servers/survival/start", json!({}), 200).await;
+        )
+        .await;
+    fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
     for (command, succeeds) in [("eat 10", true), ("eat 600", false)] {
         assert_eq!(
-            site.call(&olga, "POST servers/survival/console", json!({"command": command}), 200).await["succeeded"],
+            fixture.call(&olga, "POST servers/survival/console", json!({"command": command}), 200).await["succeeded"],
             succeeds
         );
     }
-    let game = || site.processes("minetestserver")[0];
+    let game = || fixture.processes("minetestserver")[0];
     assert!(fs::read_to_string(format!("/proc/{}/limits", game())).unwrap().contains(" 67108864 "));
 
     signal(game(), "KILL").unwrap();
-    site.until_printed("module call NAME GET servers/survival", r#""crashes":1"#).await;
-    site.until_game_answers().await;
+    fixture.until_printed("module call NAME GET servers/survival", r#""crashes":1"#).await;
+    fixture.until_game_answers().await;
     let before = game();
-    signal(site.processes("charter-runtime-minetest")[0], "KILL").unwrap();
-    site.until_game_answers().await;
+    signal(fixture.processes("charter-runtime-minetest")[0], "KILL").unwrap();
+    fixture.until_game_answers().await;
     assert_ne!(game(), before);
 
     // SIGHUP would end the agent without saving the world, and does so to that of an earlier build.
@@ -68,77 +69,77 @@ async fn game_runs_its_mod_within_limits_and_is_restarted_as_its_policy_says() {
     assert!(node.end("TERM"));
     let folder = fs::read_dir(node.data().join("servers")).unwrap().next().unwrap().unwrap().path();
     assert!(fs::read_to_string(folder.join("log")).unwrap().contains("the world is saved"));
-    site.until_printed("agent ls", "offline").await;
-    site.refused("module uninstall NAME --yes", "server survival: the node is not connected");
+    fixture.until_printed("agent ls", "offline").await;
+    fixture.refused("module uninstall NAME --yes", "server survival: the node is not connected");
     let settings = fs::read(node.data().join("host.toml")).unwrap();
     fs::write(node.data().join("host.toml"), "adress = 1").unwrap();
-    node.start(&site).await;
+    node.start(&fixture).await;
     fs::write(node.data().join("host.toml"), settings).unwrap();
-    site.until_printed("agent ls", "minetest").await;
-    site.until_game_answers().await;
-    site.call(&olga, "PATCH servers/survival", json!({"restart": "never"}), 200).await;
+    fixture.until_printed("agent ls", "minetest").await;
+    fixture.until_game_answers().await;
+    fixture.call(&olga, "PATCH servers/survival", json!({"restart": "never"}), 200).await;
     signal(game(), "KILL").unwrap();
-    site.until_printed("module call NAME GET servers/survival", r#""crashes":2"#).await;
-    assert!(site.processes("minetestserver").is_empty());
-    site.cli("module uninstall NAME --yes");
+    fixture.until_printed("module call NAME GET servers/survival", r#""crashes":2"#).await;
+    assert!(fixture.processes("minetestserver").is_empty());
+    fixture.cli("module uninstall NAME --yes");
     assert!(!folder.exists());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn node_keeps_its_servers_when_enrolled_again_but_not_when_removed() {
-    let (site, node, olga) = with_node(1, "").await;
+    let (fixture, node, olga) = with_node(1, "").await;
     let identity = || fs::read(node.folder.join("identity.json")).unwrap();
-    site.call(&olga, "POST servers/survival/start", json!({}), 200).await;
-    let game = site.processes("minetestserver");
+    fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
+    let game = fixture.processes("minetestserver");
     let before = identity();
     assert!(!node.command("run").status().unwrap().success(), "a second agent shares no folder");
-    site.cli("agent rotate eu-1");
+    fixture.cli("agent rotate eu-1");
     eventually("the key is new", 60, async || identity() != before).await.unwrap();
     assert_eq!(fs::metadata(node.folder.join("identity.json")).unwrap().permissions().mode() & 0o777, 0o600);
 
-    site.refused("agent enroll eu-1", "revoke it before");
-    site.cli("agent revoke eu-1 --yes");
-    site.call(&olga, "POST servers/survival/restart", json!({}), 409).await;
-    node.enroll(&site, site.agent_addresses());
-    site.until_game_answers().await;
-    assert_eq!(site.processes("minetestserver"), game);
-    site.cli("object rm minetest-server:survival --yes");
-    eventually("the game stops", 60, async || site.processes("minetestserver").is_empty()).await.unwrap();
+    fixture.refused("agent enroll eu-1", "revoke it before");
+    fixture.cli("agent revoke eu-1 --yes");
+    fixture.call(&olga, "POST servers/survival/restart", json!({}), 409).await;
+    node.enroll(&fixture, fixture.agent_addresses());
+    fixture.until_game_answers().await;
+    assert_eq!(fixture.processes("minetestserver"), game);
+    fixture.cli("object rm minetest-server:survival --yes");
+    eventually("the game stops", 60, async || fixture.processes("minetestserver").is_empty()).await.unwrap();
 
-    site.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
-    site.cli("agent rm eu-1 --yes");
-    node.enroll(&site, site.agent_addresses());
-    site.call(&olga, "POST servers/survival/start", json!({}), 410).await;
-    site.call(&olga, "DELETE servers/survival", Value::Null, 204).await;
+    fixture.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
+    fixture.cli("agent rm eu-1 --yes");
+    node.enroll(&fixture, fixture.agent_addresses());
+    fixture.call(&olga, "POST servers/survival/start", json!({}), 410).await;
+    fixture.call(&olga, "DELETE servers/survival", Value::Null, 204).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn agent_with_a_wrong_clock_enrolls_and_rotates() {
-    let site = Site::new("minetest", 1).await;
+    let fixture = Fixture::new("minetest", 1).await;
 
     for offset in ["-10m", "+10m", "-20y"] {
         let launcher = charter_tests::wrong_clock(offset)
             .unwrap()
             .map(|(name, value)| format!("{name}={value}"))
             .join(" ");
-        let mut node = Node::new(&site, &launcher, "");
-        node.enroll(&site, site.agent_addresses());
-        node.start(&site).await;
-        site.cli("agent rotate eu-1");
-        site.until_printed("agent show eu-1 -o yaml", "rotation_due: false").await;
-        site.until_printed("agent ls", "connected").await;
+        let mut node = Node::new(&fixture, &launcher, "");
+        node.enroll(&fixture, fixture.agent_addresses());
+        node.start(&fixture).await;
+        fixture.cli("agent rotate eu-1");
+        fixture.until_printed("agent show eu-1 -o yaml", "rotation_due: false").await;
+        fixture.until_printed("agent ls", "connected").await;
         assert!(node.end("TERM"));
-        site.cli("agent rm eu-1 --yes");
+        fixture.cli("agent rm eu-1 --yes");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn module_reaches_no_runtime_and_no_job_of_another_module() {
-    let (mut site, _node, _) = with_node(1, "").await;
-    site.module = "echo";
-    site.cli(&format!("module install {}", site.program()));
-    site.call(&site.admin, "POST servers", json!({"name": "own"}), 201).await;
-    let node = site.admin.get("/api/v1/agents/eu-1").await.unwrap().body["id"].take();
+    let (mut fixture, _node, _) = with_node(1, "").await;
+    fixture.module = "echo";
+    fixture.cli(&format!("module install {}", fixture.program()));
+    fixture.call(&fixture.admin, "POST servers", json!({"name": "own"}), 201).await;
+    let node = fixture.admin.get("/api/v1/agents/eu-1").await.unwrap().body["id"].take();
     let job = |key: &str, object: &str| json!({"node": node, "permission": key, "object": object, "action": "start", "expires_in_seconds": 60});
     for (name, call, status) in [
         ("list_nodes", json!({}), 200),
@@ -147,8 +148,9 @@ async fn module_reaches_no_runtime_and_no_job_of_another_module() {
         ("queue_job", job("echo.server.start", "echo-server:own"), 409),
         ("list_jobs", json!({"object": "minetest-server:survival"}), 403),
     ] {
-        let reply =
-            site.call(&site.admin, "POST call", json!({name: call, "delegation": "caller"}), status).await;
+        let reply = fixture
+            .call(&fixture.admin, "POST call", json!({name: call, "delegation": "caller"}), status)
+            .await;
         assert!(!reply.to_string().contains("eu-1"));
     }
 }

@@ -11,7 +11,7 @@ use tokio::process::{Child, Command};
 
 const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/deploys/actors/tests/probe.wasm");
 
-pub(crate) struct Site {
+pub(crate) struct Fixture {
     pub(crate) fleet: Fleet,
     /// The app that the current case deploys.
     pub(crate) app: String,
@@ -74,7 +74,7 @@ pub(crate) struct Recorded {
     pub(crate) reason: Option<String>,
 }
 
-impl Site {
+impl Fixture {
     /// Starts one server on SQLite.
     pub(crate) async fn on_folder() -> Self {
         let folder = tempfile::tempdir().unwrap();
@@ -109,13 +109,13 @@ impl Site {
             "info,charter=debug,charter_deploy_host=debug,charter_http=debug,object_store=debug",
         );
         let fleet = Fleet::start(installation, if proxy.is_some() { 2 } else { 1 }).await.unwrap();
-        let site = Self { fleet, app: "acme/chat".to_owned(), address, proxy, bucket, folder };
+        let fixture = Self { fleet, app: "acme/chat".to_owned(), address, proxy, bucket, folder };
         let mut probe = fs::read(PROBE).unwrap();
         let build = probe.windows(10).position(|bytes| bytes == b"BUILD-0000").unwrap();
-        site.write("x.wasm", &probe);
+        fixture.write("x.wasm", &probe);
         probe[build + 9] = b'1';
-        site.write("y.wasm", &probe);
-        site
+        fixture.write("y.wasm", &probe);
+        fixture
     }
 
     /// Returns a path in the folder that the command line runs in. It has the components `x.wasm` and `y.wasm`.

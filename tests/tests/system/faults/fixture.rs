@@ -27,7 +27,7 @@ const SHUTDOWN_DELAY_SECONDS: &str = "3";
 const SHOWN_LINES_MAX: usize = 20;
 
 /// The fields are in the order in which they have to end.
-pub(super) struct Site {
+pub(super) struct Fixture {
     pub(super) load: Load,
     pub(super) api: Arc<Api>,
     pub(super) log_id: LogId,
@@ -37,7 +37,7 @@ pub(super) struct Site {
     pub(super) machines: Machines,
 }
 
-impl Site {
+impl Fixture {
     /// Starts the servers, and creates what the load needs. The load is paused.
     pub(super) async fn start(machines: Machines) -> anyhow::Result<Self> {
         let nats = Nats::start()?;
@@ -55,12 +55,12 @@ impl Site {
         let api = Arc::new(Api::new(admins.collect()));
         let mut servers = vec![Some(first)];
         servers.resize_with(ports.len(), || None);
-        let mut site =
+        let mut fixture =
             Self { load: Load::new(Arc::clone(&api)), api, log_id, servers, ports, nats, machines };
-        site.create_policy().await?;
-        site.start_all().await?;
-        site.wait_until_ready().await?;
-        Ok(site)
+        fixture.create_policy().await?;
+        fixture.start_all().await?;
+        fixture.wait_until_ready().await?;
+        Ok(fixture)
     }
 
     async fn create_policy(&self) -> anyhow::Result<()> {

@@ -66,14 +66,14 @@ fn copy_folder(from: &Path, to: &Path) {
     }
 }
 
-pub(super) struct Site {
+pub(super) struct UpgradedServer {
     pub(super) server: Server,
     pub(super) ada: Caller,
     pub(super) installation: Installation,
     pub(super) files: Files,
 }
 
-impl Site {
+impl UpgradedServer {
     pub(super) async fn start(installation: Installation, files: Files) -> Self {
         let installation = installation
             .with_env("CHARTER_BUCKET", files.path("bucket").to_str().unwrap())

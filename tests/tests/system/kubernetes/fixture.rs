@@ -19,7 +19,7 @@ pub(super) const SETTINGS: &str =
 pub(super) const TARGETS: [(&str, &str); 2] =
     [("kubernetes-edit", "namespace:prod/payments"), ("kubernetes-cluster-admin", "cluster:prod")];
 
-pub(super) struct Site {
+pub(super) struct Fixture {
     pub(super) connector: Option<Background>,
     pub(super) server: Option<Server>,
     pub(super) admin: Caller,
@@ -33,11 +33,11 @@ pub(super) struct Site {
     as_alice: reqwest::Client,
 }
 
-impl Site {
+impl Fixture {
     pub(super) async fn start() -> Self {
-        let mut site = Self::install(SETTINGS, Installation::new(DatabaseKind::Sqlite).unwrap()).await;
-        site.start_connector(&[]);
-        site
+        let mut fixture = Self::install(SETTINGS, Installation::new(DatabaseKind::Sqlite).unwrap()).await;
+        fixture.start_connector(&[]);
+        fixture
     }
 
     pub(super) async fn install(settings: &str, installation: Installation) -> Self {
@@ -61,7 +61,7 @@ impl Site {
         let as_alice = as_alice.no_proxy().build().unwrap();
         let metrics_port = free_port().unwrap();
         let server = Some(server);
-        let site = Self {
+        let fixture = Self {
             connector: None,
             server,
             admin,
@@ -74,20 +74,20 @@ impl Site {
             api,
             as_alice,
         };
-        site.write("prod.yaml", settings);
-        site.ok(
+        fixture.write("prod.yaml", settings);
+        fixture.ok(
             "admin",
             "kubectl create namespace payments; charter-kubernetes manifests prod.yaml | kubectl apply -f -
              charter-kubernetes register; charter-kubernetes kubeconfig > connector.kubeconfig
              charter token create connector --for kubernetes-prod -q > connector.token",
         );
         for (role, scope) in TARGETS {
-            site.ok(
+            fixture.ok(
                 "admin",
                 &format!("charter eligibility give user:alice --role {role} --on {scope} --extensions 3"),
             );
         }
-        site
+        fixture
     }
 
     pub(super) fn write(&self, name: &str, text: &str) {
