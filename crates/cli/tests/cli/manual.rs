@@ -63,3 +63,28 @@ fn configuration_and_restore_work_as_printed() {
 fn consumer_gets_its_token_as_printed() {
     run_page("integrate/stream.md");
 }
+
+#[test]
+fn earlier_version_answers_as_printed() {
+    assert!(run_page("concepts/log.md").contains("As of version "));
+}
+
+#[test]
+fn catalog_is_applied_as_printed() {
+    assert!(run_page("integrate/catalog.md").contains("Registered shop"));
+}
+
+#[test]
+fn queries_are_answered_as_printed() {
+    assert!(run_page("integrate/queries.md").contains("\"results\":"));
+}
+
+#[test]
+fn scenario_passes_and_fails_as_printed() {
+    assert!(run_page("integrate/testing.md").contains("\nexit code 1\n"));
+}
+
+#[test]
+fn users_are_imported_as_printed() {
+    assert!(run_page("administer/importing.md").contains("\nusers: 2 created.\n"));
+}
