@@ -2,14 +2,14 @@
 //! only its owner can read it.
 
 use crate::exit::{Exit, Failure, Outcome, ResultExt};
-use charter_contexts::{ReadError, path_from_variable};
+use charter_client::contexts::{ReadError, path_from_variable};
 use std::{
     fs,
     io::Write,
     path::{Path, PathBuf},
 };
 
-pub(crate) use charter_contexts::{Context, Contexts, DEFAULT_SERVER};
+pub(crate) use charter_client::contexts::{Context, Contexts, DEFAULT_SERVER};
 
 /// What the command line does with the file.
 pub(crate) trait ContextFile: Sized {
@@ -67,7 +67,7 @@ fn private_file(path: &Path) -> std::io::Result<fs::File> {
 
 /// Returns the path of the context file.
 pub(crate) fn path() -> Outcome<PathBuf> {
-    charter_contexts::path().ok_or_else(|| {
+    charter_client::contexts::path().ok_or_else(|| {
         Failure::error("no folder is known for the context file").hint("set `CHARTER_CONFIG` or `HOME`")
     })
 }

@@ -1,9 +1,9 @@
 //! Previews: the server reports what a change would do instead of making it.
 
-use super::{ApiResponse, Client};
+use super::{ApiResponse, Client, failures::failure_of};
 use crate::exit::{Failure, Outcome, ResultExt};
 use charter_api_types::PreviewRequest;
-use reqwest::Method;
+use charter_client::{Method, Request};
 use serde_json::Value;
 
 impl Client {
@@ -32,7 +32,7 @@ impl Client {
             if_match: current.and_then(|current| current.etag.clone()),
             ..PreviewRequest::default()
         };
-        self.execute(self.request(Method::POST, "/commands/preview").json(&preview)).await
+        self.post_query("/commands/preview", &[], &preview).await
     }
 
     /// Sends a request, or previews it if it is a change. The response that was read before is its precondition.
@@ -47,16 +47,12 @@ impl Client {
             let response = self.preview(method, path, current, body.as_ref()).await?;
             return Err(Failure::previewed(response.body));
         }
-        let key = self.idempotency_keys.as_ref().map(|keys| keys.key_of(&method, path, body.as_ref()));
-        let mut request = self.request(method, path);
-        if let Some(key) = key {
-            request = request.header("Idempotency-Key", key.to_string());
-        }
-        if let Some(current) = current {
-            request = current.add_precondition(request);
+        let mut request = Request::new(method, path);
+        if let Some(etag) = current.and_then(|current| current.etag.as_deref()) {
+            request = request.if_match(etag);
         }
         if let Some(body) = body {
-            request = request.json(&body);
+            request = request.json(&body).map_err(|error| failure_of(&error))?;
         }
         self.execute(request).await
     }

@@ -6,35 +6,38 @@ use crate::{
     event::{Address, Refusal},
     options::Options,
 };
-use anyhow::{Context, Result, ensure};
-use reqwest::{Certificate, Client, StatusCode, redirect};
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use charter_client::{
+    BuildError, Client, StatusCode,
+    types::{ActorCheck, ActorCheckRequest, Secret},
+};
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(crate) struct Permissions(Option<(Client, String)>);
+pub(crate) struct Permissions {
+    /// Absent without `--server`.
+    client: Option<Client>,
+}
 
-#[derive(serde::Deserialize)]
-struct Decision {
-    allowed: bool,
-    user: User,
+enum Verdict {
+    Allowed(User),
+    Denied,
+    Unauthenticated,
 }
 
 impl Permissions {
     pub(crate) fn new(options: &Options) -> Result<Self> {
-        let Some(server) = &options.server else { return Ok(Self(None)) };
+        let Some(server) = &options.server else { return Ok(Self { client: None }) };
         ensure!(matches!(server.scheme(), "http" | "https"), "--server begins with https:// or http://");
-        let mut client = Client::builder().timeout(TIMEOUT).redirect(redirect::Policy::none()).no_proxy();
-        if let Some(path) = &options.server_ca {
-            let pem = std::fs::read(path).with_context(|| format!("`{}` can't be read", path.display()))?;
-            let authorities = Certificate::from_pem_bundle(&pem)?;
-            ensure!(!authorities.is_empty(), "`{}` contains no PEM certificate", path.display());
-            client = client.tls_certs_only(authorities);
-        }
-        Ok(Self(Some((
-            client.build()?,
-            format!("{}/api/v1/apps/check", server.as_str().trim_end_matches('/')),
-        ))))
+        let builder = Client::builder(server.as_str()).timeout(TIMEOUT);
+        let Some(path) = &options.server_ca else { return Ok(Self { client: Some(builder.build()?) }) };
+        let pem = std::fs::read(path).with_context(|| format!("`{}` can't be read", path.display()))?;
+        let client = builder.authorities(pem).build().map_err(|error| match error {
+            BuildError::NoAuthority => anyhow!("`{}` contains no PEM certificate", path.display()),
+            other => other.into(),
+        })?;
+        Ok(Self { client: Some(client) })
     }
 
     pub(crate) async fn require(
@@ -45,9 +48,9 @@ impl Permissions {
     ) -> Result<User, Refusal> {
         let credential = credential.ok_or(Refusal::Unauthenticated)?;
         match self.ask(permission, actor, credential).await {
-            Ok(Some(Decision { allowed: true, user })) => Ok(user),
-            Ok(Some(_)) => Err(Refusal::Forbidden),
-            Ok(None) => Err(Refusal::Unauthenticated),
+            Ok(Verdict::Allowed(user)) => Ok(user),
+            Ok(Verdict::Denied) => Err(Refusal::Forbidden),
+            Ok(Verdict::Unauthenticated) => Err(Refusal::Unauthenticated),
             Err(error) => {
                 tracing::warn!(%actor, "Charter could not be asked: {error:#}");
                 Err(Refusal::ServerUnavailable)
@@ -55,15 +58,24 @@ impl Permissions {
         }
     }
 
-    async fn ask(&self, permission: &str, actor: &Address, credential: &str) -> Result<Option<Decision>> {
-        let (client, url) = self.0.as_ref().context("--server is not set")?;
-        let question =
-            serde_json::json!({ "permission": permission, "class": actor.class, "actor": actor.name });
-        let response = client.post(url).bearer_auth(credential).json(&question).send().await?;
-        match response.status() {
-            StatusCode::UNAUTHORIZED => Ok(None),
-            StatusCode::OK => Ok(Some(response.json().await?)),
-            status => anyhow::bail!("it answered {status}"),
+    async fn ask(&self, permission: &str, actor: &Address, credential: &str) -> Result<Verdict> {
+        let client = self.client.as_ref().context("--server is not set")?;
+        let question = ActorCheckRequest {
+            permission: permission.to_owned(),
+            class: actor.class.as_str().to_owned(),
+            actor: actor.name.as_str().to_owned(),
+        };
+        match client.with_secret(Some(Secret::new(credential))).check_actor(&question).await {
+            Ok(ActorCheck { allowed: true, user }) => {
+                let username = user.username.context("it named no username")?;
+                Ok(Verdict::Allowed(User { id: user.id.to_string(), username }))
+            }
+            Ok(_) => Ok(Verdict::Denied),
+            Err(error) => match error.status() {
+                Some(StatusCode::UNAUTHORIZED) => Ok(Verdict::Unauthenticated),
+                Some(status) => bail!("it answered {status}"),
+                None => Err(error.into()),
+            },
         }
     }
 }

@@ -72,8 +72,8 @@ mod tests {
     #[test]
     fn test_or_example_in_a_target_that_runs_none_is_reported() {
         for (path, text, faults) in [
-            ("crates/sdk/contexts/src/new.rs", "#[test]\nfn one() {}", 1),
-            ("crates/sdk/contexts/src/new.rs", "/// ```\n/// ```", 1),
+            ("crates/api/api-types/src/new.rs", "#[test]\nfn one() {}", 1),
+            ("crates/api/api-types/src/new.rs", "/// ```\n/// ```", 1),
             ("crates/deploys/actors/src/bin/actors.rs", "#[tokio::test]", 1),
             ("crates/deploys/actors/src/new.rs", "#[tokio::test]", 0),
             ("crates/acl/acl/tests/acl/new.rs", "#[test]", 0),

@@ -1,17 +1,18 @@
-//! A client of Charter's API. It finds the server and the sign-in as `charter` does.
+//! The requests to Charter, and what their errors mean here. Server and sign-in are found as `charter` finds them.
 
 use anyhow::{Context, ensure};
-use charter_api_types::{CheckBatchResponse, Decision, Escalation, List, Secret, User};
-use charter_contexts::{Contexts, path_from_variable};
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use reqwest::{Method, StatusCode};
+use charter_api_types::{CheckBatchResponse, Decision, Escalation, Role, Secret, User};
+use charter_client::{
+    Client, Error, Method, Request, StatusCode,
+    contexts::{self, Contexts, path_from_variable},
+    route,
+};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::time::Duration;
 
 /// A renewal that waits longer is of no use.
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(5);
-const PAGE_ROWS: usize = 500;
 /// The most rows of a list.
 const ROWS_MAX: usize = 100_000;
 
@@ -25,7 +26,7 @@ pub(crate) enum CharterError {
     NotSignedIn,
     /// There is no answer that can be relied on.
     #[error("Charter at {server} does not answer: {cause}")]
-    Away { server: String, cause: String },
+    Unreachable { server: String, cause: String },
 }
 
 impl CharterError {
@@ -36,17 +37,14 @@ impl CharterError {
 
 #[derive(Clone)]
 pub(crate) struct Charter {
-    http: reqwest::Client,
-    server: String,
-    secret: Option<Secret>,
+    client: Client,
 }
 
 impl Charter {
     /// Variables override the context file.
     pub(crate) fn from_environment() -> anyhow::Result<Self> {
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-        let contexts =
-            charter_contexts::path().map(|path| Contexts::read(&path)).transpose()?.unwrap_or_default();
+        let contexts = contexts::path().map(|path| Contexts::read(&path)).transpose()?.unwrap_or_default();
         let name = variable("CHARTER_CONTEXT");
         if let Some(name) = &name {
             ensure!(contexts.contexts.contains_key(name), "there is no context `{name}`");
@@ -60,75 +58,61 @@ impl Charter {
             None => variable("CHARTER_TOKEN"),
         };
         let secret = token.map(|text| Secret::new(text.trim_start_matches('\u{feff}').trim())).or(stored);
-        let http =
-            reqwest::Client::builder().timeout(REQUEST_TIME_MAX).redirect(reqwest::redirect::Policy::none());
-        Ok(Self { http: http.no_proxy().build()?, server, secret })
+        Ok(Self { client: Client::builder(server).timeout(REQUEST_TIME_MAX).build()?.with_secret(secret) })
     }
 
     pub(crate) fn with_secret(&self, secret: &str) -> Self {
-        Self { secret: Some(Secret::new(secret)), ..self.clone() }
+        Self { client: self.client.with_secret(Some(Secret::new(secret))) }
+    }
+
+    fn signed_in(&self) -> Result<&Client, CharterError> {
+        if self.client.has_secret() { Ok(&self.client) } else { Err(CharterError::NotSignedIn) }
     }
 
     pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, CharterError> {
-        self.send(Method::GET, path, None).await
+        self.signed_in()?.get(path, &[]).await.map_err(|error| self.error_of(error))
     }
 
     pub(crate) async fn post<T: DeserializeOwned>(&self, path: &str, body: Value) -> Result<T, CharterError> {
-        self.send(Method::POST, path, Some(body)).await
+        self.signed_in()?.post(path, &body).await.map_err(|error| self.error_of(error))
     }
 
-    /// Sends a request to a route below `/api/v1`.
-    pub(crate) async fn send<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        path: &str,
-        body: Option<Value>,
-    ) -> Result<T, CharterError> {
-        let mut request = self.http.request(method, format!("{}/api/v1{path}", self.server));
-        request = request.bearer_auth(self.secret.as_ref().ok_or(CharterError::NotSignedIn)?.expose());
-        if let Some(body) = body {
-            request = request.json(&body);
-        }
-        let failed = |error: reqwest::Error| self.away(anyhow::Error::from(error).root_cause());
-        let response = request.send().await.map_err(failed)?;
-        // A server without its database does not know the latest revocations.
-        if response.headers().contains_key("policy-stale") {
-            return Err(self.away("it can't reach its database"));
-        }
-        let status = response.status();
-        if status.is_success() {
-            return response.json().await.map_err(failed);
-        }
-        let problem: Value = response.json().await.unwrap_or_default();
-        let text = |member| problem.get(member).and_then(Value::as_str).map(str::to_owned);
-        Err(match (status.as_u16(), text("code")) {
-            (401, Some(_)) => CharterError::NotSignedIn,
-            (400 | 403 | 404 | 409 | 422, Some(code)) => CharterError::Refused {
-                status,
-                code,
-                detail: text("detail").unwrap_or_else(|| status.to_string()),
-            },
-            _ => self.away(text("detail").unwrap_or_else(|| status.to_string())),
-        })
-    }
-
-    fn away(&self, cause: impl std::fmt::Display) -> CharterError {
-        CharterError::Away { server: self.server.clone(), cause: cause.to_string() }
+    pub(crate) async fn put(&self, path: &str, body: Value) -> Result<(), CharterError> {
+        let request = Request::new(Method::PUT, path).json(&body).map_err(|error| self.error_of(error))?;
+        self.signed_in()?.send::<Value>(request).await.map(drop).map_err(|error| self.error_of(error))
     }
 
     /// Reads all pages of a list.
     pub(crate) async fn list<T: DeserializeOwned>(&self, path: &str) -> Result<Vec<T>, CharterError> {
-        let first = format!("{path}{}limit={PAGE_ROWS}", if path.contains('?') { '&' } else { '?' });
-        let mut all: List<T> = self.get(&first).await?;
-        while let Some(cursor) = all.next.take() {
-            if all.items.len() >= ROWS_MAX {
-                return Err(self.away("a list has more than 100,000 rows"));
-            }
-            let page: List<T> = self.get(&format!("{first}&cursor={}", encoded(&cursor))).await?;
-            all.items.extend(page.items);
-            all.next = page.next;
+        let found =
+            self.signed_in()?.list(path, &[], ROWS_MAX).await.map_err(|error| self.error_of(error))?;
+        if found.has_more {
+            return Err(self.unreachable("a list has more than 100,000 rows"));
         }
-        Ok(all.items)
+        Ok(found.rows)
+    }
+
+    /// Only a refusal with a code is Charter's own. Any other may come from a proxy, and says nothing about access.
+    fn error_of(&self, error: Error) -> CharterError {
+        let refusal = match error {
+            Error::Refused(refusal) => refusal,
+            Error::Unreachable { cause, .. } => return self.unreachable(cause),
+            Error::Stale { .. } => return self.unreachable("it can't reach its database"),
+            other => return self.unreachable(other),
+        };
+        let status = refusal.status;
+        let detail = refusal.detail().map_or_else(|| status.to_string(), str::to_owned);
+        match (status.as_u16(), refusal.code()) {
+            (401, Some(_)) => CharterError::NotSignedIn,
+            (400 | 403 | 404 | 409 | 422, Some(code)) => {
+                CharterError::Refused { status, code: code.to_owned(), detail }
+            }
+            _ => self.unreachable(detail),
+        }
+    }
+
+    fn unreachable(&self, cause: impl std::fmt::Display) -> CharterError {
+        CharterError::Unreachable { server: self.client.server().to_owned(), cause: cause.to_string() }
     }
 
     pub(crate) async fn active_escalations(&self) -> Result<Vec<Escalation>, CharterError> {
@@ -137,7 +121,11 @@ impl Charter {
 
     /// Finds a user by id, username or external id.
     pub(crate) async fn user(&self, name: &str) -> Result<User, CharterError> {
-        self.get(&format!("/users/{}", encoded(name))).await
+        self.signed_in()?.user(name).await.map_err(|error| self.error_of(error))
+    }
+
+    pub(crate) async fn role(&self, slug: &str) -> Result<Role, CharterError> {
+        self.get(&route(&["roles", slug]).map_err(|error| self.error_of(error))?).await
     }
 
     /// Checks pairs of a permission and an object, at one version of the policy.
@@ -152,10 +140,6 @@ impl Charter {
             self.post("/check/batch", json!({"user": user.id, "checks": checks})).await?;
         Ok(response.results)
     }
-}
-
-pub(crate) fn encoded(text: &str) -> impl std::fmt::Display {
-    utf8_percent_encode(text, NON_ALPHANUMERIC)
 }
 
 /// Converts a time of Charter.

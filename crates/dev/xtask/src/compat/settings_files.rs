@@ -20,8 +20,8 @@ const fn part(name: &'static str, source: &'static str, item: &'static str) -> P
 const PARTS: &[Part] = &[
     part("acl mapping", "crates/cli/src/cmd/acl/charter/mapping.rs", "Rights"),
     part("acl targets.toml", "crates/acl/acl-agent/src/targets.rs", "Entry"),
-    part("contexts.toml", "crates/sdk/contexts/src/lib.rs", "Contexts"),
-    part("contexts.toml contexts", "crates/sdk/contexts/src/lib.rs", "Context"),
+    part("contexts.toml", "crates/sdk/client/src/contexts.rs", "Contexts"),
+    part("contexts.toml contexts", "crates/sdk/client/src/contexts.rs", "Context"),
     part("gateway", "crates/api/gateway/src/routes/mod.rs", "File"),
     part("gateway routes", "crates/api/gateway/src/routes/route.rs", "WrittenRoute"),
     part("gateway routes allow", "crates/api/gateway/src/routes/route.rs", "Allow"),

@@ -2,7 +2,7 @@
 //! emergency.
 
 use crate::{
-    charter::{Charter, CharterError, encoded},
+    charter::{Charter, CharterError},
     cluster::{Cluster, unless_gone},
     connector::{ROUND_EVERY, gives},
     names::{CONNECTOR, NAMESPACE, service_account},
@@ -12,7 +12,7 @@ use crate::{
     status::Status,
 };
 use anyhow::{Context, bail, ensure};
-use charter_api_types::{Eligibility, List, Role, UserRef, UserStatus};
+use charter_api_types::{Eligibility, List, UserRef, UserStatus};
 use k8s_openapi::api::{
     admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding},
     batch::v1::Job,
@@ -132,7 +132,7 @@ async fn eligible(
     ensure!(decisions.first().is_some_and(|it| it.allowed), "the connector may not read escalations there");
     let mut subjects = Vec::new();
     for eligibility in eligibilities.iter().filter(|it| it.scope == target.object) {
-        let role: Role = charter.get(&format!("/roles/{}", encoded(&eligibility.role))).await?;
+        let role = charter.role(&eligibility.role).await?;
         if gives(&role.permissions.iter().map(ToString::to_string).collect::<Vec<_>>(), target) {
             subjects.extend(usable_subject(charter, settings, eligibility).await?);
         }

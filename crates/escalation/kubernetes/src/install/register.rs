@@ -8,7 +8,7 @@ use crate::{
 };
 use anyhow::Context;
 use charter_api_types::Permission;
-use reqwest::{Method, StatusCode};
+use charter_client::StatusCode;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -18,8 +18,7 @@ pub(crate) async fn register(charter: &Charter, settings: &Settings) -> anyhow::
     let name = settings.own_name();
     let targets = settings.targets();
     let catalog = catalog(charter, settings).await?;
-    let registered = charter.send::<Value>(Method::PUT, "/catalog/kubernetes", Some(catalog)).await;
-    registered.context("can't register the catalog")?;
+    charter.put("/catalog/kubernetes", catalog).await.context("can't register the catalog")?;
     let folder = format!("folder:{name}");
     let places = settings.namespaces.keys().map(|namespace| settings.object(Some(namespace)));
     for object in [folder.clone(), settings.object(None)].into_iter().chain(places) {

@@ -100,8 +100,11 @@ async fn authorize(
     }
     let reason = decide(&charter.with_secret(token), &offered, &review.spec).await.map_err(|error| {
         tracing::warn!(%error, "a request can't be decided");
-        let is_away = matches!(error, CharterError::Away { .. });
-        (if is_away { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::FORBIDDEN }, error.to_string())
+        let is_unreachable = matches!(error, CharterError::Unreachable { .. });
+        (
+            if is_unreachable { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::FORBIDDEN },
+            error.to_string(),
+        )
     })?;
     let status = SubjectAccessReviewStatus { allowed: reason.is_some(), reason, ..Default::default() };
     Ok(Json(SubjectAccessReview { status: Some(status), ..review }))

@@ -1,8 +1,6 @@
 //! The context file: which server is used, and with which sign-in. `charter login` writes it, and every command line
 //! program reads it. Knows paths and TOML, and nothing of HTTP.
 
-#![warn(missing_docs)]
-
 use charter_api_types::Secret;
 use serde::{Deserialize, Serialize};
 use std::{
