@@ -37,7 +37,6 @@ pub(crate) struct Client {
 pub(crate) struct ApiResponse {
     /// The JSON body; null if the response has none.
     pub(crate) body: Value,
-    pub(crate) policy_version: Option<u64>,
     etag: Option<String>,
 }
 
@@ -70,10 +69,6 @@ impl Client {
     /// Adds a hint that is shown when the server rejects a request as unauthenticated.
     pub(crate) fn with_sign_in_hint(self, why: Option<String>) -> Self {
         Self { sign_in_hint: why, ..self }
-    }
-
-    pub(crate) fn with_reason(self, reason: Option<String>) -> Self {
-        Self { api: self.api.with_reason(reason), ..self }
     }
 
     /// Returns a client whose changes are carried out once, however often it sends them.
@@ -182,7 +177,7 @@ impl Client {
 
     async fn execute(&self, request: Request) -> Outcome<ApiResponse> {
         let Response { body, metadata } = self.outcome_of(self.api.send(request).await).await?;
-        Ok(ApiResponse { body, policy_version: metadata.policy_version, etag: metadata.etag })
+        Ok(ApiResponse { body, etag: metadata.etag })
     }
 
     /// Converts the result of a request of [`Self::api`].

@@ -14,6 +14,6 @@ pub use language::{DECLARATIONS_MAX, FILE_BYTES_MAX, Notation, format, parse, wr
 pub use model::{
     Affects, ChildTypes, Declaration, Dialect, Effect, Ensure, Location, Permission, Right, Set,
 };
-pub use plan::{ACCESS_ROWS_MAX, AccessChange, Action, Change, Lockout, Plan, Warning, WarningKind};
+pub use plan::{ACCESS_ROWS_MAX, AccessChange, Action, Change, Lockout, Plan, Warning, WarningKind, some_of};
 pub use reconcile::{Entry, Reconciled, Rule, reconcile};
 pub use target::{Applied, Cause, Error, Pulled, Record, Target, apply};

@@ -5,6 +5,18 @@ use serde::{Deserialize, Serialize};
 /// The most rows of [`Plan::access`].
 pub const ACCESS_ROWS_MAX: usize = 10_000;
 
+/// The most paths, or inherited permissions, in one line.
+const NAMES_MAX: usize = 12;
+
+/// Joins the first names, and counts the others.
+pub fn some_of(names: &[impl AsRef<str>]) -> String {
+    let shown: Vec<_> = names.iter().take(NAMES_MAX).map(AsRef::as_ref).collect();
+    match names.len() - shown.len() {
+        0 => shown.join(", "),
+        more => format!("{} and {more} more", shown.join(", ")),
+    }
+}
+
 /// The changes that bring a target to the state that a set declares.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -192,7 +192,7 @@ fn page_and_transcript(page: &str, transcript: &str) -> String {
 #[test]
 fn access_is_kept_in_files() {
     let page = page_and_transcript("acl/acl.md", "acl.md");
-    assert!(page.contains(include_str!("../../src/cmd/acl/charter/default_mapping.yaml")));
+    assert!(page.contains(include_str!("../../../acl/acl-charter/src/default_mapping.yaml")));
 }
 
 #[test]

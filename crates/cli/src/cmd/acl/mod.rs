@@ -11,7 +11,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     help::example,
 };
-use charter_acl::{Error, Notation, Plan, Pulled, Set, Target};
+use charter_acl::{Error, Notation, Plan, Pulled, Set, Target, some_of};
 use std::path::PathBuf;
 
 /// A verb, and the target that it is for.
@@ -148,12 +148,11 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         return perform(app, node::NodeTarget { client: app.client()?, id }, task).await;
     }
     if windows::is_address(&address) {
-        let target = windows::open(app, &address, &args.windows).await?.map_err(to_failure)?;
+        let target = windows::open(app, &address, &args.windows).await?;
         return perform(app, target, task).await;
     }
     if charter::is_address(&address) {
-        let target =
-            charter::Charter::new(app.client()?, args.mapping.as_deref(), matches!(task, Task::Drift(..)))?;
+        let target = charter::open(app.client()?, args.mapping.as_deref(), matches!(task, Task::Drift(..)))?;
         return perform(app, target, task).await;
     }
     Err(Failure::usage(format!("`{address}` is not a target")).hint("`charter acl --help` lists the targets"))
@@ -211,8 +210,8 @@ fn to_failure(error: Error) -> Failure {
         Error::NotAuthenticated(_) => failure(Exit::NotAuthenticated),
         Error::Failed(_) => failure(Exit::Error),
         Error::Partial { applied, remaining, .. } => failure(Exit::Error)
-            .hint(format!("applied: {}", report::some_of(&applied.paths)))
-            .hint(format!("not applied: {}", report::some_of(remaining)))
+            .hint(format!("applied: {}", some_of(&applied.paths)))
+            .hint(format!("not applied: {}", some_of(remaining)))
             .hint(format!("apply the plan again to continue, or undo `{}`", applied.id)),
     }
 }

@@ -1,11 +1,12 @@
 //! The targets that a node reaches: each method is a request to the module `acl`, which passes it to the node's agent.
 
-use super::charter::to_error;
-use crate::client::{Client, route};
+use crate::client::Client;
 use charter_acl::{
     Applied, Cause, Error, Plan, Pulled, Record, Set, Target,
     remote::{MODULE, OBJECT_TYPE, Reply, Request, Written, defuse, digest_of_shown, read_pulled},
 };
+use charter_acl_charter::{Narrator, target_error};
+use charter_client::{StatusCode, route};
 use serde::de::DeserializeOwned;
 use std::time::{Duration, Instant};
 
@@ -23,8 +24,15 @@ pub(super) struct NodeTarget<'a> {
 }
 
 impl NodeTarget<'_> {
+    async fn error_of(&self, error: &charter_client::Error) -> Error {
+        target_error(error, self.client.describe_error(error).await)
+    }
+
     async fn call<T: DeserializeOwned>(&self, mut request: Request) -> Result<T, Error> {
-        let path = route(&["modules", MODULE, "api", "targets", self.id]).map_err(to_error)?;
+        let path = match route(&["modules", MODULE, "api", "targets", self.id]) {
+            Ok(path) => path,
+            Err(error) => return Err(self.error_of(&error).await),
+        };
         let is_change = matches!(request, Request::Apply { .. } | Request::Undo { .. });
         let unknown = |cause: String| {
             let advice =
@@ -35,15 +43,18 @@ impl NodeTarget<'_> {
             |error: serde_json::Error| unknown(format!("can't understand the node's reply: {error}"));
         let began = Instant::now();
         while began.elapsed() < WAIT_MAX {
-            let mut reply = match self.client.post(&path, &request).await {
-                Ok(response) => response.body,
-                Err(failure)
+            let mut reply = match self.client.api().post(&path, &request).await {
+                Ok(reply) => reply,
+                Err(error)
                     if matches!(request, Request::Wait { .. })
-                        || matches!(failure.status, None | Some(502 | 504)) =>
+                        || matches!(
+                            error.status(),
+                            None | Some(StatusCode::BAD_GATEWAY | StatusCode::GATEWAY_TIMEOUT)
+                        ) =>
                 {
-                    return Err(unknown(failure.message));
+                    return Err(unknown(error.to_string()));
                 }
-                Err(failure) => return Err(to_error(failure)),
+                Err(error) => return Err(self.error_of(&error).await),
             };
             defuse(&mut reply);
             match serde_json::from_value(reply).map_err(unreadable)? {

@@ -7,13 +7,10 @@ use crate::{
     exit::{Outcome, ResultExt},
     output::{Format, TableLayout, as_sent, column},
 };
-use charter_acl::{AccessChange, Action, Applied, Cause, Plan, Record, WarningKind};
+use charter_acl::{AccessChange, Action, Applied, Cause, Plan, Record, WarningKind, some_of};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::Path};
-
-/// The most paths, or inherited permissions, in one line. `-o json` has all.
-const NAMES_MAX: usize = 12;
 
 const HISTORY: TableLayout = TableLayout {
     columns: &[
@@ -29,15 +26,6 @@ const HISTORY: TableLayout = TableLayout {
 
 fn to_json(value: &impl Serialize) -> Outcome<Value> {
     serde_json::to_value(value).context("write JSON")
-}
-
-/// Joins the first names, and counts the others.
-pub(super) fn some_of(names: &[impl AsRef<str>]) -> String {
-    let shown: Vec<_> = names.iter().take(NAMES_MAX).map(AsRef::as_ref).collect();
-    match names.len() - shown.len() {
-        0 => shown.join(", "),
-        more => format!("{} and {more} more", shown.join(", ")),
-    }
 }
 
 pub(super) fn plan(app: &App, plan: &Plan, saved: Option<&Path>) -> Outcome<()> {

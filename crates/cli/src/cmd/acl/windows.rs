@@ -1,10 +1,10 @@
 //! The targets with Windows security descriptors: a share of a file server, and a file.
 
+use super::to_failure;
 use crate::{
     app::App,
     exit::{Failure, Outcome, ResultExt},
 };
-use charter_acl::Error;
 use charter_acl_windows::{Settings, ShareAddress, WindowsTarget};
 use charter_api_types::Secret;
 use std::{
@@ -38,16 +38,15 @@ pub(super) fn is_address(address: &str) -> bool {
     address.starts_with("smb:") || address.starts_with(WindowsTarget::FILE_SCHEME)
 }
 
-/// Opens a target. The outer error is one of usage, the inner one the target's.
-pub(super) async fn open(app: &App, address: &str, args: &Args) -> Outcome<Result<WindowsTarget, Error>> {
+pub(super) async fn open(app: &App, address: &str, args: &Args) -> Outcome<WindowsTarget> {
     let settings = Settings { state: state_folder(args)?, accounts: args.accounts.clone() };
     if let Some(file) = address.strip_prefix(WindowsTarget::FILE_SCHEME) {
         let user = variable("USER").unwrap_or_else(|| "unknown".to_owned());
-        return Ok(WindowsTarget::open(Path::new(file), &user, &settings));
+        return WindowsTarget::open(Path::new(file), &user, &settings).map_err(to_failure);
     }
     let address: ShareAddress = address.parse().map_err(Failure::usage)?;
     let password = password(app, &address, args.password_stdin)?;
-    Ok(WindowsTarget::connect(address, password.expose(), &settings).await)
+    WindowsTarget::connect(address, password.expose(), &settings).await.map_err(to_failure)
 }
 
 fn variable(name: &str) -> Option<String> {

@@ -18,7 +18,7 @@ const fn part(name: &'static str, source: &'static str, item: &'static str) -> P
 }
 
 const PARTS: &[Part] = &[
-    part("acl mapping", "crates/cli/src/cmd/acl/charter/mapping.rs", "Rights"),
+    part("acl mapping", "crates/acl/acl-charter/src/mapping.rs", "Rights"),
     part("acl targets.toml", "crates/acl/acl-agent/src/targets.rs", "Entry"),
     part("contexts.toml", "crates/sdk/client/src/contexts.rs", "Contexts"),
     part("contexts.toml contexts", "crates/sdk/client/src/contexts.rs", "Context"),

@@ -1,13 +1,12 @@
 //! Whom a declared deny does not stop. Unlike on Windows, a user's own allow beats the deny of their group, and a
 //! platform-wide wildcard beats every deny. Only warnings depend on this.
 
-use super::{
-    api::{Api, ROWS_MAX, from_json, name_of, to_error},
+use crate::{
+    api::{Api, ROWS_MAX, name_of},
     catalog::{Catalog, Content},
     entry::Entry,
 };
-use crate::cmd::acl::report::some_of;
-use charter_acl::Error;
+use charter_acl::{Error, some_of};
 use charter_api_types::{Grant, UserRef};
 use charter_events::{Effect, Pattern, PermissionKey};
 use std::collections::BTreeMap;
@@ -24,7 +23,7 @@ struct Wildcards {
     subject: String,
 }
 
-pub(super) struct DenyChecker<'a> {
+pub(crate) struct DenyChecker<'a> {
     api: &'a Api,
     catalog: &'a Catalog<'a>,
     wildcards: Vec<Wildcards>,
@@ -32,7 +31,7 @@ pub(super) struct DenyChecker<'a> {
 }
 
 impl<'a> DenyChecker<'a> {
-    pub(super) async fn new(api: &'a Api, catalog: &'a Catalog<'a>) -> Result<Self, Error> {
+    pub(crate) async fn new(api: &'a Api, catalog: &'a Catalog<'a>) -> Result<Self, Error> {
         let mut wildcards = Vec::new();
         for role in catalog.roles() {
             let patterns: Vec<_> =
@@ -51,7 +50,7 @@ impl<'a> DenyChecker<'a> {
     }
 
     /// Returns what to say of a deny to the subject `name`. `beside` has the entries of its object after the plan.
-    pub(super) async fn check(
+    pub(crate) async fn check(
         &mut self,
         deny: &Entry,
         name: &str,
@@ -114,8 +113,7 @@ impl<'a> DenyChecker<'a> {
         };
         let path = format!("/groups/{id}/members");
         let mut members = Users::new();
-        for row in self.api.client.list(&path, &[], MEMBERS_MAX).await.map_err(to_error)?.rows {
-            let user: UserRef = from_json(row)?;
+        for user in self.api.list::<UserRef>(&path, &[], MEMBERS_MAX).await?.rows {
             members.insert(format!("user:{}", user.id), format!("user:{}", name_of(&user)));
         }
         self.members.insert(subject.to_owned(), members);

@@ -1,7 +1,7 @@
 //! The access that no file can state or remove: eligibilities, and running escalations.
 
-use super::{
-    api::{Api, ObjectState, ROWS_MAX, from_json, name_of, path_of, to_error},
+use crate::{
+    api::{Api, ObjectState, ROWS_MAX, name_of, path_of},
     entry::identity_of,
 };
 use charter_acl::{Error, Warning, WarningKind};
@@ -13,19 +13,18 @@ const READ: &str = "core.escalation.read";
 const CONFIGURE: &str = "core.escalation.configure";
 
 /// Lists them for each object, as warnings of its kind.
-pub(super) async fn on(api: &Api, objects: &[(&ObjectState, WarningKind)]) -> Result<Vec<Warning>, Error> {
+pub(crate) async fn on(api: &Api, objects: &[(&ObjectState, WarningKind)]) -> Result<Vec<Warning>, Error> {
     let mut warnings = Vec::new();
     if objects.is_empty() {
         return Ok(warnings);
     }
-    let found = api.client.list("/eligibilities", &[], ROWS_MAX).await.map_err(to_error)?;
+    let found = api.list::<Eligibility>("/eligibilities", &[], ROWS_MAX).await?;
     if found.has_more {
         let message = format!("only the first {ROWS_MAX} eligibilities of the installation were read");
         warnings.push(Warning { kind: WarningKind::Incomplete, path: String::new(), message });
     }
     let mut by_path: BTreeMap<String, Vec<Eligibility>> = BTreeMap::new();
-    for row in found.rows {
-        let eligibility: Eligibility = from_json(row)?;
+    for eligibility in found.rows {
         by_path.entry(eligibility.scope.clone()).or_default().push(eligibility);
     }
     for (ObjectState { object, grants }, kind) in objects {

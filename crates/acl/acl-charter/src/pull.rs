@@ -1,6 +1,6 @@
 //! Describes the grants of a tree of objects as declarations.
 
-use super::{
+use crate::{
     api::{Api, ROWS_MAX, name_of, path_of, reference_of},
     catalog::Catalog,
     entry::{Entry, identity_of, is_listed},
@@ -11,7 +11,7 @@ use charter_events::ObjectType;
 use std::collections::VecDeque;
 
 /// Returns a declaration for each object that has lasting grants.
-pub(super) async fn tree(api: &Api, catalog: &Catalog<'_>, path: &str) -> Result<Vec<Declaration>, Error> {
+pub(crate) async fn tree(api: &Api, catalog: &Catalog<'_>, path: &str) -> Result<Vec<Declaration>, Error> {
     let missing = || {
         Error::Failed(format!("there is no object `{path}`: name one like `folder:eu`, or use `--target`"))
     };
@@ -33,9 +33,9 @@ pub(super) async fn tree(api: &Api, catalog: &Catalog<'_>, path: &str) -> Result
         let mut permissions = Vec::new();
         for grant in api.grants_on(&object).await?.iter().filter(|grant| is_listed(grant)) {
             let entry = Entry::of(grant);
-            let place = (&object.object_type, Dialect::Arm16);
             if !entry.is_temporary {
-                permissions.push(entry.to_permission(catalog, identity_of(grant).name, place));
+                let name = identity_of(grant).name;
+                permissions.push(entry.to_permission(catalog, name, &object.object_type, Dialect::Arm16));
             }
         }
         if !permissions.is_empty() {

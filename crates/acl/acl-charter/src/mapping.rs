@@ -1,17 +1,12 @@
 //! The mapping file: what each right stands for on each type of object.
 
-use crate::{
-    cmd::common::read_text,
-    exit::{Failure, Outcome},
-};
 use charter_acl::Right;
 use serde::Deserialize;
-use std::{collections::BTreeMap, path::Path};
+use std::collections::BTreeMap;
 
 const DEFAULT: &str = include_str!("default_mapping.yaml");
-const MAPPING_BYTES_MAX: u64 = 1024 * 1024;
 /// The entry for the types that have none.
-pub(super) const ANY_TYPE: &str = "any";
+pub(crate) const ANY_TYPE: &str = "any";
 
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -38,46 +33,60 @@ impl Rights {
     }
 }
 
+/// Why a mapping file can't be used.
+#[derive(Debug, thiserror::Error)]
+pub enum MappingError {
+    #[error("`{file}` is empty")]
+    Empty { file: String },
+    #[error("`{file}` is not a mapping of rights: {cause}")]
+    Invalid { file: String, cause: serde_norway::Error },
+}
+
+fn parse_types(file: &str, text: &str) -> Result<BTreeMap<String, Rights>, MappingError> {
+    if text.trim().is_empty() {
+        return Err(MappingError::Empty { file: file.to_owned() });
+    }
+    // A map of the library's own type refuses a key that is used twice.
+    let parsed =
+        serde_norway::from_str::<serde_norway::Value>(text).and_then(|_| serde_norway::from_str(text));
+    parsed.map_err(|cause| MappingError::Invalid { file: file.to_owned(), cause })
+}
+
 /// A user's mapping above the default one.
 #[derive(Debug, Clone)]
-pub(super) struct Mapping {
+pub struct Mapping {
     /// The name of the user's file.
-    pub(super) file: String,
+    pub(crate) file: String,
     own: BTreeMap<String, Rights>,
     default: BTreeMap<String, Rights>,
 }
 
 impl Mapping {
-    pub(super) fn read(path: Option<&Path>) -> Outcome<Self> {
-        let file = path.map(|path| path.display().to_string()).unwrap_or_default();
-        let parse = |text: &str| {
-            if text.trim().is_empty() {
-                return Err(Failure::usage(format!("`{file}` is empty")));
-            }
-            // A map of the library's own type refuses a key that is used twice.
-            let parsed = serde_norway::from_str::<serde_norway::Value>(text)
-                .and_then(|_| serde_norway::from_str(text));
-            parsed.map_err(|error| Failure::usage(format!("`{file}` is not a mapping of rights: {error}")))
-        };
-        let own =
-            path.map(|path| parse(&read_text(path, MAPPING_BYTES_MAX)?)).transpose()?.unwrap_or_default();
-        Ok(Self { own, default: parse(DEFAULT)?, file })
+    /// Returns the mapping in which each right has its documented meaning.
+    pub fn built_in() -> Result<Self, MappingError> {
+        let default = parse_types("default_mapping.yaml", DEFAULT)?;
+        Ok(Self { file: String::new(), own: BTreeMap::new(), default })
+    }
+
+    /// Reads the text of a user's file. Errors name it as `file`.
+    pub fn parse(file: &str, text: &str) -> Result<Self, MappingError> {
+        Ok(Self { file: file.to_owned(), own: parse_types(file, text)?, ..Self::built_in()? })
     }
 
     /// Returns the mapping without the user's file.
-    pub(super) fn only_default(&self) -> Self {
+    pub(crate) fn only_default(&self) -> Self {
         Self { file: String::new(), own: BTreeMap::new(), default: self.default.clone() }
     }
 
     /// Returns what a right adds to the rights that it includes.
-    pub(super) fn items(&self, object_type: &str, right: &Right) -> &[String] {
+    pub(crate) fn items(&self, object_type: &str, right: &Right) -> &[String] {
         let entries = [&self.own, &self.default].into_iter();
         let mut entries = entries.flat_map(|types| [types.get(object_type), types.get(ANY_TYPE)]).flatten();
         entries.find_map(|rights| rights.get(right)).unwrap_or_default()
     }
 
     /// Returns each type of the user's file with all its items.
-    pub(super) fn own_items(&self) -> impl Iterator<Item = (&str, Vec<&String>)> {
+    pub(crate) fn own_items(&self) -> impl Iterator<Item = (&str, Vec<&String>)> {
         self.own.iter().map(|(object_type, rights)| {
             let items = Right::NAMED.into_iter().filter_map(|right| rights.get(&right)).flatten();
             (object_type.as_str(), items.collect())

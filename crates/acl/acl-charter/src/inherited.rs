@@ -1,6 +1,6 @@
 //! What an identity will inherit on an object from its own grants above it. Only warnings depend on this.
 
-use super::{
+use crate::{
     catalog::{Catalog, Keys},
     entry::Entry,
 };
@@ -9,10 +9,10 @@ use charter_events::{Effect, ObjectId, ObjectType, PermissionKey};
 use std::collections::BTreeMap;
 
 /// An entry with its object. `None` is the platform.
-pub(super) type Placed = (Option<ObjectId>, Entry);
+pub(crate) type Placed = (Option<ObjectId>, Entry);
 
 /// Returns the scopes that an object inherits from, nearest first. `objects` has the inheritance after the plan.
-pub(super) fn scopes_above(
+pub(crate) fn scopes_above(
     object: ObjectId,
     objects: &BTreeMap<ObjectId, ObjectRow>,
 ) -> Vec<Option<ObjectId>> {
@@ -31,14 +31,14 @@ pub(super) fn scopes_above(
 
 /// The keys that an identity inherits on an object, and for a folder also on the objects in it.
 #[derive(Default)]
-pub(super) struct Inherited {
+pub(crate) struct Inherited {
     /// The keys that no entry on the object itself names.
-    pub(super) surplus: Keys,
+    pub(crate) surplus: Keys,
     /// Whether an allow on the object itself repeats an inherited key. Otherwise it adds, and does not try to narrow.
-    pub(super) is_repeated: bool,
+    pub(crate) is_repeated: bool,
 }
 
-pub(super) fn on(
+pub(crate) fn on(
     catalog: &Catalog<'_>,
     object: &ObjectRow,
     above: &[Option<ObjectId>],

@@ -3,14 +3,14 @@
 //! Their words may differ: plans of earlier releases show rights as the files had them, with patterns, and in the
 //! files' dialect and mapping. So rights are compared by the keys and roles that they stand for.
 
-use super::{
+use crate::{
     catalog::{Catalog, Content, Meaning, Usage},
     shown::Line,
 };
 use charter_acl::{Action, Change, Dialect, Error, Right};
 use std::collections::BTreeMap;
 
-pub(super) fn require_same(
+pub(crate) fn require_same(
     catalog: &Catalog<'_>,
     derived: &[Line<'_>],
     shown: &[Change],

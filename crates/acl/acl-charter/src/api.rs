@@ -1,48 +1,113 @@
-//! The requests that this target reads with, and the names of objects and subjects.
+//! The requests of this target, and the names of objects and subjects.
 
-use crate::{
-    client::{Client, route},
-    cmd::object_names,
-    exit::{Exit, Failure},
-};
 use charter_acl::{Error, Location};
-use charter_api_types::{CurrentUser, Grant, Group, ObjectRow, ObjectVersion, User, UserRef};
+use charter_api_types::{AccessSummary, CurrentUser, Grant, Group, ObjectRow, ObjectVersion, User, UserRef};
+use charter_client::{Client, Method, Request, Response, Rows, StatusCode, route};
 use charter_events::ObjectId;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// The most rows of a list of grants, objects, roles or permissions.
-pub(super) const ROWS_MAX: usize = 10_000;
+pub(crate) const ROWS_MAX: usize = 10_000;
 
-pub(super) struct Api {
-    pub(super) client: Client,
+pub(crate) const BATCH_ROUTE: &str = "/grants/batch";
+
+/// The texts that the program around this target has its own words for.
+#[async_trait::async_trait]
+pub trait Narrator: Send + Sync {
+    /// Says in one line why a request failed, and what the user can do about it.
+    async fn describe_error(&self, error: &charter_client::Error) -> String;
+
+    /// Says who gains and loses. A plan keeps these lines, and is only applied while they stay the same.
+    fn describe_summary(&self, summary: &AccessSummary) -> Vec<String>;
+}
+
+pub(crate) struct Api {
+    client: Client,
+    narrator: Box<dyn Narrator>,
 }
 
 /// A user or a group.
 #[derive(Debug, Clone)]
-pub(super) struct Identity {
+pub(crate) struct Identity {
     /// `user:<id>` or `group:<id>`.
-    pub(super) subject: String,
+    pub(crate) subject: String,
     /// `user:<username>` or `group:<slug>`.
-    pub(super) name: String,
+    pub(crate) name: String,
 }
 
 /// An object with its grants, as they were read.
-pub(super) struct ObjectState {
-    pub(super) object: ObjectRow,
-    pub(super) grants: Vec<Grant>,
+pub(crate) struct ObjectState {
+    pub(crate) object: ObjectRow,
+    pub(crate) grants: Vec<Grant>,
 }
 
 impl Api {
+    pub(crate) fn new(client: Client, narrator: Box<dyn Narrator>) -> Self {
+        Self { client, narrator }
+    }
+
+    pub(crate) fn server(&self) -> &str {
+        self.client.server()
+    }
+
+    pub(crate) fn narrator(&self) -> &dyn Narrator {
+        &*self.narrator
+    }
+
+    async fn convert<T>(&self, result: Result<T, charter_client::Error>) -> Result<T, Error> {
+        match result {
+            Ok(value) => Ok(value),
+            Err(error) => Err(target_error(&error, self.narrator.describe_error(&error).await)),
+        }
+    }
+
+    pub(crate) async fn get<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+    ) -> Result<T, Error> {
+        self.convert(self.client.get(path, query).await).await
+    }
+
+    /// Sends a `POST` request that changes nothing.
+    pub(crate) async fn ask<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> Result<T, Error> {
+        self.convert(self.client.ask(path, body).await).await
+    }
+
+    pub(crate) async fn change<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+        reason: Option<&str>,
+    ) -> Result<Response<T>, Error> {
+        let request = self.convert(Request::new(Method::POST, path).json(body)).await?;
+        self.convert(self.client.with_reason(reason.map(str::to_owned)).send(request).await).await
+    }
+
+    /// Reads the beginning of a list.
+    pub(crate) async fn list<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+        rows_max: usize,
+    ) -> Result<Rows<T>, Error> {
+        self.convert(self.client.list(path, query, rows_max).await).await
+    }
+
     /// Reads a whole list. A plan from a part of it would be wrong, so a longer one is an error.
-    pub(super) async fn all<T: DeserializeOwned>(
+    pub(crate) async fn all<T: DeserializeOwned>(
         &self,
         path: &str,
         query: &[(&str, String)],
         rows_max: usize,
     ) -> Result<Vec<T>, Error> {
-        let found = self.client.list(path, query, rows_max).await.map_err(to_error)?;
+        let found = self.list(path, query, rows_max).await?;
         if found.has_more {
             let filter: String =
                 query.iter().map(|(name, value)| format!(" with {name} `{value}`")).collect();
@@ -50,45 +115,45 @@ impl Api {
                 "`{path}`{filter} has more than {rows_max} rows, which is the limit"
             )));
         }
-        found.rows.into_iter().map(from_json).collect()
+        Ok(found.rows)
     }
 
     async fn find<T: DeserializeOwned>(&self, segments: &[&str]) -> Result<Option<T>, Error> {
         let Ok(path) = route(segments) else { return Ok(None) };
         match self.client.get(&path, &[]).await {
-            Err(failure) if failure.status == Some(404) => Ok(None),
-            found => from_json(found.map_err(to_error)?.body).map(Some),
+            Err(error) if error.status() == Some(StatusCode::NOT_FOUND) => Ok(None),
+            found => self.convert(found).await.map(Some),
         }
     }
 
     /// Only an administrator is sure to see all that lies below a folder: the server hides the rest without a trace.
-    pub(super) async fn sees_everything(&self) -> Result<bool, Error> {
+    pub(crate) async fn sees_everything(&self) -> Result<bool, Error> {
         Ok(self.find::<CurrentUser>(&["user", "me"]).await?.is_some_and(|caller| caller.administrator))
     }
 
     /// Finds an object by any name that the command line takes.
-    pub(super) async fn object(&self, path: &str) -> Result<Option<ObjectRow>, Error> {
+    pub(crate) async fn object(&self, path: &str) -> Result<Option<ObjectRow>, Error> {
         let is_plausible = |(kind, _): (&str, &str)| kind.len() > 1 && !kind.contains(['/', '\\']);
         if !path.split_once(':').is_some_and(is_plausible) {
             return Ok(None);
         }
-        let reference = object_names::resolve(&self.client, path).await.map_err(to_error)?;
+        let reference = self.convert(self.client.resolve_object(path).await).await?;
         let Some((object_type, id)) = reference.split_once(':') else { return Ok(None) };
         self.find(&["objects", object_type, id]).await
     }
 
-    pub(super) async fn grants_on(&self, object: &ObjectRow) -> Result<Vec<Grant>, Error> {
+    pub(crate) async fn grants_on(&self, object: &ObjectRow) -> Result<Vec<Grant>, Error> {
         // Without the permission the list would be empty, and not refused.
         version_of(object, &[])?;
         self.all("/grants", &[("scope", reference_of(object))], ROWS_MAX).await
     }
 
-    pub(super) async fn state_of(&self, object: ObjectRow) -> Result<ObjectState, Error> {
+    pub(crate) async fn state_of(&self, object: ObjectRow) -> Result<ObjectState, Error> {
         Ok(ObjectState { grants: self.grants_on(&object).await?, object })
     }
 
     /// Adds the folders above `object` to `folders`, as far as the caller sees them.
-    pub(super) async fn read_folders(
+    pub(crate) async fn read_folders(
         &self,
         object: &ObjectRow,
         folders: &mut BTreeMap<ObjectId, ObjectRow>,
@@ -107,7 +172,7 @@ impl Api {
     }
 
     /// Resolves `user:NAME`, `group:NAME`, or a name that only one of the two has.
-    pub(super) async fn identity(&self, text: &str, location: &Location) -> Result<Identity, Error> {
+    pub(crate) async fn identity(&self, text: &str, location: &Location) -> Result<Identity, Error> {
         let (user, group) = match (text.strip_prefix("user:"), text.strip_prefix("group:")) {
             (None, None) => (Some(text), Some(text)),
             prefixed => prefixed,
@@ -137,21 +202,21 @@ impl Api {
 }
 
 /// Returns the name of an object for people.
-pub(super) fn path_of(object: &ObjectRow) -> String {
+pub(crate) fn path_of(object: &ObjectRow) -> String {
     format!("{}:{}", object.object_type, object.external_id)
 }
 
 /// Returns the name of an object that never stands for another one.
-pub(super) fn reference_of(object: &ObjectRow) -> String {
+pub(crate) fn reference_of(object: &ObjectRow) -> String {
     format!("{}:{}", object.object_type, object.id)
 }
 
-pub(super) fn name_of(user: &UserRef) -> String {
+pub(crate) fn name_of(user: &UserRef) -> String {
     user.username.clone().unwrap_or_else(|| user.id.to_string())
 }
 
 /// Describes an object as it was read, so that the server can tell whether it has changed since.
-pub(super) fn version_of(object: &ObjectRow, grants: &[Grant]) -> Result<ObjectVersion, Error> {
+pub(crate) fn version_of(object: &ObjectRow, grants: &[Grant]) -> Result<ObjectVersion, Error> {
     let Some(grant_count) = object.grant_count.and_then(|count| u32::try_from(count).ok()) else {
         return Err(Error::Denied(format!("you need `core.grant.read` on {}", path_of(object))));
     };
@@ -159,24 +224,21 @@ pub(super) fn version_of(object: &ObjectRow, grants: &[Grant]) -> Result<ObjectV
     Ok(ObjectVersion { object: reference_of(object), changed_at, grant_count })
 }
 
-pub(super) fn from_json<T: DeserializeOwned>(value: Value) -> Result<T, Error> {
-    serde_json::from_value(value)
-        .map_err(|error| Error::Failed(format!("can't understand the server's response: {error}")))
-}
-
-pub(super) fn to_json(value: &impl Serialize) -> Result<Value, Error> {
+pub(crate) fn to_json(value: &impl Serialize) -> Result<Value, Error> {
     serde_json::to_value(value).map_err(|error| Error::Failed(format!("can't write JSON: {error}")))
 }
 
-pub(in crate::cmd::acl) fn to_error(failure: Failure) -> Error {
-    if failure.code.as_deref() == Some("stale") {
+/// Says what the error of a request means for a target. `message` describes it.
+pub fn target_error(error: &charter_client::Error, message: String) -> Error {
+    if error.code() == Some("stale") {
         return Error::Moved("another change of one of the objects came first".to_owned());
     }
-    let message = [vec![failure.message], failure.hints].concat().join("; ");
-    match failure.exit {
-        Exit::Denied => Error::Denied(message),
-        Exit::NotAuthenticated => Error::NotAuthenticated(message),
-        Exit::Conflict => Error::Refused(message),
+    match error.status() {
+        Some(StatusCode::FORBIDDEN) => Error::Denied(message),
+        Some(StatusCode::UNAUTHORIZED) => Error::NotAuthenticated(message),
+        Some(StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED | StatusCode::PRECONDITION_REQUIRED) => {
+            Error::Refused(message)
+        }
         _ => Error::Failed(message),
     }
 }

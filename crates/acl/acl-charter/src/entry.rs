@@ -1,6 +1,6 @@
 //! A grant as an entry of a list, and its way from and to a permission of a file.
 
-use super::{
+use crate::{
     api::{Identity, name_of},
     catalog::{Catalog, Content, Keys, Usage},
 };
@@ -35,14 +35,14 @@ fn to_file<A: Copy + Default, C: PartialEq>(pairs: &[(A, C)], value: &C) -> A {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Entry {
+pub(crate) struct Entry {
     /// `user:<id>` or `group:<id>`.
-    pub(super) subject: String,
-    pub(super) effect: Effect,
-    pub(super) reach: Reach,
-    pub(super) content: Content,
+    pub(crate) subject: String,
+    pub(crate) effect: Effect,
+    pub(crate) reach: Reach,
+    pub(crate) content: Content,
     /// Whether it ends, or has not begun. No file states such an entry.
-    pub(super) is_temporary: bool,
+    pub(crate) is_temporary: bool,
 }
 
 impl acl::Entry for Entry {
@@ -58,11 +58,11 @@ impl acl::Entry for Entry {
 }
 
 /// Whether a list may hold this grant. The owner's grant and those of escalations have their own commands.
-pub(super) const fn is_listed(grant: &Grant) -> bool {
+pub(crate) const fn is_listed(grant: &Grant) -> bool {
     !grant.owner_grant && !grant.escalation_grant
 }
 
-pub(super) fn identity_of(grant: &Grant) -> Identity {
+pub(crate) fn identity_of(grant: &Grant) -> Identity {
     let user = grant.subject.user.as_ref().map(|user| ("user", user.id.to_string(), name_of(user)));
     let group = grant.subject.group.as_ref().map(|group| ("group", group.id.to_string(), group.slug.clone()));
     let (kind, id, name) = user.or(group).unwrap_or_default();
@@ -70,7 +70,7 @@ pub(super) fn identity_of(grant: &Grant) -> Identity {
 }
 
 impl Entry {
-    pub(super) fn of(grant: &Grant) -> Self {
+    pub(crate) fn of(grant: &Grant) -> Self {
         let keys = || Content::Keys(grant.permissions.iter().flatten().cloned().collect());
         let is_waiting = !grant.active && grant.not_before.is_some_and(|begin| begin > grant.issued_at);
         Self {
@@ -83,11 +83,12 @@ impl Entry {
     }
 
     /// Returns the entries that a permission stands for on an object. With `only_names`, its rights do not count.
-    pub(super) fn declared(
+    pub(crate) fn declared(
         catalog: &Catalog<'_>,
         permission: &Permission,
         identity: &Identity,
-        (object_type, dialect): (&ObjectType, Dialect),
+        object_type: &ObjectType,
+        dialect: Dialect,
         only_names: bool,
     ) -> Result<Vec<Self>, Error> {
         let invalid = |cause: String| Error::invalid(&permission.location, cause);
@@ -125,11 +126,12 @@ impl Entry {
     }
 
     /// Returns the permission that stands for this entry.
-    pub(super) fn to_permission(
+    pub(crate) fn to_permission(
         &self,
         catalog: &Catalog<'_>,
         name: String,
-        (object_type, dialect): (&ObjectType, Dialect),
+        object_type: &ObjectType,
+        dialect: Dialect,
     ) -> Permission {
         let usage = Usage { object_type, reach: self.reach, effect: self.effect, dialect };
         Permission {
@@ -146,7 +148,7 @@ impl Entry {
     }
 
     /// Reverses [`Self::to_request`]. It is `None` for a grant with an end, or without exactly one kind of content.
-    pub(super) fn of_request(request: &GrantCreate) -> Option<Self> {
+    pub(crate) fn of_request(request: &GrantCreate) -> Option<Self> {
         let content = match (&request.role, &request.permissions, request.expires_at) {
             (Some(slug), None, None) => Content::Role(slug.clone()),
             (None, Some(keys), None) => Content::Keys(keys.iter().cloned().collect()),
@@ -162,7 +164,7 @@ impl Entry {
         })
     }
 
-    pub(super) fn to_request(&self, scope: String, not_before: Option<Timestamp>) -> GrantCreate {
+    pub(crate) fn to_request(&self, scope: String, not_before: Option<Timestamp>) -> GrantCreate {
         let (role, permissions) = match &self.content {
             Content::Role(slug) => (Some(slug.clone()), None),
             Content::Keys(keys) => (None, Some(keys.iter().cloned().collect())),

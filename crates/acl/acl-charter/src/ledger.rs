@@ -1,7 +1,7 @@
 //! What the log says about sets. The server records the set of each apply, and the grants that an apply issues are the
 //! set's managed entries. So there is no state beside the log, and every user who plans sees the same.
 
-use super::api::{Api, ROWS_MAX, from_json, name_of, to_error};
+use crate::api::{Api, ROWS_MAX, name_of};
 use charter_acl::{Cause, Error, Record};
 use charter_api_types::{AuditEntry, GrantBatch};
 use charter_events::{GrantId, Offset};
@@ -14,8 +14,8 @@ const SEARCHES: [&str; 2] = ["acl set", "undoes"];
 const EVENTS_MAX: usize = 500_000;
 const ISSUED: &str = "grant.issued";
 const REVOKED: &str = "grant.revoked";
-pub(super) const INHERITANCE: &str = "object.inheritance_changed";
-pub(super) const TRANSFERRED: &str = "object.transferred";
+pub(crate) const INHERITANCE: &str = "object.inheritance_changed";
+pub(crate) const TRANSFERRED: &str = "object.transferred";
 
 fn first_offset(entry: &AuditEntry) -> u64 {
     entry.offset.get().saturating_sub(entry.command_index.into())
@@ -40,14 +40,14 @@ struct Managed {
     issued: AuditEntry,
 }
 
-pub(super) struct Ledger {
+pub(crate) struct Ledger {
     /// The commands by their first offset.
     commands: BTreeMap<u64, Command>,
     grants: BTreeMap<GrantId, Managed>,
 }
 
 impl Ledger {
-    pub(super) async fn read(api: &Api) -> Result<Self, Error> {
+    pub(crate) async fn read(api: &Api) -> Result<Self, Error> {
         let mut events = BTreeMap::new();
         for search in SEARCHES {
             let found = api.all::<AuditEntry>("/audit", &[("q", search.to_owned())], EVENTS_MAX).await;
@@ -100,22 +100,19 @@ impl Ledger {
             return Ok(find(&command.events));
         }
         let wanted = terms(issued);
-        let (Some(subject), true) =
-            (&wanted.0, self.grants.values().any(|grant| terms(&grant.issued) == wanted))
-        else {
-            return Ok(None);
-        };
+        let is_known = self.grants.values().any(|grant| terms(&grant.issued) == wanted);
+        let Some(subject) = subject_of(issued).filter(|_| is_known) else { return Ok(None) };
         let range = [("from", undone.to_string()), ("to", issued.offset.to_string())];
-        let query = [&range[..], &[("type", REVOKED.to_owned()), ("subject", subject.clone())]].concat();
+        let query = [&range[..], &[("type", REVOKED.to_owned()), ("subject", subject)]].concat();
         Ok(find(&api.all("/audit", &query, EVENTS_MAX).await?))
     }
 
-    pub(super) fn set_of(&self, grant: GrantId) -> Option<&str> {
+    pub(crate) fn set_of(&self, grant: GrantId) -> Option<&str> {
         self.grants.get(&grant).map(|managed| managed.set.as_str())
     }
 
     /// Returns the existing objects on which a set may still have grants.
-    pub(super) fn objects_of(&self, set: &str) -> BTreeSet<&str> {
+    pub(crate) fn objects_of(&self, set: &str) -> BTreeSet<&str> {
         let events = self.commands.values().flat_map(|command| &command.events);
         let revoked: BTreeSet<_> =
             events.filter(|event| event.type_name == REVOKED).filter_map(|event| event.grant).collect();
@@ -124,13 +121,13 @@ impl Ledger {
     }
 
     /// Returns the id of a set's newest apply or undo, or 0.
-    pub(super) fn last_apply(&self, set: &str) -> u64 {
+    pub(crate) fn last_apply(&self, set: &str) -> u64 {
         let last = self.commands.values().rfind(|command| command.set == set);
         last.and_then(|command| command.events.last()).map_or(0, |event| event.offset.get())
     }
 
     /// Finds a command by the offset of one of its events, and returns that with the paths that it changed.
-    pub(super) fn find(&self, id: &str) -> Option<(Offset, Vec<String>)> {
+    pub(crate) fn find(&self, id: &str) -> Option<(Offset, Vec<String>)> {
         let offset = Offset::new(id.parse().ok()?)?;
         let (_, command) = self.commands.range(..=offset.get()).next_back()?;
         let paths = command.events.iter().filter_map(|event| event.object.as_ref()?.reference.clone());
@@ -139,7 +136,7 @@ impl Ledger {
     }
 
     /// Returns the set whose apply last changed an object's inheritance or owner, if it still has entries there.
-    pub(super) fn set_behind(&self, event_type: &str, path: &str) -> Option<&str> {
+    pub(crate) fn set_behind(&self, event_type: &str, path: &str) -> Option<&str> {
         let changes_it = |event: &&AuditEntry| {
             event.type_name == event_type
                 && event.object.as_ref().is_some_and(|object| object.reference.as_deref() == Some(path))
@@ -148,7 +145,7 @@ impl Ledger {
         last.set.as_deref().filter(|set| self.objects_of(set).contains(path))
     }
 
-    pub(super) fn history(&self, set: &str) -> Vec<Record> {
+    pub(crate) fn history(&self, set: &str) -> Vec<Record> {
         let commands = self.commands.values().rev().filter(|command| command.set == set);
         commands.filter_map(|command| self.record(command)).collect()
     }
@@ -174,11 +171,10 @@ impl Ledger {
     }
 
     /// Returns the changes outside the set that a batch reverses, oldest first on each object.
-    pub(super) async fn causes(&self, api: &Api, set: &str, batch: &GrantBatch) -> Result<Vec<Cause>, Error> {
+    pub(crate) async fn causes(&self, api: &Api, set: &str, batch: &GrantBatch) -> Result<Vec<Cause>, Error> {
         let mut causes = Vec::new();
         for object in batch.unchanged.iter().map(|seen| &seen.object) {
-            let found =
-                api.client.list("/audit", &[("object", object.clone())], ROWS_MAX).await.map_err(to_error)?;
+            let found = api.list::<AuditEntry>("/audit", &[("object", object.clone())], ROWS_MAX).await?;
             // What the batch sets: the grants of subjects, the inheritance, the owner. The set's last word on one of
             // these ends the search for it.
             let issued =
@@ -190,7 +186,6 @@ impl Ledger {
             open.extend(batch.transfers.iter().any(|change| change.object == *object).then_some(TRANSFERRED));
             let mut here = Vec::new();
             for event in found.rows {
-                let event: AuditEntry = from_json(event)?;
                 let is_by_set = event.set.as_deref() == Some(set);
                 let subject = subject_of(&event).unwrap_or_default();
                 let is_cause = match event.grant {

@@ -1,7 +1,7 @@
 //! The changes that a plan shows. They are derived from its batch, when it is made and again when it is applied. A
 //! batch with a step that has no line is refused.
 
-use super::{
+use crate::{
     api::{Identity, ObjectState, name_of, path_of, reference_of},
     catalog::{Catalog, Content},
     entry::{Entry, identity_of, is_listed},
@@ -12,10 +12,10 @@ use charter_events::{Effect, GrantId};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One change, with the entry that it is about.
-pub(super) struct Line<'a> {
-    pub(super) change: Change,
-    pub(super) object: &'a ObjectRow,
-    pub(super) entry: Option<Entry>,
+pub(crate) struct Line<'a> {
+    pub(crate) change: Change,
+    pub(crate) object: &'a ObjectRow,
+    pub(crate) entry: Option<Entry>,
 }
 
 struct Describer<'a, 'b> {
@@ -32,7 +32,7 @@ struct Describer<'a, 'b> {
 }
 
 /// Describes a batch, object by object. `identities` has the subjects that it names.
-pub(super) fn lines_of<'a, 'b>(
+pub(crate) fn lines_of<'a, 'b>(
     catalog: &Catalog<'b>,
     batch: &'b GrantBatch,
     states: impl Iterator<Item = &'a ObjectState>,
@@ -77,13 +77,13 @@ impl<'a> Describer<'a, '_> {
         let issued = self.issued_on(object, &revoked)?;
         for (action, entry) in joined(&issued) {
             let name = self.name(&entry.subject)?;
-            self.add_entry(object, action, (name, entry), "");
+            self.add_entry(object, action, name, entry, "");
         }
         for grant in revoked {
             let entry = Entry::of(grant);
             if !issued.iter().any(|(action, issued)| *action == Action::Adopt && *issued == entry) {
                 let end = grant.expires_at.map(|end| format!(" until {end}")).unwrap_or_default();
-                self.add_entry(object, Action::Remove, (identity_of(grant).name, entry), &end);
+                self.add_entry(object, Action::Remove, identity_of(grant).name, entry, &end);
             }
         }
         let batch = self.batch;
@@ -101,7 +101,7 @@ impl<'a> Describer<'a, '_> {
         }
         let name = self.name(&owner)?;
         for entry in staying.into_iter().map(Entry::of).filter(is_ended) {
-            self.add_entry(object, Action::Remove, (name.clone(), entry), " (the transfer ends it)");
+            self.add_entry(object, Action::Remove, name.clone(), entry, " (the transfer ends it)");
         }
         let was = object.owner.as_ref().map(|user| format!(" (was user:{})", name_of(user)));
         self.add_setting(object, format!("owner {name}{}", was.unwrap_or_default()));
@@ -134,14 +134,8 @@ impl<'a> Describer<'a, '_> {
         name.ok_or_else(|| Error::not_as_shown(format!("`{}` is not an id", subject.escape_debug())))
     }
 
-    fn add_entry(
-        &mut self,
-        object: &'a ObjectRow,
-        action: Action,
-        (name, entry): (String, Entry),
-        note: &str,
-    ) {
-        let permission = entry.to_permission(&self.catalog, name, (&object.object_type, Dialect::Arm16));
+    fn add_entry(&mut self, object: &'a ObjectRow, action: Action, name: String, entry: Entry, note: &str) {
+        let permission = entry.to_permission(&self.catalog, name, &object.object_type, Dialect::Arm16);
         let change = Change { path: path_of(object), action, what: format!("{permission}{note}") };
         self.lines.push(Line { change, object, entry: Some(entry) });
     }

@@ -1,50 +1,32 @@
-//! The target of Charter's own folders and objects. It is a client of the API like any other: an entry is a grant, an
-//! apply is one batch, and who gains and loses is the server's preview of that batch.
+//! Plans, applies and undoes. An apply first checks that the server's state is still the one that was planned on.
 
-mod api;
-mod catalog;
-mod denies;
-mod effects;
-mod entry;
-mod escalations;
-mod inherited;
-mod ledger;
-mod mapping;
-mod plan;
-mod pull;
-mod shown;
-mod wording;
-
-use crate::{client::Client, exit::Outcome};
-use api::{Api, ObjectState};
-use catalog::Catalog;
+use crate::{
+    api::{self, Api, BATCH_ROUTE, Narrator, ObjectState},
+    catalog::Catalog,
+    effects,
+    ledger::Ledger,
+    mapping::Mapping,
+    plan, pull, shown, wording,
+};
 use charter_acl::{Applied, Cause, Error, Location, Plan, Pulled, Record, Set, Target};
 use charter_api_types::{GrantBatch, UndoRequest, UndoResponse};
-use ledger::Ledger;
-use mapping::Mapping;
-use std::{collections::BTreeSet, path::Path};
+use charter_client::{Client, Response};
+use serde::de::IgnoredAny;
+use std::collections::BTreeSet;
 
-pub(super) use api::to_error;
+const UNDO_ROUTE: &str = "/history/undo";
 
-/// What users call this target. Its plans name the server's URL.
-pub(super) const ADDRESS: &str = "charter";
-const BATCH_ROUTE: &str = "/grants/batch";
-
-/// Whether an address stands for this target. A plan's URL is only compared with the server in use, never contacted.
-pub(super) fn is_address(address: &str) -> bool {
-    address == ADDRESS || address.starts_with("http://") || address.starts_with("https://")
-}
-
-pub(super) struct Charter {
+/// The folders and objects of one server.
+pub struct CharterTarget {
     api: Api,
     mapping: Mapping,
-    /// Whether plans are only shown as drift. That needs no right to make their changes.
     is_for_drift: bool,
 }
 
-impl Charter {
-    pub(super) fn new(client: Client, mapping: Option<&Path>, is_for_drift: bool) -> Outcome<Self> {
-        Ok(Self { api: Api { client }, mapping: Mapping::read(mapping)?, is_for_drift })
+impl CharterTarget {
+    /// With `is_for_drift`, plans are only shown. That needs no right to make their changes.
+    pub fn new(client: Client, narrator: Box<dyn Narrator>, mapping: Mapping, is_for_drift: bool) -> Self {
+        Self { api: Api::new(client, narrator), mapping, is_for_drift }
     }
 
     /// Reads the objects of a batch, or names the first that is no longer as it was planned on.
@@ -117,9 +99,9 @@ fn batch_of(plan: &Plan) -> Result<GrantBatch, Error> {
         .map_err(|error| Error::Failed(format!("the steps of the plan can't be read: {error}")))
 }
 
-impl Target for Charter {
+impl Target for CharterTarget {
     fn address(&self) -> String {
-        self.api.client.server().to_owned()
+        self.api.server().to_owned()
     }
 
     async fn plan(&mut self, set: &Set) -> Result<Plan, Error> {
@@ -141,10 +123,9 @@ impl Target for Charter {
         if let Some(difference) = now.difference_to(plan) {
             return Err(Error::Moved(difference));
         }
-        let client = self.api.client.clone().with_reason(reason.map(str::to_owned));
-        let response = client.post(BATCH_ROUTE, &batch).await.map_err(api::to_error)?;
-        let id =
-            response.policy_version.ok_or_else(|| Error::Failed("the server named no version".to_owned()))?;
+        let response: Response<IgnoredAny> = self.api.change(BATCH_ROUTE, &batch, reason).await?;
+        let version = response.metadata.policy_version;
+        let id = version.ok_or_else(|| Error::Failed("the server named no version".to_owned()))?;
         let mut paths: Vec<_> = plan.changes.iter().map(|change| change.path.clone()).collect();
         paths.dedup();
         Ok(Applied { id: id.to_string(), paths })
@@ -158,13 +139,11 @@ impl Target for Charter {
             ))
         })?;
         let request = UndoRequest { offset };
-        let lockouts = effects::lockouts(&self.api, "/history/undo", &api::to_json(&request)?).await?;
+        let lockouts = effects::lockouts(&self.api, UNDO_ROUTE, &api::to_json(&request)?).await?;
         if let Some(lockout) = lockouts.into_iter().next() {
             return Err(Error::Refused(format!("{}; `charter undo {id}` insists", Error::Lockout(lockout))));
         }
-        let client = self.api.client.clone().with_reason(reason.map(str::to_owned));
-        let response = client.post("/history/undo", &request).await;
-        let undone: UndoResponse = response.and_then(|response| response.parse()).map_err(api::to_error)?;
+        let undone: UndoResponse = self.api.change(UNDO_ROUTE, &request, reason).await?.body;
         Ok(Applied { id: undone.last.to_string(), paths })
     }
 

@@ -1,6 +1,6 @@
 //! Compares a set with the server's objects, and builds the batch that makes them equal.
 
-use super::{
+use crate::{
     api::{Api, Identity, ObjectState, ROWS_MAX, path_of, reference_of, to_json, version_of},
     catalog::Catalog,
     denies::DenyChecker,
@@ -11,10 +11,9 @@ use super::{
     ledger::{INHERITANCE, Ledger, TRANSFERRED},
     shown,
 };
-use crate::cmd::acl::report::some_of;
 use charter_acl::{
     Declaration, Dialect, Ensure, Error, Location, Permission, Plan, Rule, Set, Warning, WarningKind,
-    reconcile,
+    reconcile, some_of,
 };
 use charter_api_types::{Grant, GrantBatch, InheritanceChange, ObjectRow, OwnerChange, ScopeRef};
 use charter_events::{Effect, ObjectId};
@@ -23,7 +22,7 @@ use std::collections::BTreeMap;
 /// The limits of the server's batch: grants to issue or to revoke, objects to change, and objects to compare.
 const GRANTS_MAX: usize = 400;
 const OBJECTS_MAX: usize = 100;
-pub(super) const UNCHANGED_MAX: usize = 1_000;
+pub(crate) const UNCHANGED_MAX: usize = 1_000;
 
 /// An object that the set declares, or on which it has entries.
 struct Item<'a> {
@@ -47,7 +46,7 @@ struct Planner<'a> {
     is_for_drift: bool,
 }
 
-pub(super) async fn make(
+pub(crate) async fn make(
     api: &Api,
     catalog: &Catalog<'_>,
     ledger: &Ledger,
@@ -133,9 +132,15 @@ impl Planner<'_> {
         let mut wanted = Vec::new();
         for permission in &declaration.permissions {
             let identity = self.identity(&permission.identity, &permission.location).await?;
-            let place = (&object.object_type, declaration.dialect);
             let is_absent = declaration.ensure == Ensure::Absent;
-            let entries = Entry::declared(self.catalog, permission, &identity, place, is_absent)?;
+            let entries = Entry::declared(
+                self.catalog,
+                permission,
+                &identity,
+                &object.object_type,
+                declaration.dialect,
+                is_absent,
+            )?;
             let shown = Permission { identity: identity.name, ..permission.clone() };
             wanted.extend(entries.into_iter().map(|entry| (entry, shown.clone())));
         }
@@ -202,11 +207,12 @@ impl Planner<'_> {
 
     /// Children come first in the batch here, because these changes may end the caller's permissions below them.
     async fn compare_settings(&mut self, item: &Item<'_>) -> Result<(), Error> {
-        let (Some(declaration), object) = (item.declaration, &item.state.object) else { return Ok(()) };
+        let Some(declaration) = item.declaration else { return Ok(()) };
+        let object = &item.state.object;
         if let Some(inherits) =
             declaration.inherit_parent_permissions.filter(|wanted| *wanted != object.inherits)
         {
-            self.refuse_other_set(item, (INHERITANCE, "inheritance"))?;
+            self.refuse_other_set(item, INHERITANCE, "inheritance")?;
             self.batch.inheritance.insert(0, InheritanceChange { object: reference_of(object), inherits });
             self.objects.insert(object.id, ObjectRow { inherits, ..object.clone() });
         }
@@ -238,7 +244,7 @@ impl Planner<'_> {
                 "a transfer ends the denies of the new owner: remove this one",
             ));
         }
-        self.refuse_other_set(item, (TRANSFERRED, "owner"))?;
+        self.refuse_other_set(item, TRANSFERRED, "owner")?;
         for grant in item.state.grants.iter().filter(|grant| is_denied(&Entry::of(grant))) {
             if !self.batch.revoke.contains(&grant.id) {
                 self.refuse_grant_of_other_set(item, grant)?;
@@ -249,7 +255,7 @@ impl Planner<'_> {
     }
 
     /// Two sets that disagree about a setting would take turns at changing it.
-    fn refuse_other_set(&mut self, item: &Item<'_>, (event_type, what): (&str, &str)) -> Result<(), Error> {
+    fn refuse_other_set(&mut self, item: &Item<'_>, event_type: &str, what: &str) -> Result<(), Error> {
         let path = path_of(&item.state.object);
         let Some(other) = self.ledger.set_behind(event_type, &path).filter(|name| *name != self.plan.set)
         else {
@@ -265,9 +271,10 @@ impl Planner<'_> {
         let Some(other) = self.ledger.set_of(grant.id).filter(|name| *name != self.plan.set) else {
             return Ok(());
         };
-        let place =
-            (&item.state.object.object_type, item.declaration.map_or(Dialect::Arm16, |known| known.dialect));
-        let shown = Entry::of(grant).to_permission(self.catalog, identity_of(grant).name, place);
+        let object_type = &item.state.object.object_type;
+        let dialect = item.declaration.map_or(Dialect::Arm16, |known| known.dialect);
+        let shown =
+            Entry::of(grant).to_permission(self.catalog, identity_of(grant).name, object_type, dialect);
         let cause = format!(
             "`{shown}` on {} belongs to the set `{other}`: change it there",
             path_of(&item.state.object)

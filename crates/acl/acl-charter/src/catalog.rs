@@ -1,7 +1,7 @@
 //! Translates rights into the permission keys and roles of a server, and back.
 
-use super::{
-    api::{Api, ROWS_MAX, from_json, to_error},
+use crate::{
+    api::{Api, ROWS_MAX},
     mapping::{ANY_TYPE, Mapping},
 };
 use charter_acl::{Dialect, Error, Right};
@@ -9,10 +9,10 @@ use charter_api_types::{ObjectTypeInfo, Permission, Permissions, Role};
 use charter_events::{Effect, ObjectType, PermissionKey, Reach};
 use std::{borrow::Cow, collections::BTreeSet};
 
-pub(super) type Keys = BTreeSet<PermissionKey>;
+pub(crate) type Keys = BTreeSet<PermissionKey>;
 
 #[derive(Clone)]
-pub(super) struct Catalog<'a> {
+pub(crate) struct Catalog<'a> {
     mapping: Cow<'a, Mapping>,
     permissions: Vec<Permission>,
     types: Vec<ObjectTypeInfo>,
@@ -21,34 +21,34 @@ pub(super) struct Catalog<'a> {
 
 /// What a grant allows or denies.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Content {
+pub(crate) enum Content {
     Role(String),
     Keys(Keys),
 }
 
 /// Where and how rights are used.
 #[derive(Clone, Copy)]
-pub(super) struct Usage<'a> {
-    pub(super) object_type: &'a ObjectType,
-    pub(super) reach: Reach,
-    pub(super) effect: Effect,
-    pub(super) dialect: Dialect,
+pub(crate) struct Usage<'a> {
+    pub(crate) object_type: &'a ObjectType,
+    pub(crate) reach: Reach,
+    pub(crate) effect: Effect,
+    pub(crate) dialect: Dialect,
 }
 
 /// What rights stand for.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Meaning {
-    pub(super) keys: Keys,
-    pub(super) roles: BTreeSet<String>,
+pub(crate) struct Meaning {
+    pub(crate) keys: Keys,
+    pub(crate) roles: BTreeSet<String>,
 }
 
 impl<'a> Catalog<'a> {
-    pub(super) async fn read(api: &Api, mapping: &'a Mapping) -> Result<Self, Error> {
-        let page = api.client.get("/permissions", &[("limit", "1".to_owned())]).await.map_err(to_error)?;
+    pub(crate) async fn read(api: &Api, mapping: &'a Mapping) -> Result<Self, Error> {
+        let page: Permissions = api.get("/permissions", &[("limit", "1".to_owned())]).await?;
         let catalog = Self {
             mapping: Cow::Borrowed(mapping),
             permissions: api.all("/permissions", &[], ROWS_MAX).await?,
-            types: from_json::<Permissions>(page.body)?.object_types,
+            types: page.object_types,
             roles: api.all("/roles", &[], ROWS_MAX).await?,
         };
         catalog.check_mapping().map_err(|cause| Error::Failed(format!("`{}`: {cause}", mapping.file)))?;
@@ -56,11 +56,11 @@ impl<'a> Catalog<'a> {
     }
 
     /// Returns the catalog in which each right has its documented meaning.
-    pub(super) fn with_default_mapping(&self) -> Self {
+    pub(crate) fn with_default_mapping(&self) -> Self {
         Self { mapping: Cow::Owned(self.mapping.only_default()), ..self.clone() }
     }
 
-    pub(super) fn roles(&self) -> &[Role] {
+    pub(crate) fn roles(&self) -> &[Role] {
         &self.roles
     }
 
@@ -84,7 +84,7 @@ impl<'a> Catalog<'a> {
     }
 
     /// Returns the folder type, or all others.
-    pub(super) fn types(&self, is_folder: bool) -> impl Iterator<Item = &ObjectTypeInfo> {
+    pub(crate) fn types(&self, is_folder: bool) -> impl Iterator<Item = &ObjectTypeInfo> {
         self.types.iter().filter(move |known| (known.name == ObjectType::folder()) == is_folder)
     }
 
@@ -99,7 +99,7 @@ impl<'a> Catalog<'a> {
     }
 
     /// Returns the permissions that mean something on at least one of the types.
-    pub(super) fn applying_to<'s>(
+    pub(crate) fn applying_to<'s>(
         &'s self,
         types: &'s [&ObjectTypeInfo],
     ) -> impl Iterator<Item = &'s Permission> {
@@ -115,7 +115,7 @@ impl<'a> Catalog<'a> {
         role.is_some_and(|role| role.permissions.iter().any(|pattern| pattern.matches(key)))
     }
 
-    pub(super) fn content_gives(&self, content: &Content, key: &PermissionKey) -> bool {
+    pub(crate) fn content_gives(&self, content: &Content, key: &PermissionKey) -> bool {
         match content {
             Content::Role(slug) => self.role_gives(slug, key),
             Content::Keys(keys) => keys.contains(key),
@@ -152,7 +152,7 @@ impl<'a> Catalog<'a> {
     }
 
     /// Returns what rights stand for, or the cause why one of them can't be used.
-    pub(super) fn meaning(&self, rights: &[Right], usage: Usage<'_>) -> Result<Meaning, String> {
+    pub(crate) fn meaning(&self, rights: &[Right], usage: Usage<'_>) -> Result<Meaning, String> {
         let types = self.reached_types(usage);
         let mut meaning = Meaning::default();
         for right in rights {
@@ -197,7 +197,7 @@ impl<'a> Catalog<'a> {
     }
 
     /// Returns rights that stand for exactly these keys: named ones as far as they fit, and the other keys.
-    pub(super) fn rights_for(&self, keys: &Keys, usage: Usage<'_>) -> Vec<Right> {
+    pub(crate) fn rights_for(&self, keys: &Keys, usage: Usage<'_>) -> Vec<Right> {
         let mut rights = Vec::new();
         let mut left = keys.clone();
         for right in Right::NAMED {

@@ -1,19 +1,18 @@
 //! Who gains and loses by a command, and whether its caller is locked out: the server's preview of it.
 
-use super::{
-    BATCH_ROUTE,
-    api::{Api, from_json, name_of, to_error},
-};
-use crate::cmd::{changes::LINES_OF_PAGE, summary_text};
+use crate::api::{Api, BATCH_ROUTE, name_of};
 use charter_acl::{ACCESS_ROWS_MAX, AccessChange, Error, Lockout, Plan, Warning, WarningKind};
 use charter_api_types::{Change, ChangeScope, CurrentUser, ObjectRow, PreviewRequest, PreviewResponse};
+use charter_events::PermissionKey;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
+/// The most lines of a summary that the server sends at once.
+const SUMMARY_LINES_MAX: u32 = 500;
 const READ_DECISIONS: &str = "core.decision.read";
 const MANAGE_GRANTS: &str = "core.grant.manage";
 
-pub(super) struct Effects {
+pub(crate) struct Effects {
     summary: Vec<String>,
     access: Vec<AccessChange>,
     lockouts: Vec<Lockout>,
@@ -29,17 +28,19 @@ async fn preview(
     body: &Value,
     own_permission: Option<&str>,
 ) -> Result<PreviewResponse, Error> {
+    let own_key = own_permission.map(str::parse::<PermissionKey>).transpose();
     let request = PreviewRequest {
         method: "POST".to_owned(),
         path: format!("/api/v1{path}"),
         body: Some(body.clone()),
         if_match: None,
         rows: u32::try_from(ACCESS_ROWS_MAX).ok(),
-        lines: Some(if own_permission.is_some() { 0 } else { LINES_OF_PAGE }),
-        own_permission: own_permission.map(|key| from_json(key.into())).transpose()?,
+        lines: Some(if own_permission.is_some() { 0 } else { SUMMARY_LINES_MAX }),
+        own_permission: own_key
+            .map_err(|error| Error::Failed(format!("a permission is invalid: {error}")))?,
         ..PreviewRequest::default()
     };
-    from_json(api.client.post_query("/commands/preview", &[], &request).await.map_err(to_error)?.body)
+    api.ask("/commands/preview", &request).await
 }
 
 fn path_of(scope: &ChangeScope) -> String {
@@ -49,13 +50,13 @@ fn path_of(scope: &ChangeScope) -> String {
     }
 }
 
-pub(super) async fn of(api: &Api, path: &str, body: &Value) -> Result<Effects, Error> {
+pub(crate) async fn of(api: &Api, path: &str, body: &Value) -> Result<Effects, Error> {
     let effects = without_lockouts(api, path, body).await?;
     Ok(Effects { lockouts: lockouts(api, path, body).await?, ..effects })
 }
 
 async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects, Error> {
-    let caller: CurrentUser = from_json(api.client.get("/user/me", &[]).await.map_err(to_error)?.body)?;
+    let caller: CurrentUser = api.get("/user/me", &[]).await?;
     let found = preview(api, path, body, None).await?;
     let mut rows: BTreeMap<_, (Vec<_>, Vec<_>)> = BTreeMap::new();
     let mut loses_sight = false;
@@ -68,7 +69,7 @@ async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects
     }
     let access =
         rows.into_iter().map(|((user, path), (gains, loses))| AccessChange { user, path, gains, loses });
-    let summary = found.summary.iter().flat_map(summary_text::whole).collect();
+    let summary = found.summary.iter().flat_map(|summary| api.narrator().describe_summary(summary)).collect();
     Ok(Effects {
         summary,
         access: access.collect(),
@@ -79,14 +80,14 @@ async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects
 }
 
 /// Says in a plan why it does not list who gains and loses.
-pub(super) fn not_previewed(mut plan: Plan, cause: &str) -> Plan {
+pub(crate) fn not_previewed(mut plan: Plan, cause: &str) -> Plan {
     let message = format!("who gains and loses is not shown: {cause}");
     plan.warnings.push(Warning { kind: WarningKind::Incomplete, path: String::new(), message });
     plan
 }
 
 /// Adds to a plan who gains and loses, and every reason for which that list may be incomplete.
-pub(super) async fn add_to(
+pub(crate) async fn add_to(
     api: &Api,
     mut plan: Plan,
     changed: &[&ObjectRow],
@@ -127,7 +128,7 @@ pub(super) async fn add_to(
 
 /// Returns where the caller would lose the permission to change grants. It has its own preview, so that a long list of
 /// other changes can't hide it.
-pub(super) async fn lockouts(api: &Api, path: &str, body: &Value) -> Result<Vec<Lockout>, Error> {
+pub(crate) async fn lockouts(api: &Api, path: &str, body: &Value) -> Result<Vec<Lockout>, Error> {
     let found = preview(api, path, body, Some(MANAGE_GRANTS)).await?;
     let lost = found.changes.iter().filter(|change| change.change == Change::Lost);
     let lockouts: Vec<_> =
@@ -142,7 +143,7 @@ pub(super) async fn lockouts(api: &Api, path: &str, body: &Value) -> Result<Vec<
 
 impl Effects {
     /// Describes the first difference to what a plan shows.
-    pub(super) fn difference_to(&self, plan: &Plan) -> Option<String> {
+    pub(crate) fn difference_to(&self, plan: &Plan) -> Option<String> {
         let unequal = self.access.iter().zip(&plan.access).find(|(now, planned)| now != planned);
         let first =
             unequal.map(|(now, planned)| std::cmp::min_by_key(now, planned, |row| (&row.user, &row.path)));
