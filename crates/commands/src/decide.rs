@@ -9,7 +9,7 @@ use crate::{
     last_administrator::require_lasting_administrator,
     refusal::{Code, Refusal},
 };
-use charter_events::Event;
+use charter_events::{Area, Event};
 use charter_policy::Policy;
 
 /// Decides a command against a policy.
@@ -75,7 +75,7 @@ pub(crate) fn require_event_limit(ctx: &Context<'_>, events: usize) -> Result<()
 }
 
 /// Events with only small, bounded members can't reach the limit. Encoding them just to measure them would make large
-/// cascades slow.
+/// cascades slow. The events of features are always measured.
 const fn may_be_large(event: &Event) -> bool {
     matches!(
         event,
@@ -92,7 +92,5 @@ const fn may_be_large(event: &Event) -> bool {
             | Event::UserInvited(_)
             | Event::UserRegistered(_)
             | Event::UserProfileChanged(_)
-            | Event::AppDeployed(_)
-            | Event::AppRolledBack(_)
-    )
+    ) || matches!(event.area(), Area::Feature(_))
 }

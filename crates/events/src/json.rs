@@ -4,8 +4,9 @@
 //! The payload is included byte for byte as it was hashed, so a reader can verify the event's hash.
 
 use crate::{
-    envelope::{CommandMeta, Hash, Offset, StoredEvent},
+    envelope::{CommandMeta, StoredEvent},
     ids::{CommandId, EventId},
+    position::{Hash, Offset},
     registry::PAYLOAD_BYTES_MAX,
     time::Timestamp,
     users::{Actor, Via},

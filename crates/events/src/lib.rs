@@ -13,6 +13,7 @@ pub mod ids;
 pub mod json;
 pub mod key;
 pub mod names;
+mod position;
 pub mod registry;
 mod text;
 pub mod time;
@@ -20,20 +21,18 @@ pub mod unicode;
 pub mod users;
 
 pub use access::{Affects, ChildTypes, Content, Effect, Reach, RoleScope, Scope, Subject};
-pub use areas::{
-    agent::*, app::*, catalog::*, credential::*, escalation::*, grant::*, group::*, history::*,
-    installation::*, module::*, object::*, operations::*, role::*, user::*,
-};
-pub use envelope::{CommandMeta, EventMeta, Hash, Head, Offset, StoredEvent};
+// The registry names what it exports, so a new area changes no other file.
+pub use areas::*;
+pub use envelope::{CommandMeta, EventMeta, Head, StoredEvent};
 pub use identity::{Identity, InvalidIssuer, InvalidSubject, IssuedSubject, Issuer};
-pub use ids::*;
+pub use ids::{
+    AgentId, CommandId, EligibilityId, EscalationId, EventId, GrantId, GroupId, JobId, LogId, ObjectId,
+    RoleId, SessionId, TokenId, UserId,
+};
 pub use json::EventJson;
 pub use key::{Pattern, PatternKind, PermissionKey};
 pub use names::{ActionAlias, DisplayName, ExternalId, InvalidName, Namespace, ObjectType, Slug};
-pub use registry::{
-    AgentEvent, AppEvent, Area, CatalogEvent, CredentialEvent, DecodeError, EVENT_TYPES, EscalationEvent,
-    Event, EventType, GrantEvent, GroupEvent, HistoryEvent, InstallationEvent, ModuleEvent, ObjectEvent,
-    OperationsEvent, RoleEvent, UserEvent,
-};
+pub use position::{Hash, Offset};
+pub use registry::{DecodeError, EventType};
 pub use time::{Timestamp, duration_text};
 pub use users::{Actor, NameTag, Profile, ProfileField, Sealed, SealedProfile, UserKind, Via};

@@ -1,14 +1,5 @@
-//! The registry of event types. One line here defines an event: the enum variant, type name, version, decoder and
-//! schema all result from it, and every `match` on [`Event`] without the new variant stops compiling.
-//!
-//! A released version is frozen, except that it may gain an optional member. Any other change needs a new version: the
-//! old struct stays, with a `From` to the current one, and `upcast` names it in the registry. It is converted when it
-//! is read.
-
-use crate::areas::{
-    agent::*, app::*, catalog::*, credential::*, escalation::*, grant::*, group::*, history::*,
-    installation::*, module::*, object::*, operations::*, role::*, user::*,
-};
+//! What the registry in [`crate::areas`] is made with: the macros that define payloads and event types, and the types
+//! that describe them. Must not know any event.
 
 /// The maximum size of a payload, in bytes.
 pub const PAYLOAD_BYTES_MAX: usize = 256 * 1024;
@@ -52,12 +43,30 @@ pub struct EventType {
 }
 
 /// Checks the encoding of a payload once, which is faster than checking each of its strings.
-fn from_json<T: serde::de::DeserializeOwned>(payload: &[u8]) -> Result<T, serde_json::Error> {
+pub(crate) fn from_json<T: serde::de::DeserializeOwned>(payload: &[u8]) -> Result<T, serde_json::Error> {
     serde_json::from_str(
         std::str::from_utf8(payload).map_err(<serde_json::Error as serde::de::Error>::custom)?,
     )
 }
 
+/// Defines a payload struct, with the derives that all payloads have. It refuses unknown members: a reader that does
+/// not know a member must stop, because a skipped revocation grants access.
+macro_rules! payload {
+    ($(#[$doc:meta])* $name:ident { $($(#[$field_attr:meta])* $field:ident: $type:ty),* $(,)? }) => {
+        $(#[$doc])*
+        #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+        #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+        #[serde(deny_unknown_fields)]
+        pub struct $name { $($(#[$field_attr])* pub $field: $type),* }
+    };
+}
+pub(crate) use payload;
+
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// Defines the enum of all events, and what follows from the name and the version of each.
 macro_rules! registry {
     ($( $name:literal v $version:literal $variant:ident $(, upcast { $($old:literal => $old_type:ty),+ })? ;)+) => {
         /// An event of any type.
@@ -129,23 +138,60 @@ macro_rules! registry {
     };
 }
 
-/// Defines the registry by area, and the view by which consumers match an area as a whole.
-macro_rules! areas {
-    ($($area:ident($view:ident) {
-        $($short:ident = $name:literal v $version:literal $variant:ident $(, upcast $old:tt)? ;)+
-    })+) => {
-        registry! { $($($name v $version $variant $(, upcast $old)?;)+)+ }
+pub(crate) use registry;
 
+/// Defines the events by area, and the views by which consumers match an area, or all features, as a whole.
+macro_rules! areas {
+    (
+        core { $($area:ident($view:ident) in $module:ident { $($events:tt)+ })+ }
+        features { $($feature:ident($feature_view:ident) in $feature_module:ident { $($feature_events:tt)+ })+ }
+    ) => {
         /// An event, by the area it belongs to. A consumer names the areas that don't concern it, and matches the
         /// events of the others. So a new event stops only those consumers from compiling that care about its area.
         #[derive(Debug, Clone, Copy)]
         #[expect(missing_docs, reason = "each variant is named after its area")]
         pub enum Area<'a> {
-            $($area($view<'a>)),+
+            $($area($view<'a>),)+
+            /// An area that changes no access.
+            Feature(FeatureEvent<'a>),
         }
 
+        /// An event of a feature. It changes no decision, now or later: what a feature changes in access, it changes by
+        /// events of the other areas.
+        #[derive(Debug, Clone, Copy)]
+        #[expect(missing_docs, reason = "each variant is named after its area")]
+        pub enum FeatureEvent<'a> {
+            $($feature($feature_view<'a>)),+
+        }
+
+        $(impl<'a> $view<'a> {
+            const fn into_area(self) -> Area<'a> {
+                Area::$area(self)
+            }
+        })+
+
+        $(impl<'a> $feature_view<'a> {
+            const fn into_area(self) -> Area<'a> {
+                Area::Feature(FeatureEvent::$feature(self))
+            }
+        })+
+
+        areas! {
+            @all $($view in $module { $($events)+ })+ $($feature_view in $feature_module { $($feature_events)+ })+
+        }
+    };
+    (@all $($view:ident in $module:ident {
+        $($short:ident = $name:literal v $version:literal $variant:ident $(, upcast $old:tt)? ;)+
+    })+) => {
+        $(pub use $module::{$($variant),+};)+
+
+        registry! { $($($name v $version $variant $(, upcast $old)?;)+)+ }
+
+        /// The names of all areas. Each type name begins with one of them.
+        pub const AREAS: &[&str] = &[$(stringify!($module)),+];
+
         $(
-            #[doc = concat!("An event of [`Area::", stringify!($area), "`].")]
+            #[doc = concat!("An event of the area `", stringify!($module), "`.")]
             #[derive(Debug, Clone, Copy)]
             #[expect(missing_docs, reason = "each variant is documented at its payload")]
             pub enum $view<'a> {
@@ -156,134 +202,12 @@ macro_rules! areas {
         impl Event {
             /// Returns the event by its area.
             pub const fn area(&self) -> Area<'_> {
-                match self { $($(Self::$variant(payload) => Area::$area($view::$short(payload)),)+)+ }
+                match self { $($(Self::$variant(payload) => $view::$short(payload).into_area(),)+)+ }
             }
         }
     };
 }
-
-areas! {
-    Installation(InstallationEvent) {
-        Created = "installation.created" v 1 InstallationCreated;
-    }
-    Catalog(CatalogEvent) {
-        PermissionsRegistered = "catalog.permissions_registered" v 1 PermissionsRegistered;
-        PermissionsDeprecated = "catalog.permissions_deprecated" v 1 PermissionsDeprecated;
-        PermissionsRemoved = "catalog.permissions_removed" v 1 PermissionsRemoved;
-        ObjectTypesRegistered = "catalog.object_types_registered" v 1 ObjectTypesRegistered;
-        ObjectTypesRemoved = "catalog.object_types_removed" v 1 ObjectTypesRemoved;
-    }
-    Role(RoleEvent) {
-        Created = "role.created" v 1 RoleCreated;
-        Renamed = "role.renamed" v 1 RoleRenamed;
-        PermissionsChanged = "role.permissions_changed" v 1 RolePermissionsChanged;
-        Deleted = "role.deleted" v 1 RoleDeleted;
-    }
-    Group(GroupEvent) {
-        Created = "group.created" v 1 GroupCreated;
-        Renamed = "group.renamed" v 1 GroupRenamed;
-        SlugChanged = "group.slug_changed" v 1 GroupSlugChanged;
-        ExternalIdChanged = "group.external_id_changed" v 1 GroupExternalIdChanged;
-        MemberAdded = "group.member_added" v 1 GroupMemberAdded;
-        MemberRemoved = "group.member_removed" v 1 GroupMemberRemoved;
-        Deleted = "group.deleted" v 1 GroupDeleted;
-    }
-    Grant(GrantEvent) {
-        Issued = "grant.issued" v 1 GrantIssued;
-        Revoked = "grant.revoked" v 1 GrantRevoked;
-        Ended = "grant.ended" v 1 GrantEnded;
-        Expired = "grant.expired" v 1 GrantExpired;
-        KeysRemoved = "grant.keys_removed" v 1 GrantKeysRemoved;
-    }
-    Object(ObjectEvent) {
-        Created = "object.created" v 1 ObjectCreated;
-        Renamed = "object.renamed" v 1 ObjectRenamed;
-        Moved = "object.moved" v 1 ObjectMoved;
-        Transferred = "object.transferred" v 1 ObjectTransferred;
-        InheritanceChanged = "object.inheritance_changed" v 1 ObjectInheritanceChanged;
-        Deleted = "object.deleted" v 1 ObjectDeleted;
-    }
-    User(UserEvent) {
-        Invited = "user.invited" v 1 UserInvited;
-        Registered = "user.registered" v 1 UserRegistered;
-        ProfileChanged = "user.profile_changed" v 1 UserProfileChanged;
-        Suspended = "user.suspended" v 1 UserSuspended;
-        Reactivated = "user.reactivated" v 1 UserReactivated;
-        DeletionScheduled = "user.deletion_scheduled" v 1 UserDeletionScheduled;
-        DeletionCancelled = "user.deletion_cancelled" v 1 UserDeletionCancelled;
-        Erased = "user.erased" v 1 UserErased;
-    }
-    Credential(CredentialEvent) {
-        PasswordChanged = "credential.password_changed" v 1 CredentialPasswordChanged;
-        TokenIssued = "credential.token_issued" v 1 CredentialTokenIssued;
-        TokenRenewed = "credential.token_renewed" v 1 CredentialTokenRenewed;
-        TokenRevoked = "credential.token_revoked" v 1 CredentialTokenRevoked;
-        SessionEnded = "credential.session_ended" v 1 CredentialSessionEnded;
-        SessionsEnded = "credential.sessions_ended" v 1 CredentialSessionsEnded;
-    }
-    Operations(OperationsEvent) {
-        ProjectionRebuilt = "operations.projection_rebuilt" v 1 ProjectionRebuilt;
-        ProjectionSkipped = "operations.projection_skipped" v 1 ProjectionSkipped;
-        BackupTaken = "operations.backup_taken" v 1 BackupTaken;
-        BackupRestored = "operations.backup_restored" v 1 BackupRestored;
-        ClockCorrected = "operations.clock_corrected" v 1 ClockCorrected;
-    }
-    History(HistoryEvent) {
-        Undone = "history.undone" v 1 HistoryUndone;
-        SetApplied = "history.set_applied" v 1 HistorySetApplied;
-    }
-    Module(ModuleEvent) {
-        Installed = "module.installed" v 1 ModuleInstalled;
-        Upgraded = "module.upgraded" v 1 ModuleUpgraded;
-        Assigned = "module.assigned" v 1 ModuleAssigned;
-        Connected = "module.connected" v 1 ModuleConnected;
-        Disconnected = "module.disconnected" v 1 ModuleDisconnected;
-        Acted = "module.acted" v 1 ModuleActed;
-        UninstallRequested = "module.uninstall_requested" v 1 ModuleUninstallRequested;
-        UninstallRefused = "module.uninstall_refused" v 1 ModuleUninstallRefused;
-        UninstallAbandoned = "module.uninstall_abandoned" v 1 ModuleUninstallAbandoned;
-        DataDeleted = "module.data_deleted" v 1 ModuleDataDeleted;
-        Uninstalled = "module.uninstalled" v 1 ModuleUninstalled;
-    }
-    Agent(AgentEvent) {
-        BootstrapIssued = "agent.bootstrap_issued" v 1 AgentBootstrapIssued;
-        Enrolled = "agent.enrolled" v 1 AgentEnrolled;
-        RotationRequested = "agent.rotation_requested" v 1 AgentRotationRequested;
-        CredentialRotated = "agent.credential_rotated" v 1 AgentCredentialRotated;
-        SupersededCredentialUsed = "agent.superseded_credential_used" v 1 AgentSupersededCredentialUsed;
-        Connected = "agent.connected" v 1 AgentConnected;
-        JobQueued = "agent.job_queued" v 1 AgentJobQueued;
-        JobStarted = "agent.job_started" v 1 AgentJobStarted;
-        JobProgressed = "agent.job_progressed" v 1 AgentJobProgressed;
-        JobFinished = "agent.job_finished" v 1 AgentJobFinished;
-        Disconnected = "agent.disconnected" v 1 AgentDisconnected;
-        FleetSuspended = "agent.fleet_suspended" v 1 AgentFleetSuspended;
-        BootstrapRevoked = "agent.bootstrap_revoked" v 1 AgentBootstrapRevoked;
-        CredentialRevoked = "agent.credential_revoked" v 1 AgentCredentialRevoked;
-        Removed = "agent.removed" v 1 AgentRemoved;
-    }
-    Escalation(EscalationEvent) {
-        EligibilityGiven = "escalation.eligibility_given" v 1 EligibilityGiven;
-        Requested = "escalation.requested" v 1 EscalationRequested;
-        Clamped = "escalation.clamped" v 1 EscalationClamped;
-        Denied = "escalation.denied" v 1 EscalationDenied;
-        Approved = "escalation.approved" v 1 EscalationApproved;
-        Activated = "escalation.activated" v 1 EscalationActivated;
-        AlarmRaised = "escalation.alarm_raised" v 1 EscalationAlarmRaised;
-        Extended = "escalation.extended" v 1 EscalationExtended;
-        Revoked = "escalation.revoked" v 1 EscalationRevoked;
-        Cancelled = "escalation.cancelled" v 1 EscalationCancelled;
-        Expired = "escalation.expired" v 1 EscalationExpired;
-        Reviewed = "escalation.reviewed" v 1 EscalationReviewed;
-        EligibilityWithdrawn = "escalation.eligibility_withdrawn" v 1 EligibilityWithdrawn;
-        Notified = "escalation.notified" v 1 EscalationNotified;
-    }
-    App(AppEvent) {
-        DeployStarted = "app.deploy_started" v 1 AppDeployStarted;
-        Deployed = "app.deployed" v 1 AppDeployed;
-        RolledBack = "app.rolled_back" v 1 AppRolledBack;
-    }
-}
+pub(crate) use areas;
 
 #[cfg(test)]
 pub mod upcasting;

@@ -4,10 +4,9 @@
 use crate::{
     Policy,
     index::{GroupIx, UserIx},
-    state::makers::{AccountMakers, Makers},
+    state::makers::{AccountMakers, MakerLimit, Makers},
 };
 use charter_events::{Subject, TokenId, UserId};
-use serde::{Deserialize, Serialize};
 
 /// A way to act as a user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -23,17 +22,6 @@ pub enum AccountCredential {
     Address,
     /// The pending one-time link, if there is one.
     Link,
-}
-
-/// Where it matters that a user may know a credential. Each includes those before it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum MakerLimit {
-    /// The two users count as one in approvals. The maker was a permanent administrator, with nothing to gain.
-    Approvals,
-    /// The account must not come to administer Charter. The credential may as well be its user's alone.
-    Administration,
-    /// The account must gain nothing that the maker lacks. The maker has seen the secret.
-    EveryGain,
 }
 
 /// Another user who may know a credential of an account.

@@ -10,103 +10,16 @@
 
 use crate::{
     Policy,
+    digest_writer::DigestWriter,
     index::{GrantIx, GroupIx, ObjectIx, RoleIx, UserIx},
-    intern::Interner,
 };
 use charter_events::{Actor, Scope, SealedProfile, Subject};
-use sha2::{Digest, Sha256};
 use uuid::Uuid;
-
-/// Hashes values such that no two different sequences of values give the same bytes.
-struct DigestWriter(Sha256);
-
-impl DigestWriter {
-    fn bytes(&mut self, bytes: &[u8]) {
-        self.number(bytes.len() as u64);
-        self.0.update(bytes);
-    }
-
-    fn text(&mut self, text: impl AsRef<str>) {
-        self.bytes(text.as_ref().as_bytes());
-    }
-
-    fn debug(&mut self, value: &impl std::fmt::Debug) {
-        self.text(format!("{value:?}"));
-    }
-
-    fn number(&mut self, number: u64) {
-        self.0.update(number.to_le_bytes());
-    }
-
-    fn id(&mut self, id: Uuid) {
-        self.0.update(id.as_bytes());
-    }
-
-    fn tagged(&mut self, kind: &str, id: Uuid) {
-        self.text(kind);
-        self.id(id);
-    }
-
-    fn agent(&mut self, agent: &crate::Agent) {
-        self.text("agent");
-        self.id(agent.id.as_uuid());
-        self.text(agent.name.as_str());
-        self.optional(agent.token.as_ref(), |digest, token| digest.bytes(token.hash.as_bytes()));
-        self.optional(agent.connection.as_ref(), |digest, connection| digest.id(connection.id));
-        self.optional(agent.credential.as_ref(), |digest, held| {
-            digest.bytes(held.certificate.fingerprint.as_bytes());
-            digest.optional(held.superseded, |digest, old| digest.bytes(old.fingerprint.as_bytes()));
-            digest.debug(&(held.suspended, held.rotation_requested));
-        });
-        for job in &agent.jobs {
-            self.text(job.state.as_str());
-            self.id(job.id.as_uuid());
-        }
-    }
-
-    fn app(&mut self, name: &str, deploys: &crate::AppDeploys) {
-        self.text("app");
-        self.text(name);
-        self.optional(deploys.last.as_ref(), |digest, last| digest.text(&last.version));
-        self.number(deploys.sequence());
-        self.number(deploys.started.len() as u64);
-        for started in &deploys.started {
-            self.debug(&(&started.version, started.sequence, started.rollback));
-            self.id(started.requested_by.as_uuid());
-        }
-    }
-
-    fn optional<T>(&mut self, value: Option<T>, write: impl FnOnce(&mut Self, T)) {
-        self.0.update([u8::from(value.is_some())]);
-        if let Some(value) = value {
-            write(self, value);
-        }
-    }
-
-    /// Hashes the existing items of one kind in order of their ids.
-    fn items(
-        &mut self,
-        kind: &str,
-        ids: &Interner,
-        exists: impl Fn(u32) -> bool,
-        write: impl Fn(&mut Self, u32),
-    ) {
-        let existing = (0..ids.len() as u32).filter(|ix| exists(*ix));
-        let mut items: Vec<(Uuid, u32)> = existing.map(|ix| (ids.id(ix), ix)).collect();
-        items.sort_unstable();
-        self.text(kind);
-        self.number(items.len() as u64);
-        for (id, ix) in items {
-            self.id(id);
-            write(self, ix);
-        }
-    }
-}
 
 impl Policy {
     /// Returns the digest of the whole policy.
     pub fn digest(&self) -> [u8; 32] {
-        let mut digest = DigestWriter(Sha256::new());
+        let mut digest = DigestWriter::default();
         digest.optional(self.installation.as_ref(), |digest, name| digest.text(name.as_str()));
         self.digest_catalog(&mut digest);
         let policy = self;
@@ -152,26 +65,18 @@ impl Policy {
         );
         self.digest_credentials(&mut digest);
         self.digest_operations(&mut digest);
-        for (name, module) in &self.modules {
-            digest.text("module");
-            digest.text(name.as_str());
-            digest.bytes(module.release.digest.as_bytes());
-            digest.optional(module.host.as_ref(), |digest, host| digest.id(host.server));
-            digest.debug(&(&module.connection, &module.uninstall));
-        }
-        self.agents().for_each(|agent| digest.agent(agent));
-        self.apps().for_each(|(name, deploys)| digest.app(name.as_str(), deploys));
+        self.features.digest(&mut digest);
         self.eligibilities().for_each(|eligibility| digest.debug(eligibility));
-        for it in self.escalations() {
-            digest.id(it.id.as_uuid());
+        for escalation in self.escalations() {
+            digest.id(escalation.id.as_uuid());
             digest.debug(&(
-                it.recorded.as_str(),
-                it.ends_at.as_micros(),
-                it.approvals.len(),
-                it.needs_review(),
+                escalation.recorded.as_str(),
+                escalation.ends_at.as_micros(),
+                escalation.approvals.len(),
+                escalation.needs_review(),
             ));
         }
-        digest.0.finalize().into()
+        digest.finish()
     }
 
     fn digest_operations(&self, digest: &mut DigestWriter) {

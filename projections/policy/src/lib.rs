@@ -20,16 +20,17 @@ mod clock_corrections;
 mod credential_makers;
 mod diff;
 mod digest;
+mod digest_writer;
 mod entries;
 mod error;
 mod evaluator;
+pub mod features;
 mod fold;
 mod held_permissions;
 mod index;
 mod intern;
 mod persistent_set;
 mod persistent_vec;
-mod policy;
 mod queries;
 mod query_types;
 mod snapshot;
@@ -42,27 +43,95 @@ mod who_can;
 pub use access_control::{AccessControl, AccessError, At};
 pub use caller::Caller;
 pub use clock_corrections::ClockCorrection;
-pub use credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit};
+pub use credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker};
 pub use diff::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffRow, DiffScope};
 pub use error::{FoldError, SnapshotError};
-pub use policy::Policy;
+pub use features::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
+pub use features::apps::{AppDeploys, LastSwitch, StartedDeploy};
+pub use features::modules::{InstalledModule, ModuleConnection, UninstallStage};
 pub use queries::escalations::{escalation_grant, potential_grants};
 pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,
     MissingPermissions, Page, Position, RequiredDuration, SubjectKind, Verdict, WhoCan,
 };
-pub use state::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
-pub use state::apps::{AppDeploys, LastSwitch, StartedDeploy};
 pub use state::escalations::{Escalation, EscalationNote, EscalationState};
-pub use state::modules::{InstalledModule, ModuleConnection, UninstallStage};
+pub use state::makers::MakerLimit;
+pub use state::users::UserStatus;
 pub use summary::{
     Cause, CauseKind, Completeness, ExceptionView, Extent, GroupOfLine, LineKind, LineView, PlaceView,
     Summary, SummaryOptions, Totals,
 };
 pub use views::{
     ContentView, GrantView, GroupView, ObjectTypeView, ObjectView, PermissionView, RoleView, TokenView,
-    UserStatus, UserView,
+    UserView,
 };
+
+use charter_events::{DisplayName, Offset, Slug, Timestamp};
+use entries::Entries;
+use features::Features;
+use state::{
+    catalog::Catalog,
+    credentials::Credentials,
+    escalations::Escalations,
+    grants::Grants,
+    objects::Objects,
+    roles::Roles,
+    users::{Groups, Users},
+};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// The state of an installation at one policy version.
+///
+/// A clone costs a few dozen reference counts and never sees later events.
+#[derive(Debug, Clone, Default)]
+pub struct Policy {
+    version: Offset,
+    recorded_at: Timestamp,
+    installation: Option<DisplayName>,
+    catalog: Catalog,
+    roles: Roles,
+    users: Users,
+    groups: Groups,
+    objects: Objects,
+    grants: Grants,
+    /// The entries of the global scope.
+    global: Entries,
+    /// The global entries that grant a role with a wildcard. There are few of them, and they are evaluated first.
+    administrators: Entries,
+    credentials: Credentials,
+    escalations: Escalations,
+    features: Features,
+    /// Events that an operator let a projection skip.
+    skipped: Arc<BTreeSet<(Slug, Offset)>>,
+    clock_corrections: Arc<Vec<ClockCorrection>>,
+}
+
+impl Policy {
+    /// Returns the state of an empty log.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Returns the offset of the last event applied.
+    pub const fn version(&self) -> Offset {
+        self.version
+    }
+
+    /// Returns when the last event was recorded; [`Timestamp::MIN`] for an empty log.
+    pub fn recorded_at(&self) -> Timestamp {
+        if self.version == Offset::ZERO { Timestamp::MIN } else { self.recorded_at }
+    }
+
+    /// Whether an operator let a projection skip an event that it could not process.
+    pub fn is_skipped(&self, projection: &str, offset: Offset) -> bool {
+        self.skipped.iter().any(|(name, skipped)| name.as_str() == projection && *skipped == offset)
+    }
+
+    /// Returns the installation's display name; `None` before its first event.
+    pub const fn installation(&self) -> Option<&DisplayName> {
+        self.installation.as_ref()
+    }
+}
 
 /// The former name of [`DecisionReason`].
 #[deprecated(note = "renamed to `DecisionReason`")]

@@ -1,40 +1,12 @@
 //! Read-only views of a policy's data, borrowed from it.
 
-use crate::Position;
+use crate::{Position, UserStatus};
 use charter_events::{
     Actor, DisplayName, Effect, ExternalId, GrantId, GroupId, Namespace, ObjectId, ObjectType,
     ObjectTypeDefinition, Offset, Pattern, PermissionKey, Reach, RoleId, RoleScope, Scope, SealedProfile,
     SeededRole, Slug, Subject, Timestamp, TokenId, UserId, UserKind,
 };
 use std::sync::Arc;
-
-/// The status of an account.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
-pub enum UserStatus {
-    /// The user can sign in and has their permissions.
-    Active,
-    /// The invitation is not accepted yet. Grants can be issued already.
-    Invited,
-    /// The account is blocked. It keeps all its data.
-    Suspended,
-    /// The account is blocked and will be erased.
-    AwaitingDeletion,
-    /// The account is erased. Only its id stays known.
-    Erased,
-}
-
-impl UserStatus {
-    /// Returns the name used in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Active => "active",
-            Self::Invited => "invited",
-            Self::Suspended => "suspended",
-            Self::AwaitingDeletion => "awaiting_deletion",
-            Self::Erased => "erased",
-        }
-    }
-}
 
 /// A user.
 #[derive(Debug, Clone, Copy)]

@@ -78,10 +78,8 @@ impl Projection for AccessIndex {
             | Area::Object(_)
             | Area::User(_)
             | Area::Credential(_)
-            | Area::Module(_)
             | Area::Escalation(_)
-            | Area::Agent(_)
-            | Area::App(_)
+            | Area::Feature(_)
             | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }

@@ -90,10 +90,8 @@ impl Projection for GrantSets {
             | Area::Object(_)
             | Area::User(_)
             | Area::Credential(_)
-            | Area::Module(_)
             | Area::Escalation(_)
-            | Area::Agent(_)
-            | Area::App(_)
+            | Area::Feature(_)
             | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }

@@ -1,9 +1,6 @@
-//! The trait of a projection, and the registry of all of them. To add one, add a module and list it in [`PROJECTIONS`].
+//! The trait of a projection.
 
-use crate::{
-    access_index::AccessIndex, audit_history::AuditHistory, changes::Changes, directory::Directory,
-    grant_sets::GrantSets, rows::Spec,
-};
+use crate::{changes::Changes, rows::Spec};
 use charter_events::{Event, StoredEvent};
 use charter_policy::Policy;
 
@@ -40,12 +37,4 @@ pub trait Projection: Send + Sync {
         recorded: RecordedEvent<'_>,
         out: &mut Changes,
     ) -> Result<(), ApplyError>;
-}
-
-/// All projections.
-pub const PROJECTIONS: &[&dyn Projection] = &[&Directory, &GrantSets, &AccessIndex, &AuditHistory];
-
-/// Returns the projection with a name.
-pub fn projection(name: &str) -> Option<&'static dyn Projection> {
-    PROJECTIONS.iter().find(|projection| projection.spec().name == name).copied()
 }

@@ -8,11 +8,14 @@ use super::{
     entities::{entity, group, new_user, object, privileges, privileges_of, resource, role, user},
 };
 use charter_events::{
-    Actor, AgentEvent, AppEvent, Area, CatalogEvent, CredentialEvent, Effect, EscalationEvent, Event,
-    GrantEvent, GrantId, GrantIssued, GroupEvent, HistoryEvent, InstallationEvent, LogId, ModuleEvent,
-    ObjectEvent, OperationsEvent, PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
+    Actor, Area, CatalogEvent, CredentialEvent, Effect, EscalationEvent, Event, FeatureEvent, GrantEvent,
+    GrantId, GrantIssued, GroupEvent, HistoryEvent, InstallationEvent, LogId, ObjectEvent, OperationsEvent,
+    PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
 };
-use charter_policy::Policy;
+use charter_policy::{
+    Policy,
+    features::{self, Target},
+};
 use serde_json::{Value, json};
 
 /// A class of the schema.
@@ -104,10 +107,8 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Object(ObjectEvent::Transferred(e)) => managed(UPDATE, object(before, e.object)),
         Area::Object(ObjectEvent::InheritanceChanged(e)) => managed(UPDATE, object(before, e.object)),
         Area::Object(ObjectEvent::Deleted(e)) => managed(DELETE, object(before, e.object)),
-        Area::Module(event) => modules(before, event),
         Area::Escalation(event) => escalations(log_id, event),
-        Area::Agent(event) => agents(before, log_id, event),
-        Area::App(event) => apps(event),
+        Area::Feature(event) => feature(before, log_id, event),
         Area::User(event) => accounts(before, event),
         Area::Credential(event) => credentials(before, actor, event),
         Area::Operations(OperationsEvent::ProjectionRebuilt(e)) => {
@@ -253,57 +254,22 @@ fn access(
     classed
 }
 
-fn modules(before: &Policy, event: ModuleEvent<'_>) -> ClassifiedEvent {
-    let (activity, name) = match event {
-        ModuleEvent::Installed(e) => (CREATE, &e.module),
-        ModuleEvent::Upgraded(e) => (UPDATE, &e.module),
-        ModuleEvent::Assigned(e) => (UPDATE, &e.module),
-        ModuleEvent::Connected(e) => (UPDATE, &e.module),
-        ModuleEvent::Disconnected(e) => (UPDATE, &e.module),
-        ModuleEvent::UninstallRequested(e) => (UPDATE, &e.module),
-        ModuleEvent::UninstallRefused(e) => (UPDATE, &e.module),
-        ModuleEvent::UninstallAbandoned(e) => (UPDATE, &e.module),
-        ModuleEvent::DataDeleted(e) => (UPDATE, &e.module),
-        ModuleEvent::Uninstalled(e) => (DELETE, &e.module),
-        ModuleEvent::Acted(e) => match e.scope {
-            Scope::Object(id) => return managed(activity(OTHER, "Module Action"), object(before, id)),
-            Scope::Global => (activity(OTHER, "Module Action"), &e.module),
-        },
+fn feature(before: &Policy, log_id: LogId, event: FeatureEvent<'_>) -> ClassifiedEvent {
+    let operation = features::operation(before, event);
+    let activity = match operation.activity {
+        features::Activity::Create => CREATE,
+        features::Activity::Update => UPDATE,
+        features::Activity::Delete => DELETE,
+        features::Activity::Enroll => activity(6, "Enroll"),
+        features::Activity::Unenroll => activity(7, "Unenroll"),
+        features::Activity::Other(name) => activity(OTHER, name),
     };
-    managed(activity, entity("module", name, Some(name.as_str())))
-}
-
-fn agents(before: &Policy, log_id: LogId, event: AgentEvent<'_>) -> ClassifiedEvent {
-    let (activity, id) = match event {
-        AgentEvent::FleetSuspended(_) => return managed(UPDATE, entity("installation", log_id, None)),
-        AgentEvent::BootstrapIssued(e) if before.agent(e.agent).is_none() => {
-            return managed(CREATE, entity("agent", e.agent, Some(e.name.as_str())));
-        }
-        AgentEvent::BootstrapIssued(e) => (UPDATE, e.agent),
-        AgentEvent::Enrolled(e) => (activity(6, "Enroll"), e.agent),
-        AgentEvent::RotationRequested(e) => (UPDATE, e.agent),
-        AgentEvent::CredentialRotated(e) => (UPDATE, e.agent),
-        AgentEvent::SupersededCredentialUsed(e) => (activity(OTHER, "Superseded Credential Used"), e.agent),
-        AgentEvent::Connected(e) => (UPDATE, e.agent),
-        AgentEvent::JobQueued(e) => (activity(OTHER, "Job"), e.agent),
-        AgentEvent::JobStarted(e) => (activity(OTHER, "Job"), e.agent),
-        AgentEvent::JobProgressed(e) => (activity(OTHER, "Job"), e.agent),
-        AgentEvent::JobFinished(e) => (activity(OTHER, "Job"), e.agent),
-        AgentEvent::Disconnected(e) => (UPDATE, e.agent),
-        AgentEvent::BootstrapRevoked(e) => (UPDATE, e.agent),
-        AgentEvent::CredentialRevoked(e) => (activity(7, "Unenroll"), e.agent),
-        AgentEvent::Removed(e) => (DELETE, e.agent),
+    let target = match operation.target {
+        Target::Installation => entity("installation", log_id, None),
+        Target::Object(id) => object(before, id),
+        Target::Entity { kind, id, name } => entity(kind, id, name.as_deref()),
     };
-    managed(activity, entity("agent", id, before.agent(id).map(|agent| agent.name.as_str())))
-}
-
-fn apps(event: AppEvent<'_>) -> ClassifiedEvent {
-    let (activity, name) = match event {
-        AppEvent::DeployStarted(e) => (activity(OTHER, "Start Deploy"), &e.app),
-        AppEvent::Deployed(e) => (UPDATE, &e.app),
-        AppEvent::RolledBack(e) => (activity(OTHER, "Roll Back"), &e.app),
-    };
-    managed(activity, entity("app", name, Some(name.as_str())))
+    managed(activity, target)
 }
 
 /// The grant of an escalation has events of its own, which say who got which privileges.

@@ -7,7 +7,7 @@ use charter_events::{
     GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, ProfileField, RoleEvent, RoleId, Scope,
     SealedProfile, SeededRole, Slug, Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
 };
-use charter_policy::{ContentView, GrantView, Policy};
+use charter_policy::{ContentView, GrantView, Policy, features::undo_advice};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -244,13 +244,11 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Credential(CredentialEvent::SessionEnded(_) | CredentialEvent::SessionsEnded(_)) => {
             Undoability::NotUndone(NotUndoableReason::Session)
         }
-        Area::Module(charter_events::ModuleEvent::Acted(_)) | Area::Operations(_) => {
-            Undoability::Impossible(NotUndoableReason::Record)
-        }
+        Area::Operations(_) => Undoability::Impossible(NotUndoableReason::Record),
         Area::History(_) => Undoability::WithAnother,
-        Area::Module(_) => Undoability::Impossible(NotUndoableReason::Module),
-        Area::Agent(_) => Undoability::Impossible(NotUndoableReason::Agent),
-        Area::App(_) => Undoability::Impossible(NotUndoableReason::App),
+        Area::Feature(event) => Undoability::Impossible(
+            undo_advice(event).map_or(NotUndoableReason::Record, NotUndoableReason::Feature),
+        ),
         Area::Escalation(_) => Undoability::NotUndone(NotUndoableReason::Escalation),
     })
 }

@@ -91,10 +91,8 @@ impl UndoTarget {
             | Area::Object(ObjectEvent::Created(_) | ObjectEvent::Deleted(_))
             | Area::User(UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::Erased(_))
             | Area::Credential(_)
-            | Area::Module(_)
             | Area::Escalation(_)
-            | Area::Agent(_)
-            | Area::App(_)
+            | Area::Feature(_)
             | Area::History(_)
             | Area::Operations(_) => return None,
         })

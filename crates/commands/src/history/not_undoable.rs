@@ -1,6 +1,7 @@
 //! The reasons why a command can't be undone, for each of its events.
 
 use charter_events::Offset;
+use charter_policy::features::UndoAdvice;
 
 /// The largest number of reasons that are listed.
 pub const REASONS_LISTED_MAX: usize = 20;
@@ -14,18 +15,12 @@ pub enum NotUndoableReason {
     /// The document of a namespace determines its catalog.
     #[error("a catalog can't be undone: apply the earlier catalog file again")]
     Catalog,
-    /// A module was installed, started, stopped or uninstalled.
-    #[error("a change of a module can't be undone: install, upgrade or uninstall the module instead")]
-    Module,
+    /// The event belongs to a feature, such as modules, agents or deploys.
+    #[error("{}", .0.text)]
+    Feature(UndoAdvice),
     /// The event concerns an escalation or an eligibility.
     #[error("escalations and eligibilities are not undone: request, revoke, give or withdraw them")]
     Escalation,
-    /// The event concerns an agent or its job.
-    #[error("a change of an agent can't be undone: enroll or revoke the node instead")]
-    Agent,
-    /// The event concerns a deploy or a rollback.
-    #[error("a deploy can't be undone: use `charter deploy --rollback`, or deploy again")]
-    App,
     /// The event deleted an object.
     #[error("a deleted object can't be restored: create a new one")]
     Deleted,
@@ -73,10 +68,8 @@ impl NotUndoableReason {
         match self {
             Self::Beginning => "beginning",
             Self::Catalog => "catalog",
-            Self::Module => "module",
+            Self::Feature(advice) => advice.code,
             Self::Escalation => "escalation",
-            Self::Agent => "agent",
-            Self::App => "app",
             Self::Deleted => "deleted",
             Self::Erased => "erased",
             Self::Secret => "secret",

@@ -91,7 +91,7 @@ pub(crate) const fn may_widen_access(event: &Event) -> bool {
         Area::User(_) => false,
         Area::Credential(_) => false,
         Area::Escalation(event) => matches!(event, EscalationEvent::EligibilityGiven(_)),
-        Area::Module(_) | Area::Agent(_) | Area::App(_) | Area::History(_) | Area::Operations(_) => false,
+        Area::Feature(_) | Area::History(_) | Area::Operations(_) => false,
     }
 }
 

@@ -4,7 +4,7 @@
 use crate::tree::root;
 use anyhow::{Context, anyhow};
 use charter_bus_nats::{EventDoc, asyncapi};
-use charter_events::registry::schemas;
+use charter_events::schemas;
 use std::path::PathBuf;
 
 const FILE: &str = "event-schemas/asyncapi.yaml";

@@ -5,7 +5,7 @@
 
 use crate::{compat::schema, tree::root};
 use anyhow::{Context, anyhow};
-use charter_events::registry::schemas;
+use charter_events::schemas;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};

@@ -1,7 +1,10 @@
 //! Agents: their credentials, their connections, and their jobs.
 
-use super::{module::ModuleHost, payload};
-use crate::{AgentId, DisplayName, Hash, JobId, Namespace, ObjectId, PermissionKey, Slug, Timestamp, UserId};
+use super::module::ModuleHost;
+use crate::{
+    AgentId, DisplayName, Hash, JobId, Namespace, ObjectId, PermissionKey, Slug, Timestamp, UserId,
+    registry::payload,
+};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 

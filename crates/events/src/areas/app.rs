@@ -1,7 +1,6 @@
 //! Apps: the deploys that began, and the switches of version that their bucket showed. No configuration value is here.
 
-use super::payload;
-use crate::{ExternalId, ObjectId, Offset, UserId};
+use crate::{ExternalId, ObjectId, Offset, UserId, registry::payload};
 
 payload! {
     /// One class of a version.

@@ -1,9 +1,9 @@
 //! The catalog: the registered permission keys and object types.
 
-use super::payload;
 use crate::{
     key::PermissionKey,
     names::{ActionAlias, DisplayName, Namespace, ObjectType},
+    registry::payload,
 };
 
 payload! {

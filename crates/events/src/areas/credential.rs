@@ -1,10 +1,10 @@
 //! Credentials: their metadata, never a secret or its hash.
 
-use super::payload;
 use crate::{
     ids::{SessionId, TokenId, UserId},
     key::Pattern,
     names::DisplayName,
+    registry::payload,
     time::Timestamp,
 };
 

@@ -1,9 +1,8 @@
 //! Time-boxed escalation: who is eligible for a role, and what becomes of each request.
 
-use super::payload;
 use crate::{
     EligibilityId, EscalationId, GrantId, GroupId, Offset, RoleId, Scope, Subject, Timestamp, UserId,
-    duration_text,
+    duration_text, registry::payload,
 };
 
 payload! {
@@ -222,7 +221,7 @@ payload! {
     }
 }
 
-impl crate::EscalationEvent<'_> {
+impl super::EscalationEvent<'_> {
     /// Returns the escalation that the event is about.
     pub const fn escalation(&self) -> Option<EscalationId> {
         Some(match self {

@@ -1,11 +1,11 @@
 //! Grants: the assignment of access to a subject.
 
-use super::{is_default, payload};
 use crate::{
     access::{Affects, ChildTypes, Content, Effect, Scope, Subject},
     ids::{GrantId, GroupId, ObjectId, RoleId, UserId},
     key::PermissionKey,
     names::Namespace,
+    registry::{is_default, payload},
     time::Timestamp,
 };
 use serde::{Deserialize, Serialize};

@@ -1,9 +1,9 @@
 //! Groups: flat sets of users that grants can be issued to.
 
-use super::payload;
 use crate::{
     ids::{GroupId, UserId},
     names::{DisplayName, ExternalId, Slug},
+    registry::payload,
 };
 
 payload! {

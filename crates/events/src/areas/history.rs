@@ -1,7 +1,6 @@
 //! Records of what a command is for. Each is the first event of its command, and changes no permission.
 
-use super::payload;
-use crate::{envelope::Offset, names::ExternalId};
+use crate::{names::ExternalId, position::Offset, registry::payload};
 
 payload! {
     /// The other events of this command reverse an earlier command.

@@ -1,7 +1,7 @@
 //! The installation itself.
 
-use super::payload;
 use crate::names::DisplayName;
+use crate::registry::payload;
 
 payload! {
     /// The first event of every log. The seeded roles and core's catalog follow it in the same command.

@@ -1,33 +1,161 @@
-//! The payloads, one file for each area. Every payload refuses unknown members. A reader that does not know a member
-//! must stop, because a skipped revocation grants access.
+//! The registry of event types, and their payloads, one file for each area. One line here defines an event: the enum
+//! variant, type name, version, decoder, schema and export all result from it, and every `match` on its area without
+//! the new variant stops compiling.
+//!
+//! An area under `features` changes no access, so consumers match all of those in one arm, [`Area::Feature`].
+//! Escalation is potential access, and belongs to the core.
+//!
+//! A released version is frozen, except that it may gain an optional member. Any other change needs a new version: the
+//! old struct stays, with a `From` to the current one, and `upcast` names it here. It is converted when it is read.
 
-pub mod agent;
-pub mod app;
-pub mod catalog;
-pub mod credential;
-pub mod escalation;
-pub mod grant;
-pub mod group;
-pub mod history;
-pub mod installation;
-pub mod module;
-pub mod object;
-pub mod operations;
-pub mod role;
-pub mod user;
+mod agent;
+mod app;
+mod catalog;
+mod credential;
+mod escalation;
+mod grant;
+mod group;
+mod history;
+mod installation;
+mod module;
+mod object;
+mod operations;
+mod role;
+mod user;
 
-/// Defines a payload struct, with the derives that all payloads have.
-macro_rules! payload {
-    ($(#[$doc:meta])* $name:ident { $($(#[$field_attr:meta])* $field:ident: $type:ty),* $(,)? }) => {
-        $(#[$doc])*
-        #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-        #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-        #[serde(deny_unknown_fields)]
-        pub struct $name { $($(#[$field_attr])* pub $field: $type),* }
-    };
-}
-pub(crate) use payload;
+pub use agent::{AgentCertificate, AgentConnection, AgentRuntime, BootstrapToken, JobOrder, JobOutcome};
+pub use app::{AppClass, AppSwitch};
+pub use catalog::{AliasDefinition, ObjectTypeDefinition, PermissionDefinition};
+pub use escalation::{Eligibility, EscalationRequest, EscalationRules};
+pub use grant::EndedBy;
+pub use module::{ModuleHost, ModuleRelease};
+pub use role::SeededRole;
 
-pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
-    *value == T::default()
+use crate::registry::{DecodeError, EventType, areas, from_json, registry};
+
+areas! {
+    core {
+        Installation(InstallationEvent) in installation {
+            Created = "installation.created" v 1 InstallationCreated;
+        }
+        Catalog(CatalogEvent) in catalog {
+            PermissionsRegistered = "catalog.permissions_registered" v 1 PermissionsRegistered;
+            PermissionsDeprecated = "catalog.permissions_deprecated" v 1 PermissionsDeprecated;
+            PermissionsRemoved = "catalog.permissions_removed" v 1 PermissionsRemoved;
+            ObjectTypesRegistered = "catalog.object_types_registered" v 1 ObjectTypesRegistered;
+            ObjectTypesRemoved = "catalog.object_types_removed" v 1 ObjectTypesRemoved;
+        }
+        Role(RoleEvent) in role {
+            Created = "role.created" v 1 RoleCreated;
+            Renamed = "role.renamed" v 1 RoleRenamed;
+            PermissionsChanged = "role.permissions_changed" v 1 RolePermissionsChanged;
+            Deleted = "role.deleted" v 1 RoleDeleted;
+        }
+        Group(GroupEvent) in group {
+            Created = "group.created" v 1 GroupCreated;
+            Renamed = "group.renamed" v 1 GroupRenamed;
+            SlugChanged = "group.slug_changed" v 1 GroupSlugChanged;
+            ExternalIdChanged = "group.external_id_changed" v 1 GroupExternalIdChanged;
+            MemberAdded = "group.member_added" v 1 GroupMemberAdded;
+            MemberRemoved = "group.member_removed" v 1 GroupMemberRemoved;
+            Deleted = "group.deleted" v 1 GroupDeleted;
+        }
+        Grant(GrantEvent) in grant {
+            Issued = "grant.issued" v 1 GrantIssued;
+            Revoked = "grant.revoked" v 1 GrantRevoked;
+            Ended = "grant.ended" v 1 GrantEnded;
+            Expired = "grant.expired" v 1 GrantExpired;
+            KeysRemoved = "grant.keys_removed" v 1 GrantKeysRemoved;
+        }
+        Object(ObjectEvent) in object {
+            Created = "object.created" v 1 ObjectCreated;
+            Renamed = "object.renamed" v 1 ObjectRenamed;
+            Moved = "object.moved" v 1 ObjectMoved;
+            Transferred = "object.transferred" v 1 ObjectTransferred;
+            InheritanceChanged = "object.inheritance_changed" v 1 ObjectInheritanceChanged;
+            Deleted = "object.deleted" v 1 ObjectDeleted;
+        }
+        User(UserEvent) in user {
+            Invited = "user.invited" v 1 UserInvited;
+            Registered = "user.registered" v 1 UserRegistered;
+            ProfileChanged = "user.profile_changed" v 1 UserProfileChanged;
+            Suspended = "user.suspended" v 1 UserSuspended;
+            Reactivated = "user.reactivated" v 1 UserReactivated;
+            DeletionScheduled = "user.deletion_scheduled" v 1 UserDeletionScheduled;
+            DeletionCancelled = "user.deletion_cancelled" v 1 UserDeletionCancelled;
+            Erased = "user.erased" v 1 UserErased;
+        }
+        Credential(CredentialEvent) in credential {
+            PasswordChanged = "credential.password_changed" v 1 CredentialPasswordChanged;
+            TokenIssued = "credential.token_issued" v 1 CredentialTokenIssued;
+            TokenRenewed = "credential.token_renewed" v 1 CredentialTokenRenewed;
+            TokenRevoked = "credential.token_revoked" v 1 CredentialTokenRevoked;
+            SessionEnded = "credential.session_ended" v 1 CredentialSessionEnded;
+            SessionsEnded = "credential.sessions_ended" v 1 CredentialSessionsEnded;
+        }
+        Operations(OperationsEvent) in operations {
+            ProjectionRebuilt = "operations.projection_rebuilt" v 1 ProjectionRebuilt;
+            ProjectionSkipped = "operations.projection_skipped" v 1 ProjectionSkipped;
+            BackupTaken = "operations.backup_taken" v 1 BackupTaken;
+            BackupRestored = "operations.backup_restored" v 1 BackupRestored;
+            ClockCorrected = "operations.clock_corrected" v 1 ClockCorrected;
+        }
+        History(HistoryEvent) in history {
+            Undone = "history.undone" v 1 HistoryUndone;
+            SetApplied = "history.set_applied" v 1 HistorySetApplied;
+        }
+        Escalation(EscalationEvent) in escalation {
+            EligibilityGiven = "escalation.eligibility_given" v 1 EligibilityGiven;
+            Requested = "escalation.requested" v 1 EscalationRequested;
+            Clamped = "escalation.clamped" v 1 EscalationClamped;
+            Denied = "escalation.denied" v 1 EscalationDenied;
+            Approved = "escalation.approved" v 1 EscalationApproved;
+            Activated = "escalation.activated" v 1 EscalationActivated;
+            AlarmRaised = "escalation.alarm_raised" v 1 EscalationAlarmRaised;
+            Extended = "escalation.extended" v 1 EscalationExtended;
+            Revoked = "escalation.revoked" v 1 EscalationRevoked;
+            Cancelled = "escalation.cancelled" v 1 EscalationCancelled;
+            Expired = "escalation.expired" v 1 EscalationExpired;
+            Reviewed = "escalation.reviewed" v 1 EscalationReviewed;
+            EligibilityWithdrawn = "escalation.eligibility_withdrawn" v 1 EligibilityWithdrawn;
+            Notified = "escalation.notified" v 1 EscalationNotified;
+        }
+    }
+    features {
+        Module(ModuleEvent) in module {
+            Installed = "module.installed" v 1 ModuleInstalled;
+            Upgraded = "module.upgraded" v 1 ModuleUpgraded;
+            Assigned = "module.assigned" v 1 ModuleAssigned;
+            Connected = "module.connected" v 1 ModuleConnected;
+            Disconnected = "module.disconnected" v 1 ModuleDisconnected;
+            Acted = "module.acted" v 1 ModuleActed;
+            UninstallRequested = "module.uninstall_requested" v 1 ModuleUninstallRequested;
+            UninstallRefused = "module.uninstall_refused" v 1 ModuleUninstallRefused;
+            UninstallAbandoned = "module.uninstall_abandoned" v 1 ModuleUninstallAbandoned;
+            DataDeleted = "module.data_deleted" v 1 ModuleDataDeleted;
+            Uninstalled = "module.uninstalled" v 1 ModuleUninstalled;
+        }
+        Agent(AgentEvent) in agent {
+            BootstrapIssued = "agent.bootstrap_issued" v 1 AgentBootstrapIssued;
+            Enrolled = "agent.enrolled" v 1 AgentEnrolled;
+            RotationRequested = "agent.rotation_requested" v 1 AgentRotationRequested;
+            CredentialRotated = "agent.credential_rotated" v 1 AgentCredentialRotated;
+            SupersededCredentialUsed = "agent.superseded_credential_used" v 1 AgentSupersededCredentialUsed;
+            Connected = "agent.connected" v 1 AgentConnected;
+            JobQueued = "agent.job_queued" v 1 AgentJobQueued;
+            JobStarted = "agent.job_started" v 1 AgentJobStarted;
+            JobProgressed = "agent.job_progressed" v 1 AgentJobProgressed;
+            JobFinished = "agent.job_finished" v 1 AgentJobFinished;
+            Disconnected = "agent.disconnected" v 1 AgentDisconnected;
+            FleetSuspended = "agent.fleet_suspended" v 1 AgentFleetSuspended;
+            BootstrapRevoked = "agent.bootstrap_revoked" v 1 AgentBootstrapRevoked;
+            CredentialRevoked = "agent.credential_revoked" v 1 AgentCredentialRevoked;
+            Removed = "agent.removed" v 1 AgentRemoved;
+        }
+        App(AppEvent) in app {
+            DeployStarted = "app.deploy_started" v 1 AppDeployStarted;
+            Deployed = "app.deployed" v 1 AppDeployed;
+            RolledBack = "app.rolled_back" v 1 AppRolledBack;
+        }
+    }
 }

@@ -1,7 +1,6 @@
 //! Modules: their installation, where they run, what they did, and the steps of their uninstallation.
 
-use super::payload;
-use crate::{DisplayName, Hash, Namespace, PermissionKey, Scope};
+use crate::{DisplayName, Hash, Namespace, PermissionKey, Scope, registry::payload};
 use uuid::Uuid;
 
 payload! {

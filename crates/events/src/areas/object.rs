@@ -1,9 +1,9 @@
 //! Objects: anything a grant can be scoped to. A folder is an object of core type `folder`.
 
-use super::payload;
 use crate::{
     ids::{ObjectId, UserId},
     names::{DisplayName, ExternalId, ObjectType},
+    registry::payload,
 };
 
 payload! {

@@ -1,10 +1,10 @@
 //! Records of what operators do. None of them changes any permission.
 
-use super::payload;
 use crate::{
-    envelope::{Hash, Offset},
     ids::UserId,
     names::Slug,
+    position::{Hash, Offset},
+    registry::payload,
     time::Timestamp,
 };
 

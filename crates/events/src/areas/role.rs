@@ -1,11 +1,11 @@
 //! Roles: named, reusable sets of permissions.
 
-use super::payload;
 use crate::{
     access::RoleScope,
     ids::RoleId,
     key::Pattern,
     names::{DisplayName, Slug},
+    registry::payload,
 };
 use serde::{Deserialize, Serialize};
 

@@ -1,8 +1,8 @@
 //! Users and their lifecycle.
 
-use super::payload;
 use crate::{
     ids::UserId,
+    registry::payload,
     time::Timestamp,
     users::{ProfileField, SealedProfile, UserKind},
 };

@@ -2,8 +2,8 @@
 //!
 //! The product's registry has no second version yet.
 
-use super::{DecodeError, EventType, from_json};
-use crate::{access::RoleScope, areas::payload, ids::RoleId, key::Pattern, names::Slug};
+use super::{DecodeError, EventType, from_json, payload};
+use crate::{access::RoleScope, ids::RoleId, key::Pattern, names::Slug};
 
 payload! {
     /// Roles in their first version: every role could be assigned anywhere.

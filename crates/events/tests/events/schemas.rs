@@ -4,7 +4,7 @@
 
 #![expect(clippy::panic, reason = "a test's helpers fail it")]
 
-use charter_events::{EVENT_TYPES, Event, registry::schemas};
+use charter_events::{AREAS, EVENT_TYPES, Event, schemas};
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -150,22 +150,6 @@ fn payload_that_is_not_a_json_object_is_rejected() {
 
 #[test]
 fn type_names_are_unique_and_have_area_and_past_tense() {
-    let areas = [
-        "installation",
-        "catalog",
-        "role",
-        "group",
-        "grant",
-        "object",
-        "user",
-        "credential",
-        "operations",
-        "history",
-        "module",
-        "escalation",
-        "agent",
-        "app",
-    ];
     let irregular = [
         "ended",
         "projection_rebuilt",
@@ -179,7 +163,7 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
     assert_eq!(names.len(), EVENT_TYPES.len(), "each name is unique");
     for name in names {
         let (area, verb) = name.split_once('.').unwrap();
-        assert!(areas.contains(&area), "{name}");
+        assert!(AREAS.contains(&area), "{name}");
         assert!(verb.bytes().all(|b| b.is_ascii_lowercase() || b == b'_'), "{name}");
         assert!(verb.ends_with("ed") || irregular.contains(&verb), "{name}");
     }

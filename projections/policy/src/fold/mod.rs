@@ -3,15 +3,12 @@
 //!
 //! An event that does not fit the state is an error, never skipped: a skipped revocation grants access.
 
-mod agent;
-mod app;
 mod catalog;
 mod credential;
 mod escalation;
 mod grant;
 mod group;
 mod makers;
-mod module;
 mod object;
 pub(crate) mod reverse_index;
 mod role;
@@ -19,6 +16,7 @@ mod user;
 
 use crate::{
     ClockCorrection, FoldError, Policy,
+    features::FoldContext,
     index::{GroupIx, KeyIx, ObjectIx, RoleIx, UserIx},
 };
 use charter_events::{
@@ -102,9 +100,9 @@ impl Fold<'_> {
             Area::Credential(CredentialEvent::SessionsEnded(e)) => self.sessions_ended(e),
             Area::Operations(OperationsEvent::ProjectionSkipped(e)) => self.projection_skipped(e),
             Area::Operations(OperationsEvent::ClockCorrected(e)) => self.clock_corrected(e),
-            Area::Module(event) => self.module_event(event),
-            Area::Agent(event) => self.agent_event(event),
-            Area::App(event) => self.app_event(event),
+            Area::Feature(event) => {
+                self.policy.features.apply(event, FoldContext { meta: self.meta, type_name: self.event })
+            }
             Area::Escalation(event) => self.escalation_event(event),
             Area::History(_)
             | Area::Operations(OperationsEvent::ProjectionRebuilt(_))

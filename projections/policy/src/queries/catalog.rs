@@ -1,21 +1,9 @@
 //! Queries for permissions and object types.
 
-use crate::{
-    InstalledModule, ObjectTypeView, PermissionView, Policy, index::KeyIx, state::catalog::TypeFacts,
-};
+use crate::{ObjectTypeView, PermissionView, Policy, index::KeyIx, state::catalog::TypeFacts};
 use charter_events::Namespace;
 
 impl Policy {
-    /// Returns the installed module of a name.
-    pub fn module(&self, name: &str) -> Option<&InstalledModule> {
-        self.modules.get(name)
-    }
-
-    /// Returns the installed modules, ordered by name.
-    pub fn modules(&self) -> impl Iterator<Item = (&Namespace, &InstalledModule)> {
-        self.modules.iter()
-    }
-
     /// Returns the permissions of a namespace, ordered by key.
     pub fn permissions_in(&self, namespace: &Namespace) -> impl Iterator<Item = PermissionView<'_>> {
         self.permissions().filter(move |permission| permission.key.is_in(namespace))

@@ -1,8 +1,6 @@
 //! Queries for the data of a policy, by area: look-ups by id and by name, and lists in order of creation. Must not
 //! decide anything.
 
-mod agents;
-mod apps;
 mod catalog;
 pub(crate) mod escalations;
 mod grants;

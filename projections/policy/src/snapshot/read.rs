@@ -27,10 +27,8 @@ impl Head {
             version: self.version,
             recorded_at: self.recorded_at,
             installation: self.installation,
-            agents: self.agents.into_iter().map(|agent| (agent.id, agent)).collect(),
-            apps: self.apps.into_iter().map(|(name, deploys)| (name, std::sync::Arc::new(deploys))).collect(),
+            features: self.features,
             escalations: self.escalations,
-            modules: self.modules.into_iter().collect(),
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),
             clock_corrections: std::sync::Arc::new(self.clock_corrections),
             ..Policy::default()

@@ -31,10 +31,8 @@ pub(super) struct Head {
     pub(super) ended_sessions: Vec<(u128, UserIx, Timestamp)>,
     pub(super) skipped: Vec<(Slug, Offset)>,
     pub(super) clock_corrections: Vec<crate::ClockCorrection>,
-    pub(super) modules: Vec<(Namespace, crate::InstalledModule)>,
     pub(super) escalations: crate::state::escalations::Escalations,
-    pub(super) agents: Vec<crate::Agent>,
-    pub(super) apps: Vec<(ExternalId, crate::AppDeploys)>,
+    pub(super) features: crate::features::Features,
 }
 
 #[derive(Serialize, Deserialize)]

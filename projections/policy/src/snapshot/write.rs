@@ -26,10 +26,8 @@ impl Head {
             clock_corrections: policy.clock_corrections.to_vec(),
             recorded_at: policy.recorded_at,
             installation: policy.installation.clone(),
-            agents: policy.agents().cloned().collect(),
-            apps: policy.apps().map(|(name, deploys)| (name.clone(), deploys.clone())).collect(),
+            features: policy.features.clone(),
             escalations: policy.escalations.clone(),
-            modules: policy.modules.clone().into_iter().collect(),
             keys: keys(policy),
             types: types(policy),
             revisions: policy

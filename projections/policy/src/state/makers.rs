@@ -1,8 +1,19 @@
 //! The makers of one credential: the other users who may know it.
 
-use crate::{MakerLimit, index::UserIx};
+use crate::index::UserIx;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+
+/// Where it matters that a user may know a credential. Each includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum MakerLimit {
+    /// The two users count as one in approvals. The maker was a permanent administrator, with nothing to gain.
+    Approvals,
+    /// The account must not come to administer Charter. The credential may as well be its user's alone.
+    Administration,
+    /// The account must gain nothing that the maker lacks. The maker has seen the secret.
+    EveryGain,
+}
 
 /// Another user who may know a credential.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

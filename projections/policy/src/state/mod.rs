@@ -1,15 +1,12 @@
 //! The data of a policy, by area. Arrays that the evaluator reads are separate from data that is only displayed. Each
 //! area owns its indexes, and the fold keeps them consistent. Must not know events.
 
-pub(crate) mod agents;
-pub(crate) mod apps;
 pub(crate) mod catalog;
 pub(crate) mod credentials;
 pub(crate) mod escalations;
 pub(crate) mod grants;
 pub(crate) mod keys;
 pub(crate) mod makers;
-pub(crate) mod modules;
 pub(crate) mod objects;
 pub(crate) mod roles;
 pub(crate) mod users;

@@ -1,7 +1,6 @@
 //! Users, groups and memberships.
 
 use crate::{
-    UserStatus,
     entries::SubjectGrant,
     index::{GroupIx, ObjectIx, UserIx},
     intern::Interner,
@@ -138,5 +137,33 @@ impl Groups {
         self.facts.push(facts);
         self.members.push(PersistentSet::default());
         self.grants.push(PersistentSet::default());
+    }
+}
+
+/// The status of an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
+pub enum UserStatus {
+    /// The user can sign in and has their permissions.
+    Active,
+    /// The invitation is not accepted yet. Grants can be issued already.
+    Invited,
+    /// The account is blocked. It keeps all its data.
+    Suspended,
+    /// The account is blocked and will be erased.
+    AwaitingDeletion,
+    /// The account is erased. Only its id stays known.
+    Erased,
+}
+
+impl UserStatus {
+    /// Returns the name used in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Active => "active",
+            Self::Invited => "invited",
+            Self::Suspended => "suspended",
+            Self::AwaitingDeletion => "awaiting_deletion",
+            Self::Erased => "erased",
+        }
     }
 }

@@ -5,12 +5,9 @@
 //! looks those up, and an erased user has none.
 
 mod access;
-mod agents;
-mod apps;
 mod entry;
 mod escalations;
 mod members;
-mod modules;
 mod objects;
 mod operations;
 mod tables;
@@ -22,10 +19,10 @@ use crate::{
     rows::Spec,
 };
 use charter_events::{
-    Area, CatalogEvent, CredentialEvent, Event, GrantEvent, GroupEvent, InstallationEvent, ObjectEvent,
-    OperationsEvent, RoleEvent, UserEvent,
+    Area, CatalogEvent, CredentialEvent, Event, FeatureEvent, GrantEvent, GroupEvent, InstallationEvent,
+    ObjectEvent, OperationsEvent, RoleEvent, UserEvent,
 };
-use charter_policy::Policy;
+use charter_policy::{Policy, features};
 use entry::Entry;
 
 /// The projection of all events, for audits.
@@ -70,10 +67,8 @@ fn entry_of<'a>(entry: Entry<'a>, event: &Event) -> Result<Entry<'a>, ApplyError
         Area::Credential(event) => credential_entry(entry, event)?,
         Area::Operations(event) => operations_entry(entry, event),
         Area::History(event) => entry.history_event(event),
-        Area::Module(event) => entry.module_event(event),
         Area::Escalation(event) => entry.escalation_event(event),
-        Area::Agent(event) => entry.agent_event(event),
-        Area::App(event) => entry.app_event(event),
+        Area::Feature(event) => feature_entry(entry, event),
     })
 }
 
@@ -173,4 +168,31 @@ fn operations_entry<'a>(entry: Entry<'a>, event: OperationsEvent<'_>) -> Entry<'
         OperationsEvent::BackupRestored(e) => entry.backup_restored(e),
         OperationsEvent::ClockCorrected(e) => entry.clock_corrected(e),
     }
+}
+
+fn feature_entry<'a>(entry: Entry<'a>, event: FeatureEvent<'_>) -> Entry<'a> {
+    let details = features::audit_details(entry.before, event);
+    let mut entry = entry.asked_by(details.asked_by);
+    if let Some(object) = details.object {
+        entry = entry.object(object);
+    }
+    if let Some(scope) = details.scope {
+        entry = entry.scope(scope);
+    }
+    for term in &details.search_terms {
+        entry = entry.search_term(term);
+    }
+    if let Some(summary) = details.summary {
+        entry = entry.search_term(&summary).new_value("summary", summary);
+    }
+    for (name, value) in details.old_values {
+        entry = entry.old_value(name, value);
+    }
+    for (name, value) in details.new_values {
+        entry = entry.new_value(name, value);
+    }
+    for (name, items) in &details.new_lists {
+        entry = entry.new_list(name, items.iter().map(String::as_str));
+    }
+    entry
 }

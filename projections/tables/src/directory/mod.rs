@@ -84,10 +84,8 @@ impl Projection for Directory {
                 | CredentialEvent::SessionEnded(_)
                 | CredentialEvent::SessionsEnded(_),
             )
-            | Area::Module(_)
             | Area::Escalation(_)
-            | Area::Agent(_)
-            | Area::App(_)
+            | Area::Feature(_)
             | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }

@@ -23,20 +23,27 @@ pub(crate) fn full_history() -> Vec<(EventMeta, Event)> {
     add_examples(add_deletions(add_resources(add_users(history)))).into_events()
 }
 
-/// The examples of these events are about one module, agent, escalation and app, in the order of the registry.
+/// The examples of each of these areas tell one story, in the order of the registry.
 fn add_examples(history: History) -> History {
+    let example = |kind: &EventType| {
+        let path =
+            format!("{}/../../event-schemas/examples/{}.v1.json", env!("CARGO_MANIFEST_DIR"), kind.name);
+        Event::decode(kind.name, 1, &std::fs::read(path).unwrap()).unwrap()
+    };
+    let is_told_by_examples = |event: &Event| {
+        matches!(
+            event.area(),
+            Area::Operations(OperationsEvent::ClockCorrected(_))
+                | Area::History(_)
+                | Area::Escalation(_)
+                | Area::Feature(_)
+        )
+    };
     EVENT_TYPES
         .iter()
-        .filter(|kind| {
-            ["operations.clock_", "history.", "module.", "agent.", "escalation.", "app."]
-                .iter()
-                .any(|area| kind.name.starts_with(area))
-        })
-        .fold(history, |history, kind| {
-            let path =
-                format!("{}/../../event-schemas/examples/{}.v1.json", env!("CARGO_MANIFEST_DIR"), kind.name);
-            history.event(Event::decode(kind.name, 1, &std::fs::read(path).unwrap()).unwrap())
-        })
+        .map(example)
+        .filter(is_told_by_examples)
+        .fold(history, |history, event| history.event(event))
 }
 
 fn add_users(history: History) -> History {

@@ -149,9 +149,7 @@ impl<'s> Reader<'s> {
                 | CredentialEvent::SessionEnded(_)
                 | CredentialEvent::SessionsEnded(_),
             )
-            | Area::Module(_)
-            | Area::Agent(_)
-            | Area::App(_)
+            | Area::Feature(_)
             | Area::History(_)
             | Area::Operations(_) => Visibility::All,
         }

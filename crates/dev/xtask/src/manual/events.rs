@@ -1,7 +1,7 @@
 //! The table of event types, from the descriptions of their schemas.
 
 use anyhow::Context;
-use charter_events::registry::schemas;
+use charter_events::schemas;
 use serde_json::Value;
 
 pub(super) fn table() -> anyhow::Result<String> {

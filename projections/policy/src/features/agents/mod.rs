@@ -1,9 +1,18 @@
 //! The agents and their jobs. No decision depends on them.
 
-use charter_events::{
-    AgentCertificate, AgentConnection, AgentId, AgentRuntime, BootstrapToken, DisplayName, Hash, JobId,
-    JobOrder, JobOutcome, Slug, Timestamp, UserId,
+mod audit;
+mod fold;
+
+use super::{
+    AuditDetails, Operation, UndoAdvice,
+    feature::{Feature, FoldContext, as_entries},
 };
+use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use charter_events::{
+    AgentCertificate, AgentConnection, AgentEvent, AgentId, AgentRuntime, BootstrapToken, DisplayName, Hash,
+    JobId, JobOrder, JobOutcome, Slug, Timestamp, UserId,
+};
+use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -161,5 +170,78 @@ impl AgentCredential {
     pub fn is_rotation_due(&self, now: Timestamp) -> bool {
         self.rotation_requested
             || now.saturating_add_micros(ROTATE_BEFORE_MICROS) >= self.certificate.expires_at
+    }
+}
+
+/// All agents, by id.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(super) struct Agents(#[serde(with = "as_entries")] OrdMap<AgentId, Arc<Agent>>);
+
+impl Feature for Agents {
+    type Event<'a> = AgentEvent<'a>;
+
+    fn apply(&mut self, event: AgentEvent<'_>, context: FoldContext<'_>) -> Result<(), FoldError> {
+        fold::Fold { agents: &mut self.0, context }.apply(event)
+    }
+
+    fn digest(&self, digest: &mut DigestWriter) {
+        for agent in self.0.values() {
+            digest.text("agent");
+            digest.id(agent.id.as_uuid());
+            digest.text(agent.name.as_str());
+            digest.optional(agent.token.as_ref(), |digest, token| digest.bytes(token.hash.as_bytes()));
+            digest.optional(agent.connection.as_ref(), |digest, connection| digest.id(connection.id));
+            digest.optional(agent.credential.as_ref(), |digest, held| {
+                digest.bytes(held.certificate.fingerprint.as_bytes());
+                digest.optional(held.superseded, |digest, old| digest.bytes(old.fingerprint.as_bytes()));
+                digest.debug(&(held.suspended, held.rotation_requested));
+            });
+            for job in &agent.jobs {
+                digest.text(job.state.as_str());
+                digest.id(job.id.as_uuid());
+            }
+        }
+    }
+
+    fn audit_details(before: &Policy, event: AgentEvent<'_>) -> AuditDetails {
+        audit::details(before, event)
+    }
+
+    fn operation(before: &Policy, event: AgentEvent<'_>) -> Operation {
+        audit::operation(before, event)
+    }
+
+    fn undo_advice(_: AgentEvent<'_>) -> Option<UndoAdvice> {
+        Some(UndoAdvice {
+            code: "agent",
+            text: "a change of an agent can't be undone: enroll or revoke the node instead",
+        })
+    }
+}
+
+impl Policy {
+    /// Returns an agent.
+    pub fn agent(&self, id: AgentId) -> Option<&Agent> {
+        self.features.agents.0.get(&id).map(Arc::as_ref)
+    }
+
+    /// Returns all agents, ordered by id.
+    pub fn agents(&self) -> impl Iterator<Item = &Agent> {
+        self.features.agents.0.values().map(Arc::as_ref)
+    }
+
+    /// Returns the agent with an id or a name. No name has the form of an id.
+    pub fn find_agent(&self, text: &str) -> Option<&Agent> {
+        match text.parse() {
+            Ok(id) => self.agent(id),
+            Err(_) => self.agents().find(|agent| agent.name.as_str() == text),
+        }
+    }
+
+    /// Returns the agent whose newest certificate has a public key.
+    pub fn agent_with_key(&self, public_key: Hash) -> Option<&Agent> {
+        self.agents().find(|agent| {
+            agent.credential.as_ref().is_some_and(|held| held.certificate.public_key == public_key)
+        })
     }
 }

@@ -1,13 +1,22 @@
 //! Applies the events of modules.
 
-use super::{Fold, FoldResult};
-use crate::{InstalledModule, ModuleConnection, UninstallStage};
+use super::{InstalledModule, ModuleConnection, UninstallStage};
+use crate::{FoldError, features::feature::FoldContext};
 use charter_events::{
     ModuleAssigned, ModuleEvent, ModuleInstalled, ModuleUninstallRequested, ModuleUpgraded, Namespace,
 };
+use imbl::OrdMap;
+
+type FoldResult = Result<(), FoldError>;
+
+/// One event being applied.
+pub(super) struct Fold<'a> {
+    pub(super) modules: &'a mut OrdMap<Namespace, InstalledModule>,
+    pub(super) context: FoldContext<'a>,
+}
 
 impl Fold<'_> {
-    pub(super) fn module_event(&mut self, event: ModuleEvent<'_>) -> FoldResult {
+    pub(super) fn apply(&mut self, event: ModuleEvent<'_>) -> FoldResult {
         match event {
             ModuleEvent::Installed(e) => self.module_installed(e),
             ModuleEvent::Upgraded(e) => self.module_upgraded(e),
@@ -28,17 +37,17 @@ impl Fold<'_> {
     }
 
     fn module_installed(&mut self, e: &ModuleInstalled) -> FoldResult {
-        if self.policy.modules.contains_key(&e.module) {
-            return Err(self.already_exists("module", &e.module));
+        if self.modules.contains_key(&e.module) {
+            return Err(self.context.already_exists("module", &e.module));
         }
         let module = InstalledModule {
             release: e.release.clone(),
-            installed_at: self.meta.recorded_at,
+            installed_at: self.context.meta.recorded_at,
             host: None,
             connection: ModuleConnection::Starting,
             uninstall: UninstallStage::None,
         };
-        self.policy.modules.insert(e.module.clone(), module);
+        self.modules.insert(e.module.clone(), module);
         Ok(())
     }
 
@@ -53,13 +62,16 @@ impl Fold<'_> {
     }
 
     fn uninstall_requested(&mut self, e: &ModuleUninstallRequested) -> FoldResult {
-        let stage =
-            if e.force { UninstallStage::Removing } else { UninstallStage::Requested(self.meta.offset) };
+        let stage = if e.force {
+            UninstallStage::Removing
+        } else {
+            UninstallStage::Requested(self.context.meta.offset)
+        };
         self.set_uninstall_stage(&e.module, stage)
     }
 
     fn module_uninstalled(&mut self, name: &Namespace) -> FoldResult {
-        self.policy.modules.remove(name).map(drop).ok_or_else(|| self.missing("module", name))
+        self.modules.remove(name).map(drop).ok_or_else(|| self.context.missing("module", name))
     }
 
     fn set_connection(&mut self, name: &Namespace, connection: ModuleConnection) -> FoldResult {
@@ -71,6 +83,6 @@ impl Fold<'_> {
     }
 
     fn change_module(&mut self, name: &Namespace, change: impl FnOnce(&mut InstalledModule)) -> FoldResult {
-        self.policy.modules.get_mut(name).map(change).ok_or_else(|| self.missing("module", name))
+        self.modules.get_mut(name).map(change).ok_or_else(|| self.context.missing("module", name))
     }
 }

@@ -1,26 +1,37 @@
 //! Applies the events of agents.
 
-use super::{Fold, FoldResult};
-use crate::{Agent, AgentCredential, Job, JobState, SupersededCertificate};
+use super::{Agent, AgentCredential, Job, JobState, SupersededCertificate};
+use crate::{FoldError, features::feature::FoldContext};
 use charter_events::{
     AgentBootstrapIssued, AgentCertificate, AgentEvent, AgentId, AgentJobQueued, JobId, JobOutcome,
 };
+use imbl::OrdMap;
 use std::sync::Arc;
 
 /// Older finished jobs of an agent are only in the log.
 const FINISHED_JOBS_KEPT: usize = 100;
 
+type FoldResult = Result<(), FoldError>;
+
+/// One event being applied.
+pub(super) struct Fold<'a> {
+    pub(super) agents: &'a mut OrdMap<AgentId, Arc<Agent>>,
+    pub(super) context: FoldContext<'a>,
+}
+
 impl Fold<'_> {
-    pub(super) fn agent_event(&mut self, event: AgentEvent<'_>) -> FoldResult {
-        let now = self.meta.recorded_at;
+    pub(super) fn apply(&mut self, event: AgentEvent<'_>) -> FoldResult {
+        let now = self.context.meta.recorded_at;
         match event {
             AgentEvent::BootstrapIssued(e) => self.bootstrap_issued(e),
             AgentEvent::Enrolled(e) => self.change_agent(e.agent, |agent| {
                 agent.credential = Some(credential(&e.certificate, None));
-                (agent.token, agent.last_seen) = (None, Some(now));
+                agent.token = None;
+                agent.last_seen = Some(now);
             }),
             AgentEvent::RotationRequested(e) => self.change_certificates(e.agent, |held| {
-                (held.rotation_requested, held.suspended) = (true, false);
+                held.rotation_requested = true;
+                held.suspended = false;
             }),
             AgentEvent::CredentialRotated(e) => self.change_certificates(e.agent, |held| {
                 let fingerprint = held.certificate.fingerprint;
@@ -34,11 +45,14 @@ impl Fold<'_> {
                 held.superseded.iter_mut().for_each(|old| old.misused = true);
             }),
             AgentEvent::Connected(e) => self.change_agent(e.agent, |agent| {
-                (agent.connection, agent.last_seen) = (Some(e.connection.clone()), Some(now));
-                (agent.version, agent.runtimes) = (Some(e.version.clone()), e.runtimes.clone());
+                agent.connection = Some(e.connection.clone());
+                agent.last_seen = Some(now);
+                agent.version = Some(e.version.clone());
+                agent.runtimes = e.runtimes.clone();
             }),
             AgentEvent::Disconnected(e) => self.change_agent(e.agent, |agent| {
-                (agent.connection, agent.last_seen) = (None, agent.last_seen.max(e.last_seen));
+                agent.connection = None;
+                agent.last_seen = agent.last_seen.max(e.last_seen);
             }),
             AgentEvent::JobQueued(e) => self.job_queued(e),
             AgentEvent::JobStarted(e) => {
@@ -51,15 +65,16 @@ impl Fold<'_> {
                 }
             }),
             AgentEvent::JobFinished(e) => self.change_job(e.agent, e.job, |job| {
-                (job.state, job.detail) = (JobState::Finished(e.outcome, now), e.detail.clone());
+                job.state = JobState::Finished(e.outcome, now);
+                job.detail = e.detail.clone();
             }),
             AgentEvent::FleetSuspended(_) => {
-                self.policy.agents.clone().keys().try_for_each(|id| self.suspend_agent(*id))
+                self.agents.clone().keys().try_for_each(|id| self.suspend_agent(*id))
             }
             AgentEvent::BootstrapRevoked(e) => self.change_agent(e.agent, |agent| agent.token = None),
             AgentEvent::CredentialRevoked(e) => self.change_agent(e.agent, |agent| agent.credential = None),
             AgentEvent::Removed(e) => {
-                self.policy.agents.remove(&e.agent).map(drop).ok_or_else(|| self.missing("agent", &e.agent))
+                self.agents.remove(&e.agent).map(drop).ok_or_else(|| self.context.missing("agent", &e.agent))
             }
         }
     }
@@ -76,7 +91,7 @@ impl Fold<'_> {
             runtimes: Vec::new(),
             jobs: Vec::new(),
         };
-        self.policy.agents.entry(e.agent).or_insert(Arc::new(new));
+        self.agents.entry(e.agent).or_insert(Arc::new(new));
         self.change_agent(e.agent, |agent| agent.token = Some(e.token.clone()))
     }
 
@@ -85,7 +100,7 @@ impl Fold<'_> {
             id: e.job,
             order: e.order.clone(),
             requested_by: e.requested_by,
-            queued_at: self.meta.recorded_at,
+            queued_at: self.context.meta.recorded_at,
             state: JobState::Queued,
             detail: String::new(),
         };
@@ -101,34 +116,36 @@ impl Fold<'_> {
     }
 
     fn suspend_agent(&mut self, id: AgentId) -> FoldResult {
-        let unknown = JobState::Finished(JobOutcome::Unknown, self.meta.recorded_at);
+        let unknown = JobState::Finished(JobOutcome::Unknown, self.context.meta.recorded_at);
         self.change_agent(id, |agent| {
-            (agent.token, agent.connection) = (None, None);
+            agent.token = None;
+            agent.connection = None;
             agent.credential.iter_mut().for_each(|held| held.suspended = true);
             for job in
                 agent.jobs.iter_mut().filter(|job| job.state.finished_at().is_none()).map(Arc::make_mut)
             {
-                (job.state, job.detail) = (unknown, "a backup was restored".to_owned());
+                job.state = unknown;
+                job.detail = "a backup was restored".to_owned();
             }
         })
     }
 
     fn change_agent(&mut self, id: AgentId, change: impl FnOnce(&mut Agent)) -> FoldResult {
-        self.agent_mut(id).map(change).ok_or_else(|| self.missing("agent", &id))
+        self.agent_mut(id).map(change).ok_or_else(|| self.context.missing("agent", &id))
     }
 
     fn change_certificates(&mut self, id: AgentId, change: impl FnOnce(&mut AgentCredential)) -> FoldResult {
         let held = self.agent_mut(id).and_then(|agent| agent.credential.as_mut());
-        held.map(change).ok_or_else(|| self.missing("enrolled agent", &id))
+        held.map(change).ok_or_else(|| self.context.missing("enrolled agent", &id))
     }
 
     fn change_job(&mut self, agent: AgentId, id: JobId, change: impl FnOnce(&mut Job)) -> FoldResult {
         let job = self.agent_mut(agent).and_then(|agent| agent.jobs.iter_mut().find(|job| job.id == id));
-        job.map(Arc::make_mut).map(change).ok_or_else(|| self.missing("job", &id))
+        job.map(Arc::make_mut).map(change).ok_or_else(|| self.context.missing("job", &id))
     }
 
     fn agent_mut(&mut self, id: AgentId) -> Option<&mut Agent> {
-        self.policy.agents.get_mut(&id).map(Arc::make_mut)
+        self.agents.get_mut(&id).map(Arc::make_mut)
     }
 }
 

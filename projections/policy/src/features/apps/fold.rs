@@ -1,16 +1,25 @@
 //! Applies the events of apps.
 
-use super::{Fold, FoldResult};
-use crate::{AppDeploys, LastSwitch, StartedDeploy};
+use super::{AppDeploys, LastSwitch, StartedDeploy};
+use crate::{FoldError, features::feature::FoldContext};
 use charter_events::{AppDeployStarted, AppEvent, AppSwitch, ExternalId};
+use imbl::OrdMap;
 use std::sync::Arc;
 
 /// Older switches are only in the log and in the audit history.
 const SWITCHES_MAX: usize = 1_000;
 const STARTED_DEPLOYS_MAX: usize = 64;
 
+type FoldResult = Result<(), FoldError>;
+
+/// One event being applied.
+pub(super) struct Fold<'a> {
+    pub(super) apps: &'a mut OrdMap<ExternalId, Arc<AppDeploys>>,
+    pub(super) context: FoldContext<'a>,
+}
+
 impl Fold<'_> {
-    pub(super) fn app_event(&mut self, event: AppEvent<'_>) -> FoldResult {
+    pub(super) fn apply(&mut self, event: AppEvent<'_>) -> FoldResult {
         match event {
             AppEvent::DeployStarted(e) => self.deploy_started(e),
             AppEvent::Deployed(e) => self.switched(&e.app, &e.switch),
@@ -21,7 +30,7 @@ impl Fold<'_> {
 
     fn deploy_started(&mut self, e: &AppDeployStarted) {
         let started = StartedDeploy {
-            offset: self.meta.offset,
+            offset: self.context.meta.offset,
             version: e.version.clone(),
             previous: e.previous.clone(),
             sequence: e.sequence,
@@ -32,8 +41,8 @@ impl Fold<'_> {
     }
 
     fn switched(&mut self, app: &ExternalId, switch: &AppSwitch) {
-        let offset = self.meta.offset;
-        let recorded_at = self.meta.recorded_at;
+        let offset = self.context.meta.offset;
+        let recorded_at = self.context.meta.recorded_at;
         let deploys = self.deploys_of(app);
         deploys.last =
             Some(LastSwitch { version: switch.version.clone(), sequence: switch.sequence, recorded_at });
@@ -42,7 +51,7 @@ impl Fold<'_> {
     }
 
     fn deploys_of(&mut self, app: &ExternalId) -> &mut AppDeploys {
-        Arc::make_mut(self.policy.apps.entry(app.clone()).or_default())
+        Arc::make_mut(self.apps.entry(app.clone()).or_default())
     }
 }
 

@@ -1,0 +1,25 @@
+//! The features: areas of events that change no access. Each has one module here, with its state, its fold, its
+//! queries, its part of the digest, and what its events mean for the audit history, exports and undo. The evaluator
+//! reads none of it.
+//!
+//! To add one, implement `Feature` in a new module, and list it at the end of `features!`.
+
+pub mod agents;
+pub mod apps;
+mod description;
+mod feature;
+pub mod modules;
+
+pub use description::{Activity, AuditDetails, Operation, Target, UndoAdvice};
+pub(crate) use feature::FoldContext;
+
+use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use charter_events::FeatureEvent;
+use feature::{Feature, features};
+
+// The order is that of the digest, and stays.
+features! {
+    Module => modules::Modules;
+    Agent => agents::Agents;
+    App => apps::Apps;
+}
