@@ -8,7 +8,7 @@ use crate::{
     Context, Guard,
     refusal::{Code, Refusal},
 };
-use charter_events::{ObjectId, Offset, PermissionKey, Scope};
+use charter_events::{ObjectId, Offset, Pattern, PermissionKey, Scope};
 use charter_policy::{AccessControl, AccessError, ObjectView, Policy};
 
 /// Parses a permission key of `core`.
@@ -164,5 +164,14 @@ pub(crate) fn require_system(ctx: &Context<'_>) -> Result<(), Refusal> {
     ctx.guard(Guard::SystemOnly, || match ctx.caller {
         charter_policy::Caller::System => Ok(()),
         _ => Err(Refusal::new(Code::SystemOnly, "only the server itself can do this")),
+    })
+}
+
+/// Requires that the caller's token, if any, has all permissions of its user. Changing one's own credentials needs no
+/// other permission, but a limited token must not extend itself.
+pub(crate) fn require_unrestricted_token(ctx: &Context<'_>) -> Result<(), Refusal> {
+    ctx.guard(Guard::WithinTokenPermissions, || match ctx.caller.token_permissions() {
+        Some(permissions) if !permissions.contains(&Pattern::all()) => Err(token_too_narrow("*")),
+        _ => Ok(()),
     })
 }

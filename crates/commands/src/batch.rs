@@ -8,7 +8,7 @@
 use crate::{
     AddMember, Command, CommandEvents, Context, SetGroupExternalId,
     command::Decide,
-    decide::require_event_limit,
+    context::require_event_limit,
     groups::CreateGroup,
     last_administrator::apply_events,
     refusal::{Code, Refusal},

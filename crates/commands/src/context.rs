@@ -1,6 +1,10 @@
 //! The input of a decision besides the policy, and its result.
 
-use crate::{Limits, Purpose, RecordedReason, guard::Guard, refusal::Refusal};
+use crate::{
+    Limits, Purpose, RecordedReason,
+    guard::Guard,
+    refusal::{Code, Refusal},
+};
 use charter_events::{Event, Offset, Timestamp};
 use charter_policy::Caller;
 use uuid::Uuid;
@@ -139,4 +143,18 @@ impl CommandEvents {
     pub(crate) fn created(id: Uuid, events: Vec<Event>) -> Self {
         Self { events, created: Some(id), ..Self::default() }
     }
+}
+
+/// Refuses a command with too many events. Commands that know the number in advance call this before they create them.
+pub(crate) fn require_event_limit(ctx: &Context<'_>, events: usize) -> Result<(), Refusal> {
+    if events <= ctx.limits.command_events {
+        return Ok(());
+    }
+    Err(Refusal::new(
+        Code::TooManyConsequences,
+        format!(
+            "this would take {events} changes at once, and the limit is {}: split it up",
+            ctx.limits.command_events
+        ),
+    ))
 }

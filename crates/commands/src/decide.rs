@@ -3,10 +3,11 @@
 use crate::{
     Command, CommandEvents, Context, Guard,
     agents::end_work_of_revoked_tokens,
+    context::require_event_limit,
     escalations::end_dependent_escalations,
-    history::require_purpose,
     issuer_limit::end_exceeding_credentials,
     last_administrator::require_lasting_administrator,
+    purpose::require_purpose,
     refusal::{Code, Refusal},
 };
 use charter_events::{Area, Event};
@@ -58,20 +59,6 @@ fn require_within_limits(events: &[Event], ctx: &Context<'_>) -> Result<(), Refu
         }
     }
     Ok(())
-}
-
-/// Refuses a command with too many events. Commands that know the number in advance call this before they create them.
-pub(crate) fn require_event_limit(ctx: &Context<'_>, events: usize) -> Result<(), Refusal> {
-    if events <= ctx.limits.command_events {
-        return Ok(());
-    }
-    Err(Refusal::new(
-        Code::TooManyConsequences,
-        format!(
-            "this would take {events} changes at once, and the limit is {}: split it up",
-            ctx.limits.command_events
-        ),
-    ))
 }
 
 /// Events with only small, bounded members can't reach the limit. Encoding them just to measure them would make large

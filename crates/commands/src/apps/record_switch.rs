@@ -2,11 +2,11 @@
 //!
 //! Refusals: `system_only` unless the caller began this deploy; `forbidden` if they have lost `core.app.deploy` since.
 
-use super::DEPLOY;
 use crate::{
     CommandEvents, Context, Refusal,
     authorize::{core_key, require_permission, require_system},
     command::Decide,
+    objects::DEPLOY,
 };
 use charter_events::{AppDeployed, AppRolledBack, AppSwitch, ExternalId, Scope};
 use charter_policy::{AppDeploys, Policy};

@@ -5,12 +5,12 @@
 //! `token_too_narrow`; `not_held` or `outlives_holder` as for any object with an external id; `already_registered`;
 //! `conflict` if the sequence was reached already.
 
-use super::{DEPLOY, require_may_claim};
 use crate::{
     Code, CommandEvents, Context, CreateObject, Refusal,
     authorize::{core_key, require_permission, require_token_permission},
     command::Decide,
     core_catalog::{app_type, parse_constant},
+    objects::{DEPLOY, require_may_claim},
 };
 use charter_events::{
     Actor, AppDeployStarted, Event, EventMeta, ExternalId, Namespace, ObjectId, ObjectTypesRegistered, Scope,

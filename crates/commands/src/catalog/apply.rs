@@ -5,25 +5,17 @@
 //! for names that are neither in the document nor in the catalog; `already_registered` for a type of another namespace
 //! or one whose meaning would change; `reserved_name`; `limit_exceeded`; `in_use` if a module owns the namespace.
 
-use super::{chunks::chunks, document, require_no_module, require_own_namespace};
+use super::{
+    chunks::chunks,
+    document::{self, ApplyCatalog},
+    require_no_module, require_own_namespace,
+};
 use crate::{CommandEvents, Context, command::Decide, refusal::Refusal};
 use charter_events::{
     Event, Namespace, ObjectTypeDefinition, ObjectTypesRegistered, PermissionDefinition, PermissionKey,
     PermissionsDeprecated, PermissionsRegistered,
 };
 use charter_policy::{Policy, RequiredDuration};
-
-/// Registers the permission keys, object types and aliases of one namespace as a whole document. A key that is missing
-/// from the document becomes deprecated; types and aliases remain. Applying the same document again changes nothing.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ApplyCatalog {
-    /// The namespace that the document describes.
-    pub namespace: Namespace,
-    /// All permission keys of the namespace.
-    pub permissions: Vec<PermissionDefinition>,
-    /// The object types of the namespace.
-    pub object_types: Vec<ObjectTypeDefinition>,
-}
 
 impl Decide for ApplyCatalog {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {

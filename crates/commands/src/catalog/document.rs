@@ -1,6 +1,5 @@
-//! Validates the document of a namespace as a whole, before any part of it is applied.
+//! The document of a namespace. It is validated as a whole, before any part of it is applied.
 
-use super::ApplyCatalog;
 use crate::{
     Context, Guard,
     refusal::{Code, Refusal},
@@ -11,6 +10,18 @@ use charter_events::{
 };
 use charter_policy::Policy;
 use std::collections::BTreeSet;
+
+/// Registers the permission keys, object types and aliases of one namespace as a whole document. A key that is missing
+/// from the document becomes deprecated; types and aliases remain. Applying the same document again changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ApplyCatalog {
+    /// The namespace that the document describes.
+    pub namespace: Namespace,
+    /// All permission keys of the namespace.
+    pub permissions: Vec<PermissionDefinition>,
+    /// The object types of the namespace.
+    pub object_types: Vec<ObjectTypeDefinition>,
+}
 
 /// Returns the document's permissions in byte order, each with its object types sorted.
 pub(super) fn valid_permissions(

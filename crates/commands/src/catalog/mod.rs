@@ -7,7 +7,7 @@ mod document;
 mod remove;
 mod remove_namespace;
 
-pub use apply::ApplyCatalog;
+pub use document::ApplyCatalog;
 pub use remove::RemovePermissions;
 pub use remove_namespace::RemoveNamespace;
 pub(crate) use remove_namespace::{namespace_removal, require_no_dependents};

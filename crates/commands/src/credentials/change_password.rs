@@ -7,10 +7,10 @@
 //! password through a token with limited permissions; `not_found`; `invalid_state`; `invalid_credential` for a service;
 //! `last_administrator`.
 
-use super::require_unrestricted_token;
 use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
+    authorize::require_unrestricted_token,
     command::Decide,
     delegation::{require_holds_all_of_user, require_lasting_way_in},
     issuer_limit::makers_other_than_administrators,

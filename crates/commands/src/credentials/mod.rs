@@ -19,22 +19,13 @@ pub use send_reset_link::SendResetLink;
 pub use use_reset_link::UseResetLink;
 
 use crate::{
-    Context, Guard,
-    authorize::{require_global, token_too_narrow},
+    Context,
+    authorize::{require_global, require_unrestricted_token},
     refusal::Refusal,
     users::require_may_change,
 };
-use charter_events::{Pattern, UserId};
+use charter_events::UserId;
 use charter_policy::Policy;
-
-/// Requires that the caller's token, if any, has all permissions of its user. Changing one's own credentials needs no
-/// other permission, but a limited token must not extend itself.
-pub(crate) fn require_unrestricted_token(ctx: &Context<'_>) -> Result<(), Refusal> {
-    ctx.guard(Guard::WithinTokenPermissions, || match ctx.caller.token_permissions() {
-        Some(permissions) if !permissions.contains(&Pattern::all()) => Err(token_too_narrow("*")),
-        _ => Ok(()),
-    })
-}
 
 /// Requires that the caller may end credentials of a user: their own, or as an editor of users. Only an administrator
 /// ends those of an administrator.

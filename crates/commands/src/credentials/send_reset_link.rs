@@ -8,10 +8,10 @@
 //! if the link is shown to the caller, or if the user is an administrator. A link is shown only to a caller who has
 //! `core.user.edit` permanently.
 
-use super::require_unrestricted_token;
 use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
+    authorize::require_unrestricted_token,
     command::Decide,
     delegation::{require_holds_all_of_user, require_lasting_way_in},
     refusal::{Code, Refusal},

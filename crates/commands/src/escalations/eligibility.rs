@@ -6,10 +6,10 @@
 use super::{PERMANENT, reason_pattern, require_role_held};
 use crate::{
     Code, CommandEvents, Context, Guard, Refusal,
+    applicability::require_role_applicable,
     authorize::{core_key, object_with_permission, require_global},
     command::Decide,
     delegation::require_held,
-    grants::require_role_applicable,
     users::find_existing_user,
 };
 use charter_events::{

@@ -7,12 +7,10 @@
 //! `outlives_holder` for content that the caller does not hold over the reach until the grant expires; `owner_denied`;
 //! `not_found` or `invalid_state` for the subject; `already_granted`; `limit_exceeded`.
 
-use super::{
-    applicability::{require_keys_applicable, require_role_applicable},
-    require_manage_over,
-};
+use super::require_manage_over;
 use crate::{
     CommandEvents, Context, Guard,
+    applicability::{require_keys_applicable, require_role_applicable},
     command::Decide,
     delegation::{items, require_administrator, require_held},
     escalations::require_few_derived,

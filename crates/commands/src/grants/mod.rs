@@ -1,11 +1,9 @@
 //! Grants: issue, revoke, and record their expiry. Each command has its own file.
 
-mod applicability;
 mod expire;
 mod issue;
 mod revoke;
 
-pub(crate) use applicability::require_role_applicable;
 pub use expire::ExpireGrants;
 pub use issue::IssueGrant;
 pub use revoke::RevokeGrant;

@@ -9,7 +9,7 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::{require_global, require_unchanged},
     command::Decide,
-    decide::require_event_limit,
+    context::require_event_limit,
     delegation::require_group_content_held,
     refusal::Refusal,
 };

@@ -10,13 +10,9 @@ mod inverse;
 mod later_changes;
 mod not_undoable;
 mod plan;
-mod purpose;
-mod recorded_reason;
 mod undo;
 
 pub use not_undoable::{NotUndoable, NotUndoableReason, REASONS_LISTED_MAX, UndoBlocker};
-pub(crate) use purpose::require_purpose;
-pub use recorded_reason::{Purpose, RecordedReason, Undoes};
 pub use undo::Undo;
 
 /// The largest number of events of a command that can be undone.

@@ -5,10 +5,10 @@
 //! `limit_exceeded`; `not_held` for an external id if the caller does not hold the create permission globally;
 //! `reserved_name`; `name_taken`.
 
+use super::app_names::require_may_claim;
 use super::{owner_grant, require_depth, require_external_id, require_may_create_in};
 use crate::{
     CommandEvents, Context,
-    apps::require_may_claim,
     authorize::require_global,
     command::Decide,
     core_catalog::acl_set_type,

@@ -7,7 +7,7 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::{object_to_manage, require_unchanged},
     command::Decide,
-    decide::require_event_limit,
+    context::require_event_limit,
     refusal::{Code, Refusal},
 };
 use charter_events::{EndedBy, Event, GrantEnded, ObjectDeleted, ObjectId, Scope};

@@ -1,5 +1,6 @@
 //! Objects and folders. Each command has its own file.
 
+mod app_names;
 mod create;
 mod delete;
 mod inheritance_guard;
@@ -8,6 +9,7 @@ mod rename;
 mod set_inheritance;
 mod transfer;
 
+pub(crate) use app_names::{DEPLOY, require_may_claim};
 pub(crate) use inheritance_guard::{InheritedGrants, widening_grants};
 
 pub use create::CreateObject;

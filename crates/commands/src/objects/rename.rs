@@ -3,10 +3,10 @@
 //! Refusals: `forbidden` without the type's manage permission; `not_found`; `stale`; `not_held` for an external id if
 //! the caller does not hold the create permission globally; `reserved_name`; `name_taken`.
 
+use super::app_names::require_may_claim;
 use super::require_external_id;
 use crate::{
     CommandEvents, Context,
-    apps::require_may_claim,
     authorize::{object_to_manage, require_unchanged},
     command::Decide,
     refusal::Refusal,

@@ -8,7 +8,7 @@ use crate::{
     CommandEvents, Context,
     authorize::{require_global, require_unchanged},
     command::Decide,
-    decide::require_event_limit,
+    context::require_event_limit,
     refusal::Refusal,
 };
 use charter_events::{EndedBy, Event, GrantEnded, RoleDeleted, RoleId};

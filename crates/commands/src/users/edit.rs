@@ -16,8 +16,8 @@ use super::{find_existing_user, require_identity_fits, require_may_change, requi
 use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
+    authorize::require_unrestricted_token,
     command::Decide,
-    credentials::require_unrestricted_token,
     delegation::{require_administrator, require_holds_all_of_user, require_lasting_way_in},
     refusal::Refusal,
 };

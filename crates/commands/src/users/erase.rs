@@ -8,7 +8,7 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::require_system,
     command::Decide,
-    decide::require_event_limit,
+    context::require_event_limit,
     refusal::{Code, Refusal},
 };
 use charter_events::{

@@ -1,6 +1,6 @@
 //! A short notation for grants: subject, content, scope, duration and reach.
 
-use crate::{clock::at, history::sorted, ids};
+use crate::{clock::at, ids, values::sorted};
 use charter_events::{Affects, ChildTypes, Content, Effect, GrantIssued, Scope, Subject, Timestamp};
 
 /// A grant to issue. It starts as a global allow without content: call `role` or `keys`.

@@ -18,6 +18,7 @@ pub mod model;
 pub mod random;
 pub mod rng;
 pub mod surface;
+mod values;
 pub mod workload;
 
 pub use captured::CapturedOutput;

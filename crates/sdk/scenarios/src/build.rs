@@ -1,67 +1,17 @@
-//! Builds the state of a scenario: maps names to ids and back, and applies the events.
+//! Builds the state of a scenario: validates it and applies its events.
 
 use crate::{
     error::{Problem, ScenarioError},
     event_writer,
     file::Scenario,
+    names::Names,
     questions,
-    references::{GrantName, ObjectRef},
 };
-use charter_events::{
-    Actor, Event, EventMeta, GrantId, GroupId, ObjectId, Offset, RoleId, Scope, Slug, Timestamp, UserId,
-};
+use charter_events::{Actor, Event, EventMeta, Offset, Timestamp};
 use charter_policy::Policy;
-use std::collections::BTreeMap;
-use uuid::Uuid;
 
 /// The time of the questions if the scenario does not set one: 2026-01-01T00:00:00Z.
 const DEFAULT_AT_MICROS: i64 = 1_767_225_600_000_000;
-
-/// Maps the names of a scenario to ids and back.
-#[derive(Debug, Clone, Default)]
-pub struct Names {
-    pub(crate) users: BTreeMap<Slug, UserId>,
-    pub(crate) groups: BTreeMap<Slug, GroupId>,
-    pub(crate) roles: BTreeMap<Slug, RoleId>,
-    pub(crate) objects: BTreeMap<ObjectRef, ObjectId>,
-    pub(crate) grants: BTreeMap<GrantName, GrantId>,
-    names: BTreeMap<Uuid, String>,
-}
-
-impl Names {
-    /// Returns the id of the user with this name.
-    pub fn user(&self, name: &str) -> Option<UserId> {
-        self.users.get(name).copied()
-    }
-
-    /// Returns the id of the object with this type and name.
-    pub fn object(&self, object: &ObjectRef) -> Option<ObjectId> {
-        self.objects.get(object).copied()
-    }
-
-    /// Returns the id of the grant with this name.
-    pub fn grant(&self, name: &GrantName) -> Option<GrantId> {
-        self.grants.get(name).copied()
-    }
-
-    /// Returns the name of an id. The name of an object is `<type>:<name>`.
-    pub fn name_of(&self, id: Uuid) -> &str {
-        self.names.get(&id).map_or("(unnamed)", String::as_str)
-    }
-
-    /// Returns the scope that a reference names. `None` is the platform.
-    pub(crate) fn scope(&self, on: Option<&ObjectRef>) -> Option<Scope> {
-        match on {
-            None => Some(Scope::Global),
-            Some(object) => self.object(object).map(Scope::Object),
-        }
-    }
-
-    /// Sets the name that reports show for an id.
-    pub(crate) fn set_name(&mut self, id: Uuid, name: String) {
-        self.names.insert(id, name);
-    }
-}
 
 /// The state of a scenario, ready for its questions.
 #[derive(Debug, Clone)]

@@ -2,9 +2,9 @@
 //! of the model.
 
 use crate::{
-    build::Names,
     error::Problem,
     file::{GrantEntry, ObjectEntry, Scenario, UserEntry},
+    names::Names,
     references::{GrantName, ObjectRef, Status, SubjectRef},
 };
 use charter_events::{

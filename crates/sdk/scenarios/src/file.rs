@@ -2,7 +2,6 @@
 
 use crate::{
     locate::Origin,
-    parse::LIST_ITEMS_MAX,
     references::{GrantName, ObjectRef, ScopeRef, Status, SubjectRef},
 };
 use charter_events::{
@@ -13,6 +12,9 @@ use serde::{
     de::{self, MapAccess, SeqAccess, Visitor, value::MapAccessDeserializer},
 };
 use std::{fmt, marker::PhantomData, sync::Arc};
+
+/// The maximum number of items in any list or map of a scenario.
+pub const LIST_ITEMS_MAX: usize = 100_000;
 
 /// One scenario: its initial state, its questions, and the expected answers.
 #[derive(Debug, Clone, Deserialize)]

@@ -3,7 +3,7 @@
 
 use crate::{
     error::{PathSegment, Problem, ScenarioError, format_path},
-    parse::Format,
+    format::Format,
 };
 use serde::de::{self, DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use std::{fmt, sync::Arc};

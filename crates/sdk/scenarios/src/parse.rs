@@ -1,6 +1,6 @@
 //! Parses scenarios from YAML (one or more documents), JSON (one scenario) or JSON Lines (one scenario in each line).
 
-use crate::{error::ScenarioError, file::Scenario, locate::Origin};
+use crate::{error::ScenarioError, file::Scenario, format::Format, locate::Origin};
 use serde::Deserialize;
 use std::sync::Arc;
 
@@ -8,31 +8,6 @@ use std::sync::Arc;
 pub const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// The maximum number of scenarios in a file.
 pub const FILE_SCENARIOS_MAX: usize = 10_000;
-/// The maximum number of items in any list or map of a scenario.
-pub const LIST_ITEMS_MAX: usize = 100_000;
-
-/// The format of a scenario file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Format {
-    /// One scenario in each document.
-    Yaml,
-    /// One scenario in the file.
-    Json,
-    /// One scenario in each line. Blank lines are skipped.
-    JsonLines,
-}
-
-impl Format {
-    /// Returns the format for a file name that ends in `.yaml`, `.yml`, `.json`, `.jsonl` or `.ndjson`.
-    pub fn of_name(name: &str) -> Option<Self> {
-        match name.rsplit_once('.')?.1.to_ascii_lowercase().as_str() {
-            "yaml" | "yml" => Some(Self::Yaml),
-            "json" => Some(Self::Json),
-            "jsonl" | "ndjson" => Some(Self::JsonLines),
-            _ => None,
-        }
-    }
-}
 
 /// Parses the scenarios of a file. Errors contain `source_name` as the file.
 ///

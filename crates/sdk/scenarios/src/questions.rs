@@ -2,10 +2,10 @@
 //! match an answer by accident.
 
 use crate::{
-    build::Names,
     error::Problem,
     event_writer::check_reach,
     file::{Check, Scenario},
+    names::Names,
     references::{ObjectRef, ScopeRef},
 };
 use charter_events::{ObjectType, Pattern, PermissionKey, Reach, Slug};

@@ -32,8 +32,15 @@ pub struct Questions<'a> {
     rng: Rng,
 }
 
+impl RbacW {
+    /// Returns an endless sequence of questions. About half of them are allowed.
+    pub fn questions(&self, seed: u64) -> Questions<'_> {
+        Questions::new(self, seed)
+    }
+}
+
 impl<'a> Questions<'a> {
-    pub(super) fn new(workload: &'a RbacW, seed: u64) -> Self {
+    fn new(workload: &'a RbacW, seed: u64) -> Self {
         let role_keys = (0..super::rbac_w::ROLES).map(|role| {
             let content = workload.role_content(role);
             let given = |key: &PermissionKey| content.iter().any(|pattern| pattern.matches(key));

@@ -5,7 +5,7 @@
 //! Folders are among the O objects and have grants like the others. Every part derives from the seed and its number, so
 //! even millions of events need no memory.
 
-use super::{OBJECT_TYPE, initial_events, numbered, profile, questions::Questions, role, to_u32};
+use super::{OBJECT_TYPE, initial_events, numbered, profile, role, to_u32};
 use crate::{
     Rng,
     history::{parsed, seeded},
@@ -289,11 +289,6 @@ impl RbacW {
                 .chain(objects)
                 .chain(grants),
         )
-    }
-
-    /// Returns an endless sequence of questions. About half of them are allowed.
-    pub fn questions(&self, seed: u64) -> Questions<'_> {
-        Questions::new(self, seed)
     }
 
     fn object(&self, number: usize) -> Event {

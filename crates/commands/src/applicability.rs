@@ -37,7 +37,7 @@ pub(crate) fn require_role_applicable(
 
 /// Requires that each key is registered and fits the type of the object. An allow also requires that the key is not
 /// deprecated. A folder accepts keys of all types, because its grants also apply to its content.
-pub(super) fn require_keys_applicable(
+pub(crate) fn require_keys_applicable(
     policy: &Policy,
     ctx: &Context<'_>,
     keys: &[PermissionKey],

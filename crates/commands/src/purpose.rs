@@ -4,9 +4,8 @@
 //! Refusals: `forbidden` without `core.acl.apply` on the set; `invalid_state` for a command that claims to be an undo
 //! and is none, and for a name that no set can have.
 
-use super::recorded_reason::Purpose;
 use crate::{
-    Command, Context,
+    Command, Context, Purpose,
     authorize::{core_key, require_permission},
     refusal::{Code, Refusal},
 };
