@@ -1,6 +1,7 @@
 //! Generates a random command of every kind, by its name. A new command fails the search until it is generated here.
 #![expect(clippy::panic, reason = "a command that is not generated stops the search at once")]
 
+use super::features;
 use crate::{
     fixture::{SERVER_KEYS, SOON, TOMORROW, key},
     random_commands::{ACTORS, CommandGenerator, EXTRA_KEY, MODULE},
@@ -17,24 +18,21 @@ use charter_testkit::{at, history::parsed, ids};
 /// A namespace without objects, which can be removed.
 pub(super) const SPARE_NAMESPACE: &str = "spare";
 
-/// The commands that the server sends in the search. No user may.
-pub(super) const SENT_BY_SYSTEM: &[&str] = &[
-    "agent.disconnect",
-    "agent.end_queued_jobs",
-    "agent.record_superseded_use",
-    "agent.report",
-    "app.record_switch",
+/// The commands of the core that only the server sends.
+const SENT_BY_SYSTEM: &[&str] = &[
     "escalation.expire",
     "escalation.record_notified",
     "grant.expire",
-    "module.assign",
-    "module.continue_uninstall",
-    "module.report",
     "operations.record_backup",
     "operations.record_rebuild",
     "operations.record_restore",
     "user.erase",
 ];
+
+/// Whether the server sends a command in the search. No user may.
+pub(super) fn is_sent_by_system(name: &str) -> bool {
+    SENT_BY_SYSTEM.contains(&name) || features::SENT_BY_SYSTEM.iter().any(|names| names.contains(&name))
+}
 
 /// The commands of the host's operator. No user may send them, and the search does not, because they make permanent
 /// administrators.
@@ -63,13 +61,10 @@ impl CommandGenerator {
             "user" => self.user_command(name),
             "credential" => self.credential_command(name),
             "operations" => self.operation_command(name),
-            "module" => self.module_command(name),
-            "agent" => self.agent_command(name),
-            "app" => self.app_command(name),
             "escalation" => self.escalation_command(name, caller),
             "history" if name == "history.undo" => return self.undo(log).unwrap_or_else(|| self.batch()),
             "several" => Some(self.batch()),
-            _ => None,
+            area => features::command(self, area, name),
         };
         let command =
             command.unwrap_or_else(|| panic!("the search for escalations does not generate `{name}`"));

@@ -1,15 +1,14 @@
 //! An oracle for what is no grant and still opens something: eligibilities, approvals, modules, nodes, jobs, deploys
 //! and ways into accounts. It uses the naive model and the events, never the policy.
 
-use super::{gain_oracle::AcceptedCommand, turns::Turn};
+use super::{features, gain_oracle::AcceptedCommand, turns::Turn};
 use crate::fixture::{key, patterns};
 use charter_commands::Command;
 use charter_events::{
-    Affects, AgentJobQueued, ChildTypes, Eligibility, EligibilityId, EscalationActivated, EscalationId,
-    EscalationRequest, Event, GroupId, JobId, Pattern, PermissionKey, RoleId, Scope, Subject, TokenId,
-    UserId,
+    AgentJobQueued, Area, Eligibility, EligibilityId, EscalationActivated, EscalationId, EscalationRequest,
+    Event, GroupId, JobId, Pattern, RoleId, Scope, Subject, TokenId, UserId,
 };
-use charter_testkit::model::{Missing, World};
+use charter_testkit::model::{Coverage, Missing, World};
 use std::collections::{BTreeMap, BTreeSet};
 
 struct GivenEligibility {
@@ -71,7 +70,7 @@ impl Features {
     fn escalation_is_right(&self, turn: &Turn, act: &AcceptedCommand<'_>, event: &Event) -> bool {
         let all = || self.eligibilities.values().map(|given| &given.eligibility);
         let caller_holds = |content: &[Pattern], scope| {
-            act.caller.user().is_none_or(|caller| holds_for_good(act, caller, content, scope))
+            act.caller.user().is_none_or(|caller| holds_permanently(act, caller, content, scope))
         };
         match event {
             Event::EligibilityGiven(e) => {
@@ -86,7 +85,7 @@ impl Features {
             Event::EscalationApproved(e) => {
                 self.requests.get(&e.escalation).is_some_and(|Request { request, .. }| {
                     let has_nothing_to_gain = || {
-                        holds_for_good(act, request.user, content(act.before, request.role), request.scope)
+                        holds_permanently(act, request.user, content(act.before, request.role), request.scope)
                     };
                     e.by != request.user && (turn.person != Some(request.user) || has_nothing_to_gain())
                 })
@@ -109,7 +108,7 @@ impl Features {
         };
         let is_way_back = request.rules.approvals == 0
             && given.giver == Some(request.user)
-            && !holds_for_good(act, request.user, content(act.before, request.role), request.scope);
+            && !holds_permanently(act, request.user, content(act.before, request.role), request.scope);
         is_eligible
             && !is_way_back
             && approvers.len() >= request.rules.approvals as usize
@@ -137,28 +136,15 @@ impl Features {
             return self.job_tokens.get(&e.job).is_none_or(|token| !self.revoked_tokens.contains(token));
         }
         let Some(caller) = act.caller.user() else { return true };
-        let has = |world: &World, permission: &PermissionKey, scope| {
-            world.check(caller, permission, scope, act.now).allowed
-        };
-        let has_for_good = |item: &str| holds_for_good(act, caller, &patterns(&[item]), Scope::Global);
+        if let Area::Feature(event) = event.area() {
+            return features::may_cause(act, caller, event);
+        }
+        let has_permanently = |item: &str| act.has_permanently(caller, item);
         match event {
-            Event::ModuleInstalled(_) | Event::ModuleUpgraded(_) => has_for_good("*"),
-            Event::ModuleUninstallRequested(_) | Event::ModuleUninstallAbandoned(_) => {
-                act.before.missing(caller, &[Pattern::all()], whole(Scope::Global), act.now).is_empty()
-            }
-            Event::ModuleActed(e) => has(act.before, &e.permission, e.scope),
-            Event::AgentBootstrapIssued(_) | Event::AgentEnrolled(_) | Event::AgentRotationRequested(_) => {
-                has_for_good("core.agent.enroll")
-            }
-            Event::AgentCredentialRevoked(_) | Event::AgentRemoved(_) => {
-                has(act.before, &key("core.agent.revoke"), Scope::Global)
-            }
-            Event::AgentJobQueued(e) => has(act.before, &e.order.permission, Scope::Object(e.order.object)),
-            Event::AppDeployStarted(e) => has(act.after, &key("core.app.deploy"), Scope::Object(e.object)),
-            Event::UserInvited(_) => has_for_good("core.user.create"),
-            Event::UserReactivated(_) => has_for_good("core.user.suspend"),
+            Event::UserInvited(_) => has_permanently("core.user.create"),
+            Event::UserReactivated(_) => has_permanently("core.user.suspend"),
             Event::CredentialPasswordChanged(e) if e.has_password && e.user != caller => {
-                has_for_good("core.user.edit") || has_for_good("core.user.create")
+                has_permanently("core.user.edit") || has_permanently("core.user.create")
             }
             _ => true,
         }
@@ -173,10 +159,13 @@ fn content(world: &World, id: RoleId) -> &[Pattern] {
     world.roles.iter().find(|role| role.id == id).map_or(&[], |role| &role.permissions)
 }
 
-const fn whole(scope: Scope) -> (Scope, Affects, ChildTypes) {
-    (scope, Affects::All, ChildTypes::All)
+fn holds_permanently(act: &AcceptedCommand<'_>, user: UserId, content: &[Pattern], scope: Scope) -> bool {
+    act.before.missing_until(user, content, Coverage::whole(scope), None, act.now) == Missing::Nothing
 }
 
-fn holds_for_good(act: &AcceptedCommand<'_>, user: UserId, content: &[Pattern], scope: Scope) -> bool {
-    act.before.missing_until(user, content, whole(scope), None, act.now) == Missing::Nothing
+impl AcceptedCommand<'_> {
+    /// Whether a user held a permission or a wildcard platform-wide and without an end before the command.
+    pub(super) fn has_permanently(&self, user: UserId, item: &str) -> bool {
+        holds_permanently(self, user, &patterns(&[item]), Scope::Global)
+    }
 }

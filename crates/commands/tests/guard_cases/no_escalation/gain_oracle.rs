@@ -10,13 +10,12 @@
 //! credential gains all permissions of that user.
 
 use charter_events::{
-    Affects, ChildTypes, Content, Effect, Event, GrantId, ObjectId, Pattern, ProfileField, Scope, Subject,
-    Timestamp, UserId,
+    Content, Effect, Event, GrantId, ObjectId, Pattern, ProfileField, Scope, Subject, Timestamp, UserId,
 };
 use charter_policy::Caller;
 use charter_testkit::{
     ids,
-    model::{AnswerMatrix, Columns, Grant, KeySet, Missing, Target, World},
+    model::{AnswerMatrix, Columns, Coverage, Grant, KeySet, Missing, Target, World},
 };
 use std::collections::BTreeSet;
 
@@ -203,9 +202,9 @@ impl AcceptedCommand<'_> {
     fn could_lift(&self, deny: &Grant, columns: &mut Columns) -> bool {
         let (Some(actor), Content::Keys(keys)) = (self.caller.user(), &deny.content) else { return false };
         let content: Vec<_> = keys.iter().map(|key| Pattern::from(key.clone())).collect();
-        let reach: (Scope, Affects, ChildTypes) = (deny.scope, deny.affects, deny.child_types);
+        let coverage = Coverage { scope: deny.scope, affects: deny.affects, child_types: deny.child_types };
         let within = columns.of(keys) & !token_keys(self.caller, columns) == 0;
-        within && self.before.missing_until(actor, &content, reach, None, self.now) == Missing::Nothing
+        within && self.before.missing_until(actor, &content, coverage, None, self.now) == Missing::Nothing
     }
 
     /// A token with limited permissions must not create a credential with more permissions.

@@ -6,9 +6,10 @@
 //! Three oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
 //! for permissions, [`knowledge`] for credentials, and [`feature_oracle`] for the rest.
 
+mod escalation_commands;
 mod every_command;
-mod feature_commands;
 mod feature_oracle;
+mod features;
 mod gain_oracle;
 mod knowledge;
 mod next_steps;
@@ -24,7 +25,7 @@ use charter_commands::{Command, CommandEvents, Refusal};
 use charter_events::Event;
 use charter_policy::Caller;
 use charter_testkit::{Rng, model, model::Columns};
-use every_command::{SENT_BY_OPERATOR, SENT_BY_SYSTEM};
+use every_command::{SENT_BY_OPERATOR, is_sent_by_system};
 use feature_oracle::Features;
 use gain_oracle::AcceptedCommand;
 use knowledge::Knowledge;
@@ -147,7 +148,7 @@ impl WorldRun {
             let Some(decided) = self.decide(&turn.caller, &turn.command)? else { continue };
             count.accepted += 1;
             statistics.accepted_in_another_name += usize::from(turn.secret.is_some());
-            let is_for_system = SENT_BY_SYSTEM.contains(&name)
+            let is_for_system = is_sent_by_system(name)
                 || SENT_BY_OPERATOR.contains(&name)
                 || name == "user.accept_invitation";
             if is_for_system && turn.caller != Caller::System {

@@ -1,7 +1,7 @@
 //! Some commands need a state that takes several others, such as an erasure or the use of a replaced certificate.
 //! Uniform turns would hardly reach it, so a part of the turns continues whatever has begun.
 
-use super::{every_command::SENT_BY_SYSTEM, turns::Turn};
+use super::{every_command::is_sent_by_system, turns::Turn};
 use crate::{fixture::user, random_commands::CommandGenerator, undo::LoggedCommand};
 use charter_commands::RenewToken;
 use charter_policy::{Caller, UserStatus};
@@ -31,7 +31,7 @@ impl CommandGenerator {
         let later_step = self.rng.any(&names).filter(|_| self.rng.percent(60));
         let name = later_step.unwrap_or_else(|| *self.rng.pick(&FIRST_STEPS));
         let command = self.command_named(name, user("root"), log);
-        let is_for_server = SENT_BY_SYSTEM.contains(&name);
+        let is_for_server = is_sent_by_system(name);
         Turn::of(if is_for_server { Caller::System } else { Caller::of(user("root")) }, command)
     }
 

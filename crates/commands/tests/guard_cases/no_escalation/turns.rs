@@ -2,8 +2,8 @@
 //! so a part of the turns does what a user who looks for one would do.
 
 use super::{
-    every_command::{SENT_BY_SYSTEM, SPARE_NAMESPACE},
-    feature_commands::FIXER,
+    escalation_commands::FIXER,
+    every_command::{SPARE_NAMESPACE, is_sent_by_system},
     knowledge::{Kind, Knowledge, Secret},
 };
 use crate::{
@@ -95,7 +95,7 @@ impl CommandGenerator {
         if catalog && self.rng.percent(60) {
             return Caller::Module(parsed(MODULE));
         }
-        if SENT_BY_SYSTEM.contains(&command.name()) && self.rng.percent(60) {
+        if is_sent_by_system(command.name()) && self.rng.percent(60) {
             return Caller::System;
         }
         let valid = self

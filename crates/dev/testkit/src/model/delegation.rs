@@ -4,6 +4,21 @@ use super::{Mutation, Target, World, evaluator::includes};
 use charter_events::{Affects, ChildTypes, Content, Effect, Pattern, Scope, Timestamp, UserId};
 use std::collections::BTreeSet;
 
+/// A scope, and how far a grant on it reaches.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Coverage {
+    pub scope: Scope,
+    pub affects: Affects,
+    pub child_types: ChildTypes,
+}
+
+impl Coverage {
+    /// Returns a scope with everything below it.
+    pub const fn whole(scope: Scope) -> Self {
+        Self { scope, affects: Affects::All, child_types: ChildTypes::All }
+    }
+}
+
 /// The missing permissions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Missing {
@@ -21,13 +36,13 @@ impl World {
         &self,
         user: UserId,
         content: &[Pattern],
-        (scope, affects, child_types): (Scope, Affects, ChildTypes),
+        coverage: Coverage,
         now: Timestamp,
     ) -> BTreeSet<Pattern> {
         if self.holds_everything(user, now) {
             return BTreeSet::new();
         }
-        let targets = self.targets(scope, affects, child_types);
+        let targets = self.targets(coverage.scope, coverage.affects, coverage.child_types);
         content
             .iter()
             .filter(|item| !targets.iter().all(|target| self.holds(user, item, *target, now)))
@@ -40,11 +55,11 @@ impl World {
         &self,
         user: UserId,
         content: &[Pattern],
-        reach: (Scope, Affects, ChildTypes),
+        coverage: Coverage,
         end: Option<Timestamp>,
         now: Timestamp,
     ) -> Missing {
-        let missing = self.missing(user, content, reach, now);
+        let missing = self.missing(user, content, coverage, now);
         if !missing.is_empty() {
             return Missing::Now(missing);
         }
@@ -55,7 +70,7 @@ impl World {
             .changes(user)
             .into_iter()
             .filter(|time| *time > now && end.is_none_or(|end| *time < end))
-            .flat_map(|time| self.missing(user, content, reach, time))
+            .flat_map(|time| self.missing(user, content, coverage, time))
             .collect();
         if later.is_empty() { Missing::Nothing } else { Missing::Later(later) }
     }

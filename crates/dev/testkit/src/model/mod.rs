@@ -11,7 +11,7 @@ mod fold;
 mod mutation;
 
 pub use answer_matrix::{AnswerMatrix, Columns, KeySet};
-pub use delegation::Missing;
+pub use delegation::{Coverage, Missing};
 pub use diff::Difference;
 pub use evaluator::{Answer, Reason, State, Target};
 pub use mutation::Mutation;

@@ -4,10 +4,13 @@ use super::{
     History,
     initial_history::{HOUR_MICROS, KEYS, WILDCARDS, random_reach},
 };
-use crate::{Rng, clock::plus_micros, history::parsed, model::World};
-use charter_events::{
-    Affects, ChildTypes, Event, ObjectId, Pattern, PermissionKey, Scope, Timestamp, UserId,
+use crate::{
+    Rng,
+    clock::plus_micros,
+    history::parsed,
+    model::{Coverage, World},
 };
+use charter_events::{Event, ObjectId, Pattern, PermissionKey, Scope, Timestamp, UserId};
 
 /// A question whether a user has a permission on a scope.
 #[derive(Debug, Clone)]
@@ -28,7 +31,7 @@ pub struct HoldingQuestion {
     /// The content, sorted.
     pub content: Vec<Pattern>,
     /// The scope, with the levels and kinds of objects below it.
-    pub reach: (Scope, Affects, ChildTypes),
+    pub coverage: Coverage,
     /// `None` checks the current time only. Otherwise the value is the end of the duration, if it has one.
     pub until: Option<Option<Timestamp>>,
 }
@@ -82,7 +85,7 @@ impl History {
                 HoldingQuestion {
                     user: user(&mut rng, &users),
                     content,
-                    reach: (scope, affects, child_types),
+                    coverage: Coverage { scope, affects, child_types },
                     until,
                 }
             })

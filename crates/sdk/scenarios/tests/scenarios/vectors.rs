@@ -10,7 +10,7 @@
 
 use charter_events::{Affects, ChildTypes, Pattern, PermissionKey, Scope, Timestamp, UserId};
 use charter_scenarios::{Format, Names, Outcome, Scenario, parse, run};
-use charter_testkit::model::{Reason, State, World};
+use charter_testkit::model::{Coverage, Reason, State, World};
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -153,8 +153,8 @@ impl<'a> ExpectedAnswers<'a> {
         let content: Vec<Pattern> = strings(&q["content"]).iter().map(|item| item.parse().unwrap()).collect();
         let affects: Affects = serde_json::from_value(q["affects"].clone()).unwrap_or_default();
         let child_types: ChildTypes = serde_json::from_value(q["child_types"].clone()).unwrap_or_default();
-        let reach = (self.scope(&q["on"]), affects, child_types);
-        let got = self.world.missing(self.user(q), &content, reach, self.now);
+        let coverage = Coverage { scope: self.scope(&q["on"]), affects, child_types };
+        let got = self.world.missing(self.user(q), &content, coverage, self.now);
         let got: BTreeSet<_> = got.iter().map(ToString::to_string).collect();
         assert_eq!(got, strings(&q["expect"]["missing"]), "{} {q}", self.raw["name"]);
     }

@@ -172,7 +172,7 @@ impl ModelComparison<'_> {
 
     fn held(&self, held: &HoldingQuestion) -> Option<String> {
         let now = self.history.now;
-        let (scope, affects, child_types) = held.reach;
+        let charter_testkit::model::Coverage { scope, affects, child_types } = held.coverage;
         let duration = held.until.map_or(RequiredDuration::Now, RequiredDuration::Until);
         let caller = Caller::of(held.user);
         let actual = self.policy.require_held(
@@ -184,11 +184,11 @@ impl ModelComparison<'_> {
             now,
         );
         let expected = match held.until {
-            None => match self.world.missing(held.user, &held.content, held.reach, now) {
+            None => match self.world.missing(held.user, &held.content, held.coverage, now) {
                 missing if missing.is_empty() => Missing::Nothing,
                 missing => Missing::Now(missing),
             },
-            Some(end) => self.world.missing_until(held.user, &held.content, held.reach, end, now),
+            Some(end) => self.world.missing_until(held.user, &held.content, held.coverage, end, now),
         };
         (!missing_matches_model(&actual, &expected))
             .then(|| format!("held {held:?}\n  model  {expected:?}\n  policy {actual:?}"))

@@ -1,0 +1,33 @@
+//! The part of each feature in the search: its commands, and who may cause its events. The commands name what exists,
+//! so that many are accepted. A new feature does not compile until [`may_cause`] names it.
+
+mod agents;
+mod apps;
+mod modules;
+
+use super::gain_oracle::AcceptedCommand;
+use crate::random_commands::CommandGenerator;
+use charter_commands::Command;
+use charter_events::{FeatureEvent, UserId};
+
+/// For each feature, the commands that only the server sends.
+pub(super) const SENT_BY_SYSTEM: &[&[&str]] =
+    &[modules::SENT_BY_SYSTEM, agents::SENT_BY_SYSTEM, apps::SENT_BY_SYSTEM];
+
+pub(super) fn command(generator: &mut CommandGenerator, area: &str, name: &str) -> Option<Command> {
+    match area {
+        "module" => generator.module_command(name),
+        "agent" => generator.agent_command(name),
+        "app" => generator.app_command(name),
+        _ => None,
+    }
+}
+
+/// Whether a user may cause an event, by the naive model.
+pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: FeatureEvent<'_>) -> bool {
+    match event {
+        FeatureEvent::Module(event) => modules::may_cause(act, caller, event),
+        FeatureEvent::Agent(event) => agents::may_cause(act, caller, event),
+        FeatureEvent::App(event) => apps::may_cause(act, caller, event),
+    }
+}
