@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// One correction of the time of decisions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClockCorrection {
-    /// Its event.
+    /// The offset of the event that recorded the correction.
     pub offset: Offset,
     /// The time of decisions before it.
     pub from: Timestamp,

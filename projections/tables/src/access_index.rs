@@ -5,7 +5,10 @@
 use crate::{
     changes::Changes,
     column_values,
-    grants::{GRANT_COLUMNS, GrantContent, GrantDetails, ROLE_ID, SCOPE_ID, SUBJECT_ID, SUBJECT_KIND},
+    grants::{
+        AFFECTS, CHILD_TYPES, EFFECT, EXPIRES_AT, GrantContent, GrantDetails, NOT_BEFORE, ROLE_ID, SCOPE_ID,
+        SUBJECT_ID, SUBJECT_KIND,
+    },
     projection::{ApplyError, Projection, RecordedEvent},
     rows::{
         Column,
@@ -29,10 +32,14 @@ pub static ACCESS_INDEX: Spec = Spec {
         name: "access_entries",
         about: "The role, or one permission key, of a grant in `grants`.",
         columns: COLUMNS,
-        key: 3,
+        key: KEY_COLUMNS,
         indexes: &[&["permission", "scope_id"], &["role_id", "scope_id"], &["subject_id"], &["grant_id"]],
     }],
 };
+
+/// The index of the only table.
+const ACCESS_ENTRIES: usize = 0;
+const KEY_COLUMNS: usize = 3;
 
 const COLUMNS: &[Column] = &[
     SCOPE_ID,
@@ -42,11 +49,11 @@ const COLUMNS: &[Column] = &[
     ROLE_ID,
     SUBJECT_KIND,
     SUBJECT_ID,
-    GRANT_COLUMNS[0],
-    GRANT_COLUMNS[1],
-    GRANT_COLUMNS[2],
-    GRANT_COLUMNS[3],
-    GRANT_COLUMNS[4],
+    EFFECT,
+    NOT_BEFORE,
+    EXPIRES_AT,
+    AFFECTS,
+    CHILD_TYPES,
 ];
 
 impl Projection for AccessIndex {
@@ -62,7 +69,9 @@ impl Projection for AccessIndex {
     ) -> Result<(), ApplyError> {
         match recorded.event.area() {
             Area::Grant(GrantEvent::Issued(e)) => {
-                rows(&GrantDetails::issued(e)).into_iter().for_each(|row| out.insert(0, 3, row));
+                rows(&GrantDetails::issued(e))
+                    .into_iter()
+                    .for_each(|row| out.insert(ACCESS_ENTRIES, KEY_COLUMNS, row));
                 Ok(())
             }
             Area::Grant(GrantEvent::Revoked(e)) => grant_removed(before, e.grant, out),
@@ -88,7 +97,7 @@ impl Projection for AccessIndex {
 
 fn grant_removed(before: &Policy, id: GrantId, out: &mut Changes) -> Result<(), ApplyError> {
     for row in rows(&GrantDetails::existing(before, id)?) {
-        out.delete(0, key_of(row));
+        out.delete(ACCESS_ENTRIES, key_of(row));
     }
     Ok(())
 }
@@ -99,13 +108,13 @@ fn keys_removed(before: &Policy, e: &GrantKeysRemoved, out: &mut Changes) -> Res
         keys.retain(|key| e.keys.contains(key));
     }
     for row in rows(&grant) {
-        out.delete(0, key_of(row));
+        out.delete(ACCESS_ENTRIES, key_of(row));
     }
     Ok(())
 }
 
 fn key_of(mut row: Row) -> Row {
-    row.truncate(3);
+    row.truncate(KEY_COLUMNS);
     row
 }
 

@@ -3,7 +3,10 @@
 use crate::{
     changes::Changes,
     column_values::{self, missing},
-    grants::{GRANT_COLUMNS, GrantContent, GrantDetails, ROLE_ID, SCOPE_ID, SUBJECT_ID, SUBJECT_KIND},
+    grants::{
+        AFFECTS, CHILD_TYPES, EFFECT, EXPIRES_AT, GrantContent, GrantDetails, NOT_BEFORE, ROLE_ID, SCOPE_ID,
+        SUBJECT_ID, SUBJECT_KIND,
+    },
     projection::{ApplyError, Projection, RecordedEvent},
     rows::{
         Column,
@@ -29,10 +32,14 @@ pub static GRANT_SETS: Spec = Spec {
         name: "grants",
         about: "A grant that has not been revoked, ended or recorded as expired.",
         columns: COLUMNS,
-        key: 3,
+        key: KEY_COLUMNS,
         indexes: &[&["grant_id"], &["role_id"], &["scope_id"], &["expires_at"], &["position"]],
     }],
 };
+
+/// The index of the only table.
+const GRANTS: usize = 0;
+const KEY_COLUMNS: usize = 3;
 
 const COLUMNS: &[Column] = &[
     SUBJECT_KIND,
@@ -41,11 +48,11 @@ const COLUMNS: &[Column] = &[
     SCOPE_ID,
     ROLE_ID,
     Column::maybe("permissions", Text, "The permission keys, as a sorted JSON list; null for a role."),
-    GRANT_COLUMNS[0],
-    GRANT_COLUMNS[1],
-    GRANT_COLUMNS[2],
-    GRANT_COLUMNS[3],
-    GRANT_COLUMNS[4],
+    EFFECT,
+    NOT_BEFORE,
+    EXPIRES_AT,
+    AFFECTS,
+    CHILD_TYPES,
     Column::new("issued_at", Int, "When the grant was issued."),
     Column::new("issued_by_kind", Text, "The kind of the issuer: `user`, `service`, `module` or `system`."),
     Column::maybe("issued_by_id", Uuid, "The id of the user who issued the grant."),
@@ -106,7 +113,7 @@ fn issued(before: &Policy, recorded: RecordedEvent<'_>, e: &GrantIssued, out: &m
         changed_at: stored.offset,
         position: before.grant_count() as u64,
     };
-    out.insert(0, 3, row(&GrantDetails::issued(e), &origin));
+    out.insert(GRANTS, KEY_COLUMNS, row(&GrantDetails::issued(e), &origin));
 }
 
 fn keys_removed(
@@ -122,14 +129,18 @@ fn keys_removed(
         changed_at: recorded.stored.offset,
         position: view.position.get(),
     };
-    out.put(0, 3, row(&GrantDetails::existing(before, e.grant)?.without_keys(&e.keys), &origin));
+    out.put(
+        GRANTS,
+        KEY_COLUMNS,
+        row(&GrantDetails::existing(before, e.grant)?.without_keys(&e.keys), &origin),
+    );
     Ok(())
 }
 
 fn grant_removed(before: &Policy, id: GrantId, out: &mut Changes) -> Result<(), ApplyError> {
     let view = before.grant(id).ok_or_else(|| missing("grant", id))?;
     let (kind, subject) = column_values::subject(view.subject);
-    out.delete(0, vec![Value::text(kind), Value::Uuid(subject), Value::Uuid(id.as_uuid())]);
+    out.delete(GRANTS, vec![Value::text(kind), Value::Uuid(subject), Value::Uuid(id.as_uuid())]);
     Ok(())
 }
 

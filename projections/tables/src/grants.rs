@@ -78,7 +78,7 @@ impl GrantDetails {
         self
     }
 
-    /// Returns the values of [`GRANT_COLUMNS`].
+    /// Returns the values of [`EFFECT`], [`NOT_BEFORE`], [`EXPIRES_AT`], [`AFFECTS`] and [`CHILD_TYPES`].
     pub(crate) fn values(&self) -> [Value; 5] {
         [
             Value::text(self.effect.as_str()),
@@ -90,23 +90,22 @@ impl GrantDetails {
     }
 }
 
-/// The columns for a grant's effect, times and reach.
-pub(crate) const GRANT_COLUMNS: [Column; 5] = [
-    Column::new("effect", Text, "`allow` or `deny`."),
-    Column::maybe("not_before", Int, "The start of the grant; null if it starts at once."),
-    Column::sparse("expires_at", Int, "The end of the grant; null if it never expires."),
-    Column::new(
-        "affects",
-        Text,
-        "The levels below a folder that the grant applies to: `all`, `self_only`, `children_only`, \
-         `self_and_direct_children` or `direct_children_only`.",
-    ),
-    Column::new(
-        "child_types",
-        Text,
-        "The kinds of objects below a folder that the grant applies to: `all`, `objects` or `containers`.",
-    ),
-];
+pub(crate) const EFFECT: Column = Column::new("effect", Text, "`allow` or `deny`.");
+pub(crate) const NOT_BEFORE: Column =
+    Column::maybe("not_before", Int, "The start of the grant; null if it starts at once.");
+pub(crate) const EXPIRES_AT: Column =
+    Column::sparse("expires_at", Int, "The end of the grant; null if it never expires.");
+pub(crate) const AFFECTS: Column = Column::new(
+    "affects",
+    Text,
+    "The levels below a folder that the grant applies to: `all`, `self_only`, `children_only`, \
+     `self_and_direct_children` or `direct_children_only`.",
+);
+pub(crate) const CHILD_TYPES: Column = Column::new(
+    "child_types",
+    Text,
+    "The kinds of objects below a folder that the grant applies to: `all`, `objects` or `containers`.",
+);
 
 /// The column of a scope.
 pub(crate) const SCOPE_ID: Column = Column::new(

@@ -51,7 +51,7 @@ pub enum AgentReport {
 pub struct DisconnectAgent {
     /// The connection.
     pub connection: Uuid,
-    /// Its end.
+    /// How and when the connection ended.
     pub disconnected: AgentDisconnected,
 }
 

@@ -63,7 +63,7 @@ impl Decide for ActOnEscalation {
         let state = it.state(ctx.now);
         let events = match (self.action, state) {
             (EscalationAction::Approve | EscalationAction::Deny, State::Pending) => {
-                self.vote(policy, ctx, it, (by, reason))?
+                self.vote(policy, ctx, it, by, reason)?
             }
             (EscalationAction::Activate, State::Approved) if has_approvals(policy, ctx, it, None) => {
                 activate(policy, ctx, it.id, &it.request)
@@ -115,7 +115,7 @@ impl ActOnEscalation {
             EscalationAction::Revoke => {
                 require_permission(policy, ctx, &core_key(REVOKE)?, request.scope)?;
                 ctx.guard(Guard::HoldToRevoke, || {
-                    require_role_held(policy, ctx, (request.role, request.scope), RequiredDuration::Now)
+                    require_role_held(policy, ctx, request.role, request.scope, RequiredDuration::Now)
                 })
             }
             EscalationAction::Approve | EscalationAction::Deny | EscalationAction::Review => {
@@ -144,7 +144,8 @@ impl ActOnEscalation {
         policy: &Policy,
         ctx: &mut Context<'_>,
         it: &Escalation,
-        (by, reason): (UserId, String),
+        by: UserId,
+        reason: String,
     ) -> Result<Vec<Event>, Refusal> {
         let escalation = it.id;
         let rules = &it.request.rules;

@@ -29,7 +29,7 @@ pub struct GiveEligibility {
     pub subject: Subject,
     /// For which role.
     pub role: RoleId,
-    /// Where.
+    /// The scope on which the role may be taken.
     pub scope: Scope,
     /// On which conditions.
     pub rules: EscalationRules,
@@ -56,7 +56,7 @@ impl Decide for GiveEligibility {
         require_role_applicable(ctx, &policy.role(role).ok_or_else(|| Refusal::not_found("role"))?, scope)?;
         ctx.guard(Guard::HoldToMakeEligible, || {
             require_held(policy, ctx, &[core_key(CONFIGURE)?.into()], scope, Reach::ALL, PERMANENT)?;
-            require_role_held(policy, ctx, (role, scope), PERMANENT)
+            require_role_held(policy, ctx, role, scope, PERMANENT)
         })?;
         let exists = match subject {
             Subject::User(user) => find_existing_user(policy, user).is_ok(),
@@ -143,7 +143,7 @@ impl Decide for WithdrawEligibility {
         let known = policy.eligibility(self.eligibility).ok_or_else(|| Refusal::not_found("eligibility"))?;
         require_configure(policy, ctx, "eligibility", known.scope)?;
         ctx.guard(Guard::HoldToRevoke, || {
-            require_role_held(policy, ctx, (known.role, known.scope), RequiredDuration::Now)
+            require_role_held(policy, ctx, known.role, known.scope, RequiredDuration::Now)
         })?;
         Ok(CommandEvents::single(EligibilityWithdrawn { eligibility: known.id }))
     }

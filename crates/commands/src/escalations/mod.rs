@@ -34,7 +34,8 @@ fn permissions(policy: &Policy, role: RoleId) -> &[Pattern] {
 fn require_role_held(
     policy: &Policy,
     ctx: &Context<'_>,
-    (role, scope): (RoleId, Scope),
+    role: RoleId,
+    scope: Scope,
     duration: RequiredDuration,
 ) -> Result<(), Refusal> {
     require_held(policy, ctx, permissions(policy, role), scope, Reach::ALL, duration)

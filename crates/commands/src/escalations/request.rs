@@ -43,7 +43,7 @@ pub struct RequestEscalation {
     pub target: EscalationTarget,
     /// How long. More than the ceiling is shortened.
     pub seconds: u32,
-    /// Why.
+    /// Why the role is needed. Approvers see it.
     pub reason: String,
     /// A reference to another system.
     pub ticket: Option<String>,

@@ -21,9 +21,9 @@ const PERMANENT: RequiredDuration = RequiredDuration::Until(None);
 /// Installs a module.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InstallModule {
-    /// Its name and catalog.
+    /// The module's namespace, with its permissions and object types.
     pub catalog: ApplyCatalog,
-    /// Its program.
+    /// The program to run.
     pub release: ModuleRelease,
     /// The server that runs it first.
     pub host: ModuleHost,
@@ -36,7 +36,7 @@ pub struct InstallModule {
 pub struct UpgradeModule {
     /// Its name and new catalog.
     pub catalog: ApplyCatalog,
-    /// Its new program.
+    /// The program that replaces the installed one.
     pub release: ModuleRelease,
 }
 

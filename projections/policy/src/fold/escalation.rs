@@ -33,43 +33,51 @@ impl Fold<'_> {
                 .remove_eligibility(e.eligibility)
                 .ok_or_else(|| self.missing("eligibility", &e.eligibility)),
             EscalationEvent::Requested(e) => self.escalation_requested(e),
-            EscalationEvent::Approved(e) => self.change_escalation(e.escalation, |it| {
-                it.approvals.push(note(Some(e.by), &e.reason));
+            EscalationEvent::Approved(e) => self.change_escalation(e.escalation, |escalation| {
+                escalation.approvals.push(note(Some(e.by), &e.reason));
                 if e.is_final {
-                    (it.recorded, it.ends_at) =
-                        (State::Approved, now.plus_seconds(it.request.rules.activation_seconds));
+                    escalation.recorded = State::Approved;
+                    escalation.ends_at = now.plus_seconds(escalation.request.rules.activation_seconds);
                 }
             }),
-            EscalationEvent::Denied(e) => self.change_escalation(e.escalation, |it| {
-                it.denials.push(note(Some(e.by), &e.reason));
+            EscalationEvent::Denied(e) => self.change_escalation(e.escalation, |escalation| {
+                escalation.denials.push(note(Some(e.by), &e.reason));
                 if e.is_final {
-                    (it.recorded, it.ends_at) = (State::Denied, now);
+                    escalation.recorded = State::Denied;
+                    escalation.ends_at = now;
                 }
             }),
-            EscalationEvent::Activated(e) => self.change_escalation(e.escalation, |it| {
-                (it.recorded, it.ends_at, it.activation) =
-                    (State::Active, e.expires_at, Some((now, e.grant)));
+            EscalationEvent::Activated(e) => self.change_escalation(e.escalation, |escalation| {
+                escalation.recorded = State::Active;
+                escalation.ends_at = e.expires_at;
+                escalation.activation = Some((now, e.grant));
             }),
             EscalationEvent::Extended(e) => {
                 let inherited = state.derived.take(e.escalation.as_uuid());
                 state.derived.0.extend(inherited.into_iter().map(|id| (e.successor.as_uuid(), id)));
-                self.change_escalation(e.escalation, |it| (it.recorded, it.ends_at) = (State::Extended, now))
+                self.change_escalation(e.escalation, |escalation| {
+                    escalation.recorded = State::Extended;
+                    escalation.ends_at = now;
+                })
             }
-            EscalationEvent::Revoked(e) => self.change_escalation(e.escalation, |it| {
-                (it.recorded, it.ends_at, it.early_end) = (State::Revoked, now, Some(note(e.by, &e.reason)));
+            EscalationEvent::Revoked(e) => self.change_escalation(e.escalation, |escalation| {
+                escalation.recorded = State::Revoked;
+                escalation.ends_at = now;
+                escalation.early_end = Some(note(e.by, &e.reason));
             }),
-            EscalationEvent::Cancelled(e) => self.change_escalation(e.escalation, |it| {
-                (it.recorded, it.ends_at, it.early_end) =
-                    (State::Cancelled, now, Some(note(e.by, &e.reason)));
+            EscalationEvent::Cancelled(e) => self.change_escalation(e.escalation, |escalation| {
+                escalation.recorded = State::Cancelled;
+                escalation.ends_at = now;
+                escalation.early_end = Some(note(e.by, &e.reason));
             }),
-            EscalationEvent::Expired(e) => {
-                self.change_escalation(e.escalation, |it| it.recorded = it.state(Timestamp::MAX))
-            }
-            EscalationEvent::Reviewed(e) => {
-                self.change_escalation(e.escalation, |it| it.review = Some(note(Some(e.by), &e.reason)))
-            }
-            EscalationEvent::Clamped(e) => self.change_escalation(e.escalation, |it| {
-                it.request.seconds = it.request.seconds.min(e.seconds);
+            EscalationEvent::Expired(e) => self.change_escalation(e.escalation, |escalation| {
+                escalation.recorded = escalation.state(Timestamp::MAX)
+            }),
+            EscalationEvent::Reviewed(e) => self.change_escalation(e.escalation, |escalation| {
+                escalation.review = Some(note(Some(e.by), &e.reason))
+            }),
+            EscalationEvent::Clamped(e) => self.change_escalation(e.escalation, |escalation| {
+                escalation.request.seconds = escalation.request.seconds.min(e.seconds);
             }),
             EscalationEvent::AlarmRaised(_) | EscalationEvent::Notified(_) => Ok(()),
         }

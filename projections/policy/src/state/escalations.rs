@@ -72,16 +72,16 @@ impl EscalationState {
 pub struct EscalationNote {
     /// The user, unless it was the server or a module.
     pub by: Option<UserId>,
-    /// When.
+    /// When the event was recorded.
     pub at: Timestamp,
-    /// Why.
+    /// The reason that was given, which may be empty.
     pub reason: String,
 }
 
 /// A request for a role, and what became of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Escalation {
-    /// Its id.
+    /// The id that the escalation's events name.
     pub id: EscalationId,
     /// The request.
     pub request: EscalationRequest,
@@ -97,13 +97,13 @@ pub struct Escalation {
     pub ends_at: Timestamp,
     /// When it began, and its grant.
     pub activation: Option<(Timestamp, GrantId)>,
-    /// Its approvals.
+    /// The approvals so far, the oldest first.
     pub approvals: Vec<EscalationNote>,
-    /// Its denials.
+    /// The denials so far, the oldest first.
     pub denials: Vec<EscalationNote>,
     /// Its revocation or cancellation.
     pub early_end: Option<EscalationNote>,
-    /// Its review.
+    /// The review, once it has had one.
     pub review: Option<EscalationNote>,
     pub(crate) recorded: EscalationState,
 }

@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 
 /// A scope at which decisions are compared.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Site {
+pub(super) struct ComparedScope {
     pub(super) object: ObjectIx,
     pub(super) is_folder: bool,
     /// Whether the objects below it are of no interest.
@@ -38,7 +38,7 @@ pub(super) struct Outcome {
 pub(super) struct Comparison<'s, 'p> {
     states: &'s States<'p>,
     user: UserIx,
-    site: Site,
+    site: ComparedScope,
     /// The classes of keys.
     parts: Vec<KeySet>,
     /// When grants that matter begin or end, after the time of the comparison.
@@ -54,7 +54,7 @@ impl<'s, 'p> Comparison<'s, 'p> {
     pub(super) fn run(
         states: &'s States<'p>,
         user: UserIx,
-        site: Site,
+        site: ComparedScope,
         parts: Vec<KeySet>,
         budget: &mut Budget,
     ) -> Result<Vec<Outcome>, DiffBound> {

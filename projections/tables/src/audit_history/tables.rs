@@ -6,6 +6,10 @@ use crate::rows::{
     TableSpec,
 };
 
+/// The index of the only table.
+pub(super) const AUDIT_ENTRIES: usize = 0;
+pub(super) const KEY_COLUMNS: usize = 1;
+
 pub(super) const TABLES: &[TableSpec] = &[TableSpec {
     name: "audit_entries",
     about: "One event.",
@@ -49,7 +53,7 @@ pub(super) const TABLES: &[TableSpec] = &[TableSpec {
             "What searches use, in lower case, with and without accents: type, names, permission keys and reason.",
         ),
     ],
-    key: 1,
+    key: KEY_COLUMNS,
     indexes: &[
         &["recorded_at"],
         &["event_type", "event_offset"],

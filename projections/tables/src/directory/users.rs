@@ -31,7 +31,8 @@ pub(super) struct User {
 impl User {
     /// Sets the members of a profile that are not secret.
     pub(super) const fn set_profile(&mut self, kind: UserKind, profile: &SealedProfile) {
-        (self.kind, self.has_identity) = (kind, profile.identity.is_some());
+        self.kind = kind;
+        self.has_identity = profile.identity.is_some();
     }
 
     fn row(&self) -> Row {
@@ -98,12 +99,12 @@ impl Rows<'_> {
     }
 
     pub(super) fn user_invited(&mut self, e: &UserInvited) -> ApplyResult {
-        self.new_user(e.user, (e.kind, &e.profile), UserStatus::Invited)
+        self.new_user(e.user, e.kind, &e.profile, UserStatus::Invited)
     }
 
     pub(super) fn user_registered(&mut self, e: &UserRegistered) -> ApplyResult {
         if self.before.user(e.user).is_none() {
-            return self.new_user(e.user, (e.kind, &e.profile), UserStatus::Active);
+            return self.new_user(e.user, e.kind, &e.profile, UserStatus::Active);
         }
         self.user_changed(e.user, |user| {
             user.set_profile(e.kind, &e.profile);
@@ -114,7 +115,8 @@ impl Rows<'_> {
     fn new_user(
         &mut self,
         id: UserId,
-        (kind, profile): (UserKind, &SealedProfile),
+        kind: UserKind,
+        profile: &SealedProfile,
         status: UserStatus,
     ) -> ApplyResult {
         let stored = self.recorded.stored;
@@ -143,7 +145,8 @@ impl Rows<'_> {
 
     pub(super) fn user_deletion_scheduled(&mut self, e: &UserDeletionScheduled) -> ApplyResult {
         self.user_changed(e.user, |user| {
-            (user.status, user.erase_at) = (UserStatus::AwaitingDeletion, Some(e.erase_at));
+            user.status = UserStatus::AwaitingDeletion;
+            user.erase_at = Some(e.erase_at);
         })
     }
 
@@ -154,8 +157,10 @@ impl Rows<'_> {
 
     pub(super) fn user_erased(&mut self, id: UserId) -> ApplyResult {
         self.user_changed(id, |user| {
-            (user.status, user.erase_at) = (UserStatus::Erased, None);
-            (user.has_password, user.has_identity) = (false, false);
+            user.status = UserStatus::Erased;
+            user.erase_at = None;
+            user.has_password = false;
+            user.has_identity = false;
         })
     }
 

@@ -31,7 +31,8 @@ pub(super) fn shrink(
         fewer.remove(at);
         by.remove(at);
         if violation_in(&fewer, &by, world.now, caller, command, columns).as_deref() == Some(violation) {
-            (smallest, actors) = (fewer, by);
+            smallest = fewer;
+            actors = by;
         }
     }
     smallest

@@ -22,7 +22,7 @@ const ROTATE_BEFORE_MICROS: i64 = 60 * 86_400 * 1_000_000;
 /// An agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Agent {
-    /// Its id.
+    /// The id, which stays when the node enrolls again.
     pub id: AgentId,
     /// The name of its node.
     pub name: Slug,
@@ -58,7 +58,7 @@ pub struct AgentCredential {
 /// A certificate that a rotation has replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SupersededCertificate {
-    /// Its fingerprint.
+    /// The fingerprint by which the replaced certificate is recognised.
     pub fingerprint: Hash,
     /// The first instant at which it is refused.
     pub overlap_until: Timestamp,
@@ -72,7 +72,7 @@ pub enum CertificateFault {
     /// It was revoked, or never issued.
     #[error("the certificate is revoked or unknown: enroll the node again")]
     Unknown,
-    /// Its time is over.
+    /// The certificate has expired.
     #[error("the certificate has expired: enroll the node again")]
     Expired,
     /// A rotation replaced it.
@@ -88,7 +88,7 @@ pub enum CertificateFault {
 /// A job of an agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Job {
-    /// Its id.
+    /// The id, which the agent names in its reports.
     pub id: JobId,
     /// What is to be done.
     pub order: JobOrder,

@@ -29,7 +29,7 @@ pub struct AppDeploys {
 pub struct LastSwitch {
     /// The version that it made current.
     pub version: String,
-    /// Its number.
+    /// The number of the switch. Each is higher than the one before.
     pub sequence: u64,
     /// When it was recorded.
     pub recorded_at: Timestamp,

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 /// An installed module.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InstalledModule {
-    /// Its program.
+    /// The program that was installed last.
     pub release: ModuleRelease,
     /// When it was first installed.
     pub installed_at: Timestamp,

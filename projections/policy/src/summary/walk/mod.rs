@@ -5,7 +5,7 @@ mod record;
 
 use super::{
     classes::{self, ChainSubjects},
-    compare::Site,
+    compare::ComparedScope,
     findings::{Finding, Inheritances},
     sources::{self, Sources},
     states::{IndexMap, States},
@@ -71,7 +71,7 @@ impl<'p> Walk<'_, 'p> {
         };
         let visited = match states.filter.scope {
             Some(scope) => walk.visit_alone(scope),
-            None => walk.visit(Site { object: ObjectIx::NONE, is_folder: true, is_alone: false }, 0),
+            None => walk.visit(ComparedScope { object: ObjectIx::NONE, is_folder: true, is_alone: false }, 0),
         };
         Walked { findings: walk.findings, is_complete: visited.is_ok() }
     }
@@ -85,11 +85,11 @@ impl<'p> Walk<'_, 'p> {
         }
         self.sources.insert(scope, above);
         let is_folder = self.states.node(scope).is_some_and(|node| node.is_folder());
-        self.visit(Site { object: scope, is_folder, is_alone: true }, 0)
+        self.visit(ComparedScope { object: scope, is_folder, is_alone: true }, 0)
     }
 
     /// The depth of folders is limited, and so is that of this recursion.
-    fn visit(&mut self, site: Site, depth: usize) -> Visited {
+    fn visit(&mut self, site: ComparedScope, depth: usize) -> Visited {
         self.budget.spend(1)?;
         let found = self.candidates(site.object)?;
         let has_contents = site.is_folder && !site.is_alone;
@@ -129,7 +129,7 @@ impl<'p> Walk<'_, 'p> {
         };
         for object in children {
             let is_folder = self.states.node(object).is_some_and(|node| node.is_folder());
-            self.visit(Site { object, is_folder, is_alone: false }, depth)?;
+            self.visit(ComparedScope { object, is_folder, is_alone: false }, depth)?;
         }
         Ok(())
     }
@@ -154,7 +154,7 @@ impl<'p> Walk<'_, 'p> {
     }
 
     /// Notes the users for whom this object shows that a finding from above covers anything.
-    fn prove(&mut self, site: Site, depth: usize) -> Visited {
+    fn prove(&mut self, site: ComparedScope, depth: usize) -> Visited {
         if self.unproven.is_empty() {
             return Ok(());
         }

@@ -7,7 +7,7 @@ use crate::{
     summary::{
         causes::CauseIx,
         classes::UserClass,
-        compare::{Comparison, Outcome, Site},
+        compare::{ComparedScope, Comparison, Outcome},
         findings::{Finding, Held, Inheritance, Unproven},
         key_set::{KeySet, split},
         states::IndexMap,
@@ -17,7 +17,7 @@ use crate::{
 
 /// What the classes of one scope share, so that users with the same result stay together further down.
 pub(super) struct ScopeRecord {
-    site: Site,
+    site: ComparedScope,
     depth: usize,
     /// The index of the scope's first finding.
     first_finding: usize,
@@ -42,7 +42,7 @@ struct NewDifference {
 }
 
 impl ScopeRecord {
-    pub(super) fn new(site: Site, depth: usize, first_finding: usize) -> Self {
+    pub(super) fn new(site: ComparedScope, depth: usize, first_finding: usize) -> Self {
         Self { site, depth, first_finding, findings: IndexMap::default(), inheritances: IndexMap::default() }
     }
 

@@ -235,12 +235,14 @@ fn diffs_of_5000_commands_add_up_to_the_whole_diff() {
                 next.apply(&meta, &event).unwrap();
             }
             let diff = policy.diff(now, &next, step.at, &filter, UNBOUNDED);
-            (rows, unchanged) = (rows + diff.rows.len(), unchanged + usize::from(diff.is_empty()));
+            rows += diff.rows.len();
+            unchanged += usize::from(diff.is_empty());
             for row in row_set(&diff) {
                 let one = if row.gained { 1 } else { -1 };
                 *sum.entry((row.user, row.scope.unwrap(), row.key)).or_default() += one;
             }
-            (policy, now) = (next, step.at);
+            policy = next;
+            now = step.at;
         }
         sum.retain(|_, sum| *sum != 0);
         let ends = Policy::new().diff(Timestamp::MIN, &policy, now, &filter, UNBOUNDED);
