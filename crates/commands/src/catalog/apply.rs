@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{CommandEvents, Context, command::Decide, refusal::Refusal};
 use charter_events::{
-    Event, Namespace, ObjectTypeDefinition, ObjectTypesRegistered, PermissionDefinition, PermissionKey,
+    Event, ObjectTypeDefinition, ObjectTypesRegistered, PermissionDefinition, PermissionKey,
     PermissionsDeprecated, PermissionsRegistered,
 };
 use charter_policy::{Policy, RequiredDuration};

@@ -2,7 +2,7 @@
 //!
 //! The product's registry has no second version yet.
 
-use super::{DecodeError, EventType, from_json, payload};
+use super::{DecodeError, EventType, from_json};
 use crate::{access::RoleScope, ids::RoleId, key::Pattern, names::Slug};
 
 payload! {

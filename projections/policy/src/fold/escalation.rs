@@ -9,18 +9,11 @@ use std::sync::Arc;
 
 impl Fold<'_> {
     pub(super) fn escalation_event(&mut self, event: EscalationEvent<'_>) -> FoldResult {
+        self.note_unnotified(event);
         let now = self.meta.recorded_at;
-        let before = self.policy.version;
         let state = &mut self.policy.escalations;
         let note =
             |by: Option<UserId>, reason: &str| EscalationNote { by, at: now, reason: reason.to_owned() };
-        state.unnotified = match event {
-            EscalationEvent::Notified(e) => state
-                .unnotified
-                .filter(|(_, last)| *last > e.through)
-                .map(|(after, last)| (after.max(e.through), last)),
-            _ => Some((state.unnotified.map_or(before, |(after, _)| after), self.meta.offset)),
-        };
         match event {
             EscalationEvent::EligibilityGiven(e) => {
                 state.put_eligibility(Arc::new(e.eligibility.clone()));
@@ -81,6 +74,19 @@ impl Fold<'_> {
             }),
             EscalationEvent::AlarmRaised(_) | EscalationEvent::Notified(_) => Ok(()),
         }
+    }
+
+    /// Keeps the range of offsets that the webhook has not been sent yet.
+    fn note_unnotified(&mut self, event: EscalationEvent<'_>) {
+        let before = self.policy.version;
+        let state = &mut self.policy.escalations;
+        state.unnotified = match event {
+            EscalationEvent::Notified(e) => state
+                .unnotified
+                .filter(|(_, last)| *last > e.through)
+                .map(|(after, last)| (after.max(e.through), last)),
+            _ => Some((state.unnotified.map_or(before, |(after, _)| after), self.meta.offset)),
+        };
     }
 
     fn escalation_requested(&mut self, e: &EscalationRequested) -> FoldResult {
