@@ -5,9 +5,9 @@ use crate::{
     contexts::{self, ContextFile, Contexts, DEFAULT_SERVER},
     exit::{Failure, Outcome, ResultExt},
     output::{Format, Out, TableLayout, text_of},
-    text_file,
 };
 use charter_api_types::Secret;
+use charter_server::input::{path_or_empty, text_file};
 use clap::builder::TypedValueParser;
 use std::{
     io::{self, BufRead, IsTerminal, Read},
@@ -216,11 +216,6 @@ impl App {
         }
         Ok(Secret::new(text))
     }
-}
-
-/// Parses a path. An empty path is accepted and counts as not set, because a variable may be set to an empty text.
-pub(crate) fn path_or_empty() -> impl TypedValueParser<Value = PathBuf> {
-    clap::builder::OsStringValueParser::new().map(PathBuf::from)
 }
 
 /// Pasted text may have line breaks, which a header can't.

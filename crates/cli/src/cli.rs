@@ -163,7 +163,7 @@ pub(crate) enum Verb {
 
     /// Run the server
     #[command(display_order = SERVER)]
-    Serve(Box<cmd::serve::Args>),
+    Serve(Box<charter_server::Options>),
     /// Check or show the server's configuration
     #[command(subcommand, display_order = SERVER)]
     Config(cmd::config::Verb),

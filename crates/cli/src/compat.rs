@@ -1,11 +1,8 @@
 //! The command line and the configuration of a server stay compatible with earlier builds, which `tests/compat`
 //! describes. Owns how this build is described in the same form; must not know what the options mean.
 
-use crate::{
-    cli::Cli,
-    exit::Exit,
-    settings::{options, variables},
-};
+use crate::{cli::Cli, exit::Exit, variables};
+use charter_server::settings::options;
 use charter_testkit::Surface;
 use clap::{Arg, ArgAction, Command, CommandFactory};
 use std::{fs, path::Path};
@@ -95,7 +92,7 @@ fn settings() -> Surface {
         };
         surface.offer_with(&key, kind);
     }
-    variables().iter().for_each(|name| surface.offer(&format!("variable {name}")));
+    variables::known().iter().for_each(|name| surface.offer(&format!("variable {name}")));
     for (name, code) in [
         ("done", Exit::Done),
         ("error", Exit::Error),
@@ -112,7 +109,7 @@ fn settings() -> Surface {
 
 /// Compares this build with the list of each earlier one. If `COMPAT_WRITE` names a folder, writes the description
 /// there instead.
-pub(crate) fn assert_compatible(file: &str, now: &Surface, why: &str) {
+fn assert_compatible(file: &str, now: &Surface, why: &str) {
     if let Some(folder) = std::env::var_os("COMPAT_WRITE") {
         return fs::write(Path::new(&folder).join(file), now.to_string()).unwrap();
     }
@@ -137,6 +134,13 @@ fn verbs_and_flags_of_earlier_builds_exist() {
 #[test]
 fn settings_of_earlier_builds_exist() {
     assert_compatible("settings.txt", &settings(), "installations are set up with it");
+}
+
+#[test]
+fn metrics_of_earlier_builds_exist() {
+    let mut surface = Surface::default();
+    charter_server::described_metrics().for_each(|(name, kind)| surface.offer_with(name, kind));
+    assert_compatible("metrics.txt", &surface, "dashboards and alarms read it");
 }
 
 #[test]

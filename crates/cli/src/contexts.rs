@@ -2,7 +2,7 @@
 //! only its owner can read it.
 
 use crate::exit::{Exit, Failure, Outcome, ResultExt};
-use charter_client::contexts::{ReadError, path_from_variable};
+use charter_client::contexts::ReadError;
 use std::{
     fs,
     io::Write,
@@ -69,15 +69,6 @@ fn private_file(path: &Path) -> std::io::Result<fs::File> {
 pub(crate) fn path() -> Outcome<PathBuf> {
     charter_client::contexts::path().ok_or_else(|| {
         Failure::error("no folder is known for the context file").hint("set `CHARTER_CONFIG` or `HOME`")
-    })
-}
-
-/// Returns the default data folder of a server: `charter` in the user's data folder.
-pub(crate) fn data_folder() -> Outcome<PathBuf> {
-    let base = path_from_variable("XDG_DATA_HOME")
-        .or_else(|| path_from_variable("HOME").map(|home| home.join(".local").join("share")));
-    base.map(|base| base.join("charter")).ok_or_else(|| {
-        Failure::error("no data folder is set").hint("use `--data FOLDER`, or set `CHARTER_DATA`")
     })
 }
 

@@ -1,7 +1,10 @@
 //! How the program ends: its exit codes, and the one error type of every command. Knows nothing of the commands.
 
+pub(crate) use charter_server::error_chain;
+
+use charter_server::{ErrorKind, ServerError};
 use serde_json::Value;
-use std::{fmt::Display, process::ExitCode};
+use std::{any::Any, fmt::Display, process::ExitCode};
 
 /// The exit codes, on which scripts depend.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,8 +53,6 @@ pub(crate) struct Failure {
 pub(crate) enum Cause {
     /// The reader of a stream of data has closed stdout. The program ends without a word.
     ReaderLeft,
-    /// Another server has the store open.
-    StoreInUse,
     /// Any other.
     Other,
 }
@@ -100,25 +101,20 @@ impl Failure {
     }
 }
 
-impl<E: std::error::Error> From<E> for Failure {
+/// An error of the server keeps its exit code and its hints. Rust allows no separate `From` for it beside this one.
+impl<E: std::error::Error + 'static> From<E> for Failure {
     fn from(error: E) -> Self {
-        Self::error(error_chain(&error))
+        let Some(ServerError { kind, message, hints }) = (&error as &dyn Any).downcast_ref::<ServerError>()
+        else {
+            return Self::error(error_chain(&error));
+        };
+        let exit = match kind {
+            ErrorKind::Usage => Exit::Usage,
+            ErrorKind::Conflict => Exit::Conflict,
+            ErrorKind::StoreInUse | ErrorKind::Other => Exit::Error,
+        };
+        Self { hints: hints.clone(), ..Self::new(exit, message) }
     }
-}
-
-/// Formats an error and its causes on one line.
-pub(crate) fn error_chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        let cause_text = cause.to_string();
-        if !text.ends_with(&cause_text) {
-            text.push_str(": ");
-            text.push_str(&cause_text);
-        }
-        source = cause.source();
-    }
-    text
 }
 
 /// Adds to an error what the program was doing.

@@ -5,14 +5,14 @@ mod app;
 mod cli;
 mod client;
 mod cmd;
+mod command_line;
 #[cfg(test)]
 mod compat;
 mod contexts;
 mod exit;
 mod help;
 mod output;
-mod settings;
-mod text_file;
+mod variables;
 
 use exit::{Cause, Failure};
 use std::{process::ExitCode, time::Duration};
@@ -27,7 +27,7 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 fn main() -> ExitCode {
     // The whole program uses one TLS provider, which is chosen only here. None can be installed this early.
     drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
-    let cli = match settings::parse_command_line() {
+    let cli = match command_line::parse_command_line() {
         Ok(cli) => cli,
         Err(failure) => return report(&failure),
     };

@@ -1,13 +1,13 @@
 //! `charter accept-loss`: shows which events a log has lost, and records that the operator goes on without them.
 
-use super::{
-    loss::{Examination, Loss, Records, examine_closed},
-    nats::{NatsArgs, connect_now_or_later},
-    store::StoreArgs,
-};
 use crate::{
     app::App,
     exit::{Exit, Failure, Outcome, error_chain},
+};
+use charter_server::{
+    loss::{Examination, Loss, Records, examine_closed},
+    nats::{NatsArgs, connect_now_or_later},
+    store::StoreArgs,
 };
 use serde_json::json;
 use std::path::Path;
@@ -63,7 +63,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
             Ok(Exit::Done)
         }
         (Some(loss), Some(_)) => {
-            let failure = loss.failure();
+            let failure = Failure::from(loss.failure());
             Err(Failure { message: format!("nothing was accepted: {}", failure.message), ..failure })
         }
     }

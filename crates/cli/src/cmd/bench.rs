@@ -1,7 +1,6 @@
 //! `charter bench`: generates logs for measurements. They are written through the store's interface, so that a server
 //! can start on them.
 
-use super::store::{Access, OpenStore, SecretArg, StoreLocation, database_url, store_failure};
 use crate::{
     app::App,
     exit::{Exit, Failure, Outcome, ResultExt},
@@ -9,6 +8,10 @@ use crate::{
     output::Progress,
 };
 use charter_events::{Actor, CommandId, CommandMeta, Event, EventMeta, Offset, Via};
+use charter_server::{
+    input::SecretArg,
+    store::{Access, OpenStore, StoreLocation, database_url, store_failure},
+};
 use charter_store::{Batch, Store, chain::Chain};
 use charter_testkit::workload::{Conflict, RbacW, Size as Rbac};
 use serde_json::json;

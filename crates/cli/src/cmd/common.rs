@@ -5,18 +5,13 @@ use crate::{
     client::{Client, Rows},
     exit::{Failure, Outcome, ResultExt},
     output::TableLayout,
-    text_file,
 };
+use charter_control::{Clock, SystemClock};
 use charter_events::{InvalidName, Pattern, Slug, Timestamp};
+use charter_server::input::text_file;
 use charter_store::AsOf;
 use serde_json::Value;
-use std::{
-    fmt::Display,
-    io::Read,
-    path::Path,
-    str::FromStr,
-    time::{SystemTime, UNIX_EPOCH},
-};
+use std::{fmt::Display, io::Read, path::Path, str::FromStr};
 
 const DOCUMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 const SECOND_MICROS: i64 = 1_000_000;
@@ -147,8 +142,7 @@ pub(crate) fn parse_permission<T: FromStr<Err = InvalidName>>(text: &str) -> Res
 }
 
 pub(crate) fn now() -> Timestamp {
-    let micros = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |d| d.as_micros());
-    Timestamp::from_micros(i64::try_from(micros).unwrap_or(i64::MAX)).unwrap_or(Timestamp::MAX)
+    SystemClock.now()
 }
 
 /// Parses the start of something: RFC 3339, a duration from now such as `90m`, or a date, which is its start in UTC.
@@ -234,7 +228,7 @@ pub(crate) fn read_text(path: &Path, bytes_max: u64) -> Outcome<String> {
     if count.context(&what)? as u64 > bytes_max {
         return Err(Failure::usage(format!("`{}` is larger than {bytes_max} bytes", path.display())));
     }
-    text_file::decode(path, &bytes)
+    Ok(text_file::decode(path, &bytes)?)
 }
 
 /// Whether a member of a response is present and true.

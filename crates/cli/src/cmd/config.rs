@@ -1,12 +1,15 @@
 //! `charter config`: checks the server's configuration file without starting anything, and shows the effective
 //! configuration.
 
-use super::{common::counted, serve};
+use super::common::counted;
 use crate::{
     app::App,
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
-    settings::{SettingsFile, options, serve_command},
+};
+use charter_server::{
+    Options, ServerError,
+    settings::{ReadError, SettingsFile, options, serve_command},
 };
 use clap::FromArgMatches;
 use serde_json::{Value, json};
@@ -25,7 +28,7 @@ pub(crate) enum Verb {
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// The file [default: that of `--config`]
-    #[arg(value_name = "FILE", value_parser = crate::app::path_or_empty())]
+    #[arg(value_name = "FILE", value_parser = charter_server::input::path_or_empty())]
     file: Option<PathBuf>,
 }
 
@@ -69,7 +72,7 @@ fn check(app: &App, args: &Args) -> Outcome {
     if !faults.is_empty() {
         return Err(invalid_file(&path, faults.len()));
     }
-    app.out.note(&format!("`{}` is valid. It sets {}.", path.display(), counted(file.len(), "option")));
+    app.out.note(&format!("`{}` is valid. It sets {}.", path.display(), counted(file.key_count(), "option")));
     Ok(Exit::Done)
 }
 
@@ -81,7 +84,8 @@ fn show(app: &App, args: &Args) -> Outcome {
         .map(|option| {
             let value = option.value(&matches).filter(|text| !text.is_empty());
             let shown = if option.is_secret() { value.map(|_| MASKED.to_owned()) } else { value };
-            let from = option.source(&matches, file.as_ref()).to_string();
+            let line = file.as_ref().and_then(|file| file.line(option.key()));
+            let from = option.source(&matches, line).to_string();
             json!({"key": option.key(), "value": shown, "from": from})
         })
         .collect();
@@ -91,9 +95,12 @@ fn show(app: &App, args: &Args) -> Outcome {
 
 /// Reads the file. Every fault in it is printed.
 fn read_valid_file(app: &App, path: &Path) -> Outcome<SettingsFile> {
-    SettingsFile::read(path)?.map_err(|faults| {
-        faults.iter().for_each(|fault| app.out.warn(&fault.in_file(path)));
-        invalid_file(path, faults.len())
+    SettingsFile::read(path).map_err(|error| match error {
+        ReadError::Refused(error) => error.into(),
+        ReadError::Invalid(faults) => {
+            faults.iter().for_each(|fault| app.out.warn(&fault.in_file(path)));
+            invalid_file(path, faults.len())
+        }
     })
 }
 
@@ -118,7 +125,7 @@ fn first_line(text: &str) -> String {
 }
 
 /// Finds settings that can't be used although each line by itself is valid.
-fn combination_faults(file: Option<&SettingsFile>) -> Outcome<Vec<(&'static str, Failure)>> {
-    let args = serve::Args::from_arg_matches(&matches(file)?);
+fn combination_faults(file: Option<&SettingsFile>) -> Outcome<Vec<(&'static str, ServerError)>> {
+    let args = Options::from_arg_matches(&matches(file)?);
     Ok(args.map_err(|error| Failure::usage(first_line(&error.to_string())))?.faults())
 }

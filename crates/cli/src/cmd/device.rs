@@ -1,13 +1,13 @@
 //! Sign-in at the server's identity provider with a device code: this program shows a code, and the user types it in a
 //! browser on any machine. The result is a session of the server. This program never receives a secret of the provider.
 
-use super::signals::shutdown_signal;
 use crate::{
     app::App,
     client::Client,
     exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::{DeviceAuthorization, DeviceTokenRequest, SessionStarted};
+use charter_server::shutdown_signal;
 use serde_json::json;
 use std::time::{Duration, Instant};
 

@@ -2,13 +2,7 @@
 //! build needs, that both ends of the log verify, that this build can fold it, which servers run on it, and whether the
 //! stream follows.
 
-use super::{
-    common::now,
-    loss::{Examination, examine, examine_closed},
-    nats::NatsArgs,
-    schema::schema_versions,
-    store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
-};
+use super::common::now;
 use crate::{
     app::App,
     exit::{Exit, Failure, Outcome, error_chain},
@@ -17,6 +11,12 @@ use crate::{
 use charter_control::{StartProgress, fold_log};
 use charter_events::{EVENT_TYPES, Head};
 use charter_policy::Policy;
+use charter_server::{
+    loss::{Examination, examine, examine_closed},
+    nats::NatsArgs,
+    schema::{SchemaVersions, schema_versions},
+    store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
+};
 use charter_store::verify::check_ends;
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -100,7 +100,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
 }
 
 async fn check_location(findings: &mut Findings, location: &StoreLocation) -> Outcome<()> {
-    let (found, known) = schema_versions(location).await?;
+    let SchemaVersions { found, known } = schema_versions(location).await?;
     let what = if location.is_shared() { "database" } else { "folder" };
     findings.push(what, Ok(location.to_string()));
     findings.push("schema", Ok(format!("{found}; this build needs {known}")));

@@ -2,7 +2,6 @@
 
 use super::{
     common::{ConfirmArgs, LimitArgs, counted, list},
-    duration::parse_seconds,
     grant::subject_name,
     object_names::resolve_optional,
 };
@@ -15,6 +14,7 @@ use crate::{
 };
 use charter_api_types::{Eligibility, EligibilityCreate, EscalationRules};
 use charter_events::duration_text;
+use charter_server::input::parse_seconds;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -2,7 +2,6 @@
 
 use super::{
     common::{LimitArgs, list, user_name},
-    duration::parse_seconds,
     eligibility::{TARGET, rules_text},
 };
 use crate::{
@@ -17,6 +16,7 @@ use charter_api_types::{
     UserRef,
 };
 use charter_events::duration_text;
+use charter_server::input::parse_seconds;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::borrow::Cow;

@@ -1,6 +1,6 @@
 //! `charter follow`: runs a follower and prints its status, with its events or with a decision whenever that changes.
 
-use super::{common::without_user_prefix, signals::shutdown_signal, store::SecretArg, table_layouts::EVENT};
+use super::{common::without_user_prefix, table_layouts::EVENT};
 use crate::{
     app::App,
     client::{Client, route},
@@ -11,6 +11,7 @@ use charter_bus_nats::{InvalidNatsUrl, NatsConfig};
 use charter_events::{EventJson, ObjectId, Offset, PermissionKey, Scope, StoredEvent, UserId};
 use charter_follower::{Follower, FollowerConfig, FollowerError, StaleError, Status, Token};
 use charter_policy::Decision;
+use charter_server::{input::SecretArg, shutdown_signal};
 use serde_json::{Value, json};
 use std::{
     path::PathBuf,

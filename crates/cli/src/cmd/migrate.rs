@@ -1,12 +1,12 @@
 //! `charter migrate`: brings a store's schema up to date, or only reports whether it is.
 
-use super::{
-    schema::{OwnerArgs, any_schema_versions, schema_versions},
-    store::{Access, StoreArgs, StoreLocation, store_failure},
-};
 use crate::{
     app::App,
     exit::{Exit, Failure, Outcome},
+};
+use charter_server::{
+    schema::{OwnerArgs, SchemaVersions, any_schema_versions, schema_versions},
+    store::{Access, StoreArgs, StoreLocation, store_failure},
 };
 use charter_store_postgres::{self as postgres, Migrated, SecretUrl};
 use serde_json::json;
@@ -77,7 +77,7 @@ async fn migrate_folder(app: &App, args: &Args) -> Outcome {
         return Err(Failure::usage("`--server-role` is for a PostgreSQL database")
             .hint("use `--migration-url URL`, or set `CHARTER_MIGRATION_URL`"));
     }
-    let (from, known) = any_schema_versions(&location).await?;
+    let SchemaVersions { found: from, known } = any_schema_versions(&location).await?;
     if from == 0 {
         return Err(Failure::error(format!("there is no installation in `{location}`"))
             .hint("use `--data FOLDER`, or set `CHARTER_DATA`"));
@@ -92,7 +92,7 @@ async fn migrate_folder(app: &App, args: &Args) -> Outcome {
 }
 
 async fn print_versions(app: &App, location: &StoreLocation) -> Outcome {
-    let (found, known) = any_schema_versions(location).await?;
+    let SchemaVersions { found, known } = any_schema_versions(location).await?;
     let value =
         json!({"store": location.to_string(), "schema": found, "known": known, "up_to_date": found == known});
     app.out.value(&value, || match (found, found == known) {

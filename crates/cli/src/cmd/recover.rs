@@ -2,18 +2,19 @@
 //! itself, so no server may run on a data folder. The log records it as an act of the system, made with the command
 //! line.
 
-use super::{
-    common::{now, parse_username},
+use super::common::{now, parse_username};
+use crate::{
+    app::App,
+    exit::{Exit, Failure, Outcome, error_chain},
+};
+use charter_control::{Config, ControlPlane, IdentityError, RecoveryTarget, RequestMeta, SecretText};
+use charter_events::{DisplayName, Profile, Slug, Via};
+use charter_server::{
+    ErrorKind,
     loss::require_no_loss,
     schema::{OwnerArgs, bring_up_to_date},
     store::{Access, StoreArgs, StoreLocation},
 };
-use crate::{
-    app::App,
-    exit::{Cause, Exit, Failure, Outcome, error_chain},
-};
-use charter_control::{Config, ControlPlane, IdentityError, RecoveryTarget, RequestMeta, SecretText};
-use charter_events::{DisplayName, Profile, Slug, Via};
 
 /// Whom to make an administrator again.
 #[derive(Debug, clap::Args)]
@@ -47,10 +48,10 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
             .hint("use `--data FOLDER`, or set `CHARTER_DATA`"));
     }
     let password = if args.keep_password { None } else { Some(app.password(args.password_stdin, true)?) };
-    bring_up_to_date(app, &location, &args.owner).await?;
+    bring_up_to_date(&location, &args.owner, |text| app.out.warn(text)).await?;
     require_no_loss(&location).await?;
     let opened = location.open(Access::Server).await.map_err(|failure| {
-        if failure.cause == Cause::StoreInUse {
+        if failure.kind == ErrorKind::StoreInUse {
             failure.hint("stop the server first, and start it again afterwards")
         } else {
             failure

@@ -11,10 +11,7 @@ mod rebuild;
 mod source;
 mod verify;
 
-use super::{
-    common::{counted, now},
-    store::{Access, OpenStore, StoreArgs, store_failure},
-};
+use super::common::{counted, now};
 use crate::{
     app::App,
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
@@ -26,6 +23,7 @@ use charter_replay_tools::{
     export::{Format, export_as},
     secrets,
 };
+use charter_server::store::{Access, OpenStore, StoreArgs, store_failure};
 use std::{
     fs::{File, OpenOptions},
     io::{self, BufRead, BufReader, BufWriter, Write},
@@ -214,7 +212,7 @@ fn open_reader(path: &Path) -> Outcome<Box<dyn BufRead + Send>> {
 
 fn tool_failure(error: &ToolError) -> Failure {
     match error {
-        ToolError::Store(error) => store_failure(error),
+        ToolError::Store(error) => store_failure(error).into(),
         ToolError::OtherLog(_) => Failure::new(Exit::Conflict, error_chain(error)),
         ToolError::Line { .. } | ToolError::Chain { .. } => {
             Failure::error(format!("the file is not an unchanged export: {}", error_chain(error)))

@@ -4,9 +4,6 @@
 use super::{
     backup::{open_verified, read_keys_file},
     common::now,
-    loss::{Records, examine_closed, require_no_other_log},
-    schema::{OwnerArgs, bring_up_to_date, schema_versions},
-    store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
 };
 use crate::{
     app::App,
@@ -16,6 +13,11 @@ use charter_events::LogId;
 use charter_replay_tools::{
     Progress,
     backup::{BackupError, Options, Restored, Verified, require_empty, restore},
+};
+use charter_server::{
+    loss::{Records, examine_closed, require_no_other_log},
+    schema::{OwnerArgs, SchemaVersions, bring_up_to_date, schema_versions},
+    store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
 };
 use serde_json::json;
 use std::{fs::File, path::PathBuf};
@@ -68,7 +70,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
 async fn accept_loss(app: &App, location: &StoreLocation, restored: LogId) -> Outcome<()> {
     let Some(mut loss) = examine_closed(location, None).await?.loss else { return Ok(()) };
     if loss.log_id != restored {
-        return Err(loss.failure());
+        return Err(loss.failure().into());
     }
     loss.is_by_restore = true;
     let kept = Records::new(location.data_folder()).accept(&loss, app.reason())?;
@@ -78,7 +80,7 @@ async fn accept_loss(app: &App, location: &StoreLocation, restored: LogId) -> Ou
 
 /// Refuses a store that contains anything, before it is opened for writing.
 async fn require_empty_store(app: &App, location: &StoreLocation, owner: &OwnerArgs) -> Outcome<()> {
-    let (found, known) = schema_versions(location).await?;
+    let SchemaVersions { found, known } = schema_versions(location).await?;
     // However far an earlier attempt came in creating it.
     if let StoreLocation::Folder(folder) = location
         && !charter_store_sqlite::has_events(folder).await.map_err(|error| store_failure(&error))?
@@ -86,7 +88,7 @@ async fn require_empty_store(app: &App, location: &StoreLocation, owner: &OwnerA
         return Ok(());
     }
     if found == 0 {
-        return bring_up_to_date(app, location, owner).await;
+        return Ok(bring_up_to_date(location, owner, |text| app.out.warn(text)).await?);
     }
     if found != known {
         return Err(Failure::new(
@@ -157,7 +159,7 @@ fn print_restored(app: &App, restored: &Restored) -> Outcome {
 
 fn backup_failure(error: &BackupError) -> Failure {
     match error {
-        BackupError::Store(error) => store_failure(error),
+        BackupError::Store(error) => store_failure(error).into(),
         BackupError::NotEmpty { .. } => {
             Failure::new(Exit::Conflict, error_chain(error)).hint("restore into an empty folder or database")
         }

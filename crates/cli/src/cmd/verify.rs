@@ -1,11 +1,11 @@
 //! `charter verify`: recomputes every hash of a log, with or without a running server.
 
-use super::store::{Access, StoreArgs, store_failure};
 use crate::{
     app::App,
     exit::{Exit, Outcome},
 };
 use charter_events::Offset;
+use charter_server::store::{Access, StoreArgs, store_failure};
 use charter_store::verify::{Progress, scan};
 use serde_json::json;
 

@@ -147,11 +147,6 @@ fn no_color() -> bool {
     std::env::var_os("NO_COLOR").is_some_and(|v| !v.is_empty())
 }
 
-/// Whether text on stderr may be coloured.
-pub(crate) fn colour_on_stderr() -> bool {
-    io::stderr().is_terminal() && !no_color()
-}
-
 /// Writes to stdout. If its reader has left, as `head` does, the command goes on, so that its exit code stays true.
 pub(crate) fn to_stdout(bytes: &[u8]) -> Outcome<()> {
     let mut out = io::stdout().lock();

@@ -5,13 +5,14 @@ mod verbs;
 mod wait;
 
 use crate::{
-    app::{App, path_or_empty},
+    app::App,
     client::{ApiResponse, Client},
     exit::{Exit, Failure, Outcome, ResultExt},
     help::example,
 };
 use charter_api_types::{DeployRequest, DeployResult, RollbackRequest};
 use charter_deploy_bucket::AppName;
+use charter_server::input::path_or_empty;
 use std::path::PathBuf;
 use verbs::{lines, printable};
 

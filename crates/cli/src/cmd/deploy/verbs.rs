@@ -3,15 +3,13 @@
 use crate::{
     app::App,
     client::Client,
-    cmd::{
-        common::{LimitArgs, list},
-        duration::parse_seconds,
-    },
+    cmd::common::{LimitArgs, list},
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, as_table, column, text_of},
 };
 use charter_api_types::{AppDetails, AppDifference, AppVersion, CollectRequest, CollectResult, List};
 use charter_deploy_bucket::{AppName, VersionId};
+use charter_server::input::parse_seconds;
 use serde_json::Value;
 
 const APP: TableLayout = TableLayout {

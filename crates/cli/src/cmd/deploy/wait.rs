@@ -4,11 +4,11 @@ use super::verbs::printable;
 use crate::{
     app::App,
     client::Client,
-    cmd::duration::parse_seconds,
     exit::{Failure, Outcome},
 };
 use charter_api_types::{AppDetails, AppNode, DeployResult};
 use charter_events::duration_text;
+use charter_server::input::parse_seconds;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 

@@ -9,7 +9,6 @@ use crate::{
     app::App,
     cmd::{
         common::{now, parse_version, without_user_prefix},
-        store::store_failure,
         table_layouts::EFFECTIVE,
     },
     exit::{Exit, Failure, Outcome},
@@ -23,6 +22,7 @@ use charter_replay_tools::{
     Progress,
     as_of::{HistoricalPolicy, as_of, fold_to},
 };
+use charter_server::store::store_failure;
 use charter_store::AsOf;
 use serde_json::{Value, json};
 

@@ -4,18 +4,18 @@
 use super::{open_reader, tool_failure, verify};
 use crate::{
     app::App,
-    cmd::{
-        common::now,
-        loss::require_no_other_log,
-        schema::{OwnerArgs, bring_up_to_date},
-        store::{Access, OpenStore, StoreArgs, store_failure},
-    },
+    cmd::common::now,
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
 };
 use charter_replay_tools::{
     Progress, ToolError,
     import::{self, import},
     secrets::{self, Imported},
+};
+use charter_server::{
+    loss::require_no_other_log,
+    schema::{OwnerArgs, bring_up_to_date},
+    store::{Access, OpenStore, StoreArgs, store_failure},
 };
 use std::{
     fs::File,
@@ -62,7 +62,7 @@ pub(super) async fn run_import(app: &App, args: Import) -> Outcome {
         secrets_file.found.require_of(&log.found.head()).map_err(|error| tool_failure(&error))?;
     }
     require_no_other_log(&location, log.found.head().log_id).await?;
-    bring_up_to_date(app, &location, &args.owner).await?;
+    bring_up_to_date(&location, &args.owner, |text| app.out.warn(text)).await?;
     let opened = location.open(Access::Server).await?;
     let done = import_files(app, &opened, log, secrets_file).await;
     opened.close().await;

@@ -7,7 +7,6 @@ use super::{
 };
 use crate::{
     app::App,
-    cmd::store::{Access, OpenStore, StoreArgs},
     exit::{Exit, Failure, Outcome, error_chain},
 };
 use charter_events::{EventJson, LogId, Offset, json::EVENT_JSON_BYTES_MAX};
@@ -15,6 +14,7 @@ use charter_replay_tools::{
     Progress,
     prove::{ProofCheckpoint, prove},
 };
+use charter_server::store::{Access, OpenStore, StoreArgs};
 use charter_store::{
     chain::write_record,
     merkle::{InclusionProof, PROOF_BYTES_MAX, VerifierKey, origin},

@@ -4,16 +4,14 @@
 use super::tool_failure;
 use crate::{
     app::App,
-    cmd::{
-        common::now,
-        store::{Access, StoreArgs, StoreLocation, store_failure},
-    },
+    cmd::common::now,
     exit::{Exit, Failure, Outcome, ResultExt},
 };
 use charter_replay_tools::{
     Progress,
     rebuild::{Difference, Rebuilt, TableComparison, rebuild},
 };
+use charter_server::store::{Access, StoreArgs, StoreLocation, store_failure};
 use charter_store::Store;
 use charter_tables::{PROJECTIONS, Projection, projection};
 use serde_json::{Value, json};
@@ -64,7 +62,7 @@ pub(super) async fn run_rebuild(app: &App, args: Rebuild) -> Outcome {
         Ok(rebuilt) => rebuilt,
         Err(failure) => {
             examined.close().await;
-            return Err(failure);
+            return Err(failure.into());
         }
     };
     let done = rebuild_all(app, examined.store.as_ref(), rebuilt.store.as_ref(), &selected).await;

@@ -1,13 +1,10 @@
 //! A log to read: in a store, or in an exported file, which is first checked and read into memory.
 
 use super::{open_reader, tool_failure};
-use crate::{
-    app::App,
-    cmd::store::{Access, OpenStore, StoreArgs, store_failure},
-    exit::Outcome,
-};
+use crate::{app::App, exit::Outcome};
 use charter_events::Offset;
 use charter_replay_tools::{Progress, import::load};
+use charter_server::store::{Access, OpenStore, StoreArgs, store_failure};
 use charter_store::{LogStore, MemoryStore, SecretStore};
 use std::path::{Path, PathBuf};
 
@@ -38,7 +35,7 @@ impl LogSourceArgs {
                 self.store.refuse_beside_file(path)?;
                 from_file(app, path).await.map(Log::InMemory)
             }
-            None => self.store.location()?.open(Access::ReadOnly).await.map(Log::InStore),
+            None => Ok(self.store.location()?.open(Access::ReadOnly).await.map(Log::InStore)?),
         }
     }
 }

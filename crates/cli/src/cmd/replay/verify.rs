@@ -4,7 +4,6 @@
 use super::{checkpoint_files::CheckpointFiles, counted, open_reader, tool_failure};
 use crate::{
     app::App,
-    cmd::store::{Access, OpenStore, StoreArgs, store_failure},
     exit::{Exit, Failure, Outcome, error_chain},
     output::Format,
 };
@@ -13,6 +12,7 @@ use charter_replay_tools::{
     verify::{VerifiedLog, verify_against},
     verify_file::verify_file,
 };
+use charter_server::store::{Access, OpenStore, StoreArgs, store_failure};
 use charter_store::merkle::{Checkpoint, NoteError, Signer, VerifierKey, origin};
 use serde_json::{Value, json};
 use std::path::PathBuf;

@@ -1,0 +1,269 @@
+//! `charter backup`: requests a backup from the server, takes one on the host, or verifies a backup file.
+
+use crate::{
+    app::App,
+    client::Client,
+    exit::{Exit, Failure, Outcome, ResultExt, error_chain},
+    output::Format,
+};
+use charter_control::{BackupFailed, BackupResult, BackupWatch, Config, ControlPlane, RequestMeta};
+use charter_events::Via;
+use charter_replay_tools::{
+    Progress,
+    backup::{BackupError, Contents, UserKeys, Verified, read_keys, verify},
+};
+use charter_server::{
+    ErrorKind,
+    backup::{FolderArgs, FolderBackups},
+    store::{Access, OpenStore, StoreArgs},
+};
+use serde_json::{Value, json};
+use std::{
+    fs::File,
+    io::BufReader,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+/// How often the progress of a backup is read.
+const POLL_EVERY: Duration = Duration::from_millis(250);
+
+/// Take a backup, or verify one.
+#[derive(Debug, clap::Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct Args {
+    /// What to do with a backup
+    #[command(subcommand)]
+    verb: Option<Verb>,
+    /// How to take one
+    #[command(flatten)]
+    take: Take,
+}
+
+/// What to do with a backup.
+#[derive(Debug, clap::Subcommand)]
+enum Verb {
+    /// Check that a backup is complete and unchanged, and that this build can restore it
+    Verify(Verify),
+}
+
+/// How to take a backup.
+#[derive(Debug, clap::Args)]
+struct Take {
+    /// Take the backup here instead of at the server, from the store of `--data` or `--database-url`. A data folder
+    /// must not be in use by a server
+    #[arg(long)]
+    offline: bool,
+    /// Don't wait until the server has taken the backup
+    #[arg(long, conflicts_with = "offline")]
+    no_wait: bool,
+    /// Which store, with `--offline`
+    #[command(flatten)]
+    store: StoreArgs,
+    /// Where to, with `--offline`
+    #[command(flatten)]
+    folder: FolderArgs,
+}
+
+/// Which backup.
+#[derive(Debug, clap::Args)]
+struct Verify {
+    /// The backup file
+    file: PathBuf,
+    /// Also check this file of users' keys
+    #[arg(long, value_name = "FILE")]
+    keys: Option<PathBuf>,
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    match args.verb {
+        Some(Verb::Verify(args)) => verify_file(app, &args),
+        None if args.take.offline => take_offline(app, &args.take).await,
+        None => take_at_server(app, args.take.no_wait).await,
+    }
+}
+
+async fn take_at_server(app: &App, no_wait: bool) -> Outcome {
+    let client = app.client()?;
+    let started = client.post("/backups", &json!({})).await?.body;
+    if no_wait {
+        app.out.value(&started, || format!("The backup is operation {}.", text(&started, "id")))?;
+        return Ok(Exit::Done);
+    }
+    let ended = wait_until_ended(app, &client, started).await?;
+    match text(&ended, "state") {
+        "done" => {
+            print_backup(app, &ended, ended.pointer("/result/file"))?;
+            Ok(Exit::Done)
+        }
+        "cancelled" => Err(Failure::error("the backup was cancelled")),
+        _ => Err(Failure::error(format!("no backup was taken: {}", text(&ended, "detail")))),
+    }
+}
+
+/// Polls an operation until it has ended, and shows its progress.
+async fn wait_until_ended(app: &App, client: &Client, mut operation: Value) -> Outcome<Value> {
+    let path = format!("/operations/{}", text(&operation, "id"));
+    let number = |operation: &Value, member| operation.get(member).and_then(Value::as_u64).unwrap_or(0);
+    let mut bar = None;
+    while text(&operation, "state") == "running" {
+        tokio::time::sleep(POLL_EVERY).await;
+        operation = client.get(&path, &[]).await?.body;
+        let total = number(&operation, "total");
+        if total > 0 {
+            bar.get_or_insert_with(|| app.out.progress("backing up", Some(total)))
+                .set_position(number(&operation, "done"));
+        }
+    }
+    if let Some(bar) = bar {
+        bar.finish();
+    }
+    Ok(operation)
+}
+
+fn text<'a>(value: &'a Value, member: &str) -> &'a str {
+    value.get(member).and_then(Value::as_str).unwrap_or_default()
+}
+
+async fn take_offline(app: &App, args: &Take) -> Outcome {
+    let location = args.store.location()?;
+    let folder = args.folder.required_folder(&location)?;
+    // Opening a store for writing would create a missing one, and there would be nothing to back up.
+    location.open(Access::ReadOnly).await?.close().await;
+    charter_server::loss::require_no_loss(&location).await?;
+    let opened = location.open(Access::Server).await.map_err(|failure| {
+        if failure.kind == ErrorKind::StoreInUse {
+            failure.hint("leave out `--offline`, and the server takes the backup")
+        } else {
+            failure
+        }
+    })?;
+    let done = take_backup(app, &opened, FolderBackups(folder)).await;
+    opened.close().await;
+    let result = done?;
+    let output = json!({"detail": result.to_string(), "result": result});
+    print_backup(app, &output, output.pointer("/result/file"))?;
+    Ok(Exit::Done)
+}
+
+/// Prints a backup that was taken. In the `name` format that is its path.
+fn print_backup(app: &App, result: &Value, file: Option<&Value>) -> Outcome<()> {
+    let file = file.and_then(Value::as_str).filter(|_| app.out.format() == Format::Name);
+    app.out.value(result, || file.unwrap_or_else(|| text(result, "detail")).to_owned())
+}
+
+async fn take_backup(app: &App, opened: &OpenStore, backups: FolderBackups) -> Outcome<BackupResult> {
+    // Only take the backup: create no setup code and verify nothing in the background.
+    let config = Config::default().with(|config| {
+        config.create_setup_code = false;
+        config.engine.verify_every = None;
+    });
+    let control = ControlPlane::start(opened.store.clone(), config).await?.control;
+    let meta = RequestMeta { reason: app.reason(), ..RequestMeta::new(Via::Cli) };
+    let watch = Arc::new(BackupWatch::default());
+    let taking = control.take_backup(&backups, None, meta, Arc::clone(&watch));
+    let done = with_progress_bar(app, taking, &watch).await;
+    control.shutdown().await;
+    done.map_err(|error| Failure::error(format!("no backup was taken: {}", error_chain(&error))))
+}
+
+async fn with_progress_bar(
+    app: &App,
+    taking: impl Future<Output = Result<BackupResult, BackupFailed>>,
+    watch: &BackupWatch,
+) -> Result<BackupResult, BackupFailed> {
+    tokio::pin!(taking);
+    let mut bar = None;
+    let taken = loop {
+        tokio::select! {
+            taken = &mut taking => break taken,
+            () = tokio::time::sleep(POLL_EVERY) => {
+                let (done, total) = watch.progress();
+                if total > 0 {
+                    bar.get_or_insert_with(|| app.out.progress("backing up", Some(total))).set_position(done);
+                }
+            }
+        }
+    };
+    if let Some(bar) = bar {
+        bar.finish();
+    }
+    taken
+}
+
+fn verify_file(app: &App, args: &Verify) -> Outcome {
+    let (_, Verified { contents, policy }) = open_verified(app, &args.file)?;
+    let keys = args.keys.as_deref().map(read_keys_file).transpose()?;
+    let Contents { head, made_at, passwords, digest, bytes } = contents;
+    if let Some(keys) = keys.as_ref().filter(|keys| keys.log_id != head.log_id) {
+        let error = BackupError::OtherKeys { keys: keys.log_id, backup: head.log_id };
+        return Err(Failure::new(Exit::Conflict, error_chain(&error)));
+    }
+    let names = keys.map(|keys| {
+        let named = policy.users().filter(|user| user.profile.is_some());
+        let (open, locked): (Vec<_>, Vec<_>) = named.partition(|user| keys.keys.contains_key(&user.id));
+        (open.len(), locked.len())
+    });
+    let value = json!({
+        "log_id": head.log_id,
+        "head": head.offset,
+        "head_hash": head.hash,
+        "made_at": made_at,
+        "passwords": passwords,
+        "sha256": digest,
+        "bytes": bytes,
+        "state_digest": hex::encode(policy.digest()),
+        "users_with_key": names.map(|(open, _)| open),
+        "users_without_key": names.map(|(_, locked)| locked),
+    });
+    app.out.value(&value, || {
+        let mut summary = format!(
+            "{} events of log {}, as of {made_at}: complete and unchanged.\nhead {}  hash {}\nSHA-256 {digest}",
+            head.offset, head.log_id, head.offset, head.hash
+        );
+        if let Some((open, locked)) = names {
+            summary.push_str(&format!("\nThe keys decrypt the names of {open} users; {locked} stay encrypted."));
+        }
+        summary
+    })?;
+    Ok(Exit::Done)
+}
+
+/// Verifies a backup, and returns it with its open file.
+pub(crate) fn open_verified(app: &App, path: &Path) -> Outcome<(File, Verified)> {
+    let mut file = File::open(path).context(format_args!("read `{}`", path.display()))?;
+    let mut bar = None;
+    let mut report_progress = |Progress { at, end }| {
+        bar.get_or_insert_with(|| app.out.progress("verifying", Some(end.get()))).set_position(at.get());
+        true
+    };
+    let verified = verify(&mut BufReader::new(&mut file), &mut report_progress);
+    if let Some(bar) = bar {
+        bar.finish();
+    }
+    Ok((file, verified.map_err(|error| not_a_backup(path, &error))?))
+}
+
+/// Reads a file of user keys.
+pub(crate) fn read_keys_file(path: &Path) -> Outcome<UserKeys> {
+    let file = File::open(path).context(format_args!("read `{}`", path.display()))?;
+    read_keys(&mut BufReader::new(file)).map_err(|error| {
+        Failure::error(format!(
+            "`{}` is not an unchanged file of user keys: {}",
+            path.display(),
+            error_chain(&error)
+        ))
+    })
+}
+
+fn not_a_backup(path: &Path, error: &BackupError) -> Failure {
+    match error {
+        BackupError::Replay { .. } => Failure::error(format!("`{}`: {}", path.display(), error_chain(error)))
+            .hint("restore it with the newer build that took it"),
+        _ => {
+            Failure::error(format!("`{}` is not an unchanged backup: {}", path.display(), error_chain(error)))
+                .hint("nothing was changed; use another copy, or an earlier backup")
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Parses the command line. For the verbs on a server's host, flags override `CHARTER_*` variables, which override the
+//! server's configuration file.
+
+use crate::{
+    cli::Cli,
+    exit::{Failure, Outcome},
+    help, variables,
+};
+use charter_server::settings::{ReadError, SettingsFile};
+use clap::{ArgMatches, FromArgMatches};
+use std::path::{Path, PathBuf};
+
+/// The verbs on the host that read the file, because they share options with the server.
+const VERBS: [&str; 7] = ["serve", "migrate", "doctor", "recover-admin", "backup", "restore", "accept-loss"];
+
+/// Parses the command line. The file's values apply where neither a flag nor a variable is set. An invalid command line
+/// ends the program with a message; an invalid file is returned as a failure.
+pub(crate) fn parse_command_line() -> Outcome<Cli> {
+    let mut matches = help::parse(help::command());
+    if let Some((verb, verb_matches)) = matches.subcommand()
+        && VERBS.contains(&verb)
+    {
+        variables::refuse_mistyped()?;
+        if let Some(path) = config_file(verb_matches) {
+            let file = read(&path)?;
+            matches = help::parse(file.set_defaults(help::command(), verb));
+        }
+    }
+    if matches.subcommand_name() == Some("deploy") {
+        // Its `--config` names the values of a class, and would take the server's file from the variable.
+        matches = help::parse(help::command().mut_arg("config", |arg| arg.env(None::<&str>)));
+    }
+    Cli::from_arg_matches_mut(&mut matches).map_err(|error| Failure::usage(error.to_string()))
+}
+
+/// Returns the file that a flag or a variable names. An empty name means none.
+fn config_file(matches: &ArgMatches) -> Option<PathBuf> {
+    matches.get_one::<PathBuf>("config").filter(|path| !path.as_os_str().is_empty()).cloned()
+}
+
+fn read(path: &Path) -> Outcome<SettingsFile> {
+    let faults = match SettingsFile::read(path) {
+        Ok(file) => return Ok(file),
+        Err(ReadError::Refused(error)) => return Err(error.into()),
+        Err(ReadError::Invalid(faults)) => faults,
+    };
+    let first = faults.first().map(|fault| fault.in_file(path));
+    let failure = Failure::usage(first.unwrap_or_else(|| format!("`{}` has an error", path.display())));
+    Err(match faults.len() {
+        0 | 1 => failure,
+        count => {
+            failure.hint(format!("the file has {count} errors in all: `charter config check` lists them"))
+        }
+    })
+}

@@ -1,0 +1,62 @@
+//! How users sign in, and how long their sessions last, as configured on the command line.
+
+pub(crate) mod oidc;
+pub(crate) mod smtp_mailer;
+
+use crate::{
+    error::{Result, ServerError},
+    reporter::Reporter,
+};
+use charter_control::{Config, ControlPlane, PasswordUsers};
+use oidc::OidcArgs;
+use std::time::Duration;
+
+/// Who signs in with a password, and how long sessions wait.
+#[derive(Debug, clap::Args)]
+pub(crate) struct AccountArgs {
+    /// Users who can sign in with a password: `all`, `none`, or usernames of administrators, separated by commas. All
+    /// others sign in at the identity provider, and can't avoid its second factor
+    #[arg(long, env = "CHARTER_PASSWORD_USERS", value_name = "USERS", default_value = "all")]
+    password_users: String,
+    /// End a session after this many minutes without use. Every session ends after twelve hours
+    #[arg(long, env = "CHARTER_SESSION_IDLE", value_name = "MINUTES", default_value_t = 240)]
+    #[arg(value_parser = clap::value_parser!(u64).range(5..=720))]
+    session_idle: u64,
+}
+
+impl AccountArgs {
+    /// Refuses settings that leave users no way to sign in.
+    pub(crate) fn check(&self, provider: &OidcArgs) -> Result<()> {
+        if self.users()? == PasswordUsers::All || provider.issuer()?.is_some() {
+            return Ok(());
+        }
+        Err(ServerError::usage(
+            "without passwords, users need an identity provider: `--oidc-issuer` is missing",
+        ))
+    }
+
+    fn users(&self) -> Result<PasswordUsers> {
+        self.password_users.parse().map_err(|error| {
+            ServerError::usage(format!("`{}` is not a list of users: {error}", self.password_users))
+                .hint("set `--password-users` to `all`, `none`, or usernames such as `ada,grace`")
+        })
+    }
+
+    /// Adds these settings to those of the control plane.
+    pub(crate) fn control_config(&self, mut config: Config) -> Result<Config> {
+        let session_idle = Duration::from_secs(self.session_idle * 60);
+        config.accounts.password_users = self.users()?;
+        config.accounts.session_idle = session_idle;
+        Ok(config)
+    }
+}
+
+/// Warns if no administrator can sign in. The server starts all the same.
+pub(crate) fn warn_if_no_administrator_can_sign_in(reporter: &dyn Reporter, control: &ControlPlane) {
+    if !control.accounts().an_administrator_can_sign_in() {
+        reporter.warn(
+            "No administrator can sign in: none has a password that they can use, or an identity at the provider. \
+             `--password-users NAME` allows a password for one.",
+        );
+    }
+}

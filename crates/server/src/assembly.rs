@@ -1,0 +1,205 @@
+//! Connects the store, the control plane, the features, HTTP and the stream, and shuts them down in order.
+
+use crate::{
+    accounts,
+    backup::FolderBackups,
+    banner::Banner,
+    error::{Result, ResultExt, ServerError, error_chain},
+    features::{Features, Listeners},
+    loss::keep_head_file,
+    lost_events::{self, Cleared},
+    options::Setup,
+    reporter::Reporter,
+    schema::bring_up_to_date,
+    shutdown::{Shutdown, StopRequest},
+    store::{OpenStore, store_failure},
+    stream::{BusConnection, RunningPublisher},
+    telemetry::{metrics::Metrics, traces},
+};
+use charter_control::{Backups, Clock, Config, ControlPlane, StartError, Started, SystemClock};
+use charter_http::HttpConfig;
+use std::{sync::Arc, time::Duration};
+
+/// How often a server checks a shared log for events of other servers. It is usually notified earlier.
+const FOLLOW_EVERY: Duration = Duration::from_millis(25);
+
+/// A server that has started, and does not answer yet.
+pub(crate) struct Assembly {
+    store: OpenStore,
+    parts: Parts,
+}
+
+/// What runs on the open store.
+struct Parts {
+    control: ControlPlane,
+    features: Features,
+    publisher: Option<RunningPublisher>,
+    metrics: Metrics,
+    listeners: Listeners,
+    http_config: HttpConfig,
+    stop_request: StopRequest,
+}
+
+impl Assembly {
+    /// Returns `None` if the server was stopped while it waited for an agreement to lost events.
+    pub(crate) async fn start(
+        setup: Setup,
+        reporter: &Arc<dyn Reporter>,
+        mut shutdown: Shutdown,
+    ) -> Result<Option<(Self, Banner)>> {
+        let location = &setup.location;
+        if let Some(file) = location.unused_sqlite_file() {
+            reporter.warn(&format!(
+                "`{}` exists and is not used: the data is in the database {location}.",
+                file.display()
+            ));
+        }
+        bring_up_to_date(location, &setup.options.owner, |text| reporter.warn(text)).await?;
+        let opening = lost_events::open_store(&setup, reporter.as_ref(), &mut shutdown);
+        let Some((store, cleared)) = Box::pin(opening).await? else { return Ok(None) };
+        match Parts::start(setup, reporter, &store, cleared, shutdown).await {
+            Ok((parts, banner)) => Ok(Some((Self { store, parts }, banner))),
+            Err(error) => {
+                store.close().await;
+                Err(error)
+            }
+        }
+    }
+
+    /// Answers requests until the server is to stop, and then shuts it down.
+    pub(crate) async fn serve(self) -> Result<()> {
+        let served = self.parts.serve().await;
+        self.store.close().await;
+        served
+    }
+
+    /// Shuts the server down without having answered a request.
+    pub(crate) async fn abandon(self) {
+        let Parts { control, features, publisher, .. } = self.parts;
+        stop(control, features, publisher).await;
+        self.store.close().await;
+    }
+}
+
+impl Parts {
+    async fn start(
+        mut setup: Setup,
+        reporter: &Arc<dyn Reporter>,
+        opened: &OpenStore,
+        Cleared { bus, listener }: Cleared,
+        shutdown: Shutdown,
+    ) -> Result<(Self, Banner)> {
+        let options = &setup.options;
+        let location = &setup.location;
+        let (api, address) = match listener {
+            Some(bound) => bound,
+            None => options.listening.bind().await?,
+        };
+        let gateway = options.features.gateway.listen(setup.gateway_routes.take()).await?;
+        let metrics = Metrics::start()?;
+        if options.traces.address()?.is_some() {
+            traces::show_counters();
+        }
+        let others = opened.store.active_servers(SystemClock.now()).await;
+        let others = others.map_err(|error| store_failure(&error))?;
+        let started = ControlPlane::start(opened.store.clone(), control_config(&setup, reporter)?).await;
+        let Started { control, setup_code, .. } = started.map_err(|error| not_started(&error))?;
+        control.spawn(keep_head_file(control.clone(), location.data_folder().to_owned()));
+        options.backups.warn_about_old_keys_file(location, control.log_id());
+        let (publisher, features) = match start_publisher_and_features(&setup, &control, bus).await {
+            Ok(started) => started,
+            Err(error) => {
+                control.shutdown().await;
+                return Err(error);
+            }
+        };
+        accounts::warn_if_no_administrator_can_sign_in(reporter.as_ref(), &control);
+        if let Some(gateway) = &gateway {
+            gateway.warn_about_routes(reporter.as_ref(), &control);
+        }
+        // Set up before the banner is printed: a caller that waits for the banner may end the server immediately.
+        let stop_request =
+            shutdown.after_delay(control.clone(), Duration::from_secs(options.shutdown_delay))?;
+        let banner = Banner {
+            location: location.clone(),
+            stream: publisher.as_ref().map(|publisher| publisher.banner_entry.clone()),
+            server: location.is_shared().then(|| control.server_id()),
+            others,
+            setup_code,
+            address,
+            encrypted: setup.tls.is_some(),
+            agents: features.agent_address(),
+            gateways: gateway.as_ref().map(|gateway| gateway.address),
+        };
+        let listeners =
+            Listeners { api, gateway, options: options.listening.server_options(setup.tls.clone()) };
+        let http_config = http_config(setup, &metrics)?;
+        Ok((Self { control, features, publisher, metrics, listeners, http_config, stop_request }, banner))
+    }
+
+    async fn serve(self) -> Result<()> {
+        let Self { control, features, publisher, metrics, listeners, http_config, stop_request } = self;
+        let served = features.serve(&control, http_config, listeners, stop_request).await;
+        stop(control, features, publisher).await;
+        drop(metrics);
+        served.context("serve")
+    }
+}
+
+async fn start_publisher_and_features(
+    setup: &Setup,
+    control: &ControlPlane,
+    bus: Option<BusConnection>,
+) -> Result<(Option<RunningPublisher>, Features)> {
+    let publisher = match bus {
+        Some(bus) => Some(bus.publish(control, setup.options.nats_max_bytes).await?),
+        None => None,
+    };
+    Ok((publisher, Features::start(&setup.options.features, control, &setup.location).await?))
+}
+
+/// The publisher ends last, so that the stream gets the events of the commands that still ran.
+async fn stop(control: ControlPlane, features: Features, publisher: Option<RunningPublisher>) {
+    tracing::info!("completing running commands and writing a snapshot");
+    features.stop().await;
+    control.clone().shutdown().await;
+    if let Some(publisher) = publisher {
+        publisher.end(control.policy().version()).await;
+    }
+}
+
+fn control_config(Setup { options, location, .. }: &Setup, reporter: &Arc<dyn Reporter>) -> Result<Config> {
+    let reporter = Arc::clone(reporter);
+    let mut config = Config { installation_name: options.installation_name.clone(), ..Config::default() };
+    config.engine.limits.escalation_seconds = options.features.escalations.escalation_max;
+    config.engine.limits.writes_history_events = options.history_events;
+    config.engine.progress = Some(Arc::new(move |progress| reporter.progress(progress)));
+    config.engine.follow_every = location.is_shared().then_some(FOLLOW_EVERY);
+    config.engine.stale_decisions = Duration::from_secs(options.stale_decisions);
+    config.backups =
+        options.backups.folder(location).map(|folder| Arc::new(FolderBackups(folder)) as Arc<dyn Backups>);
+    config.accounts.mailer = options.mail.mailer()?;
+    config.accounts.public_url = options.mail.public_url()?.map(|url| url.to_string());
+    config.accounts.oidc_issuer = options.oidc.issuer()?;
+    config.accounts.oidc_scim_external_id = options.oidc.links_by_scim();
+    options.accounts.control_config(config)
+}
+
+fn http_config(Setup { options, tls, provider, .. }: Setup, metrics: &Metrics) -> Result<HttpConfig> {
+    Ok(options.listening.http_config(HttpConfig {
+        metrics: Some(metrics.handle()),
+        encrypted: tls.is_some(),
+        public_url: options.mail.public_url()?,
+        subject_types: options.authzen_subject_type.clone(),
+        oidc: provider,
+        ..HttpConfig::default()
+    }))
+}
+
+fn not_started(error: &StartError) -> ServerError {
+    match error {
+        StartError::Store(error) => store_failure(error),
+        _ => ServerError::new(format!("can't start: {}", error_chain(error)))
+            .hint("`charter doctor` examines the store"),
+    }
+}

@@ -1,0 +1,93 @@
+//! The features beside the core: modules, apps, the webhook of escalations and the gateway. Their options, their start
+//! and stop, and the routes that they add.
+
+mod apps;
+mod escalations;
+mod gateway;
+mod modules;
+
+pub(crate) use gateway::GatewayListener;
+
+use crate::{error::Result, store::StoreLocation};
+use charter_control::ControlPlane;
+use charter_deploy_host::Apps;
+use charter_http::{HttpConfig, ServerOptions};
+use charter_module_host::Modules;
+use std::{net::SocketAddr, sync::Arc};
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct FeatureArgs {
+    #[command(flatten)]
+    pub(crate) modules: modules::ModuleArgs,
+    #[command(flatten)]
+    pub(crate) escalations: escalations::EscalationArgs,
+    #[command(flatten)]
+    pub(crate) gateway: gateway::GatewayArgs,
+    #[command(flatten)]
+    pub(crate) apps: apps::AppArgs,
+}
+
+/// The features of a running server.
+pub(crate) struct Features {
+    apps: Option<Apps>,
+    modules: Modules,
+}
+
+/// The listeners for HTTP, which do not answer yet.
+pub(crate) struct Listeners {
+    pub(crate) api: TcpListener,
+    pub(crate) gateway: Option<GatewayListener>,
+    pub(crate) options: ServerOptions,
+}
+
+impl Features {
+    pub(crate) async fn start(
+        args: &FeatureArgs,
+        control: &ControlPlane,
+        location: &StoreLocation,
+    ) -> Result<Self> {
+        if let Some(endpoint) = args.escalations.webhook()? {
+            charter_escalation_host::start_delivery(control, endpoint);
+        }
+        let apps = args.apps.start(control).await?;
+        let modules = args.modules.start(control, location).await?;
+        Ok(Self { apps, modules })
+    }
+
+    /// Returns where agents connect, if they may.
+    pub(crate) fn agent_address(&self) -> Option<SocketAddr> {
+        self.modules.nodes().address()
+    }
+
+    /// Serves the API and the gateways until `shutdown` resolves.
+    pub(crate) async fn serve(
+        &self,
+        control: &ControlPlane,
+        config: HttpConfig,
+        listeners: Listeners,
+        shutdown: impl Future<Output = ()> + Send,
+    ) -> std::io::Result<()> {
+        let Listeners { api, gateway, options } = listeners;
+        let config = HttpConfig { modules: Some(self.modules.clone()), apps: self.apps.clone(), ..config };
+        let router = charter_http::router(control.clone(), config.clone());
+        let Some(gateway) = gateway else {
+            return charter_http::serve_with(api, options, router, shutdown).await;
+        };
+        let router = charter_http::with_gateway_routes(router, Arc::clone(&gateway.routes));
+        let stopping = CancellationToken::new();
+        let shutdown = async {
+            shutdown.await;
+            stopping.cancel();
+        };
+        let serving_api = charter_http::serve_with(api, options.clone(), router, shutdown);
+        let serving_gateways = gateway.serve(control.clone(), config, options, stopping.cancelled());
+        tokio::try_join!(serving_api, serving_gateways).map(drop)
+    }
+
+    /// Stops what does not end with the control plane. It must come before that ends.
+    pub(crate) async fn stop(self) {
+        self.modules.stop().await;
+    }
+}

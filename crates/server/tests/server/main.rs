@@ -1,0 +1,4 @@
+//! Tests of the whole server, started in this process.
+
+#[cfg(test)]
+mod lifecycle;
