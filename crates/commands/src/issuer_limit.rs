@@ -147,10 +147,11 @@ pub fn link_exceeds_issuer(policy: &Policy, user: UserId, show_link: bool, now: 
         return is_administrator
             && untrusted_makers(policy, user, AccountCredential::Address, now).next().is_some();
     }
-    let mut makers = policy.credential_makers(user).filter(|it| it.credential == AccountCredential::Link);
-    makers.any(|it| match it.limit {
-        MakerLimit::EveryGain => !holds_all_of(policy, it.maker, user, now),
-        MakerLimit::Administration => is_administrator && !may_vouch(policy, it.maker, now),
+    let mut makers =
+        policy.credential_makers(user).filter(|known| known.credential == AccountCredential::Link);
+    makers.any(|known| match known.limit {
+        MakerLimit::EveryGain => !holds_all_of(policy, known.maker, user, now),
+        MakerLimit::Administration => is_administrator && !may_vouch(policy, known.maker, now),
         MakerLimit::Approvals => false,
     })
 }

@@ -23,7 +23,10 @@ impl Policy {
     pub fn is_or_will_be_administrator(&self, user: UserId, now: Timestamp) -> bool {
         let has_everything =
             |role| self.role(role).is_some_and(|role| role.permissions.contains(&Pattern::all()));
-        if self.eligibilities_of(user).any(|it| it.scope == Scope::Global && has_everything(it.role)) {
+        if self
+            .eligibilities_of(user)
+            .any(|eligibility| eligibility.scope == Scope::Global && has_everything(eligibility.role))
+        {
             return true;
         }
         self.known_principal(user).is_some_and(|principal| {

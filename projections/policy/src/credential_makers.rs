@@ -61,10 +61,10 @@ impl Policy {
     pub fn credential_makers(&self, user: UserId) -> impl Iterator<Item = CredentialMaker> {
         let credentials = self.user_ix(user).into_iter().flat_map(|ix| self.makers_by_credential(ix));
         credentials.flat_map(move |(credential, makers)| {
-            makers.iter().map(move |it| CredentialMaker {
+            makers.iter().map(move |known| CredentialMaker {
                 credential,
-                maker: self.user_id(it.user),
-                limit: it.limit,
+                maker: self.user_id(known.user),
+                limit: known.limit,
             })
         })
     }
@@ -90,8 +90,8 @@ impl Policy {
         &self,
         user: UserId,
     ) -> impl Iterator<Item = (CredentialMadeByOther, UserId)> {
-        let seen = self.credential_makers(user).filter(|it| it.limit == MakerLimit::EveryGain);
-        seen.filter_map(|it| Some((it.secret()?, it.maker)))
+        let seen = self.credential_makers(user).filter(|known| known.limit == MakerLimit::EveryGain);
+        seen.filter_map(|known| Some((known.secret()?, known.maker)))
     }
 
     /// Returns which users of a subject have a token or a password that another user made: the user, or the members of

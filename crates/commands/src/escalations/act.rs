@@ -56,17 +56,17 @@ pub struct ActOnEscalation {
 
 impl Decide for ActOnEscalation {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let it = visible(policy, ctx, self.escalation)?;
+        let known = visible(policy, ctx, self.escalation)?;
         let by = ctx.caller.user().ok_or_else(|| Refusal::new(Code::Forbidden, "only a user can do this"))?;
-        self.authorize(policy, ctx, &it.request, by)?;
+        self.authorize(policy, ctx, &known.request, by)?;
         let reason = single_line("reason", &self.reason, REASON_CHARS_MAX)?;
-        let state = it.state(ctx.now);
+        let state = known.state(ctx.now);
         let events = match (self.action, state) {
             (EscalationAction::Approve | EscalationAction::Deny, State::Pending) => {
-                self.vote(policy, ctx, it, by, reason)?
+                self.vote(policy, ctx, known, by, reason)?
             }
-            (EscalationAction::Activate, State::Approved) if has_approvals(policy, ctx, it, None) => {
-                activate(policy, ctx, it.id, &it.request)
+            (EscalationAction::Activate, State::Approved) if has_approvals(policy, ctx, known, None) => {
+                activate(policy, ctx, known.id, &known.request)
             }
             (EscalationAction::Activate, State::Approved) => {
                 return Err(invalid_state(
@@ -74,20 +74,20 @@ impl Decide for ActOnEscalation {
                 ));
             }
             (EscalationAction::Revoke, _) if state.is_open() => {
-                vec![early_end(it, ctx, if by == it.request.user { reason } else { required(reason)? })]
+                vec![early_end(known, ctx, if by == known.request.user { reason } else { required(reason)? })]
             }
-            (EscalationAction::Review, _) if !it.needs_review() => {
+            (EscalationAction::Review, _) if !known.needs_review() => {
                 return Err(invalid_state("the escalation has no open review"));
             }
             (EscalationAction::Review, _) if !state.is_open() => {
-                vec![EscalationReviewed { escalation: it.id, by, reason: required(reason)? }.into()]
+                vec![EscalationReviewed { escalation: known.id, by, reason: required(reason)? }.into()]
             }
             _ => {
                 let word = if state.is_open() { "until" } else { "since" };
                 return Err(invalid_state(&format!(
                     "the escalation is {} {word} {}",
                     state.as_str(),
-                    it.ends_at
+                    known.ends_at
                 )));
             }
         };
@@ -143,33 +143,33 @@ impl ActOnEscalation {
         &self,
         policy: &Policy,
         ctx: &mut Context<'_>,
-        it: &Escalation,
+        known: &Escalation,
         by: UserId,
         reason: String,
     ) -> Result<Vec<Event>, Refusal> {
-        let escalation = it.id;
-        let rules = &it.request.rules;
-        for other in it.approvals.iter().chain(&it.denials).filter_map(|vote| vote.by) {
+        let escalation = known.id;
+        let rules = &known.request.rules;
+        for other in known.approvals.iter().chain(&known.denials).filter_map(|vote| vote.by) {
             if other == by {
                 return Err(invalid_state(
                     "you have already decided on this request; you can still revoke it",
                 ));
             }
-            require_independent(policy, ctx, &it.request, by, other)?;
+            require_independent(policy, ctx, &known.request, by, other)?;
         }
         if self.action == EscalationAction::Deny {
-            let is_final = it.denials.len() + 1 >= rules.denials as usize;
+            let is_final = known.denials.len() + 1 >= rules.denials as usize;
             return Ok(vec![EscalationDenied { escalation, by, reason, is_final }.into()]);
         }
-        let is_final = has_approvals(policy, ctx, it, Some(by));
-        let seconds = self.approved_seconds(&it.request)?;
+        let is_final = has_approvals(policy, ctx, known, Some(by));
+        let seconds = self.approved_seconds(&known.request)?;
         let mut events: Vec<Event> = Vec::new();
-        if seconds < it.request.seconds {
+        if seconds < known.request.seconds {
             events.push(EscalationClamped { escalation, seconds }.into());
         }
         events.push(EscalationApproved { escalation, by, reason, is_final }.into());
         if is_final && rules.activation_seconds == 0 {
-            let approved = EscalationRequest { seconds, ..it.request.clone() };
+            let approved = EscalationRequest { seconds, ..known.request.clone() };
             events.extend(activate(policy, ctx, escalation, &approved));
         }
         Ok(events)
@@ -187,13 +187,13 @@ impl ActOnEscalation {
 }
 
 /// An approval counts only while its approver could still give it.
-fn has_approvals(policy: &Policy, ctx: &Context<'_>, it: &Escalation, new: Option<UserId>) -> bool {
+fn has_approvals(policy: &Policy, ctx: &Context<'_>, known: &Escalation, new: Option<UserId>) -> bool {
     independent_approvers(
         policy,
-        &it.request,
-        it.approvals.iter().filter_map(|vote| vote.by).chain(new),
+        &known.request,
+        known.approvals.iter().filter_map(|vote| vote.by).chain(new),
         ctx.now,
-    ) >= it.request.rules.approvals
+    ) >= known.request.rules.approvals
 }
 
 fn require_independent(

@@ -44,7 +44,7 @@ pub(crate) fn end_dependent_escalations(
         .iter()
         .filter_map(deleted)
         .flat_map(|id| outcome.after.eligibilities_naming(id))
-        .map(|it| it.id)
+        .map(|eligibility| eligibility.id)
         .collect();
     outcome.add(
         dangling.into_iter().map(|eligibility| EligibilityWithdrawn { eligibility }.into()).collect(),
@@ -52,18 +52,24 @@ pub(crate) fn end_dependent_escalations(
     )?;
     // The second round finds the extensions of what the first one ended.
     for _ in 0..2 {
-        let open = outcome.after.unfinished_escalations().filter(|it| it.state(ctx.now).is_open());
+        let open =
+            outcome.after.unfinished_escalations().filter(|escalation| escalation.state(ctx.now).is_open());
         let ended = open
-            .filter_map(|it| Some(early_end(it, ctx, lost_basis(&outcome, it, ctx)?.to_owned())))
+            .filter_map(|escalation| {
+                Some(early_end(escalation, ctx, lost_basis(&outcome, escalation, ctx)?.to_owned()))
+            })
             .collect();
         outcome.add(ended, ctx)?;
     }
-    let is_revoked = |it: &&Escalation| {
-        outcome.after.escalation(it.id).is_some_and(|it| it.state(ctx.now) == EscalationState::Revoked)
+    let is_revoked = |escalation: &&Escalation| {
+        outcome
+            .after
+            .escalation(escalation.id)
+            .is_some_and(|escalation| escalation.state(ctx.now) == EscalationState::Revoked)
     };
     let revoked: Vec<&Escalation> = before.unfinished_escalations().filter(is_revoked).collect();
     let tokens: BTreeSet<TokenId> =
-        revoked.iter().flat_map(|it| before.derived_from(it.id)).map(TokenId::new).collect();
+        revoked.iter().flat_map(|escalation| before.derived_from(escalation.id)).map(TokenId::new).collect();
     let grants =
         resting_grants(before, &revoked, ctx)?.into_iter().filter(|id| outcome.after.grant(*id).is_some());
     let tokens = tokens.into_iter().filter(|id| outcome.after.token(*id).is_some());
@@ -84,10 +90,10 @@ pub(crate) fn require_few_derived(policy: &Policy, ctx: &Context<'_>, scope: Sco
     Ok(())
 }
 
-pub(crate) fn early_end(it: &Escalation, ctx: &Context<'_>, reason: String) -> Event {
-    let escalation = it.id;
+pub(crate) fn early_end(known: &Escalation, ctx: &Context<'_>, reason: String) -> Event {
+    let escalation = known.id;
     let by = ctx.caller.user();
-    match it.activation {
+    match known.activation {
         Some(_) => EscalationRevoked { escalation, by, reason }.into(),
         None => EscalationCancelled { escalation, by, reason }.into(),
     }
@@ -105,7 +111,8 @@ const fn deleted(event: &Event) -> Option<Uuid> {
 
 fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
     // Their users need the role by other grants, and many kinds of events take that away.
-    let has_self_given = || before.unfinished_escalations().any(|it| is_self_given(before, it));
+    let has_self_given =
+        || before.unfinished_escalations().any(|escalation| is_self_given(before, escalation));
     events.iter().any(|event| match event {
         Event::GrantRevoked(e) => before.is_escalation_grant(e.grant) || has_self_given(),
         Event::GrantIssued(e) if e.effect == Effect::Deny => has_self_given(),
@@ -123,16 +130,16 @@ fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
     })
 }
 
-fn is_self_given(policy: &Policy, it: &Escalation) -> bool {
-    policy.eligibility_giver(it.request.eligibility) == Some(it.request.user)
+fn is_self_given(policy: &Policy, escalation: &Escalation) -> bool {
+    policy.eligibility_giver(escalation.request.eligibility) == Some(escalation.request.user)
 }
 
 fn lost_basis(
     Outcome { after, events }: &Outcome<'_>,
-    it: &Escalation,
+    escalation: &Escalation,
     ctx: &Context<'_>,
 ) -> Option<&'static str> {
-    let request = &it.request;
+    let request = &escalation.request;
     let Some(eligibility) = after.eligibility(request.eligibility) else {
         return Some("its eligibility was withdrawn");
     };
@@ -148,7 +155,7 @@ fn lost_basis(
         && after.has_ended_for_giver(eligibility, request.user, ctx.now)
     {
         Some("its requester gave the eligibility, and no longer has its role")
-    } else if let Some(grant) = it.grant() {
+    } else if let Some(grant) = escalation.grant() {
         after.grant(grant).is_none().then_some("its grant was revoked")
     } else if events.iter().any(widens_role) {
         Some("the role got more permissions than were asked for")

@@ -69,10 +69,9 @@ impl Decide for GiveEligibility {
             return Err(Refusal::not_found("approvers"));
         }
         validate(&rules)?;
-        let id = match policy
-            .eligibilities_at(scope)
-            .find(|it| (it.subject, it.role, it.rules.break_glass) == (subject, role, rules.break_glass))
-        {
+        let id = match policy.eligibilities_at(scope).find(|other| {
+            (other.subject, other.role, other.rules.break_glass) == (subject, role, rules.break_glass)
+        }) {
             Some(known) if known.rules == rules && !relieves_giver(policy, ctx, known) => {
                 return Ok(CommandEvents::created(known.id.as_uuid(), Vec::new()));
             }

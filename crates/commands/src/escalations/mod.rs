@@ -23,7 +23,7 @@ const PERMANENT: RequiredDuration = RequiredDuration::Until(None);
 fn visible<'p>(policy: &'p Policy, ctx: &Context<'_>, id: EscalationId) -> Result<&'p Escalation, Refusal> {
     policy
         .escalation(id)
-        .filter(|it| policy.can_see_escalation(ctx.caller, &it.request, ctx.now))
+        .filter(|escalation| policy.can_see_escalation(ctx.caller, &escalation.request, ctx.now))
         .ok_or_else(|| Refusal::not_found("escalation"))
 }
 

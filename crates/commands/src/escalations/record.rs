@@ -22,9 +22,11 @@ impl Decide for ExpireEscalations {
         require_system(ctx)?;
         let ended = policy
             .unfinished_escalations()
-            .filter(|it| it.ends_at <= ctx.now)
+            .filter(|escalation| escalation.ends_at <= ctx.now)
             .take(ctx.limits.expired_grants);
-        Ok(CommandEvents::new(ended.map(|it| EscalationExpired { escalation: it.id }.into()).collect()))
+        Ok(CommandEvents::new(
+            ended.map(|escalation| EscalationExpired { escalation: escalation.id }.into()).collect(),
+        ))
     }
 }
 

@@ -69,14 +69,19 @@ pub fn effective_rules(
     limits: &Limits,
     now: Timestamp,
 ) -> (EligibilityId, EscalationRules) {
-    let target = |it: &Eligibility| (it.role, it.scope, it.rules.break_glass);
+    let target =
+        |eligibility: &Eligibility| (eligibility.role, eligibility.scope, eligibility.rules.break_glass);
     let alike = || {
-        let all = policy.eligibilities_of(user).filter(|it| target(it) == target(one));
-        all.filter(|it| !policy.has_ended_for_giver(it, user, now))
+        let all = policy.eligibilities_of(user).filter(|eligibility| target(eligibility) == target(one));
+        all.filter(|eligibility| !policy.has_ended_for_giver(eligibility, user, now))
     };
-    let strictest =
-        alike().min_by_key(|it| (Reverse(it.rules.approvals), it.rules.max_seconds, it.id)).unwrap_or(one);
-    let max_seconds = alike().map(|it| it.rules.max_seconds).fold(limits.escalation_seconds, u32::min);
+    let strictest = alike()
+        .min_by_key(|eligibility| {
+            (Reverse(eligibility.rules.approvals), eligibility.rules.max_seconds, eligibility.id)
+        })
+        .unwrap_or(one);
+    let max_seconds =
+        alike().map(|eligibility| eligibility.rules.max_seconds).fold(limits.escalation_seconds, u32::min);
     (strictest.id, EscalationRules { max_seconds, ..strictest.rules.clone() })
 }
 
@@ -141,19 +146,21 @@ impl RequestEscalation {
                 )
             }
         };
-        let for_role = policy
-            .eligibilities_of(user)
-            .filter(|it| it.role == role && scope.is_none_or(|scope| scope == it.scope));
+        let for_role = policy.eligibilities_of(user).filter(|eligibility| {
+            eligibility.role == role && scope.is_none_or(|scope| scope == eligibility.scope)
+        });
         let (fitting, others): (Vec<_>, Vec<_>) =
-            for_role.partition(|it| it.rules.break_glass == break_glass);
-        let has_ended = |it: &&Eligibility| {
+            for_role.partition(|eligibility| eligibility.rules.break_glass == break_glass);
+        let has_ended = |eligibility: &&Eligibility| {
             ctx.is_guard_enabled(Guard::EligibilityEndsForItsGiver)
-                && policy.has_ended_for_giver(it, user, ctx.now)
+                && policy.has_ended_for_giver(eligibility, user, ctx.now)
         };
         let (ended, fitting): (Vec<_>, Vec<_>) = fitting.into_iter().partition(has_ended);
         // A role or an object that does not exist is refused in the same words.
         let detail = match fitting.first() {
-            Some(first) if fitting.iter().all(|it| it.scope == first.scope) => return Ok((first, earlier)),
+            Some(first) if fitting.iter().all(|eligibility| eligibility.scope == first.scope) => {
+                return Ok((first, earlier));
+            }
             Some(_) => {
                 return Err(Refusal::for_field(
                     Code::UnmetCondition,
@@ -207,14 +214,19 @@ fn unmet_in_state(
     let rules = &request.rules;
     let mut unmet = Vec::new();
     // Ordinary requests never use up those for an emergency.
-    let own =
-        || policy.escalations_of(request.user).filter(|it| it.request.rules.break_glass == rules.break_glass);
-    let alike = || own().filter(|it| (it.request.role, it.request.scope) == (request.role, request.scope));
+    let own = || {
+        policy
+            .escalations_of(request.user)
+            .filter(|earlier| earlier.request.rules.break_glass == rules.break_glass)
+    };
+    let alike = || {
+        own().filter(|earlier| (earlier.request.role, earlier.request.scope) == (request.role, request.scope))
+    };
     let rested_at = alike()
-        .filter(|it| it.activation.is_some())
-        .map(|it| it.ends_at.plus_seconds(rules.cooldown_seconds))
+        .filter(|earlier| earlier.activation.is_some())
+        .map(|earlier| earlier.ends_at.plus_seconds(rules.cooldown_seconds))
         .max();
-    let open = alike().find(|it| it.state(now).is_open() && Some(it.id) != request.extends);
+    let open = alike().find(|earlier| earlier.state(now).is_open() && Some(earlier.id) != request.extends);
     unmet.extend(match (earlier, open) {
         (Some(earlier), _) if earlier.state(now) != EscalationState::Active => Some(format!(
             "only an active escalation can be extended, and this one is {}",
@@ -245,7 +257,8 @@ fn unmet_in_state(
         let needed = rules.approvals;
         unmet.push(format!("too few approvers are active and independent of you: {approvers} of {needed}"));
     }
-    if own().filter(|it| now < it.requested_at.plus_seconds(86_400)).count() >= REQUESTS_PER_DAY_MAX {
+    if own().filter(|earlier| now < earlier.requested_at.plus_seconds(86_400)).count() >= REQUESTS_PER_DAY_MAX
+    {
         unmet.push(format!("a user can make {REQUESTS_PER_DAY_MAX} requests in 24 hours"));
     }
     unmet.into_iter().map(|detail| Refusal::new(Code::InvalidState, detail)).collect()

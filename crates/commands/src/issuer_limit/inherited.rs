@@ -17,8 +17,8 @@ pub(crate) fn makers_other_than_administrators(
 ) -> impl Iterator<Item = UserId> {
     policy
         .credential_makers(user)
-        .filter(move |it| it.credential == credential && it.limit > MakerLimit::Approvals)
-        .map(|it| it.maker)
+        .filter(move |known| known.credential == credential && known.limit > MakerLimit::Approvals)
+        .map(|known| known.maker)
         .filter(move |maker| !policy.holds_everything(*maker, now))
 }
 
@@ -68,7 +68,8 @@ pub(super) fn exposures(policy: &Policy, gains: &[Gain], now: Timestamp) -> Vec<
 
 /// An identity can't end, because its user would lose their way in.
 pub(super) fn require_identities_confirmed(exposures: &[Exposure]) -> Result<(), Refusal> {
-    let Some(exposure) = exposures.iter().find(|it| it.known.credential == AccountCredential::Identity)
+    let Some(exposure) =
+        exposures.iter().find(|exposure| exposure.known.credential == AccountCredential::Identity)
     else {
         return Ok(());
     };
@@ -83,8 +84,9 @@ pub(super) fn require_identities_confirmed(exposures: &[Exposure]) -> Result<(),
 
 /// Returns the exposed passwords and tokens that the command leaves as they are.
 pub(super) fn exposed_secrets(exposures: &[Exposure], events: &[Event]) -> Vec<EndedCredential> {
-    let secrets =
-        exposures.iter().filter_map(|it| Some(EndedCredential { user: it.user, secret: it.known.secret()? }));
+    let secrets = exposures.iter().filter_map(|exposure| {
+        Some(EndedCredential { user: exposure.user, secret: exposure.known.secret()? })
+    });
     secrets.filter(|secret| !events.iter().any(|event| secret.is_ended_by(event))).collect()
 }
 
@@ -105,8 +107,8 @@ pub(super) fn tokens_left_behind(
         };
         let inherited = policy
             .credential_makers(user)
-            .filter(|it| is_left_behind(it.limit) && makers.contains(&it.maker));
-        let secrets = inherited.filter_map(|it| it.secret());
+            .filter(|known| is_left_behind(known.limit) && makers.contains(&known.maker));
+        let secrets = inherited.filter_map(|known| known.secret());
         let of_user = secrets.filter(|secret| *secret != CredentialMadeByOther::Password);
         tokens.extend(of_user.map(|secret| EndedCredential { user, secret }));
     }

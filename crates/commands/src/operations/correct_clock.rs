@@ -34,8 +34,11 @@ impl Decide for CorrectClock {
         let correction = ClockCorrected { from: ctx.now, to: self.to };
         let tokens = policy.users().flat_map(|user| policy.tokens_of(user.id));
         let mut events = Vec::new();
-        events
-            .extend(policy.unfinished_escalations().filter_map(|it| end_of_escalation(it, &correction, ctx)));
+        events.extend(
+            policy
+                .unfinished_escalations()
+                .filter_map(|escalation| end_of_escalation(escalation, &correction, ctx)),
+        );
         events.extend(policy.grants().filter_map(|grant| end_of_grant(&grant, &correction)));
         events.extend(tokens.filter_map(|token| end_of_token(&token, &correction)));
         events.extend(policy.agents().flat_map(|agent| ends_of_agent(agent, &correction)));

@@ -82,7 +82,8 @@ impl Policy {
     /// Returns the eligibilities of a user and of their groups.
     pub fn eligibilities_of(&self, user: UserId) -> impl Iterator<Item = &Eligibility> {
         self.subjects_of(user).flat_map(|subject| {
-            self.eligibilities_naming(subject_uuid(subject)).filter(move |it| it.subject == subject)
+            self.eligibilities_naming(subject_uuid(subject))
+                .filter(move |eligibility| eligibility.subject == subject)
         })
     }
 
@@ -93,7 +94,8 @@ impl Policy {
         user: UserId,
         now: Timestamp,
     ) -> impl Iterator<Item = &Eligibility> {
-        self.eligibilities_of(user).filter(move |it| !self.has_ended_for_giver(it, user, now))
+        self.eligibilities_of(user)
+            .filter(move |eligibility| !self.has_ended_for_giver(eligibility, user, now))
     }
 
     /// Returns the user who last gave an eligibility; `None` if it was the control plane.
@@ -122,9 +124,10 @@ impl Policy {
 
     /// Returns a subject's [potential grants](potential_grants). An open request keeps the approvers that it had.
     pub fn potential_grants_of(&self, subject: Subject) -> impl Iterator<Item = GrantView<'_>> {
-        let requests = self.unfinished_escalations().map(|it| &it.request);
-        let of_requests = requests
-            .filter_map(|it| Some(potential_grant(Subject::Group(it.rules.approvers?), it.role, it.scope)));
+        let requests = self.unfinished_escalations().map(|escalation| &escalation.request);
+        let of_requests = requests.filter_map(|request| {
+            Some(potential_grant(Subject::Group(request.rules.approvers?), request.role, request.scope))
+        });
         self.eligibilities_naming(subject_uuid(subject))
             .flat_map(potential_grants)
             .chain(of_requests)
@@ -144,15 +147,25 @@ impl Policy {
         let has_key =
             |role| self.role(role).is_some_and(|role| role.permissions.iter().any(|item| item.matches(key)));
 
-        let would_allow = |it: &&Eligibility| {
+        let would_allow = |eligibility: &&Eligibility| {
             let mut after = self.clone();
-            let grant = escalation_grant(Uuid::max().into(), user, it.role, it.scope, now.plus_seconds(1));
+            let grant = escalation_grant(
+                Uuid::max().into(),
+                user,
+                eligibility.role,
+                eligibility.scope,
+                now.plus_seconds(1),
+            );
             after.apply(&meta, &grant.into()).is_ok() && after.check(user, key, scope, now).allowed()
         };
         self.usable_eligibilities_of(user, now)
-            .filter(|it| !it.rules.break_glass && has_key(it.role) && self.is_within(scope, it.scope))
+            .filter(|eligibility| {
+                !eligibility.rules.break_glass
+                    && has_key(eligibility.role)
+                    && self.is_within(scope, eligibility.scope)
+            })
             .filter(would_allow)
-            .min_by_key(|it| (it.scope == Scope::Global, it.scope != scope))
+            .min_by_key(|eligibility| (eligibility.scope == Scope::Global, eligibility.scope != scope))
     }
 
     /// Returns an escalation.
@@ -177,16 +190,17 @@ impl Policy {
 
     /// Whether a grant is that of an unfinished escalation.
     pub fn is_escalation_grant(&self, grant: GrantId) -> bool {
-        self.unfinished_escalations().any(|it| it.grant() == Some(grant))
+        self.unfinished_escalations().any(|escalation| escalation.grant() == Some(grant))
     }
 
     /// Returns the active escalations that a user may have permissions from: their own, and those passed on to them.
     pub fn escalations_behind(&self, user: UserId, now: Timestamp) -> impl Iterator<Item = &Escalation> {
-        self.unfinished_escalations().filter(move |it| {
-            let was_passed_on =
-                |subject| self.escalations.derived.0.contains(&(it.id.as_uuid(), subject_uuid(subject)));
-            it.state(now) == EscalationState::Active
-                && (it.request.user == user || self.subjects_of(user).any(was_passed_on))
+        self.unfinished_escalations().filter(move |escalation| {
+            let was_passed_on = |subject| {
+                self.escalations.derived.0.contains(&(escalation.id.as_uuid(), subject_uuid(subject)))
+            };
+            escalation.state(now) == EscalationState::Active
+                && (escalation.request.user == user || self.subjects_of(user).any(was_passed_on))
         })
     }
 
@@ -197,8 +211,9 @@ impl Policy {
         scope: Scope,
         now: Timestamp,
     ) -> impl Iterator<Item = &Escalation> {
-        self.escalations_behind(issuer, now)
-            .filter(move |it| self.is_within(scope, it.request.scope) && !self.holds_everything(issuer, now))
+        self.escalations_behind(issuer, now).filter(move |escalation| {
+            self.is_within(scope, escalation.request.scope) && !self.holds_everything(issuer, now)
+        })
     }
 
     fn is_within(&self, scope: Scope, outer: Scope) -> bool {
@@ -248,7 +263,7 @@ impl Policy {
     ) -> bool {
         let has_role = |maker| self.holds_role_permanently(maker, request.role, request.scope, now);
         let controls = |maker: UserId, account: UserId| {
-            let is_in_force = |it: &CredentialMaker| match it.credential {
+            let is_in_force = |known: &CredentialMaker| match known.credential {
                 // Its maker counts once the link is used.
                 AccountCredential::Link => false,
                 AccountCredential::Token(id) => {
@@ -258,7 +273,8 @@ impl Policy {
                     true
                 }
             };
-            let is_maker = self.credential_makers(account).filter(is_in_force).any(|it| it.maker == maker);
+            let is_maker =
+                self.credential_makers(account).filter(is_in_force).any(|known| known.maker == maker);
             is_maker && !self.holds_everything(maker, now) && !has_role(maker)
         };
         self.user(user).is_some_and(|user| user.is_active() && user.kind == UserKind::Person)

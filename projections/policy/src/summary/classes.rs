@@ -91,7 +91,7 @@ pub(super) fn of_candidates(
             continue;
         }
         let mut keys = KeySet::default();
-        of_user.iter().filter_map(|it| key_sets.get(it.keys as usize)).for_each(|more| keys.add(more));
+        of_user.iter().filter_map(|held| key_sets.get(held.keys as usize)).for_each(|more| keys.add(more));
         classes.push(UserClass { users: vec![user], keys });
     }
     classes

@@ -31,7 +31,7 @@ pub(super) fn add_lines(
     budget: &mut Budget,
 ) -> Result<(), DiffBound> {
     let ids = PolicyPair::BOTH.into_iter().flat_map(|side| states.policy(side).eligibilities());
-    let ids: BTreeSet<EligibilityId> = ids.map(|it| it.id).collect();
+    let ids: BTreeSet<EligibilityId> = ids.map(|eligibility| eligibility.id).collect();
     if ids.is_empty() {
         return Ok(());
     }

@@ -115,7 +115,8 @@ impl Inheritances {
     }
 
     pub(super) fn set(&mut self, user: UserIx, number: u32) {
-        let is_watching = |all: &Self| usize::from(all.of(user).is_some_and(|it| !it.watched.is_empty()));
+        let is_watching =
+            |all: &Self| usize::from(all.of(user).is_some_and(|finding| !finding.watched.is_empty()));
         self.watching -= is_watching(self);
         if self.of_users.len() <= user.as_usize() {
             self.of_users.resize(user.as_usize() + 1, 0);

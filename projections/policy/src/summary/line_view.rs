@@ -153,20 +153,26 @@ impl<'s> LineView<'s> {
         let scope = self.places().next()?.scope();
         let permissions = self.permissions();
         let of_eligibility = match self.line.kind {
-            LineKind::Eligibility(id) => policy.eligibility(id).and_then(|it| policy.role_ix(it.role)),
+            LineKind::Eligibility(id) => {
+                policy.eligibility(id).and_then(|eligibility| policy.role_ix(eligibility.role))
+            }
             LineKind::Access | LineKind::AccessOnceAccepted => None,
         };
-        let of_grants =
-            self.line.causes.iter().filter_map(|it| match policy.grants.get(it.grant)?.content.unpack() {
+        let of_grants = self.line.causes.iter().filter_map(|cause| {
+            match policy.grants.get(cause.grant)?.content.unpack() {
                 RoleOrKeys::Role(role) => Some(role),
                 RoleOrKeys::Key(_) | RoleOrKeys::Keys(_) => None,
-            });
+            }
+        });
         let mut roles: Vec<_> = of_grants.chain(of_eligibility).collect();
         roles.sort_unstable();
         roles.dedup();
         let fits = |role: &_| {
-            let has =
-                |key| policy.registered_permission_by_ix(key).is_some_and(|it| it.row.roles.contains(*role));
+            let has = |key| {
+                policy
+                    .registered_permission_by_ix(key)
+                    .is_some_and(|permission| permission.row.roles.contains(*role))
+            };
             let of_role =
                 policy.catalog.registered.iter().filter(|(_, key)| has(**key)).map(|(text, _)| text);
             of_role.filter(|key| policy.permission_applies(key, scope)).eq(permissions.iter().copied())

@@ -141,7 +141,7 @@ fn join_invited(lines: Vec<Line>) -> Vec<Line> {
 
 /// Leaves out the users for whom the span covers no object.
 fn users_of_span(finding: &Finding, span: Span) -> Vec<UserIx> {
-    let Some(unproven) = finding.unproven.iter().find(|it| it.span == span) else {
+    let Some(unproven) = finding.unproven.iter().find(|unproven| unproven.span == span) else {
         return finding.users.clone();
     };
     let mut left_out = unproven.users.clone();

@@ -131,7 +131,10 @@ impl<'p> States<'p> {
             let applies = |key: &KeyIx| {
                 let text = later.catalog.key_text(*key);
                 let in_state = |side: Side| self.policy(side).permission(text?.as_str());
-                PolicyPair::BOTH.into_iter().filter_map(in_state).any(|it| it.applies_to_type(&facts.name))
+                PolicyPair::BOTH
+                    .into_iter()
+                    .filter_map(in_state)
+                    .any(|permission| permission.applies_to_type(&facts.name))
             };
             self.all_keys.iter().filter(applies).collect()
         })

@@ -144,8 +144,10 @@ impl<'p> Walk<'_, 'p> {
             match object.to_option() {
                 None => entries.push(&policy.global),
                 Some(object) => {
-                    let chain =
-                        policy.target_of_object(object).into_iter().flat_map(|it| policy.scope_chain(it));
+                    let chain = policy
+                        .target_of_object(object)
+                        .into_iter()
+                        .flat_map(|target| policy.scope_chain(target));
                     entries.extend(chain.take(scopes_max).map(|scope| scope.entries));
                 }
             }
@@ -167,7 +169,8 @@ impl<'p> Walk<'_, 'p> {
                 }
                 self.budget.spend(unproven.users.len())?;
                 unproven.users.retain(|user| {
-                    let mut held = self.inheritances.of(*user).into_iter().flat_map(|it| &it.held);
+                    let mut held =
+                        self.inheritances.of(*user).into_iter().flat_map(|inheritance| &inheritance.held);
                     !held.any(|held| held.finding == *index && held.keys.overlaps(&keys))
                 });
             }
