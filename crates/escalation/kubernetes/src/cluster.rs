@@ -105,9 +105,15 @@ impl Cluster {
     pub(crate) async fn managed_bindings(&self) -> kube::Result<Vec<Binding>> {
         let namespaced = Api::<RoleBinding>::all(self.0.clone()).list(&managed()).await?;
         let cluster_wide = Api::<ClusterRoleBinding>::all(self.0.clone()).list(&managed()).await?;
-        let all = namespaced.into_iter().map(|it| Binding::new(it.metadata, it.role_ref, it.subjects));
+        let all = namespaced
+            .into_iter()
+            .map(|binding| Binding::new(binding.metadata, binding.role_ref, binding.subjects));
         Ok(all
-            .chain(cluster_wide.into_iter().map(|it| Binding::new(it.metadata, it.role_ref, it.subjects)))
+            .chain(
+                cluster_wide
+                    .into_iter()
+                    .map(|binding| Binding::new(binding.metadata, binding.role_ref, binding.subjects)),
+            )
             .collect())
     }
 

@@ -99,8 +99,7 @@ async fn run(Args { cluster, verb }: Args) -> anyhow::Result<()> {
             let _logs = start_logs();
             let stop = stop_signal()?;
             let tls = Tls::from_files(&tls_certificate, &tls_key)?;
-            let peers = (cluster.connect().await?, Charter::from_environment()?);
-            webhook::serve(peers, (listen, tls), stop).await
+            webhook::serve(cluster.connect().await?, Charter::from_environment()?, listen, tls, stop).await
         }
     }
 }

@@ -16,6 +16,14 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
+/// The role that a binding refers to.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct BoundRole {
+    /// `Role` or `ClusterRole`.
+    pub(crate) kind: String,
+    pub(crate) name: String,
+}
+
 /// What the annotations say about an escalation.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Record {
@@ -89,7 +97,7 @@ pub(crate) struct Binding {
     pub(crate) uid: String,
     pub(crate) record: Record,
     /// The kind and the name of its role.
-    pub(crate) role: (String, String),
+    pub(crate) role: BoundRole,
     /// Its only subject, if that is a user.
     pub(crate) user: Option<String>,
     pub(crate) owners: Vec<String>,
@@ -116,7 +124,7 @@ impl Binding {
             place: Place::of(&metadata),
             uid: metadata.uid.unwrap_or_default(),
             record,
-            role: (role.kind, role.name),
+            role: BoundRole { kind: role.kind, name: role.name },
             user,
             owners: metadata.owner_references.into_iter().flatten().map(|owner| owner.uid).collect(),
             has_finalizers: metadata.finalizers.is_some_and(|all| !all.is_empty()),
@@ -177,7 +185,7 @@ impl From<Job> for Timer {
     }
 }
 
-fn metadata(place: &Place, record: &Record, (member, value): (&str, Value)) -> Value {
+fn metadata(place: &Place, record: &Record, member: &str, value: Value) -> Value {
     json!({
         "namespace": place.namespace, "name": place.name, "labels": {MANAGED: "true"},
         "annotations": record.annotations(), member: value,
@@ -189,7 +197,7 @@ pub(crate) fn new_job(place: &Place, record: &Record, deadline: i64) -> serde_js
     // Pod Security warns about a template that is not restricted, although it is never used.
     let container = json!({"name": "none", "image": "none", "securityContext": restricted()});
     serde_json::from_value(json!({
-        "metadata": metadata(place, record, ("finalizers", json!([FINALIZER]))),
+        "metadata": metadata(place, record, "finalizers", json!([FINALIZER])),
         "spec": {
             "parallelism": 0, "activeDeadlineSeconds": deadline, "ttlSecondsAfterFinished": 0,
             // A Job does not end while it has a pod, and adopts every pod that it selects. The admission policy refuses
@@ -215,11 +223,11 @@ pub(crate) fn owned_by(timer: &Timer) -> Value {
     json!([{"apiVersion": "batch/v1", "kind": "Job", "name": timer.place.name, "uid": timer.uid}])
 }
 
-pub(crate) fn new_binding(timer: &Timer, record: &Record, (kind, name): &(String, String)) -> Value {
+pub(crate) fn new_binding(timer: &Timer, record: &Record, role: &BoundRole) -> Value {
     json!({
         "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
-        "metadata": metadata(&timer.place, record, ("ownerReferences", owned_by(timer))),
-        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": name},
+        "metadata": metadata(&timer.place, record, "ownerReferences", owned_by(timer)),
+        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": role.kind, "name": role.name},
         "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": record.requester}],
     })
 }

@@ -219,7 +219,7 @@ impl Settings {
         let namespaced = self.namespaces.iter().flat_map(|(namespace, roles)| {
             roles.iter().map(|text| {
                 let (kind, role) =
-                    text.strip_prefix("Role/").map_or(("ClusterRole", &**text), |it| ("Role", it));
+                    text.strip_prefix("Role/").map_or(("ClusterRole", &**text), |name| ("Role", name));
                 let object = self.object(Some(namespace));
                 Target { role: role.to_owned(), kind, namespace: Some(namespace.clone()), object }
             })

@@ -1,6 +1,6 @@
 //! Carries out the steps for one binding. Each change names the uid that was read, so it never hits a successor.
 
-use super::{plan::Step, report::Reporter, wanted::Wanted};
+use super::{desired::DesiredBinding, plan::Step, report::Reporter};
 use crate::{
     charter::Charter,
     cluster::{Cluster, unless_gone},
@@ -22,7 +22,7 @@ pub(super) struct Work {
     pub(super) place: Place,
     pub(super) timer: Option<Timer>,
     pub(super) binding: Option<Binding>,
-    pub(super) wanted: Option<Wanted>,
+    pub(super) desired: Option<DesiredBinding>,
     pub(super) steps: Vec<Step>,
 }
 
@@ -58,21 +58,21 @@ impl Work {
                     unless_gone(jobs.delete(&self.place.name, &delete_exactly(uid)).await)?;
                 }
                 Step::CreateBinding => {
-                    let Wanted { record, role, .. } = self.wanted()?;
+                    let DesiredBinding { record, role, .. } = self.desired()?;
                     let binding = serde_json::from_value(new_binding(self.timer()?, record, role))?;
                     let bindings = cluster.bindings(self.place.namespace.as_deref());
                     let created = bindings.create(&PostParams::default(), &binding).await;
                     created.context("the cluster refuses the binding")?;
                 }
                 Step::UpdateBinding => {
-                    let annotations = json!(self.wanted()?.record.annotations());
-                    patch_binding(cluster, self.binding()?, ("annotations", annotations)).await?;
+                    let annotations = json!(self.desired()?.record.annotations());
+                    patch_binding(cluster, self.binding()?, "annotations", annotations).await?;
                 }
                 Step::AdoptBinding => {
                     let binding = self.binding()?;
-                    patch_binding(cluster, binding, ("finalizers", Value::Null)).await?;
+                    patch_binding(cluster, binding, "finalizers", Value::Null).await?;
                     if let Some(timer) = &self.timer {
-                        patch_binding(cluster, binding, ("ownerReferences", owned_by(timer))).await?;
+                        patch_binding(cluster, binding, "ownerReferences", owned_by(timer)).await?;
                     }
                 }
                 Step::DeleteBinding => delete_binding(cluster, self.binding()?).await?,
@@ -90,17 +90,13 @@ impl Work {
         self.binding.as_ref().context("the plan needs a binding that is not there")
     }
 
-    fn wanted(&self) -> anyhow::Result<&Wanted> {
-        self.wanted.as_ref().context("the plan needs an escalation that is not there")
+    fn desired(&self) -> anyhow::Result<&DesiredBinding> {
+        self.desired.as_ref().context("the plan needs an escalation that is not there")
     }
 }
 
 /// Kubernetes lets the connector change finalizers and owners of a binding whose role it may not bind.
-async fn patch_binding(
-    cluster: &Cluster,
-    binding: &Binding,
-    (member, value): (&str, Value),
-) -> kube::Result<()> {
+async fn patch_binding(cluster: &Cluster, binding: &Binding, member: &str, value: Value) -> kube::Result<()> {
     let patch = Patch::Merge(json!({"metadata": {"uid": binding.uid, member: value}}));
     let bindings = cluster.bindings(binding.place.namespace.as_deref());
     unless_gone(bindings.patch(&binding.place.name, &PatchParams::default(), &patch).await)
@@ -108,7 +104,7 @@ async fn patch_binding(
 
 async fn delete_binding(cluster: &Cluster, binding: &Binding) -> kube::Result<()> {
     if binding.has_finalizers {
-        patch_binding(cluster, binding, ("finalizers", Value::Null)).await?;
+        patch_binding(cluster, binding, "finalizers", Value::Null).await?;
     }
     let bindings = cluster.bindings(binding.place.namespace.as_deref());
     unless_gone(bindings.delete(&binding.place.name, &delete_exactly(&binding.uid)).await)

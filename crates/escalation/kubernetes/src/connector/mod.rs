@@ -2,13 +2,13 @@
 //! the cluster, so it can be killed at any time.
 
 mod apply;
+mod desired;
 mod metrics;
 mod plan;
 mod report;
-mod wanted;
 
+pub(crate) use desired::{end_in_cluster, gives};
 pub(crate) use plan::with_ceiling;
-pub(crate) use wanted::{end_in_cluster, gives};
 
 use crate::{
     charter::Charter,
@@ -20,6 +20,7 @@ use crate::{
     status::{State, Status},
 };
 use apply::Work;
+use desired::{DesiredBinding, Live};
 use futures_util::{StreamExt, stream};
 use k8s_openapi::{api::batch::v1::Job, jiff::Timestamp};
 use kube::Api;
@@ -30,7 +31,6 @@ use std::{
     time::Duration,
 };
 use uuid::Uuid;
-use wanted::{Live, Wanted};
 
 /// How often Charter is asked whether an escalation began or ended.
 const POLL_EVERY: Duration = Duration::from_millis(250);
@@ -94,8 +94,8 @@ impl Connector {
     async fn escalations_changed(&self) {
         loop {
             tokio::time::sleep(POLL_EVERY).await;
-            let active = wanted::active(&self.charter, &self.settings).await.ok();
-            if active.map(|all| all.iter().map(|it| it.id).collect()) != self.active {
+            let active = desired::active(&self.charter, &self.settings).await.ok();
+            if active.map(|all| all.iter().map(|escalation| escalation.id).collect()) != self.active {
                 return;
             }
         }
@@ -115,7 +115,7 @@ impl Connector {
         for (id, cause) in live.iter_mut().flat_map(|live| live.refused.drain(..)) {
             status.note(id, State::Refused(cause));
         }
-        let all = self.plan(jobs.into_iter().map(Timer::from), bindings, live.map(|live| live.wanted));
+        let all = self.plan(jobs.into_iter().map(Timer::from), bindings, live.map(|live| live.desired));
         let results: Vec<_> =
             stream::iter(&all).map(|work| self.carry_out(work)).buffered(BINDINGS_AT_ONCE).collect().await;
         // A lease is renewed after a third of it, and has to survive a round that fails.
@@ -134,10 +134,10 @@ impl Connector {
     async fn ask_charter(&mut self) -> Result<Live, String> {
         self.active = None;
         let live = async {
-            let active = wanted::active(&self.charter, &self.settings).await?;
-            self.active = Some(active.iter().map(|it| it.id).collect());
-            wanted::require_sight(&self.charter, &self.settings).await?;
-            anyhow::Ok(wanted::confirm(&self.charter, &self.settings, &active).await?)
+            let active = desired::active(&self.charter, &self.settings).await?;
+            self.active = Some(active.iter().map(|escalation| escalation.id).collect());
+            desired::require_sight(&self.charter, &self.settings).await?;
+            anyhow::Ok(desired::confirm(&self.charter, &self.settings, &active).await?)
         };
         let live = live.await.map_err(|error| describe(&error));
         metrics::set_reachable("charter", live.is_ok());
@@ -149,10 +149,10 @@ impl Connector {
         &self,
         timers: impl Iterator<Item = Timer>,
         bindings: Vec<Binding>,
-        wanted: Option<BTreeMap<Place, Wanted>>,
+        desired: Option<BTreeMap<Place, DesiredBinding>>,
     ) -> Vec<Work> {
         let mut all: BTreeMap<Place, Work> = BTreeMap::new();
-        let has_answer = wanted.is_some();
+        let has_answer = desired.is_some();
         let now = Timestamp::now();
         for timer in timers {
             all.entry(timer.place.clone()).or_default().timer.replace(timer);
@@ -160,17 +160,17 @@ impl Connector {
         for binding in bindings {
             all.entry(place_of_timer(&binding)).or_default().binding.replace(binding);
         }
-        for (place, wanted) in wanted.into_iter().flatten() {
-            all.entry(place).or_default().wanted = Some(wanted);
+        for (place, desired) in desired.into_iter().flatten() {
+            all.entry(place).or_default().desired = Some(desired);
         }
         for (place, work) in &mut all {
             work.place = place.clone();
             let timer = work.timer.as_ref();
             let binding = work.binding.as_ref();
-            let record = binding.map(|it| &it.record).or(timer.map(|it| &it.record));
-            let verdict = match &work.wanted {
-                Some(wanted) => Verdict::Wanted(wanted),
-                None if has_answer => Verdict::NotWanted,
+            let record = binding.map(|binding| &binding.record).or(timer.map(|timer| &timer.record));
+            let verdict = match &work.desired {
+                Some(desired) => Verdict::Desired(desired),
+                None if has_answer => Verdict::NotDesired,
                 None => Verdict::Unknown,
             };
             work.steps = if record.is_some_and(|record| record.escalation.is_none()) {
@@ -195,23 +195,23 @@ impl Connector {
         let is_bound =
             work.steps.iter().any(|step| matches!(step, Step::CreateBinding | Step::UpdateBinding));
         let bound_before = work.binding.as_ref().and_then(|binding| binding.record.escalation);
-        if let Some(wanted) =
-            work.wanted.as_ref().filter(|it| is_bound && it.record.escalation != bound_before)
+        if let Some(desired) =
+            work.desired.as_ref().filter(|desired| is_bound && desired.record.escalation != bound_before)
         {
-            work.reporter(&self.cluster, &self.charter).start(&wanted.record, wanted.is_clamped).await;
+            work.reporter(&self.cluster, &self.charter).start(&desired.record, desired.is_clamped).await;
         }
         Ok(())
     }
 
     /// Returns when this binding needs the next round.
     fn pause_for(&self, work: &Work, has_failed: bool) -> Duration {
-        let left = match (&work.wanted, &work.binding) {
+        let left = match (&work.desired, &work.binding) {
             _ if has_failed => return RETRY_AFTER,
             _ if work.steps.iter().any(|step| !matches!(step, Step::RenewTimer { .. })) => return SOON,
             _ if work.timer.as_ref().is_some_and(|timer| timer.state == TimerState::Waiting) => {
                 return POLL_EVERY;
             }
-            (Some(wanted), _) => wanted.record.expires_at.duration_since(wanted.now),
+            (Some(desired), _) => desired.record.expires_at.duration_since(desired.now),
             (None, Some(binding)) if binding.record.escalation.is_none() => {
                 with_ceiling(&self.settings, &binding.record).expires_at.duration_since(Timestamp::now())
             }
@@ -224,7 +224,8 @@ impl Connector {
         let known = std::mem::take(&mut self.taken_over);
         self.untimed.clear();
         for work in all.iter().filter(|work| !work.steps.contains(&Step::DeleteBinding)) {
-            let Some(binding) = work.binding.as_ref().filter(|it| it.record.escalation.is_none()) else {
+            let Some(binding) = work.binding.as_ref().filter(|binding| binding.record.escalation.is_none())
+            else {
                 continue;
             };
             let record = with_ceiling(&self.settings, &binding.record);
@@ -274,10 +275,11 @@ fn note_state(status: &mut Status, work: &Work, failure: Option<&str>) {
         None if is_bound => State::Bound,
         _ => State::Changing,
     };
-    match &work.wanted {
-        Some(wanted) => wanted.escalations.iter().for_each(|id| status.note(*id, state.clone())),
+    match &work.desired {
+        Some(desired) => desired.escalations.iter().for_each(|id| status.note(*id, state.clone())),
         None => {
-            let still_bound = work.binding.as_ref().filter(|_| is_bound).and_then(|it| it.record.escalation);
+            let still_bound =
+                work.binding.as_ref().filter(|_| is_bound).and_then(|binding| binding.record.escalation);
             still_bound.into_iter().for_each(|id| status.note(id, State::Changing));
         }
     }

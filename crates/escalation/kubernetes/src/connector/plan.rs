@@ -3,7 +3,7 @@
 //! A Job counts its deadline from its own start. So the plan needs only lengths of time, all by Charter's clock: the
 //! clocks of the cluster and of the connector can be wrong.
 
-use super::wanted::Wanted;
+use super::desired::DesiredBinding;
 use crate::{
     objects::{Binding, Record, Timer, TimerState},
     settings::Settings,
@@ -50,8 +50,8 @@ pub(super) enum End {
 /// What Charter says about a binding.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Verdict<'a> {
-    Wanted(&'a Wanted),
-    NotWanted,
+    Desired(&'a DesiredBinding),
+    NotDesired,
     /// Charter does not answer. Nothing is renewed, so access ends with its lease.
     Unknown,
 }
@@ -66,24 +66,24 @@ pub(super) fn for_escalation(
     timer: Option<&Timer>,
     binding: Option<&Binding>,
 ) -> Vec<Step> {
-    let wanted = match verdict {
-        Verdict::Wanted(wanted) => wanted,
-        Verdict::NotWanted => return finish(timer, binding, End::Withdrawn),
+    let desired = match verdict {
+        Verdict::Desired(desired) => desired,
+        Verdict::NotDesired => return finish(timer, binding, End::Withdrawn),
         Verdict::Unknown => {
             let has_lease = timer.is_some_and(|timer| timer.state == TimerState::Running);
             return if has_lease { Vec::new() } else { finish(None, binding, End::Interrupted) };
         }
     };
-    let left = seconds(wanted.now, wanted.record.expires_at);
+    let left = seconds(desired.now, desired.record.expires_at);
     match timer {
-        _ if wanted.now >= wanted.record.expires_at => finish(timer, binding, End::Expired),
+        _ if desired.now >= desired.record.expires_at => finish(timer, binding, End::Expired),
         None if binding.is_none() && left >= EARLY_SECONDS_MAX => {
-            vec![Step::CreateTimer { record: wanted.record.clone(), deadline: lease.min(left) }]
+            vec![Step::CreateTimer { record: desired.record.clone(), deadline: lease.min(left) }]
         }
         // A binding is made only once its timer is seen to run.
         Some(timer) if timer.state == TimerState::Waiting => finish(None, binding, End::Interrupted),
-        Some(timer) if timer.state == TimerState::Running => keep(lease, wanted, timer, binding),
-        Some(timer) if timer.record.escalation != wanted.record.escalation => {
+        Some(timer) if timer.state == TimerState::Running => keep(lease, desired, timer, binding),
+        Some(timer) if timer.record.escalation != desired.record.escalation => {
             finish(Some(timer), binding, End::Withdrawn)
         }
         _ => finish(timer, binding, if left < EARLY_SECONDS_MAX { End::Expired } else { End::Interrupted }),
@@ -100,33 +100,33 @@ fn finish(timer: Option<&Timer>, binding: Option<&Binding>, end: End) -> Vec<Ste
         .collect()
 }
 
-fn keep(lease: i64, wanted: &Wanted, timer: &Timer, binding: Option<&Binding>) -> Vec<Step> {
+fn keep(lease: i64, desired: &DesiredBinding, timer: &Timer, binding: Option<&Binding>) -> Vec<Step> {
     // The Job was seen running before Charter was asked. So it started no later than this, and can only end early.
-    let started_at = timer.started_at.unwrap_or(wanted.now);
-    let last = seconds(started_at, wanted.record.expires_at).max(1);
-    let deadline = (seconds(started_at, wanted.now) + lease).clamp(1, last);
+    let started_at = timer.started_at.unwrap_or(desired.now);
+    let last = seconds(started_at, desired.record.expires_at).max(1);
+    let deadline = (seconds(started_at, desired.now) + lease).clamp(1, last);
     let is_due = deadline - timer.deadline >= lease / 3 || (deadline == last && timer.deadline < last);
     let mut steps = Vec::new();
-    if is_due || timer.deadline > deadline || timer.started_at.is_none() || timer.record != wanted.record {
-        steps.push(Step::RenewTimer { record: wanted.record.clone(), started_at, deadline });
+    if is_due || timer.deadline > deadline || timer.started_at.is_none() || timer.record != desired.record {
+        steps.push(Step::RenewTimer { record: desired.record.clone(), started_at, deadline });
     }
-    if timer.record.escalation != wanted.record.escalation {
+    if timer.record.escalation != desired.record.escalation {
         steps.push(Step::Report(timer.record.clone(), End::Replaced));
     }
     match binding {
         None => steps.push(Step::CreateBinding),
-        Some(binding) if !is_intact(binding, wanted, timer) => steps.insert(0, Step::DeleteBinding),
-        Some(binding) if binding.record != wanted.record => steps.push(Step::UpdateBinding),
+        Some(binding) if !is_intact(binding, desired, timer) => steps.insert(0, Step::DeleteBinding),
+        Some(binding) if binding.record != desired.record => steps.push(Step::UpdateBinding),
         Some(_) => {}
     }
     steps
 }
 
-fn is_intact(binding: &Binding, wanted: &Wanted, timer: &Timer) -> bool {
+fn is_intact(binding: &Binding, desired: &DesiredBinding, timer: &Timer) -> bool {
     binding.owners == [timer.uid.as_str()]
         && !binding.has_finalizers
-        && binding.role == wanted.role
-        && binding.user.as_ref() == Some(&wanted.record.requester)
+        && binding.role == desired.role
+        && binding.user.as_ref() == Some(&desired.record.requester)
 }
 
 /// Plans for a binding that kube-escalate made. Charter does not know it, so `now` is the connector's own time.
@@ -143,7 +143,9 @@ pub(super) fn for_taken_over(
         return timer.map_or_else(Vec::new, |timer| finish(Some(timer), None, end_of(&timer.record)));
     };
     let record = with_ceiling(settings, &binding.record);
-    if binding.is_deleted || now >= record.expires_at || timer.is_some_and(|it| it.state == TimerState::Ended)
+    if binding.is_deleted
+        || now >= record.expires_at
+        || timer.is_some_and(|timer| timer.state == TimerState::Ended)
     {
         let end = end_of(&record);
         let steps = [Step::DeleteBinding, Step::Report(record, end)];

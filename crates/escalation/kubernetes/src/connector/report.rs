@@ -24,11 +24,12 @@ impl Reporter<'_> {
     pub(super) async fn start(&self, record: &Record, is_clamped: bool) {
         metrics::count_start(record);
         let until = format!("until {}", record.expires_at);
-        self.emit(record, ("Normal", "EscalationGranted"), &until).await;
+        self.emit(record, "Normal", "EscalationGranted", &until).await;
         if is_clamped {
             self.emit(
                 record,
-                ("Warning", "EscalationClamped"),
+                "Warning",
+                "EscalationClamped",
                 &format!("shortened by a ceiling or an approver, {until}"),
             )
             .await;
@@ -44,33 +45,33 @@ impl Reporter<'_> {
             },
             None => None,
         };
-        let state = escalation.as_ref().map(|it| it.state.as_str());
-        let ended_at = escalation.as_ref().map_or_else(Timestamp::now, |it| time(it.ends_at));
+        let state = escalation.as_ref().map(|escalation| escalation.state.as_str());
+        let ended_at = escalation.as_ref().map_or_else(Timestamp::now, |escalation| time(escalation.ends_at));
         let count = |has_expired, at: Timestamp| {
             let lasted = at.min(record.expires_at).duration_since(record.began_at);
             metrics::count_end(record, has_expired, lasted.as_secs_f64());
         };
         match (end, state) {
             (End::Replaced, Some("active")) => {}
-            (_, Some("extended")) => self.emit(record, ("Normal", "EscalationExtended"), "extended").await,
+            (_, Some("extended")) => self.emit(record, "Normal", "EscalationExtended", "extended").await,
             (End::Interrupted, _) => {
-                self.emit(record, ("Warning", "EscalationInterrupted"), "its lease was not renewed").await;
+                self.emit(record, "Warning", "EscalationInterrupted", "its lease was not renewed").await;
             }
             (End::Expired, _) | (_, Some("expired")) => {
                 count(true, record.expires_at);
                 let text = format!("expired at {}", record.expires_at);
-                self.emit(record, ("Warning", "EscalationExpired"), &text).await;
+                self.emit(record, "Warning", "EscalationExpired", &text).await;
             }
             _ => {
                 count(false, ended_at.min(Timestamp::now()));
-                self.emit(record, ("Normal", "EscalationRevoked"), &revocation(escalation)).await;
+                self.emit(record, "Normal", "EscalationRevoked", &revocation(escalation)).await;
             }
         }
         Ok(())
     }
 
     /// An event that can't be written holds nothing up: a namespace that is being deleted takes none.
-    async fn emit(&self, record: &Record, (kind, reason): (&str, &str), text: &str) {
+    async fn emit(&self, record: &Record, kind: &str, reason: &str, text: &str) {
         let Record { requester, role, scope, .. } = record;
         let escalation = record.escalation.map(tracing::field::display);
         tracing::info!(

@@ -6,7 +6,7 @@ use crate::{
     cluster::{Cluster, unless_gone},
     connector::{ROUND_EVERY, gives},
     names::{CONNECTOR, NAMESPACE, service_account},
-    objects::{Place, Record, Timer, new_binding, new_job},
+    objects::{BoundRole, Place, Record, Timer, new_binding, new_job},
     program::{describe, print},
     settings::{Settings, Target},
     status::Status,
@@ -111,7 +111,8 @@ async fn can_be_bound(cluster: &Cluster, as_connector: &Cluster, target: &Target
     let jobs: Api<Job> = Api::namespaced(as_connector.0.clone(), namespace);
     let job =
         jobs.create(&dry_run, &new_job(&place, &record, 60)?).await.context("the cluster refuses the Job")?;
-    let binding = serde_json::from_value(new_binding(&Timer::from(job), &record, &(kind.to_owned(), role)))?;
+    let role = BoundRole { kind: kind.to_owned(), name: role };
+    let binding = serde_json::from_value(new_binding(&Timer::from(job), &record, &role))?;
     let created = as_connector.bindings(Some(namespace)).create(&dry_run, &binding).await;
     created.map(drop).context("the cluster refuses the binding")
 }
@@ -129,9 +130,12 @@ async fn eligible(
     ];
     let decisions =
         charter.check(&connector, sees.into_iter()).await.context("run `charter-kubernetes register`")?;
-    ensure!(decisions.first().is_some_and(|it| it.allowed), "the connector may not read escalations there");
+    ensure!(
+        decisions.first().is_some_and(|decision| decision.allowed),
+        "the connector may not read escalations there"
+    );
     let mut subjects = Vec::new();
-    for eligibility in eligibilities.iter().filter(|it| it.scope == target.object) {
+    for eligibility in eligibilities.iter().filter(|eligibility| eligibility.scope == target.object) {
         let role = charter.role(&eligibility.role).await?;
         if gives(&role.permissions.iter().map(ToString::to_string).collect::<Vec<_>>(), target) {
             subjects.extend(usable_subject(charter, settings, eligibility).await?);

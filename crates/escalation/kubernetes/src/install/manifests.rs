@@ -70,7 +70,7 @@ fn account(namespace: &str, name: &str) -> Value {
     json!({"kind": "ServiceAccount", "namespace": namespace, "name": name})
 }
 
-fn binding(namespace: Option<&str>, name: &str, (kind, role): (&str, &str), subject: &Value) -> Value {
+fn binding(namespace: Option<&str>, name: &str, kind: &str, role: &str, subject: &Value) -> Value {
     let members = json!({"roleRef": {"apiGroup": RBAC, "kind": kind, "name": role}, "subjects": [subject]});
     object(if namespace.is_some() { "RoleBinding" } else { "ClusterRoleBinding" }, namespace, name, members)
 }
@@ -83,7 +83,7 @@ fn bound_role(
 ) -> [Value; 2] {
     let kind = if namespace.is_some() { "Role" } else { "ClusterRole" };
     let rules: Vec<Value> = rules.into_iter().flatten().collect();
-    [object(kind, namespace, name, json!({"rules": rules})), binding(namespace, name, (kind, name), subject)]
+    [object(kind, namespace, name, json!({"rules": rules})), binding(namespace, name, kind, name, subject)]
 }
 
 /// A Job can't own a ClusterRoleBinding. So a service account has the role for good, and users may impersonate it for a
@@ -101,7 +101,8 @@ fn cluster_wide_role(target: &Target) -> [Value; 3] {
         binding(
             None,
             &format!("{ROLES_NAMESPACE}-{name}"),
-            ("ClusterRole", &target.role),
+            "ClusterRole",
+            &target.role,
             &account(ROLES_NAMESPACE, &name),
         ),
         object("Role", Some(ROLES_NAMESPACE), &name, json!({"rules": [impersonate]})),

@@ -63,12 +63,18 @@ pub(super) async fn run(session: &Session, request: Request) -> anyhow::Result<(
 
 /// Charter does not know the ceiling of the cluster, and would refuse a new escalation while the old one is active.
 async fn end_those_past_the_ceiling(session: &Session) -> anyhow::Result<()> {
-    for it in session.open_escalations(false).await? {
-        let end = end_in_cluster(&session.settings, &it);
+    for escalation in session.open_escalations(false).await? {
+        let end = end_in_cluster(&session.settings, &escalation);
         let now = Timestamp::now();
-        if it.state == "active" && end.as_second() < time(it.ends_at).as_second() && end <= now {
+        if escalation.state == "active"
+            && end.as_second() < time(escalation.ends_at).as_second()
+            && end <= now
+        {
             let reason = json!({"reason": "the ceiling of the cluster has ended it"});
-            session.charter.post::<Escalation>(&format!("/escalations/{}/revoke", it.id), reason).await?;
+            session
+                .charter
+                .post::<Escalation>(&format!("/escalations/{}/revoke", escalation.id), reason)
+                .await?;
         }
     }
     Ok(())
@@ -79,8 +85,10 @@ async fn submit(session: &Session, request: &Request) -> anyhow::Result<Escalati
     targets.retain(|target| target.namespace == session.namespace);
     let scope = scope_text(session.namespace.as_deref());
     // Any other name may be a role of Charter that holds several of the cluster's.
-    let role =
-        targets.iter().find(|it| it.role == request.to).map_or(request.to.clone(), |it| it.charter_role());
+    let role = targets
+        .iter()
+        .find(|target| target.role == request.to)
+        .map_or(request.to.clone(), |target| target.charter_role());
     let body = json!({
         "role": role, "scope": session.settings.object(session.namespace.as_deref()),
         "seconds": request.duration.0,
@@ -97,8 +105,8 @@ async fn submit(session: &Session, request: &Request) -> anyhow::Result<Escalati
 /// An escalation that the cluster refuses is ended, so that it does not begin later unnoticed.
 async fn wait_for_binding(session: &Session, escalation: &Escalation) -> anyhow::Result<()> {
     let id = escalation.id;
-    let state =
-        session.wait_for(|mut status| status.escalations.remove(&id).filter(|it| *it != State::Changing));
+    let state = session
+        .wait_for(|mut status| status.escalations.remove(&id).filter(|state| *state != State::Changing));
     let cause = match state.await? {
         Some(State::Bound) => return Ok(()),
         Some(State::Refused(cause)) => cause,

@@ -16,12 +16,18 @@ pub(super) async fn status(session: &Session, of_all: bool) -> anyhow::Result<()
         (end.to_string(), Seconds(left).to_string())
     };
     let mut rows = Vec::new();
-    for it in session.open_escalations(of_all).await? {
-        let (end, left) = match it.state.as_str() {
-            "active" => times(end_in_cluster(&session.settings, &it)),
+    for escalation in session.open_escalations(of_all).await? {
+        let (end, left) = match escalation.state.as_str() {
+            "active" => times(end_in_cluster(&session.settings, &escalation)),
             state => ("-".to_owned(), state.to_owned()),
         };
-        rows.push([session.requester_of(&it), session.roles_of(&it), session.scope_of(&it), end, left]);
+        rows.push([
+            session.requester_of(&escalation),
+            session.roles_of(&escalation),
+            session.scope_of(&escalation),
+            end,
+            left,
+        ]);
     }
     for record in session.taken_over(of_all).await?.into_iter().map(|binding| binding.record) {
         let (end, left) = times(record.expires_at);
@@ -36,13 +42,15 @@ pub(super) async fn targets(session: &Session) -> anyhow::Result<()> {
     let mut rows = Vec::new();
     let eligibilities: Vec<Eligibility> = session.charter.list("/user/me/eligibilities").await?;
     let targets = settings.targets();
-    for it in eligibilities.into_iter().filter(|it| settings.has_scope(&it.scope)) {
-        let scope = scope_text(it.scope.strip_prefix(&settings.object(Some(""))));
+    for eligibility in eligibilities.into_iter().filter(|eligibility| settings.has_scope(&eligibility.scope))
+    {
+        let scope = scope_text(eligibility.scope.strip_prefix(&settings.object(Some(""))));
         if !session.selects(&scope) {
             continue;
         }
-        let target =
-            targets.iter().find(|target| target.object == it.scope && target.charter_role() == it.role);
+        let target = targets
+            .iter()
+            .find(|target| target.object == eligibility.scope && target.charter_role() == eligibility.role);
         let role = match target {
             Some(target) => match session.cluster.role(target).await {
                 Err(error) if has_code(&error, 403) => None,
@@ -51,15 +59,16 @@ pub(super) async fn targets(session: &Session) -> anyhow::Result<()> {
             None => None,
         };
         let needs = [
-            (it.rules.break_glass, "--break-glass"),
-            (it.rules.ticket_required, "--ticket"),
-            (it.rules.approvals.unwrap_or(0) > 0, "approval"),
+            (eligibility.rules.break_glass, "--break-glass"),
+            (eligibility.rules.ticket_required, "--ticket"),
+            (eligibility.rules.approvals.unwrap_or(0) > 0, "approval"),
         ];
         let needs: Vec<&str> =
             needs.into_iter().filter_map(|(applies, what)| applies.then_some(what)).collect();
-        let ceiling = it.rules.max_seconds.map_or(settings.max_duration, Seconds).min(settings.max_duration);
+        let ceiling =
+            eligibility.rules.max_seconds.map_or(settings.max_duration, Seconds).min(settings.max_duration);
         rows.push([
-            target.map_or(it.role, |target| target.role.clone()),
+            target.map_or(eligibility.role, |target| target.role.clone()),
             scope,
             role.and_then(|role| role.description).unwrap_or_default(),
             ceiling.to_string(),

@@ -81,10 +81,11 @@ impl Session {
         let filter = if of_all { String::new() } else { format!("&user={}", self.charter_user.id) };
         let mut found: Vec<Escalation> =
             self.charter.list(&format!("/escalations?state=open{filter}")).await?;
-        found.retain(|it| {
-            ["pending", "approved", "active"].contains(&&*it.state) && self.settings.has_scope(&it.scope)
+        found.retain(|escalation| {
+            ["pending", "approved", "active"].contains(&&*escalation.state)
+                && self.settings.has_scope(&escalation.scope)
         });
-        found.retain(|it| self.selects(&self.scope_of(it)));
+        found.retain(|escalation| self.selects(&self.scope_of(escalation)));
         found.reverse();
         Ok(found)
     }
@@ -102,9 +103,9 @@ impl Session {
             }
             found => found?,
         };
-        found.retain(|it| it.record.escalation.is_none() && self.selects(&it.record.scope));
-        found.retain(|it| of_all || it.record.requester == self.cluster_user);
-        found.iter_mut().for_each(|it| it.record = with_ceiling(&self.settings, &it.record));
+        found.retain(|binding| binding.record.escalation.is_none() && self.selects(&binding.record.scope));
+        found.retain(|binding| of_all || binding.record.requester == self.cluster_user);
+        found.iter_mut().for_each(|binding| binding.record = with_ceiling(&self.settings, &binding.record));
         Ok(found)
     }
 

@@ -43,11 +43,17 @@ struct Offered {
     read_at: Instant,
 }
 
-type Shared = (Charter, watch::Receiver<Arc<Offered>>);
+#[derive(Clone)]
+struct WebhookState {
+    charter: Charter,
+    offered: watch::Receiver<Arc<Offered>>,
+}
 
 pub(crate) async fn serve(
-    (cluster, charter): (Cluster, Charter),
-    (address, tls): (SocketAddr, Tls),
+    cluster: Cluster,
+    charter: Charter,
+    address: SocketAddr,
+    tls: Tls,
     stop: impl Future<Output = ()> + Send,
 ) -> anyhow::Result<()> {
     let (sender, offered) = watch::channel(read_offered(&cluster).await?);
@@ -63,7 +69,8 @@ pub(crate) async fn serve(
             }
         }
     });
-    let router = Router::new().route("/authorize", post(authorize)).with_state((charter, offered));
+    let router =
+        Router::new().route("/authorize", post(authorize)).with_state(WebhookState { charter, offered });
     Ok(charter_http_server::serve_with(listener, options, router, stop).await?)
 }
 
@@ -78,7 +85,7 @@ async fn read_offered(cluster: &Cluster) -> anyhow::Result<Arc<Offered>> {
         if !known.contains_key(&key) {
             known.insert(
                 key.clone(),
-                Arc::new(cluster.role(&target).await?.map(|it| it.rules).unwrap_or_default()),
+                Arc::new(cluster.role(&target).await?.map(|role| role.rules).unwrap_or_default()),
             );
         }
         roles.extend(known.get(&key).map(|rules| (target, Arc::clone(rules))));
@@ -87,7 +94,7 @@ async fn read_offered(cluster: &Cluster) -> anyhow::Result<Arc<Offered>> {
 }
 
 async fn authorize(
-    State((charter, offered)): State<Shared>,
+    State(WebhookState { charter, offered }): State<WebhookState>,
     headers: HeaderMap,
     Json(review): Json<SubjectAccessReview>,
 ) -> Result<Json<SubjectAccessReview>, (StatusCode, String)> {
@@ -116,7 +123,7 @@ async fn decide(
     offered: &Offered,
     request: &SubjectAccessReviewSpec,
 ) -> Result<Option<String>, CharterError> {
-    let namespace = request.resource_attributes.as_ref().and_then(|it| it.namespace.as_ref());
+    let namespace = request.resource_attributes.as_ref().and_then(|attributes| attributes.namespace.as_ref());
     let covering = offered.roles.iter().filter(|(target, rules)| {
         target.namespace.as_ref().is_none_or(|own| Some(own) == namespace)
             && rules.iter().any(|rule| rules::covers(rule, request))
@@ -134,8 +141,9 @@ async fn decide(
     if offered.settings.cluster_user(&user) != request.user {
         return Ok(None);
     }
-    let decisions =
-        charter.check(&user, targets.iter().map(|it| (it.permission(), it.object.clone()))).await?;
+    let decisions = charter
+        .check(&user, targets.iter().map(|target| (target.permission(), target.object.clone())))
+        .await?;
     let allowed = targets.iter().zip(decisions).find(|(_, decision)| decision.allowed);
     Ok(allowed.map(|(target, decision)| {
         format!(

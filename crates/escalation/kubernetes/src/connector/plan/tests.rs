@@ -40,7 +40,7 @@ impl World {
         }
         self.now += milliseconds;
         if let Some(timer) =
-            self.timer.as_mut().filter(|it| self.now >= self.timer_start + it.deadline * 1_000)
+            self.timer.as_mut().filter(|timer| self.now >= self.timer_start + timer.deadline * 1_000)
         {
             (timer.state, self.binding) = (TimerState::Ended, None);
         }
@@ -48,22 +48,23 @@ impl World {
 
     fn round(&mut self, has_charter: bool, steps_max: usize) {
         let live = self.escalation.clone().filter(|record| at(self.now) < record.expires_at);
-        let wanted = live.map(|record| Wanted { record, now: at(self.now), ..Wanted::default() });
-        let verdict = match &wanted {
+        let desired =
+            live.map(|record| DesiredBinding { record, now: at(self.now), ..DesiredBinding::default() });
+        let verdict = match &desired {
             _ if !has_charter => Verdict::Unknown,
-            Some(wanted) => Verdict::Wanted(wanted),
-            None => Verdict::NotWanted,
+            Some(desired) => Verdict::Desired(desired),
+            None => Verdict::NotDesired,
         };
         let steps = for_escalation(LEASE, verdict, self.timer.as_ref(), self.binding.as_ref());
         if has_charter && (steps_max > 0 || steps.is_empty()) {
-            let end = wanted.as_ref().map_or(0, |wanted| wanted.record.expires_at.as_millisecond());
+            let end = desired.as_ref().map_or(0, |desired| desired.record.expires_at.as_millisecond());
             // A deadline is at least one second.
             self.allowed_until = if end == 0 { 0 } else { (end + 1_000).min(self.now + LEASE * 1_000) };
         }
-        steps.into_iter().take(steps_max).for_each(|step| self.apply(step, wanted.as_ref()));
+        steps.into_iter().take(steps_max).for_each(|step| self.apply(step, desired.as_ref()));
     }
 
-    fn apply(&mut self, step: Step, wanted: Option<&Wanted>) {
+    fn apply(&mut self, step: Step, desired: Option<&DesiredBinding>) {
         match step {
             Step::CreateTimer { record, deadline } => {
                 assert!(self.timer.replace(Timer { record, deadline, ..Timer::default() }).is_none());
@@ -73,7 +74,7 @@ impl World {
                 (timer.record, timer.started_at, timer.deadline) = (record, Some(started_at), deadline);
             }
             Step::CreateBinding | Step::UpdateBinding => {
-                let record = wanted.unwrap().record.clone();
+                let record = desired.unwrap().record.clone();
                 let owners = vec![String::new()];
                 self.binding =
                     Some(Binding { record, owners, user: Some(String::new()), ..Binding::default() });

@@ -2,7 +2,7 @@
 
 use crate::{
     charter::{Charter, CharterError, time},
-    objects::{Place, Record},
+    objects::{BoundRole, Place, Record},
     settings::{Settings, Target},
 };
 use charter_api_types::{Decision, Escalation, User};
@@ -18,12 +18,11 @@ const REQUESTS_AT_ONCE: usize = 8;
 
 /// A binding that there should be.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(super) struct Wanted {
+pub(super) struct DesiredBinding {
     /// Of the escalation that ends last, if several give the same.
     pub(super) record: Record,
     pub(super) escalations: Vec<Uuid>,
-    /// The kind and the name of the role that is bound.
-    pub(super) role: (String, String),
+    pub(super) role: BoundRole,
     /// Charter's time when it confirmed this.
     pub(super) now: Timestamp,
     /// Whether a ceiling made it shorter than it was requested.
@@ -32,15 +31,21 @@ pub(super) struct Wanted {
 
 #[derive(Debug, Default)]
 pub(super) struct Live {
-    pub(super) wanted: BTreeMap<Place, Wanted>,
+    pub(super) desired: BTreeMap<Place, DesiredBinding>,
     /// The escalations that get no binding, and why.
     pub(super) refused: Vec<(Uuid, String)>,
+}
+
+/// What one escalation gets.
+enum Confirmation {
+    Bindings(Vec<(Place, DesiredBinding)>),
+    Refused(&'static str),
 }
 
 /// Lists the active escalations on the cluster and its namespaces, newest first.
 pub(super) async fn active(charter: &Charter, settings: &Settings) -> Result<Vec<Escalation>, CharterError> {
     let all = charter.active_escalations().await?;
-    Ok(all.into_iter().filter(|it| settings.has_scope(&it.scope)).collect())
+    Ok(all.into_iter().filter(|escalation| settings.has_scope(&escalation.scope)).collect())
 }
 
 /// Without the permission to read escalations, their list is empty and not refused.
@@ -66,12 +71,16 @@ pub(super) async fn confirm(
     let targets = &settings.targets();
     let mut live = Live::default();
     let mut answers = stream::iter(escalations)
-        .map(|it| async move { (it.id, bindings_of(charter, settings, targets, it).await) })
+        .map(|escalation| async move {
+            (escalation.id, bindings_of(charter, settings, targets, escalation).await)
+        })
         .buffered(REQUESTS_AT_ONCE);
     while let Some((id, answer)) = answers.next().await {
         match answer {
-            Ok(Ok(bindings)) => bindings.into_iter().for_each(|(place, wanted)| live.add(place, wanted)),
-            Ok(Err(cause)) => live.refused.push((id, cause.to_owned())),
+            Ok(Confirmation::Bindings(bindings)) => {
+                bindings.into_iter().for_each(|(place, desired)| live.add(place, desired))
+            }
+            Ok(Confirmation::Refused(cause)) => live.refused.push((id, cause.to_owned())),
             Err(error @ CharterError::Refused { .. }) => live.refused.push((id, error.to_string())),
             Err(error) => return Err(error),
         }
@@ -80,14 +89,14 @@ pub(super) async fn confirm(
 }
 
 impl Live {
-    fn add(&mut self, place: Place, mut new: Wanted) {
-        if let Some(mut known) = self.wanted.remove(&place) {
+    fn add(&mut self, place: Place, mut new: DesiredBinding) {
+        if let Some(mut known) = self.desired.remove(&place) {
             if known.record.expires_at >= new.record.expires_at {
                 std::mem::swap(&mut known, &mut new);
             }
             new.escalations.append(&mut known.escalations);
         }
-        self.wanted.insert(place, new);
+        self.desired.insert(place, new);
     }
 }
 
@@ -96,24 +105,28 @@ async fn bindings_of(
     settings: &Settings,
     targets: &[Target],
     escalation: &Escalation,
-) -> Result<Result<Vec<(Place, Wanted)>, &'static str>, CharterError> {
+) -> Result<Confirmation, CharterError> {
     let given: Vec<&Target> = targets
         .iter()
         .filter(|target| target.object == escalation.scope && gives(&escalation.role_permissions, target))
         .collect();
     if given.is_empty() {
-        return Ok(Err("the settings of the cluster do not offer this role there"));
+        return Ok(Confirmation::Refused("the settings of the cluster do not offer this role there"));
     }
     let user = charter.user(&escalation.user.id.to_string()).await?;
     let Some(name) = settings.cluster_user(&user) else {
-        return Ok(Err("the user has no name that the cluster could know them by"));
+        return Ok(Confirmation::Refused("the user has no name that the cluster could know them by"));
     };
-    let decisions = charter.check(&user, given.iter().map(|it| (it.permission(), it.object.clone()))).await?;
+    let decisions =
+        charter.check(&user, given.iter().map(|target| (target.permission(), target.object.clone()))).await?;
     let allowed = given.iter().zip(decisions).filter(|(_, decision)| decision.allowed);
     let bindings: Vec<_> = allowed
-        .map(|(target, decision)| binding(settings, target, escalation, (&user, &name), time(decision.at)))
+        .map(|(target, decision)| binding(settings, target, escalation, &user, &name, time(decision.at)))
         .collect();
-    Ok(if bindings.is_empty() { Err("Charter denies the permission of this role") } else { Ok(bindings) })
+    if bindings.is_empty() {
+        return Ok(Confirmation::Refused("Charter denies the permission of this role"));
+    }
+    Ok(Confirmation::Bindings(bindings))
 }
 
 /// Whether a Charter role with these permissions gives a target.
@@ -133,9 +146,10 @@ fn binding(
     settings: &Settings,
     target: &Target,
     escalation: &Escalation,
-    (user, name): (&User, &str),
+    user: &User,
+    name: &str,
     now: Timestamp,
-) -> (Place, Wanted) {
+) -> (Place, DesiredBinding) {
     let groups: Vec<&str> = user.groups.iter().flatten().map(|group| group.slug.as_str()).collect();
     let record = Record {
         escalation: Some(escalation.id),
@@ -151,8 +165,6 @@ fn binding(
         || record.expires_at.as_second() < time(escalation.ends_at).as_second();
     let (namespace, kind, role) = target.bound_role();
     let place = Place { namespace: Some(namespace.to_owned()), name: target.binding_name(name) };
-    (
-        place,
-        Wanted { record, escalations: vec![escalation.id], role: (kind.to_owned(), role), now, is_clamped },
-    )
+    let role = BoundRole { kind: kind.to_owned(), name: role };
+    (place, DesiredBinding { record, escalations: vec![escalation.id], role, now, is_clamped })
 }
