@@ -2,7 +2,7 @@
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Point {
-    /// Before the follower reads a version.
+    /// Before the version watcher reads a version.
     Load,
     /// Before the bucket is asked whether the actor exists.
     Existence,
@@ -12,7 +12,7 @@ pub(crate) enum Point {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mutant {
-    FrontDoorDecides,
+    IngressDecides,
     TakeClassAgain,
     KeepInstance,
 }

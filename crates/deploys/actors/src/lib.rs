@@ -9,22 +9,22 @@ mod bindings;
 mod cluster;
 mod event;
 mod faults;
-mod follower;
-mod front_door;
 mod guest;
 mod image;
+mod ingress;
 mod node;
+mod node_state;
 mod open_sockets;
 mod options;
 mod peer_listener;
 mod permissions;
 mod router;
 mod runtime;
-mod shared;
 mod sync;
 #[cfg(test)]
 mod tests;
 mod version;
+mod version_watcher;
 
 pub use node::Node;
 pub use options::Options;

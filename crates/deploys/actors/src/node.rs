@@ -5,15 +5,15 @@ use crate::{
     cluster::{lease::Lease, members::Members, protocol::Identity},
     event::{Event, Kind, now},
     faults::Faults,
-    follower::Follower,
-    front_door,
+    ingress,
+    node_state::{NodeState, RUNS_MAX},
     open_sockets::OpenSockets,
     options::Options,
     peer_listener,
     permissions::Permissions,
     router::Router,
-    shared::{RUNS_MAX, Shared},
     sync::within,
+    version_watcher::VersionWatcher,
 };
 use anyhow::{Context, Result};
 use charter_deploy_bucket::Error;
@@ -87,18 +87,18 @@ impl Node {
         let peers = bind(options.peer_listen).await?;
         let address = clients.local_addr()?;
         let url = format!("{}://{address}", if tls.is_some() { "https" } else { "http" });
-        let shared = Arc::new(share(options, address, peers.local_addr()?).await?);
-        shared.lease.renew(&shared.follower.status()).await?;
+        let node_state = Arc::new(share(options, address, peers.local_addr()?).await?);
+        node_state.lease.renew(&node_state.version_watcher.status()).await?;
 
         let [stop_clients, stop_peers, stop_actors] = std::array::from_fn(|_| CancellationToken::new());
-        let router = Router::new(Arc::clone(&shared), stop_actors.clone());
+        let router = Router::new(Arc::clone(&node_state), stop_actors.clone());
         let sockets = TaskTracker::new();
-        let front_door = front_door::routes(Arc::clone(&router), stop_clients.clone(), sockets.clone());
+        let ingress = ingress::routes(Arc::clone(&router), stop_clients.clone(), sockets.clone());
         let peer_routes = peer_listener::routes(Arc::clone(&router));
         Ok(Self {
             url,
-            clients: Listener::start(clients, tls, front_door, stop_clients),
-            peers: Listener::start(peers, Some(shared.identity.tls.clone()), peer_routes, stop_peers),
+            clients: Listener::start(clients, tls, ingress, stop_clients),
+            peers: Listener::start(peers, Some(node_state.identity.tls.clone()), peer_routes, stop_peers),
             periodic: periodic_work(&router),
             router,
             sockets,
@@ -119,7 +119,7 @@ impl Node {
         }
         drop(self.stop_actors);
         self.periodic.shutdown().await;
-        if let Err(error) = self.router.shared.lease.end().await {
+        if let Err(error) = self.router.node_state.lease.end().await {
             tracing::warn!("other nodes take the actors only when the lease is over: {error}");
         }
     }
@@ -129,7 +129,7 @@ async fn bind(address: SocketAddr) -> Result<TcpListener> {
     TcpListener::bind(address).await.with_context(|| format!("the node can't listen on {address}"))
 }
 
-async fn share(options: Options, clients: SocketAddr, peers: SocketAddr) -> Result<Shared> {
+async fn share(options: Options, clients: SocketAddr, peers: SocketAddr) -> Result<NodeState> {
     let app = options.open_app()?;
     // Among the heartbeats, a node may write and delete in any case.
     app.bucket().probe_conditional_writes(&format!("nodes/{}", app.name())).await?;
@@ -139,9 +139,9 @@ async fn share(options: Options, clients: SocketAddr, peers: SocketAddr) -> Resu
             std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_else(|_| clients.ip().to_string());
         format!("{}:{}", host.trim(), clients.port())
     });
-    Ok(Shared {
+    Ok(NodeState {
         permissions: Permissions::new(&options)?,
-        follower: Follower::new(&app, &options).await?,
+        version_watcher: VersionWatcher::new(&app, &options).await?,
         lease: Lease::new(app.clone(), name, identity.peer.clone(), options.lease),
         members: Members::new(app.clone()),
         sockets: OpenSockets::new(),
@@ -155,30 +155,30 @@ async fn share(options: Options, clients: SocketAddr, peers: SocketAddr) -> Resu
 
 fn periodic_work(router: &Arc<Router>) -> JoinSet<()> {
     let mut tasks = JoinSet::new();
-    let Options { heartbeat, lease, .. } = &router.shared.options;
+    let Options { heartbeat, lease, .. } = &router.node_state.options;
     let heartbeat = *heartbeat;
     let lease = *lease;
-    let shared = Arc::clone(&router.shared);
-    tasks.spawn(async move { shared.follower.run(heartbeat, &shared.faults).await });
-    let shared = Arc::clone(&router.shared);
+    let node_state = Arc::clone(&router.node_state);
+    tasks.spawn(async move { node_state.version_watcher.run(heartbeat, &node_state.faults).await });
+    let node_state = Arc::clone(&router.node_state);
     tasks.spawn(async move {
         let mut failures = Failures::new("renew its lease");
         loop {
             sleep(HEARTBEAT_PAUSE_MIN).await;
-            drop(timeout(heartbeat, shared.follower.hurry.notified()).await);
+            drop(timeout(heartbeat, node_state.version_watcher.hurry.notified()).await);
             // A node that can't see deploys loses its lease, so it does not decide under old rules for long.
-            failures.note(match within(lease / 3, shared.follower.look()).await {
-                Ok(()) => shared.lease.renew(&shared.follower.status()).await,
+            failures.note(match within(lease / 3, node_state.version_watcher.look()).await {
+                Ok(()) => node_state.lease.renew(&node_state.version_watcher.status()).await,
                 outage => outage,
             });
-            shared.sockets.close_all_but(shared.lease.id().as_ref());
+            node_state.sockets.close_all_but(node_state.lease.id().as_ref());
         }
     });
-    let shared = Arc::clone(&router.shared);
+    let node_state = Arc::clone(&router.node_state);
     tasks.spawn(async move {
         let mut failures = Failures::new("read the other nodes' heartbeats");
         loop {
-            failures.note(within(lease, shared.members.review(&shared.lease)).await);
+            failures.note(within(lease, node_state.members.review(&node_state.lease)).await);
             sleep(heartbeat).await;
         }
     });
@@ -195,9 +195,9 @@ fn periodic_work(router: &Arc<Router>) -> JoinSet<()> {
 
 /// Every node does this, and the alarm runs on the one that owns the actor or claims it.
 async fn ring_due_alarms(router: &Router) -> Result<(), Error> {
-    let Shared { app, follower, options, .. } = &*router.shared;
+    let NodeState { app, version_watcher, options, .. } = &*router.node_state;
     let mut due = within(options.lease, alarm_markers::due(app, now())).await?;
-    let version = follower.take();
+    let version = version_watcher.take();
     due.retain(|marker| version.as_ref().is_some_and(|version| version.classes.contains_key(&marker.class)));
     let ring = |marker: Marker| async move {
         if let Some(actor) = within(options.lease, marker.actor(app)).await? {

@@ -20,13 +20,13 @@ pub(crate) fn routes(router: Arc<Router>) -> axum::Router {
 async fn answer(State(router): State<Arc<Router>>, request: Request) -> Result<Vec<u8>, StatusCode> {
     let (head, body) = request.into_parts();
     let authorization = head.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
-    if !is_member(&router.shared.members, authorization.unwrap_or_default()).await {
+    if !is_member(&router.node_state.members, authorization.unwrap_or_default()).await {
         return Err(StatusCode::UNAUTHORIZED);
     }
     let bytes = to_bytes(body, MESSAGE_BYTES_MAX).await.map_err(|_| StatusCode::BAD_REQUEST)?;
     let answer = match decode(&bytes).map_err(|_| StatusCode::BAD_REQUEST)? {
         PeerMessage::Event(event, sequence) => encode(&router.accept(event, sequence).await),
-        PeerMessage::Outputs(outputs) => encode(&router.shared.sockets.deliver(outputs)),
+        PeerMessage::Outputs(outputs) => encode(&router.node_state.sockets.deliver(outputs)),
     };
     answer.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR)
 }

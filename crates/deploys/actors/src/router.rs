@@ -4,7 +4,7 @@ use crate::{
     actor::mailboxes::Mailboxes,
     cluster::protocol::{PeerMessage, SendError},
     event::{Address, Dispatch, Event, Handled, Refusal, Reply},
-    shared::Shared,
+    node_state::NodeState,
     sync::lock,
 };
 use charter_deploy_bucket::NodeId;
@@ -24,14 +24,14 @@ const QUICK_ATTEMPTS: usize = 4;
 const CATCH_UP_TIME_MAX: Duration = Duration::from_secs(5);
 
 pub(crate) struct Router {
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) node_state: Arc<NodeState>,
     pub(crate) mailboxes: Arc<Mailboxes>,
     /// Where actors were last found. It only saves a read of the bucket.
     owners: Mutex<HashMap<Address, NodeId>>,
 }
 
 impl Router {
-    pub(crate) fn new(shared: Arc<Shared>, stop: CancellationToken) -> Arc<Self> {
+    pub(crate) fn new(node_state: Arc<NodeState>, stop: CancellationToken) -> Arc<Self> {
         Arc::new_cyclic(|router: &Weak<Self>| {
             let router = Weak::clone(router);
             let dispatch: Dispatch = Arc::new(move |event| {
@@ -45,8 +45,8 @@ impl Router {
                 .boxed()
             });
             Self {
-                mailboxes: Mailboxes::new(Arc::clone(&shared), dispatch, stop),
-                shared,
+                mailboxes: Mailboxes::new(Arc::clone(&node_state), dispatch, stop),
+                node_state,
                 owners: Mutex::default(),
             }
         })
@@ -54,13 +54,13 @@ impl Router {
 
     /// How long one attempt may take: `on-init`, the event, and waiting for others.
     fn attempt_time_max(&self) -> Duration {
-        self.shared.options.event_timeout * 2 + Duration::from_secs(10)
+        self.node_state.options.event_timeout * 2 + Duration::from_secs(10)
     }
 
     /// Waits long enough for the lease of a dead owner to end.
     pub(crate) async fn dispatch(&self, event: Event) -> Reply {
         let event = Arc::new(event);
-        let options = &self.shared.options;
+        let options = &self.node_state.options;
         let deadline = Instant::now() + options.lease + options.heartbeat * 3 + CATCH_UP_TIME_MAX;
         for attempt in 1.. {
             let owner = lock(&self.owners).get(&event.to).cloned();
@@ -72,7 +72,9 @@ impl Router {
             match handled {
                 Handled::Replied(reply) => return reply,
                 Handled::Elsewhere(owner) => self.remember(&event.to, owner),
-                Handled::Behind(sequence) if self.shared.follower.catch_up(sequence, left).await => {
+                Handled::Behind(sequence)
+                    if self.node_state.version_watcher.catch_up(sequence, left).await =>
+                {
                     self.remember(&event.to, None);
                 }
                 Handled::Behind(_) => return Refusal::Behind.into(),
@@ -90,7 +92,7 @@ impl Router {
 
     /// Handles an event that another node has forwarded. It is never forwarded again.
     pub(crate) async fn accept(&self, event: Arc<Event>, sequence: u64) -> Handled {
-        self.shared.follower.catch_up(sequence, CATCH_UP_TIME_MAX).await;
+        self.node_state.version_watcher.catch_up(sequence, CATCH_UP_TIME_MAX).await;
         self.post(event, Some(sequence)).await
     }
 
@@ -100,19 +102,19 @@ impl Router {
     }
 
     async fn forward(&self, owner: &NodeId, event: &Arc<Event>) -> Handled {
-        let Some(version) = self.shared.follower.take() else { return Handled::Behind(0) };
+        let Some(version) = self.node_state.version_watcher.take() else { return Handled::Behind(0) };
         let message = PeerMessage::Event(Arc::clone(event), version.current.sequence);
         // A machine that dies resets no connection, so only the end of its lease shows it.
         let lease_ends = async {
             loop {
-                sleep(self.shared.options.heartbeat).await;
-                if matches!(self.shared.members.find(owner).await, Ok(None)) {
+                sleep(self.node_state.options.heartbeat).await;
+                if matches!(self.node_state.members.find(owner).await, Ok(None)) {
                     break;
                 }
             }
         };
         let sent = tokio::select! {
-        sent = self.shared.send(owner, &message, self.attempt_time_max() + CATCH_UP_TIME_MAX) => sent,
+        sent = self.node_state.send(owner, &message, self.attempt_time_max() + CATCH_UP_TIME_MAX) => sent,
         () = lease_ends => Err(SendError::Unknown(anyhow::anyhow!("its lease is over"))),
         };
         match sent {
@@ -134,7 +136,7 @@ impl Router {
         if owners.len() >= REMEMBERED_OWNERS_MAX {
             owners.clear();
         }
-        match owner.filter(|owner| self.shared.lease.id().as_ref() != Some(owner)) {
+        match owner.filter(|owner| self.node_state.lease.id().as_ref() != Some(owner)) {
             Some(owner) => owners.insert(actor.clone(), owner),
             None => owners.remove(actor),
         };

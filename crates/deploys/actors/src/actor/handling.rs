@@ -8,7 +8,7 @@ use crate::{
     bindings::{Caller, Response, types},
     event::{Address, Dispatch, Event, Handled, Kind, Refusal, Reply, Source},
     faults::{Mutant, Point},
-    shared::Shared,
+    node_state::NodeState,
     sync::within,
     version::{ActorClass, RunningVersion},
 };
@@ -16,7 +16,7 @@ use charter_deploy_bucket::{Admission, Error};
 use std::sync::Arc;
 
 pub(super) struct Actor {
-    pub(super) shared: Arc<Shared>,
+    pub(super) node_state: Arc<NodeState>,
     pub(super) dispatch: Dispatch,
     pub(super) address: Address,
     pub(super) resident: Option<Resident>,
@@ -30,6 +30,12 @@ struct Needs {
     sequence: u64,
 }
 
+/// How an attempt to claim an actor ends, if the bucket answers.
+enum Claim {
+    Owned(Box<Resident>),
+    Declined(Handled),
+}
+
 impl Actor {
     /// Returns the next event that the actor's state calls for, and its time.
     pub(super) fn next_own_event(&self) -> Option<(u64, Kind)> {
@@ -40,7 +46,7 @@ impl Actor {
 
     /// `forwarded_at` is the sequence of the node that has forwarded the event, if one has.
     pub(super) async fn handle(&mut self, event: &Event, forwarded_at: Option<u64>) -> Handled {
-        let Some(version) = self.shared.follower.take() else { return Handled::Behind(0) };
+        let Some(version) = self.node_state.version_watcher.take() else { return Handled::Behind(0) };
         if forwarded_at.is_some_and(|theirs| theirs > version.current.sequence) {
             // The client must not get an older rule than their own node has, so that node gets the actor.
             return self
@@ -63,23 +69,33 @@ impl Actor {
         event: &Event,
         forwarded_at: Option<u64>,
     ) -> Result<Option<Response>, Handled> {
-        let shared = Arc::clone(&self.shared);
+        let node_state = Arc::clone(&self.node_state);
         let dispatch = Arc::clone(&self.dispatch);
         let class = version.classes.get(&event.to.class).ok_or(Refusal::NoSuchClass)?;
-        let (caller, must_exist) = admit(&shared, class, event).await?;
+        let (caller, must_exist) = admit(&node_state, class, event).await?;
         let sequence = version.current.sequence;
         let (mut resident, is_new) =
             self.own(Needs { must_exist, sequence: forwarded_at.unwrap_or(sequence) }).await?;
-        shared.faults.pass(Point::Open).await;
-        let mutated = shared.faults.has(Mutant::TakeClassAgain).then(|| shared.follower.take()).flatten();
+        node_state.faults.pass(Point::Open).await;
+        let mutated = node_state
+            .faults
+            .has(Mutant::TakeClassAgain)
+            .then(|| node_state.version_watcher.take())
+            .flatten();
         let class =
             mutated.as_ref().and_then(|version| version.classes.get(&event.to.class)).unwrap_or(class);
         let callers = match &event.source {
             Source::Inside { callers } => callers.as_slice(),
             Source::Outside { .. } => &[],
         };
-        let admitted =
-            Admitted { shared: &shared, dispatch: &dispatch, address: &event.to, class, sequence, callers };
+        let admitted = Admitted {
+            node_state: &node_state,
+            dispatch: &dispatch,
+            address: &event.to,
+            class,
+            sequence,
+            callers,
+        };
         if is_new {
             resident.forget_closed_sockets(&admitted).await.map_err(|_| Refusal::Unavailable)?;
         }
@@ -92,44 +108,46 @@ impl Actor {
 
     /// Returns the actor if this node owns it or can claim it, and whether it was just read.
     async fn own(&mut self, needs: Needs) -> Result<(Resident, bool), Handled> {
-        let lease = self.shared.lease.id();
+        let lease = self.node_state.lease.id();
         self.resident.take_if(|resident| lease.is_none() || resident.record.state().owner != lease);
         self.resident.iter().try_for_each(|resident| needs.check(resident.record.state()))?;
         if let Some(resident) = self.resident.take() {
             return Ok((resident, false));
         }
         let own = lease.ok_or(Refusal::Unavailable)?;
-        self.shared.faults.pass(Point::Existence).await;
-        let shared = &self.shared;
+        self.node_state.faults.pass(Point::Existence).await;
+        let node_state = &self.node_state;
         let address = &self.address;
         let claim = async {
-            let mut record = Record::read(&shared.app, address).await?;
+            let mut record = Record::read(&node_state.app, address).await?;
             if let Err(refused) = needs.check(record.state()) {
-                return Ok(Err(refused));
+                return Ok(Claim::Declined(refused));
             }
             if let Some(owner) = record.state().owner.as_ref().filter(|owner| **owner != own)
-                && shared.members.find(owner).await?.is_some()
+                && node_state.members.find(owner).await?.is_some()
             {
-                return Ok(Err(Handled::Elsewhere(Some(owner.clone()))));
+                return Ok(Claim::Declined(Handled::Elsewhere(Some(owner.clone()))));
             }
             // This also happens if the node is the owner: it fences a write of its own that it gave up waiting for.
             record.write(State { owner: Some(own), ..record.state().clone() }, None).await?;
             record.load_snapshot().await?;
-            Ok(Ok((Resident::new(record), true)))
+            Ok(Claim::Owned(Box::new(Resident::new(record))))
         };
         match within(BUCKET_TIMEOUT, claim).await {
+            Ok(Claim::Owned(resident)) => Ok((*resident, true)),
+            Ok(Claim::Declined(handled)) => Err(handled),
             Err(Error::Conflict) => Err(Handled::Elsewhere(None)),
-            claimed => claimed.map_err(|error| self.unavailable(&error))?,
+            Err(error) => Err(self.unavailable(&error)),
         }
     }
 
     async fn release(&mut self) -> Result<(), Error> {
         self.resident = None;
-        let shared = &self.shared;
+        let node_state = &self.node_state;
         let address = &self.address;
         within(BUCKET_TIMEOUT, async {
-            let mut record = Record::read(&shared.app, address).await?;
-            if record.state().owner.is_some() && record.state().owner == shared.lease.id() {
+            let mut record = Record::read(&node_state.app, address).await?;
+            if record.state().owner.is_some() && record.state().owner == node_state.lease.id() {
                 record.write(State { owner: None, ..record.state().clone() }, None).await?;
             }
             Ok(())
@@ -153,7 +171,7 @@ impl Needs {
 }
 
 /// Applies the rule of the class. Returns the caller, and whether the actor has to exist already.
-async fn admit(shared: &Shared, class: &ActorClass, event: &Event) -> Result<(Caller, bool), Refusal> {
+async fn admit(node_state: &NodeState, class: &ActorClass, event: &Event) -> Result<(Caller, bool), Refusal> {
     let credential = match &event.source {
         Source::Outside { credential } => credential.as_deref(),
         Source::Inside { callers } => {
@@ -165,12 +183,13 @@ async fn admit(shared: &Shared, class: &ActorClass, event: &Event) -> Result<(Ca
         }
     };
     match class.access.admission(&event.to.name) {
-        _ if shared.faults.has(Mutant::FrontDoorDecides) => Ok((Caller::Anonymous, false)),
+        _ if node_state.faults.has(Mutant::IngressDecides) => Ok((Caller::Anonymous, false)),
         Admission::Always => Ok((Caller::Anonymous, false)),
         Admission::IfActorExists => Ok((Caller::Anonymous, true)),
-        Admission::IfPermitted(permission) => {
-            Ok((Caller::User(shared.permissions.require(permission, &event.to, credential).await?), false))
-        }
+        Admission::IfPermitted(permission) => Ok((
+            Caller::User(node_state.permissions.require(permission, &event.to, credential).await?),
+            false,
+        )),
         Admission::Never => Err(Refusal::InternalClass),
     }
 }

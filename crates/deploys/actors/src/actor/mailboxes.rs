@@ -4,7 +4,7 @@
 use super::handling::Actor;
 use crate::{
     event::{Address, Dispatch, Event, Handled, Kind, Refusal, Reply, now},
-    shared::Shared,
+    node_state::NodeState,
     sync::lock,
 };
 use std::{
@@ -34,7 +34,7 @@ struct Job {
 }
 
 pub(crate) struct Mailboxes {
-    shared: Arc<Shared>,
+    node_state: Arc<NodeState>,
     dispatch: Dispatch,
     open: Mutex<HashMap<Address, mpsc::Sender<Job>>>,
     /// Waiters are notified in order, so this wakes the actor that has been idle longest.
@@ -43,8 +43,8 @@ pub(crate) struct Mailboxes {
 }
 
 impl Mailboxes {
-    pub(crate) fn new(shared: Arc<Shared>, dispatch: Dispatch, stop: CancellationToken) -> Arc<Self> {
-        Arc::new(Self { shared, dispatch, open: Mutex::default(), crowded: Notify::new(), stop })
+    pub(crate) fn new(node_state: Arc<NodeState>, dispatch: Dispatch, stop: CancellationToken) -> Arc<Self> {
+        Arc::new(Self { node_state, dispatch, open: Mutex::default(), crowded: Notify::new(), stop })
     }
 
     /// Queues an event on this node. If the future is dropped before the event's turn, the event does not run.
@@ -78,7 +78,7 @@ impl Mailboxes {
     }
 
     fn residents_max(&self) -> usize {
-        self.shared.options.resident_actors.into()
+        self.node_state.options.resident_actors.into()
     }
 
     fn is_crowded(&self) -> bool {
@@ -86,9 +86,9 @@ impl Mailboxes {
     }
 
     async fn serve(self: Arc<Self>, address: Address, mut jobs: mpsc::Receiver<Job>) {
-        let shared = Arc::clone(&self.shared);
+        let node_state = Arc::clone(&self.node_state);
         let dispatch = Arc::clone(&self.dispatch);
-        let mut actor = Actor { shared, dispatch, address, resident: None };
+        let mut actor = Actor { node_state, dispatch, address, resident: None };
         loop {
             let mut is_sleepy = false;
             tokio::select! {

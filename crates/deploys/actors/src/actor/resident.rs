@@ -12,7 +12,7 @@ use crate::{
         instance::{Effects, Handler, Instance, Run},
     },
     image::Image,
-    shared::Shared,
+    node_state::NodeState,
     sync::within,
     version::ActorClass,
 };
@@ -35,7 +35,7 @@ pub(super) struct Resident {
 
 /// An admitted event, with the one class that it has taken.
 pub(super) struct Admitted<'a> {
-    pub(super) shared: &'a Shared,
+    pub(super) node_state: &'a NodeState,
     pub(super) dispatch: &'a Dispatch,
     pub(super) address: &'a Address,
     pub(super) class: &'a ActorClass,
@@ -105,7 +105,8 @@ impl Resident {
                 return Err(Refusal::OutcomeUnknown);
             }
             let deleted =
-                within(BUCKET_TIMEOUT, alarm_markers::delete(&event.shared.app, event.address, alarm)).await;
+                within(BUCKET_TIMEOUT, alarm_markers::delete(&event.node_state.app, event.address, alarm))
+                    .await;
             return deleted.map(|()| None).map_err(|error| not_stored(event, &error));
         }
         if alarm.at > now() {
@@ -160,16 +161,16 @@ impl Resident {
         state: &State,
         handler: Handler,
     ) -> Result<Effects, Refusal> {
-        let Admitted { shared, class, .. } = event;
-        let runs = shared.runs.get(event.callers.len()).ok_or(Refusal::Busy)?;
-        let waited = tokio::time::timeout(shared.options.event_timeout, runs.acquire()).await;
+        let Admitted { node_state, class, .. } = event;
+        let runs = node_state.runs.get(event.callers.len()).ok_or(Refusal::Busy)?;
+        let waited = tokio::time::timeout(node_state.options.event_timeout, runs.acquire()).await;
         let _permit = waited.ok().and_then(Result::ok).ok_or(Refusal::Busy)?;
         // Code may keep a value in memory, so other values need a new instance.
         let instance = self.instance.take().filter(|(_, digest, values)| {
             *digest == class.digest
                 && (Arc::ptr_eq(values, &class.values)
                     || *values == class.values
-                    || shared.faults.has(Mutant::KeepInstance))
+                    || node_state.faults.has(Mutant::KeepInstance))
         });
         let run = Run {
             instance: instance.map(|(instance, ..)| instance),
@@ -178,7 +179,7 @@ impl Resident {
             stored: self.record.image.clone(),
             turn: Turn {
                 values: Arc::clone(&class.values),
-                deadline: Instant::now() + shared.options.event_timeout,
+                deadline: Instant::now() + node_state.options.event_timeout,
                 dispatch: Arc::clone(event.dispatch),
                 callers: event.callers.to_vec(),
                 alarm: state.alarm.map(|alarm| alarm.at),
@@ -205,7 +206,7 @@ impl Resident {
             let written = within(BUCKET_TIMEOUT, self.record.write(state, image)).await;
             return written.map_err(|error| not_stored(event, &error));
         }
-        if event.shared.lease.id() == state.owner { Ok(()) } else { Err(Refusal::OutcomeUnknown) }
+        if event.node_state.lease.id() == state.owner { Ok(()) } else { Err(Refusal::OutcomeUnknown) }
     }
 
     async fn deliver(
@@ -213,7 +214,7 @@ impl Resident {
         event: &Admitted<'_>,
         outputs: Vec<(SocketId, Output)>,
     ) -> Result<(), Refusal> {
-        let gone = event.shared.deliver(outputs).await;
+        let gone = event.node_state.deliver(outputs).await;
         if gone.is_empty() {
             return Ok(());
         }

@@ -4,8 +4,8 @@
 //! gives up before any other takes over, and no two clocks have to agree. A lease that lapsed never resumes.
 
 use crate::{
-    follower::Status,
     sync::{lock, within},
+    version_watcher::Status,
 };
 use charter_deploy_bucket::{App, Error, Heartbeat, NodeId, Peer};
 use std::{

@@ -54,20 +54,18 @@ impl Identity {
 
     pub(crate) async fn send<Answer: DeserializeOwned>(
         &self,
-        (lease, members): (&Lease, &Members),
+        lease: &Lease,
+        members: &Members,
         to: &NodeId,
         message: &PeerMessage,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Answer, SendError> {
         let request = async {
             let own = lease.id().context("this node has no lease")?;
             let member = members.find(to).await?.context("its lease is over")?;
             let request = member.client()?.post(format!("https://{}{PATH}", member.peer.address));
             anyhow::Ok(
-                request
-                    .bearer_auth(format!("{own}:{}", self.secret))
-                    .timeout(patience)
-                    .body(encode(message)?),
+                request.bearer_auth(format!("{own}:{}", self.secret)).timeout(timeout).body(encode(message)?),
             )
         };
         let response = match request.await.map_err(SendError::NotSent)?.send().await {

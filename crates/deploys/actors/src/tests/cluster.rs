@@ -57,14 +57,14 @@ pub(super) async fn node_that_has_lost_an_actor_stores_nothing(world: &World) {
     world.deploy("actor:room=1").await;
     let (one, two) = tokio::join!(world.start(&[]), world.start(&[]));
     one.state("room/a/add").await;
-    let held = one.router.shared.faults.hold(Point::Open);
+    let held = one.router.node_state.faults.hold(Point::Open);
 
     // The first node still believes in its lease, as after a suspended machine.
     let (late, ()) = tokio::join!(one.ask("room/a/add"), async {
         let _held = held.await.unwrap();
         let record = format!("actors/acme/chat/{}", world.keys("actors/acme/chat").await[0]);
         let stored = world.app.bucket().get(&record, 1 << 20).await.unwrap().unwrap().bytes;
-        let owner = one.router.shared.lease.id().unwrap().to_string();
+        let owner = one.router.node_state.lease.id().unwrap().to_string();
         let at = stored.windows(owner.len()).position(|window| window == owner.as_bytes()).unwrap();
         let orphaned =
             [&stored[..at], "0".repeat(owner.len()).as_bytes(), &stored[at + owner.len()..]].concat();
@@ -94,12 +94,12 @@ async fn node_whose_lease_has_lapsed_does_not_answer_from_memory() {
     world.deploy("actor:room=1").await;
     let node = world.start(&["--lease=6s"]).await;
     node.state("room/a/add").await;
-    let held = node.router.shared.faults.hold(Point::Open);
+    let held = node.router.node_state.faults.hold(Point::Open);
 
     let (read, ()) = tokio::join!(node.ask("room/a/state"), async {
         let _held = held.await.unwrap();
         world.set_reachable(false);
-        until("the lease lapses", async || node.router.shared.lease.id().is_none()).await;
+        until("the lease lapses", async || node.router.node_state.lease.id().is_none()).await;
     });
 
     assert_eq!(read.problem(), "502 outcome_unknown");

@@ -47,7 +47,9 @@ fn server_and_node_agree_on_components() {
     ] {
         let verdict = check_actor(&bytes).map_err(|error| error.to_string());
         match problem {
-            Some(problem) => assert!(verdict.as_ref().is_err_and(|it| it.contains(problem)), "{verdict:?}"),
+            Some(problem) => {
+                assert!(verdict.as_ref().is_err_and(|cause| cause.contains(problem)), "{verdict:?}")
+            }
             None => assert_eq!(verdict, Ok(())),
         }
         assert_eq!(engine.compile(&bytes).is_ok(), verdict.is_ok(), "{verdict:?}");

@@ -7,10 +7,10 @@ use serde_json::json;
 /// "request B is admitted at the front door under open and queues behind A (held at the open fault point); a deploy
 /// making the class internal lands; B is refused 403 (mutation: let the front door decide)"
 pub(super) async fn queued_request_is_decided_by_the_class_that_it_takes(world: &World) {
-    for (mutant, status_of_b) in [(None, 403), (Some(Mutant::FrontDoorDecides), 200)] {
+    for (mutant, status_of_b) in [(None, 403), (Some(Mutant::IngressDecides), 200)] {
         let open = world.deploy("actor:room=1 access:room=open").await;
         let node = world.start_mutant(mutant).await;
-        let held = node.router.shared.faults.hold(Point::Open);
+        let held = node.router.node_state.faults.hold(Point::Open);
 
         let (a, b) = tokio::join!(node.ask("room/a/add"), async {
             let held = held.await.unwrap();
@@ -42,7 +42,7 @@ pub(super) async fn request_runs_on_the_code_that_admitted_it(world: &World) {
         creator.stop().await;
         world.deploy("access:room=existing").await;
         let node = world.start_mutant(mutant).await;
-        let held = node.router.shared.faults.hold(Point::Existence);
+        let held = node.router.node_state.faults.hold(Point::Existence);
 
         let (b, ()) = tokio::join!(node.state("room/a/state"), async {
             let _held = held.await.unwrap();

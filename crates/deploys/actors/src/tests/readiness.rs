@@ -20,7 +20,7 @@ pub(super) async fn unusable_version_makes_a_node_unready_and_an_outage_does_not
     node.state("room/a/add").await;
 
     world.set_reachable(false);
-    until("the lease lapses", async || node.router.shared.lease.id().is_none()).await;
+    until("the lease lapses", async || node.router.node_state.lease.id().is_none()).await;
     assert_eq!(node.get("/readyz").await.status, 200);
     assert_eq!(node.ask("room/a/state").await.problem(), "503 unavailable");
     world.set_reachable(true);
@@ -90,7 +90,7 @@ async fn node_that_is_behind_gives_up_actors_and_refuses_those_that_ran_the_newe
     let (behind, ahead) = tokio::join!(world.start(&[]), world.start(&[]));
     behind.state("room/a/add").await;
     // The first node reads the version only after it was damaged.
-    let held = behind.router.shared.faults.hold(Point::Load);
+    let held = behind.router.node_state.faults.hold(Point::Load);
     let newer = world.deploy_to(&[&ahead], "actor:room=2").await;
     world.app.bucket().delete(&format!("apps/acme/chat/{}/room.wasm", newer.version)).await.unwrap();
     drop(held.await.unwrap());

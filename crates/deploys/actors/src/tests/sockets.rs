@@ -1,6 +1,6 @@
 //! WebSockets.
 
-use super::world::{PATIENCE, World, until};
+use super::world::{TIMEOUT, World, until};
 use crate::Node;
 use futures_util::{SinkExt, StreamExt};
 use tokio::net::TcpStream;
@@ -29,7 +29,7 @@ impl Socket {
     /// Returns the next text, or `closed CODE`.
     async fn next(&mut self) -> String {
         loop {
-            match tokio::time::timeout(PATIENCE, self.0.next()).await.unwrap().unwrap().unwrap() {
+            match tokio::time::timeout(TIMEOUT, self.0.next()).await.unwrap().unwrap().unwrap() {
                 Message::Text(text) => return text.to_string(),
                 Message::Close(frame) => return format!("closed {}", frame.unwrap().code),
                 _ => {}
@@ -108,7 +108,7 @@ async fn actor_learns_of_sockets_that_died_with_their_node() {
     let _socket = Socket::open(&two, "room/a").await;
 
     // Without its lease, the node can't report the close itself.
-    two.router.shared.lease.end().await.unwrap();
+    two.router.node_state.lease.end().await.unwrap();
     drop(two);
 
     until("the actor learns of it", async || {

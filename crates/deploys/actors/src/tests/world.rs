@@ -18,7 +18,7 @@ use tokio::{
 
 const PROBE: &[u8] = include_bytes!("../../tests/probe.wasm");
 /// Only a test that fails waits this long.
-pub(super) const PATIENCE: Duration = Duration::from_secs(60);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns the probe as other code, which reports this build.
 pub(super) fn probe(build: u32) -> Bytes {
@@ -34,7 +34,7 @@ pub(super) async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, wait).await.unwrap_or_else(|_| panic!("it never happened that {what}"));
+    tokio::time::timeout(TIMEOUT, wait).await.unwrap_or_else(|_| panic!("it never happened that {what}"));
 }
 
 pub(super) struct World {
@@ -150,7 +150,7 @@ impl World {
 
     pub(super) async fn start_mutant(&self, mutant: Option<Mutant>) -> Node {
         let node = self.start(&[]).await;
-        mutant.inspect(|mutant| node.router.shared.faults.mutant.set(*mutant).unwrap());
+        mutant.inspect(|mutant| node.router.node_state.faults.mutant.set(*mutant).unwrap());
         node
     }
 
@@ -204,7 +204,7 @@ impl Answer {
 impl Node {
     pub(super) fn request(&self, path: &str) -> reqwest::RequestBuilder {
         let client =
-            reqwest::Client::builder().tls_certs_only([]).no_proxy().timeout(PATIENCE).build().unwrap();
+            reqwest::Client::builder().tls_certs_only([]).no_proxy().timeout(TIMEOUT).build().unwrap();
         client.post(format!("{}/actors/{path}", self.url))
     }
 
@@ -230,6 +230,6 @@ impl Node {
     }
 
     pub(super) fn has_reached(&self, sequence: u64) -> bool {
-        self.router.shared.follower.status().has_reached(sequence)
+        self.router.node_state.version_watcher.status().has_reached(sequence)
     }
 }

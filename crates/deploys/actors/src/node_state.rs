@@ -8,10 +8,10 @@ use crate::{
     },
     event::{CALL_DEPTH_MAX, Output, SocketId},
     faults::Faults,
-    follower::Follower,
     open_sockets::OpenSockets,
     options::Options,
     permissions::Permissions,
+    version_watcher::VersionWatcher,
 };
 use charter_deploy_bucket::{App, NodeId};
 use futures_util::future::join_all;
@@ -24,10 +24,10 @@ use tokio::sync::Semaphore;
 pub(crate) const RUNS_MAX: [usize; CALL_DEPTH_MAX + 1] = [160, 96, 48, 32, 24, 24, 24, 24, 24];
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(crate) struct Shared {
+pub(crate) struct NodeState {
     pub(crate) options: Options,
     pub(crate) app: App,
-    pub(crate) follower: Follower,
+    pub(crate) version_watcher: VersionWatcher,
     pub(crate) identity: Identity,
     pub(crate) lease: Lease,
     pub(crate) members: Members,
@@ -37,14 +37,14 @@ pub(crate) struct Shared {
     pub(crate) faults: Faults,
 }
 
-impl Shared {
+impl NodeState {
     pub(crate) async fn send<Answer: DeserializeOwned>(
         &self,
         to: &NodeId,
         message: &PeerMessage,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Answer, SendError> {
-        let answer = self.identity.send((&self.lease, &self.members), to, message, patience).await;
+        let answer = self.identity.send(&self.lease, &self.members, to, message, timeout).await;
         if answer.is_err() {
             self.members.doubt(to);
         }

@@ -1,6 +1,6 @@
 //! The callers whom Charter has recently permitted for an actor.
 //!
-//! An event asks Charter during its actor's turn, so strangers could keep an actor busy. The front door asks first for
+//! An event asks Charter during its actor's turn, so strangers could keep an actor busy. The ingress asks first for
 //! all but these callers. Being known admits no request: the event still asks.
 
 use crate::{event::Address, sync::lock};

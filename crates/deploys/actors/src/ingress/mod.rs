@@ -28,7 +28,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 const ALL_BODIES_BYTES_MAX: usize = 512 << 20;
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 
-pub(crate) struct FrontDoor {
+pub(crate) struct Ingress {
     router: Arc<Router>,
     bodies: Arc<Semaphore>,
     known_callers: KnownCallers,
@@ -37,7 +37,7 @@ pub(crate) struct FrontDoor {
 }
 
 pub(crate) fn routes(router: Arc<Router>, stopping: CancellationToken, sockets: TaskTracker) -> axum::Router {
-    let door = FrontDoor {
+    let ingress = Ingress {
         router,
         bodies: Arc::new(Semaphore::new(ALL_BODIES_BYTES_MAX)),
         known_callers: KnownCallers::default(),
@@ -49,11 +49,11 @@ pub(crate) fn routes(router: Arc<Router>, stopping: CancellationToken, sockets: 
         .route("/readyz", get(readiness))
         .route("/actors/{*rest}", any(to_actor))
         .fallback(|| async { Problem::no_route() })
-        .with_state(Arc::new(door))
+        .with_state(Arc::new(ingress))
 }
 
-async fn readiness(State(door): State<Arc<FrontDoor>>) -> impl IntoResponse {
-    let status = door.router.shared.follower.status();
+async fn readiness(State(ingress): State<Arc<Ingress>>) -> impl IntoResponse {
+    let status = ingress.router.node_state.version_watcher.status();
     let current = status.running.as_ref().map(|running| &running.current);
     let is_ready = current.is_some() && status.problem.is_none();
     let body = serde_json::json!({
@@ -65,25 +65,25 @@ async fn readiness(State(door): State<Arc<FrontDoor>>) -> impl IntoResponse {
     (if is_ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }, Json(body))
 }
 
-async fn to_actor(State(door): State<Arc<FrontDoor>>, request: Request) -> Result<Response, Problem> {
+async fn to_actor(State(ingress): State<Arc<Ingress>>, request: Request) -> Result<Response, Problem> {
     let (mut head, body) = request.into_parts();
     let Target { to, credential, mut request } = Target::of(&head)?;
-    if let Some(refused) = door.refuse_early(&to, credential.as_deref()).await {
+    if let Some(refused) = ingress.refuse_early(&to, credential.as_deref()).await {
         return Ok(messages::response(refused));
     }
     let source = Source::Outside { credential };
     if let Ok(upgrade) = WebSocketUpgrade::from_request_parts(&mut head, &()).await {
-        return sockets::open(&door, upgrade, (to, source), request).await;
+        return sockets::open(&ingress, upgrade, to, source, request).await;
     }
-    let read = tokio::time::timeout(BODY_TIMEOUT, door.read(body, &mut request.body)).await;
+    let read = tokio::time::timeout(BODY_TIMEOUT, ingress.read(body, &mut request.body)).await;
     let space =
         read.map_err(|_| Problem::new(408, "timeout", "the body did not arrive within 30 seconds"))??;
     Ok(messages::response(
-        door.dispatch(Event { to, source, kind: Kind::Request(request), _space: Some(space) }).await,
+        ingress.dispatch(Event { to, source, kind: Kind::Request(request), _space: Some(space) }).await,
     ))
 }
 
-impl FrontDoor {
+impl Ingress {
     async fn dispatch(&self, event: Event) -> Reply {
         let caller = match &event.source {
             Source::Outside { credential: Some(credential) } => {
@@ -104,7 +104,7 @@ impl FrontDoor {
     }
 
     async fn refuse_early(&self, to: &Address, credential: Option<&str>) -> Option<Reply> {
-        let version = self.router.shared.follower.take()?;
+        let version = self.router.node_state.version_watcher.take()?;
         let refusal = match version.classes.get(&to.class).map(|class| class.access.admission(&to.name)) {
             None => Refusal::NoSuchClass,
             Some(Admission::Never) => Refusal::InternalClass,
@@ -113,7 +113,7 @@ impl FrontDoor {
                 if self.known_callers.contains(&caller) {
                     return None;
                 }
-                let asked = self.router.shared.permissions.require(permission, to, credential).await;
+                let asked = self.router.node_state.permissions.require(permission, to, credential).await;
                 asked.map(|_| self.known_callers.add(caller)).err()?
             }
             Some(_) => return None,

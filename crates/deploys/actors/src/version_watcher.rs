@@ -28,7 +28,7 @@ impl Status {
     }
 }
 
-pub(crate) struct Follower {
+pub(crate) struct VersionWatcher {
     /// A node with `--actor` follows none.
     app: Option<App>,
     builder: Arc<Builder>,
@@ -39,7 +39,7 @@ pub(crate) struct Follower {
     pub(crate) hurry: Notify,
 }
 
-impl Follower {
+impl VersionWatcher {
     /// Fails if the flags contradict what is deployed, or if that can't be known.
     pub(crate) async fn new(app: &App, options: &Options) -> Result<Self> {
         let builder = Arc::new(Builder::new(options)?);
@@ -70,12 +70,12 @@ impl Follower {
     }
 
     /// Returns whether the node reaches a sequence. It waits while it may still do so.
-    pub(crate) async fn catch_up(&self, sequence: u64, patience: Duration) -> bool {
+    pub(crate) async fn catch_up(&self, sequence: u64, timeout: Duration) -> bool {
         if !self.status.borrow().has_reached(sequence) {
             self.hurry.notify_one();
             let mut status = self.status.subscribe();
             let settled = status.wait_for(|status| status.has_reached(sequence) || status.problem.is_some());
-            drop(tokio::time::timeout(patience, settled).await);
+            drop(tokio::time::timeout(timeout, settled).await);
         }
         self.status.borrow().has_reached(sequence)
     }
@@ -90,7 +90,7 @@ impl Follower {
         Ok(())
     }
 
-    /// Applies what [`Follower::look`] finds. It is a task of its own, so that compiling delays no heartbeat.
+    /// Applies what [`VersionWatcher::look`] finds. It is a task of its own, so that compiling delays no heartbeat.
     pub(crate) async fn run(&self, first_pause: Duration, faults: &Faults) {
         let Some(app) = &self.app else { return };
         let mut wanted = self.wanted.subscribe();

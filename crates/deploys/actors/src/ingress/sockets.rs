@@ -1,7 +1,7 @@
 //! A client's WebSocket. Each of its messages is an event like a request, under the rule of that moment.
 
 use super::{
-    FrontDoor,
+    Ingress,
     messages::{self, Problem, SOCKET_PROTOCOL},
 };
 use crate::{
@@ -21,7 +21,7 @@ const READ_BUFFER_BYTES: usize = 8 * 1024;
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 struct Connection {
-    door: Arc<FrontDoor>,
+    ingress: Arc<Ingress>,
     to: Address,
     source: Source,
     registration: Registration,
@@ -31,20 +31,23 @@ struct Connection {
 type End = Option<CloseFrame>;
 
 pub(super) async fn open(
-    door: &Arc<FrontDoor>,
+    ingress: &Arc<Ingress>,
     upgrade: WebSocketUpgrade,
-    (to, source): (Address, Source),
+    to: Address,
+    source: Source,
     request: Request,
 ) -> Result<Response, Problem> {
-    let shared = &door.router.shared;
-    let registration =
-        shared.sockets.register(shared.lease.id().ok_or(Refusal::Unavailable)?).ok_or(Refusal::Busy)?;
-    let connection = Connection { door: Arc::clone(door), to, source, registration };
+    let node_state = &ingress.router.node_state;
+    let registration = node_state
+        .sockets
+        .register(node_state.lease.id().ok_or(Refusal::Unavailable)?)
+        .ok_or(Refusal::Busy)?;
+    let connection = Connection { ingress: Arc::clone(ingress), to, source, registration };
     let reply = connection.dispatch(Kind::SocketOpen(connection.registration.id.clone(), request)).await;
     if !matches!(reply.outcome, Ok(None)) {
         return Ok(messages::response(reply));
     }
-    let tracked = door.sockets.token();
+    let tracked = ingress.sockets.token();
     let upgrade = upgrade.protocols([SOCKET_PROTOCOL]).read_buffer_size(READ_BUFFER_BYTES);
     Ok(upgrade.max_message_size(BODY_BYTES_MAX).max_frame_size(BODY_BYTES_MAX).on_upgrade(
         |socket| async move {
@@ -60,8 +63,8 @@ impl Connection {
             Kind::SocketMessage(_, message) => message.len(),
             _ => 0,
         };
-        let Ok(space) = self.door.reserve(bytes) else { return Refusal::Busy.into() };
-        self.door
+        let Ok(space) = self.ingress.reserve(bytes) else { return Refusal::Busy.into() };
+        self.ingress
             .dispatch(Event { to: self.to.clone(), source: self.source.clone(), kind, _space: Some(space) })
             .await
     }
@@ -82,7 +85,7 @@ impl Connection {
 
     async fn relay(&mut self, socket: &mut WebSocket) -> Result<std::convert::Infallible, End> {
         // A client that only listens causes no event, and would keep its socket after a revocation.
-        let period = self.door.router.shared.options.lease * 2;
+        let period = self.ingress.router.node_state.options.lease * 2;
         let mut checks = interval_at(Instant::now() + period, period);
         checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let id = self.registration.id.clone();
@@ -90,7 +93,7 @@ impl Connection {
         loop {
             let kind = tokio::select! {
                 biased;
-                () = self.door.stopping.cancelled() => return Err(closed(close_code::AWAY, "the node stops")),
+                () = self.ingress.stopping.cancelled() => return Err(closed(close_code::AWAY, "the node stops")),
                 _ = checks.tick() => {
                     silent_periods += 1;
                     if silent_periods > 2 {
