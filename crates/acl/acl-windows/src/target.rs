@@ -99,21 +99,19 @@ impl WindowsTarget {
         Ok(sids)
     }
 
-    /// Returns the path of an object, or why a text names none.
+    /// Returns the path of an object. `refuse` makes the error for a text that names none.
     async fn resolve(
         &self,
         scanner: &mut Scanner<'_>,
         text: &str,
-    ) -> Result<Result<ObjectPath, String>, Error> {
-        let path = match self.volume.path(text) {
-            Ok(path) => path,
-            Err(cause) => return Ok(Err(cause)),
-        };
-        Ok(match scanner.resolve(&path).await? {
+        refuse: impl Fn(String) -> Error,
+    ) -> Result<ObjectPath, Error> {
+        let path = self.volume.path(text).map_err(&refuse)?;
+        match scanner.resolve(&path).await? {
             Resolved::Object(path) => Ok(path),
-            Resolved::Link(link) => Err(format!("{link} is a link: use the path that it leads to")),
-            Resolved::Nothing => Err(format!("{path} does not exist")),
-        })
+            Resolved::Link(link) => Err(refuse(format!("{link} is a link: use the path that it leads to"))),
+            Resolved::Nothing => Err(refuse(format!("{path} does not exist"))),
+        }
     }
 
     /// Returns the declarations by their objects. An object has one declaration, also among all sets.
@@ -126,7 +124,7 @@ impl WindowsTarget {
         let mut declarations = BTreeMap::new();
         for declaration in &set.declarations {
             let invalid = |cause| Error::invalid(&declaration.location, cause);
-            let path = self.resolve(scanner, &declaration.target).await?.map_err(invalid)?;
+            let path = self.resolve(scanner, &declaration.target, invalid).await?;
             if let Some(other) = others.get(&path) {
                 return Err(invalid(format!("{path} is managed by the set `{other}`")));
             }
@@ -225,7 +223,7 @@ impl Target for WindowsTarget {
         self.volume.refresh()?;
         let mut scanner = Scanner::new(&self.volume);
         scanner.enters_protected = true;
-        let root = self.resolve(&mut scanner, path).await?.map_err(Error::Failed)?;
+        let root = self.resolve(&mut scanner, path, Error::Failed).await?;
         let tree = scanner.scan([&root]).await?;
         let mut accounts = self.accounts.clone();
         self.volume.add_accounts(&mut accounts, &tree.sids()).await?;

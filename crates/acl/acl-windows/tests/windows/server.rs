@@ -53,6 +53,24 @@ pub(crate) struct Client {
     tree: Tree,
 }
 
+/// Classes of information. A query of the descriptor has none.
+const SECURITY_INFORMATION: u8 = 0;
+const ACCESS_INFORMATION: u8 = 8;
+
+/// The object that a request opens.
+struct Open<'a> {
+    path: &'a str,
+    access: u32,
+    /// Present if the object is to be created.
+    created: Option<ObjectKind>,
+}
+
+impl<'a> Open<'a> {
+    const fn existing(path: &'a str, access: u32) -> Self {
+        Self { path, access, created: None }
+    }
+}
+
 impl Client {
     pub(crate) async fn connect(samba: &Samba, user: &str, share: &str) -> Self {
         let mut client =
@@ -63,7 +81,7 @@ impl Client {
     /// Opens or creates an object, makes one request, and closes it.
     async fn request(
         &self,
-        (path, access, created): (&str, u32, Option<ObjectKind>),
+        Open { path, access, created }: Open<'_>,
         command: Command,
         body: &dyn Pack,
     ) -> Result<Vec<u8>, NtStatus> {
@@ -89,12 +107,12 @@ impl Client {
         failed.map_or_else(|| Ok(frames[1].body.clone()), Err)
     }
 
-    async fn query(&self, open: (&str, u32, Option<ObjectKind>), class: u8) -> Result<Vec<u8>, NtStatus> {
+    async fn query(&self, open: Open<'_>, class: u8) -> Result<Vec<u8>, NtStatus> {
         let query = QueryInfoRequest {
-            info_type: if class == 0 { InfoType::Security } else { InfoType::File },
+            info_type: if class == SECURITY_INFORMATION { InfoType::Security } else { InfoType::File },
             file_info_class: class,
             output_buffer_length: 65_536,
-            additional_information: if class == 0 { 7 } else { 0 },
+            additional_information: if class == SECURITY_INFORMATION { 7 } else { 0 },
             flags: 0,
             file_id: FileId::SENTINEL,
             input_buffer: Vec::new(),
@@ -105,12 +123,13 @@ impl Client {
 
     /// Creates an object, and returns the descriptor that the server gave it.
     pub(crate) async fn create(&self, path: &str, kind: ObjectKind) -> Descriptor {
-        Descriptor::from_bytes(&self.query((path, rights::READ_CONTROL, Some(kind)), 0).await.unwrap())
-            .unwrap()
+        let open = Open { path, access: rights::READ_CONTROL, created: Some(kind) };
+        Descriptor::from_bytes(&self.query(open, SECURITY_INFORMATION).await.unwrap()).unwrap()
     }
 
     pub(crate) async fn get(&self, path: &str) -> Descriptor {
-        Descriptor::from_bytes(&self.query((path, rights::READ_CONTROL, None), 0).await.unwrap()).unwrap()
+        let open = Open::existing(path, rights::READ_CONTROL);
+        Descriptor::from_bytes(&self.query(open, SECURITY_INFORMATION).await.unwrap()).unwrap()
     }
 
     /// Sets the list, and the owner if the descriptor has one. Nothing is passed on to children.
@@ -123,7 +142,7 @@ impl Client {
             file_id: FileId::SENTINEL,
             buffer: descriptor.to_bytes().unwrap(),
         };
-        self.request((path, rights::WRITE_DAC | rights::WRITE_OWNER, None), Command::SetInfo, &set)
+        self.request(Open::existing(path, rights::WRITE_DAC | rights::WRITE_OWNER), Command::SetInfo, &set)
             .await
             .unwrap();
     }
@@ -131,8 +150,7 @@ impl Client {
     /// Returns the rights that the server grants to this client's user when they request the maximum.
     pub(crate) async fn granted(&self, path: &str) -> u32 {
         const MAXIMUM_ALLOWED: u32 = 0x200_0000;
-        const ACCESS_INFORMATION: u8 = 8;
-        match self.query((path, MAXIMUM_ALLOWED, None), ACCESS_INFORMATION).await {
+        match self.query(Open::existing(path, MAXIMUM_ALLOWED), ACCESS_INFORMATION).await {
             Err(NtStatus::ACCESS_DENIED) => 0,
             granted => u32::from_le_bytes(granted.unwrap().try_into().unwrap()) & COMPARED,
         }
@@ -140,7 +158,7 @@ impl Client {
 
     /// Returns whether the server opens an object with exactly these rights.
     pub(crate) async fn may(&self, path: &str, access: u32) -> bool {
-        let opened = self.query((path, access, None), 8).await;
+        let opened = self.query(Open::existing(path, access), ACCESS_INFORMATION).await;
         assert!(matches!(opened, Ok(_) | Err(NtStatus::ACCESS_DENIED)), "{opened:?}");
         opened.is_ok()
     }
