@@ -33,30 +33,79 @@ mod summary;
 mod undo;
 mod users;
 
-pub use access::*;
-pub use agents::*;
-pub use apps::*;
-pub use audit::*;
-pub use catalog::*;
-pub use changes::*;
-pub use common::*;
-pub use demo::*;
-pub use escalations::*;
-pub use gateway::*;
-pub use grants::*;
-pub use groups::*;
-pub use invitations::*;
-pub use modules::*;
-pub use objects::*;
-pub use oidc::*;
-pub use projections::*;
-pub use question_details::*;
-pub use questions::*;
-pub use roles::*;
-pub use schema::*;
-pub use scim::*;
-pub use servers::*;
-pub use session::*;
-pub use summary::*;
-pub use undo::*;
-pub use users::*;
+pub use access::{ObjectAccess, PermissionEntry, PermissionSource, SharingOptions, SubjectAccess};
+pub use agents::{Agent, AgentCertificate, AgentEnrollment, AgentRuntime, AgentStatus, BootstrapTokenIssued};
+pub use apps::{
+    ActorCheck, ActorCheckRequest, AppClass, AppDetails, AppDifference, AppDifferenceKind, AppNode,
+    AppSummary, AppSwitch, AppVersion, CollectRequest, CollectResult, DEPLOY_COMPONENTS_BYTES_MAX,
+    DeployRequest, DeployResult, DeployWarning, RollbackRequest,
+};
+pub use audit::{AuditActor, AuditEntry, AuditResource};
+pub use catalog::{
+    CatalogApplied, CatalogDocument, CatalogObjectType, CatalogPermission, NamespaceNode, ObjectTypeInfo,
+    Permission, Permissions, ResourceNode,
+};
+pub use changes::{
+    AccessChange, Change, ChangeScope, DiffResponse, DiffVersion, EligibilityChange, EligibilityChanges,
+    LaterGain, LaterGains, PreviewEvent, PreviewRequest, PreviewResponse,
+};
+pub use common::{
+    Done, GroupRef, Health, List, ObjectRef, ProblemBody, RoleRef, ScopeRef, Secret, SubjectRef, UserRef,
+    required,
+};
+pub use demo::{DemoEscalation, DemoPlan, DemoRequest, DemoStage};
+pub use escalations::{
+    Eligibility, EligibilityCreate, EligibleAccess, Escalation, EscalationApproval, EscalationCreate,
+    EscalationDryRun, EscalationNote, EscalationReason, EscalationRules, RequestedAccess,
+    RequestedPermission,
+};
+pub use gateway::{GatewayRedirect, GatewayRoute, GatewaySignIn};
+pub use grants::{
+    Grant, GrantBatch, GrantBatchResponse, GrantCreate, InheritanceChange, ObjectVersion, OwnerChange,
+};
+pub use groups::{Group, GroupCreate, GroupPatch, MembersChange};
+pub use invitations::{
+    Delivery, EmailStatus, ForgotPasswordRequest, Invitation, InvitationAccept, InvitationCreate,
+    PendingInvitation, ResetLink, ResetRequest,
+};
+pub use modules::{
+    Module, ModuleInstall, ModuleStatus, ModuleUninstall, ModuleUpgrade, ReducedRole, UninstallPreview,
+};
+pub use objects::{
+    InheritanceRequest, MoveRequest, ObjectCreate, ObjectList, ObjectPatch, ObjectRow, TransferRequest,
+};
+pub use oidc::{
+    DeviceAuthorization, DeviceTokenRequest, OidcInvitationRequest, OidcRedirect, SignInMethods,
+    SignInProvider,
+};
+pub use projections::{
+    BackupResult, Operation, Projection, ProjectionFault, ProjectionGeneration, RebuildRequest, SkipRequest,
+};
+pub use question_details::{ExplanationDetails, InactiveGrant, WhoCanDetails};
+pub use questions::{
+    AllowedObjectsRequest, AllowedObjectsResponse, CheckBatchRequest, CheckBatchResponse, CheckItem,
+    CheckRequest, Decision, DecisionReason, EffectivePermission, EffectiveRequest, EffectiveResponse,
+    Explanation, LogInfo, PermissionState, SubjectKind, UserAccess, Verdict, WhoCanRequest, WhoCanResponse,
+};
+pub use roles::{Role, RoleCreate, RolePatch};
+pub use schema::{
+    AffectsSchema, ChildTypesSchema, EffectSchema, RoleScopeSchema, SeededRoleSchema, UserKindSchema,
+};
+pub use scim::{
+    ScimEmail, ScimError, ScimGroup, ScimList, ScimMeta, ScimName, ScimOperation, ScimPatch, ScimRef,
+    ScimResource, ScimSearch, ScimUser,
+};
+pub use servers::{ClockState, Server};
+pub use session::{
+    BeganBy, ChangePasswordRequest, CurrentUser, Session, SessionStarted, SetupRequest, SetupState,
+    SignInRequest, Token, TokenIssued, TokenRequest,
+};
+pub use summary::{
+    AccessSummary, CountedUsers, SummaryCause, SummaryCauseKind, SummaryException, SummaryExtent,
+    SummaryGroup, SummaryLine, SummaryLineKind, SummaryPlace,
+};
+pub use undo::{UndoBlocker, UndoRequest, UndoResponse};
+pub use users::{
+    CredentialResetRequest, Identity, ScheduleDeletionRequest, SetBy, User, UserCreate, UserList, UserPatch,
+    UserStatus,
+};
