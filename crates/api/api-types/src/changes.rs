@@ -2,23 +2,13 @@
 
 use crate::{
     AccessSummary,
-    common::{ObjectRef, UserRef},
+    common::{Change, ObjectRef, UserRef},
     questions::Decision,
 };
 use charter_events::{Hash, Offset, PermissionKey, Timestamp};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
-
-/// Whether a user gained or lost a permission.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Change {
-    /// The permission was not allowed before, and is allowed after.
-    Gained,
-    /// The permission was allowed before, and is not allowed after.
-    Lost,
-}
 
 /// The scope on which a user gained or lost a permission.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -141,6 +141,16 @@ pub enum ScopeRef {
     Hidden,
 }
 
+/// Whether a user gained or lost a permission.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Change {
+    /// The permission was not allowed before, and is allowed after.
+    Gained,
+    /// The permission was allowed before, and is not allowed after.
+    Lost,
+}
+
 /// The result of a change without a resource to return.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Done {

@@ -46,12 +46,12 @@ pub use catalog::{
     Permission, Permissions, ResourceNode,
 };
 pub use changes::{
-    AccessChange, Change, ChangeScope, DiffResponse, DiffVersion, EligibilityChange, EligibilityChanges,
-    LaterGain, LaterGains, PreviewEvent, PreviewRequest, PreviewResponse,
+    AccessChange, ChangeScope, DiffResponse, DiffVersion, EligibilityChange, EligibilityChanges, LaterGain,
+    LaterGains, PreviewEvent, PreviewRequest, PreviewResponse,
 };
 pub use common::{
-    Done, GroupRef, Health, List, ObjectRef, ProblemBody, RoleRef, ScopeRef, Secret, SubjectRef, UserRef,
-    required,
+    Change, Done, GroupRef, Health, List, ObjectRef, ProblemBody, RoleRef, ScopeRef, Secret, SubjectRef,
+    UserRef, required,
 };
 pub use demo::{DemoEscalation, DemoPlan, DemoRequest, DemoStage};
 pub use escalations::{
@@ -81,11 +81,12 @@ pub use oidc::{
 pub use projections::{
     BackupResult, Operation, Projection, ProjectionFault, ProjectionGeneration, RebuildRequest, SkipRequest,
 };
-pub use question_details::{ExplanationDetails, InactiveGrant, WhoCanDetails};
+pub use question_details::{ExplanationDetails, InactiveGrant};
 pub use questions::{
     AllowedObjectsRequest, AllowedObjectsResponse, CheckBatchRequest, CheckBatchResponse, CheckItem,
     CheckRequest, Decision, DecisionReason, EffectivePermission, EffectiveRequest, EffectiveResponse,
-    Explanation, LogInfo, PermissionState, SubjectKind, UserAccess, Verdict, WhoCanRequest, WhoCanResponse,
+    Explanation, LogInfo, PermissionState, SubjectKind, UserAccess, Verdict, WhoCanDetails, WhoCanRequest,
+    WhoCanResponse,
 };
 pub use roles::{Role, RoleCreate, RolePatch};
 pub use schema::{

@@ -2,7 +2,6 @@
 
 use crate::{
     common::{RoleRef, ScopeRef, SubjectRef},
-    questions::UserAccess,
     schema::EffectSchema,
 };
 use charter_events::{Effect, GrantId, Timestamp};
@@ -51,20 +50,4 @@ pub struct InactiveGrant {
     /// The time at which the grant expired, or begins.
     #[schema(value_type = String, format = DateTime)]
     pub at: Timestamp,
-}
-
-/// The users that a list of who has a permission on a scope leaves out.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct WhoCanDetails {
-    /// The number of users who have the permission, over all pages.
-    pub total: u64,
-    /// The active users to whom a grant denies the permission: at most 5,000.
-    pub denied: Vec<UserAccess>,
-    /// How many denied users are not named, because the caller may not read the deny or the members of its group.
-    pub denied_hidden: u64,
-    /// The users who lack the permission on a folder and have it on something in it, once for each grant that allows
-    /// it: at most 5,000. Only objects count on which the caller may read decisions.
-    pub inside: Vec<UserAccess>,
-    /// Whether `denied` or `inside` reached a limit, so that users may be missing.
-    pub incomplete: bool,
 }

@@ -239,7 +239,7 @@ pub struct WhoCanResponse {
     /// The total, and the users that the list leaves out. Only on the first page, with `details=true`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    pub details: Option<crate::WhoCanDetails>,
+    pub details: Option<WhoCanDetails>,
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
@@ -394,4 +394,20 @@ pub struct LogInfo {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub state_digest: Option<charter_events::Hash>,
+}
+
+/// The users that a list of who has a permission on a scope leaves out.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct WhoCanDetails {
+    /// The number of users who have the permission, over all pages.
+    pub total: u64,
+    /// The active users to whom a grant denies the permission: at most 5,000.
+    pub denied: Vec<UserAccess>,
+    /// How many denied users are not named, because the caller may not read the deny or the members of its group.
+    pub denied_hidden: u64,
+    /// The users who lack the permission on a folder and have it on something in it, once for each grant that allows
+    /// it: at most 5,000. Only objects count on which the caller may read decisions.
+    pub inside: Vec<UserAccess>,
+    /// Whether `denied` or `inside` reached a limit, so that users may be missing.
+    pub incomplete: bool,
 }

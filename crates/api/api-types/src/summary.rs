@@ -1,8 +1,8 @@
 //! Who gains and who loses by a change, in lines that each cover many users, permissions and objects.
 
 use crate::{
-    Change, Grant,
-    common::{GroupRef, RoleRef, ScopeRef, UserRef},
+    Grant,
+    common::{Change, GroupRef, RoleRef, ScopeRef, UserRef},
 };
 use charter_events::{EligibilityId, PermissionKey, Timestamp};
 use serde::{Deserialize, Serialize};
