@@ -113,9 +113,7 @@ pub enum Right {
     Modify,
     /// Writing; see [`Dialect`].
     Write,
-    /// Reading.
     Read,
-    /// Executing.
     Execute,
     /// Listing the children of a folder.
     List,

@@ -90,12 +90,7 @@ pub struct Cause {
 pub enum Error {
     /// A file states something that is wrong, or that the target does not have.
     #[error("{location}: {cause}")]
-    Invalid {
-        /// Where it is stated.
-        location: Location,
-        /// What is wrong.
-        cause: String,
-    },
+    Invalid { location: Location, cause: String },
     /// The state is not the one that was planned on. Nothing was changed.
     #[error("the state has moved: {0}")]
     Moved(String),
@@ -121,7 +116,6 @@ pub enum Error {
         /// What stopped it.
         cause: String,
     },
-    /// Anything else.
     #[error("{0}")]
     Failed(String),
 }

@@ -8,9 +8,7 @@ use std::ops::BitOr;
 pub struct AceType(pub(crate) u8);
 
 impl AceType {
-    /// Allows the rights.
     pub const ALLOW: Self = Self(0);
-    /// Denies the rights.
     pub const DENY: Self = Self(1);
 
     /// Returns `None` for the compound type, which Windows does not use, and for types that are not specified.

@@ -67,7 +67,6 @@ enum Verb {
     },
 }
 
-/// Runs the program.
 pub fn main() -> ExitCode {
     program::run(run(Args::parse()))
 }
