@@ -1,7 +1,7 @@
 //! What declarations mean on a real server: the examples of ARM-16, the two dialects, and names.
 
 use crate::{
-    fixture::{Lab, TREE, access, acl, allow, apply, changes, deny, set},
+    fixture::{ITEM_FILE, Lab, TREE, access, acl, allow, apply, changes, deny, set},
     server::{BOB, sddl, sid},
 };
 use charter_acl::{
@@ -82,7 +82,7 @@ async fn absent_and_purge_leave_inherited_entries() {
     let mut protected = Declaration { inherit_parent_permissions: Some(false), ..narrower };
     protected.permissions.push(allow("Administrators", &[Full]));
     apply(&mut target, &set([parent, protected])).await;
-    lab.assert_entries(TREE[3], "(A;ID;0x1200a9;;;tim)(A;ID;FA;;;BA)").await;
+    lab.assert_entries(ITEM_FILE, "(A;ID;0x1200a9;;;tim)(A;ID;FA;;;BA)").await;
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! What goes wrong on a real server: the result is a clear message, and either no change or one that can be continued.
 
 use crate::{
-    fixture::{Lab, TREE, acl, allow, apply, assert_fails, deny, set},
+    fixture::{ITEMS_FOLDER, Lab, TOP_FILE, TOP_FOLDER, TREE, acl, allow, apply, assert_fails, deny, set},
     server::sddl,
 };
 use charter_acl::{
@@ -118,7 +118,7 @@ async fn a_plan_is_refused_when_the_state_has_moved() {
     let mut target = lab.target().await;
     let declared = set([acl("/temp", [allow("開発", &[Read])])]);
     let plan = target.plan(&declared).await.unwrap();
-    lab.setup.set(TREE[4], sddl("D:AI(A;;FR;;;bob)(A;ID;FA;;;BA)")).await;
+    lab.setup.set(TOP_FILE, sddl("D:AI(A;;FR;;;bob)(A;ID;FA;;;BA)")).await;
     let before = lab.descriptors(&TREE).await;
     assert_fails(
         target.apply(&plan, None).await,
@@ -143,7 +143,7 @@ async fn a_lockout_is_predicted_and_refused() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
     let permissions = [allow("tim", &[Full]), deny("Administrators", &[Full])];
-    let locked = set([Declaration { owner: Some("tim".into()), ..acl(TREE[4], permissions) }]);
+    let locked = set([Declaration { owner: Some("tim".into()), ..acl(TOP_FILE, permissions) }]);
     let plan = target.plan(&locked).await.unwrap();
     let refusal = charter_acl::apply(&mut target, &plan, None, false).map(drop);
     assert_fails(refusal, r"LAB\admin could no longer change the permissions of /temp/tempfile.txt");
@@ -165,7 +165,7 @@ async fn a_user_who_may_change_only_a_part_changes_nothing() {
     let mut declared = set([acl("/temp", [allow("bob", &[Read])])]);
     declared.name = "other".to_owned();
     assert_fails(target.plan(&declared).await, "/temp is managed by the set `test`");
-    declared.declarations[0].target = TREE[1].to_owned();
+    declared.declarations[0].target = ITEMS_FOLDER.to_owned();
     let plan = target.plan(&declared).await.unwrap();
     assert!(
         matches!(target.apply(&plan, None).await, Err(Error::Denied(text)) if text.contains("itemfile.txt"))
@@ -177,7 +177,7 @@ async fn a_user_who_may_change_only_a_part_changes_nothing() {
 async fn a_server_that_stores_something_else_is_noticed() {
     let lab = Lab::start().await;
     let mut target = lab.target_at(&lab.samba.address("admin", "posix")).await;
-    let plan = target.plan(&set([acl(TREE[4], [deny("tim", &[Right::Mask(0x10)])])])).await.unwrap();
+    let plan = target.plan(&set([acl(TOP_FILE, [deny("tim", &[Right::Mask(0x10)])])])).await.unwrap();
     assert_fails(
         target.apply(&plan, None).await,
         "the server stored other permissions on /temp/tempfile.txt",
@@ -228,7 +228,10 @@ async fn after_a_lost_connection_the_plan_resumes_or_is_undone_or_replaced() {
         writes_left.store(3, Ordering::SeqCst);
         let result = target.apply(&plan, None).await;
         let Err(Error::Partial { applied, remaining, cause }) = result else { panic!("{result:?}") };
-        assert_eq!((applied.paths, remaining.len()), (vec![TREE[0].to_owned(), TREE[1].to_owned()], 3));
+        assert_eq!(
+            (applied.paths, remaining.len()),
+            (vec![TOP_FOLDER.to_owned(), ITEMS_FOLDER.to_owned()], 3)
+        );
         assert!(cause.contains("itemfile.txt: the connection to the server was lost"), "{cause}");
 
         let mut target = lab.target_at(&address).await;

@@ -10,13 +10,12 @@ use charter_security_descriptor::{Descriptor, ObjectKind};
 use charter_test_services::Samba;
 use tempfile::TempDir;
 
-pub(crate) const TREE: [&str; 5] = [
-    "/temp",
-    "/temp/items_dir",
-    "/temp/items_dir/specific_dir",
-    "/temp/items_dir/itemfile.txt",
-    "/temp/tempfile.txt",
-];
+pub(crate) const TOP_FOLDER: &str = "/temp";
+pub(crate) const ITEMS_FOLDER: &str = "/temp/items_dir";
+pub(crate) const ITEM_FILE: &str = "/temp/items_dir/itemfile.txt";
+pub(crate) const TOP_FILE: &str = "/temp/tempfile.txt";
+pub(crate) const TREE: [&str; 5] =
+    [TOP_FOLDER, ITEMS_FOLDER, "/temp/items_dir/specific_dir", ITEM_FILE, TOP_FILE];
 
 pub(crate) struct Lab {
     /// May do everything.

@@ -1,7 +1,7 @@
 //! Undo, history and the causes of drift, on a real server.
 
 use crate::{
-    fixture::{Lab, TREE, acl, allow, apply, assert_fails, changes, set},
+    fixture::{Lab, TOP_FILE, TOP_FOLDER, TREE, acl, allow, apply, assert_fails, changes, set},
     server::sddl,
 };
 use charter_acl::{Declaration, Right, Target};
@@ -40,7 +40,7 @@ async fn a_direct_change_is_drift_and_no_undo_overrides_it() {
     let mut target = lab.target().await;
     let declared = set([acl("/temp", [allow("tim", &[Right::Read])])]);
     let (_, applied) = apply(&mut target, &declared).await;
-    lab.setup.set(TREE[4], sddl("D:AI(A;ID;FA;;;WD)")).await;
+    lab.setup.set(TOP_FILE, sddl("D:AI(A;ID;FA;;;WD)")).await;
     let changed = lab.descriptors(&TREE).await;
     assert_fails(target.undo(&applied.id, None).await, "/temp/tempfile.txt were changed later");
     assert_eq!(lab.descriptors(&TREE).await, changed);
@@ -50,14 +50,14 @@ async fn a_direct_change_is_drift_and_no_undo_overrides_it() {
     assert_eq!(plan.access.last().unwrap().user, "any other user");
     let what = "/temp/tempfile.txt was changed by another program, after apply 1";
     let causes = target.causes(&plan).await.unwrap();
-    assert!(matches!(&causes[..], [cause] if cause.path == TREE[0] && cause.what.starts_with(what)));
+    assert!(matches!(&causes[..], [cause] if cause.path == TOP_FOLDER && cause.what.starts_with(what)));
 }
 
 #[tokio::test]
 async fn a_deleted_path_is_forgotten() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
-    apply(&mut target, &set([acl(TREE[4], [allow("tim", &[Right::Read])])])).await;
+    apply(&mut target, &set([acl(TOP_FILE, [allow("tim", &[Right::Read])])])).await;
     std::fs::remove_file(lab.samba.shared_folder().join("temp/tempfile.txt")).unwrap();
     let (plan, _) = apply(&mut target, &set([])).await;
     assert_eq!(changes(&plan), ["/temp/tempfile.txt Remove the set's entries (the path no longer exists)"]);
