@@ -2,7 +2,7 @@
 
 use crate::ToolError;
 use charter_events::{Hash, LogId, Offset, StoredEvent};
-use charter_store::merkle::{Checkpoint, Tree, origin};
+use charter_transparency::{Checkpoint, Tree, origin};
 use std::collections::VecDeque;
 
 /// Why a log could not be verified.

@@ -5,11 +5,11 @@ use charter_events::{Head, Offset};
 use charter_store::{
     Fault, FaultKind, LogStore,
     chain::{self, write_record},
-    merkle::{
-        Checkpoint, InclusionProof, SignedNote, Signer, Tree, origin,
-        read::{self, ReadError},
-    },
     verify,
+};
+use charter_transparency::{
+    Checkpoint, InclusionProof, SignedNote, Signer, Tree, origin,
+    read::{self, ReadError},
 };
 
 /// The checkpoint that a proof refers to.

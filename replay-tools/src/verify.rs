@@ -6,9 +6,9 @@ use charter_events::{Hash, Offset, Timestamp};
 use charter_policy::Policy;
 use charter_store::{
     LogStore, Pages,
-    merkle::Checkpoint,
     verify::{self, ScanResult},
 };
+use charter_transparency::Checkpoint;
 
 /// The result for a valid log.
 #[derive(Debug, Clone)]

@@ -9,7 +9,8 @@ use crate::{
 };
 use charter_events::{EventJson, Head, Offset, StoredEvent};
 use charter_policy::Policy;
-use charter_store::{Fault, FaultKind, chain::Verifier, merkle::Checkpoint, verify::ScanResult};
+use charter_store::{Fault, FaultKind, chain::Verifier, verify::ScanResult};
+use charter_transparency::Checkpoint;
 use std::io::{BufRead, Read};
 
 /// How many events are read between two reports of progress.

@@ -4,9 +4,8 @@
 use charter_events::{Offset, Timestamp};
 use charter_policy::Policy;
 use charter_replay_tools::{ToolError, as_of::as_of, inventory::inventory};
-use charter_store::{
-    AsOf, Batch, Chain, LogStore, MemoryStore, as_of::ResolveVersionError, chain, conformance::meta,
-};
+use charter_store::{AsOf, Batch, Chain, LogStore, MemoryStore, as_of::ResolveVersionError, chain};
+use charter_store_conformance::meta;
 use charter_testkit::random::History;
 use uuid::Uuid;
 

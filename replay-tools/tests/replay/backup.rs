@@ -10,10 +10,9 @@ use charter_replay_tools::backup::{
 };
 use charter_store::{
     Batch, CredentialKind, CredentialRow, IdempotencyKey, IdempotencyRecord, Key32, LogStore, MemoryStore,
-    PasswordHash, SecretExport, SecretHash, SecretStore, SecretWrite, UserKey,
-    chain::Verifier,
-    conformance::{EventWriter, batch_of, meta, sample_time},
+    PasswordHash, SecretExport, SecretHash, SecretStore, SecretWrite, UserKey, chain::Verifier,
 };
+use charter_store_conformance::{EventWriter, batch_of, meta, sample_time};
 use charter_testkit::{History, ids};
 use std::{io::Cursor, path::Path};
 use uuid::Uuid;

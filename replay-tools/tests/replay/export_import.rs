@@ -8,10 +8,8 @@ use charter_replay_tools::{
     import::{check, import, load},
     verify::verify,
 };
-use charter_store::{
-    LogStore, MemoryStore,
-    conformance::{EventWriter, batch_of, group_renamed, meta},
-};
+use charter_store::{LogStore, MemoryStore};
+use charter_store_conformance::{EventWriter, batch_of, group_renamed, meta};
 use std::io::Cursor;
 
 /// Creates a log of commands with one to three events and unusual texts.
@@ -155,10 +153,10 @@ async fn file_changed_after_the_check_is_rejected() {
 async fn store_with_another_log_is_not_changed() {
     let text = exported(&log().await).await;
     let other = empty();
-    charter_store::conformance::append_command(&other, 1).await;
+    charter_store_conformance::append_command(&other, 1).await;
     assert!(matches!(import_text(&other, &text).await.unwrap_err(), ToolError::OtherLog(_)));
     let forked = MemoryStore::default();
-    charter_store::conformance::append_command(&forked, 1).await;
+    charter_store_conformance::append_command(&forked, 1).await;
     assert!(matches!(import_text(&forked, &text).await.unwrap_err(), ToolError::OtherLog(_)));
     assert_eq!(events(&forked).await.len(), 1);
 }
@@ -168,7 +166,7 @@ async fn older_export_is_not_reported_as_truncated() {
     let store = log().await;
     let text = exported(&store).await;
     let head = store.head().await.unwrap().offset.get();
-    charter_store::conformance::append_command(&store, 1).await;
+    charter_store_conformance::append_command(&store, 1).await;
     let refused = import_text(&store, &text).await.unwrap_err();
     let expected = format!("the store ends at offset {}, beyond this file, which ends at {head}", head + 1);
     assert!(matches!(&refused, ToolError::OtherLog(why) if *why == expected), "{refused}");

@@ -10,8 +10,8 @@ use charter_replay_tools::{
 use charter_store::{
     Batch, CredentialKind, CredentialRow, IdempotencyKey, IdempotencyRecord, Key32, LogStore, MemoryStore,
     PasswordHash, SecretExport, SecretHash, SecretStore, SecretWrite, SignInMethod, SignInOrigin, UserKey,
-    conformance::{append_command, sample_time},
 };
+use charter_store_conformance::{append_command, sample_time};
 use uuid::Uuid;
 
 const ANN: UserId = UserId::from_u128(1);

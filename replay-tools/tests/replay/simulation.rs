@@ -10,7 +10,8 @@ use charter_replay_tools::{
     diff::diff,
     simulate::{COMMANDS_MAX, Simulation, read, simulate},
 };
-use charter_store::{AsOf, Batch, Chain, LogStore, MemoryStore, conformance::meta};
+use charter_store::{AsOf, Batch, Chain, LogStore, MemoryStore};
+use charter_store_conformance::meta;
 use charter_testkit::{History, ids, random, to_group, to_user};
 use uuid::Uuid;
 

@@ -1,6 +1,6 @@
 //! The Merkle tree over the published log, and the checkpoints of it that this server signs. It is built in the
 //! background after a start, then updated about once a second. Must not know how clients request it. The arithmetic is
-//! in [`charter_store::merkle`].
+//! in [`charter_transparency`].
 //!
 //! A signature vouches for everything before it. So a leaf enters the tree only with its event. All events are read
 //! from the start of the log, whole, their hashes are computed again and their links checked, and the last one must be
@@ -13,10 +13,10 @@ use charter_events::{Head, Offset};
 use charter_store::{
     Fault, FaultKind, InstallationSecrets, Store, StoreError, causes,
     chain::{self, Verifier, write_record},
-    merkle::{
-        Checkpoint, InclusionProof, Nodes, ProofError, SignedNote, Signer, TILE_WIDTH, TileId, Tree, origin,
-        read::{self, ReadError},
-    },
+};
+use charter_transparency::{
+    Checkpoint, InclusionProof, Nodes, ProofError, SignedNote, Signer, TILE_WIDTH, TileId, Tree, origin,
+    read::{self, ReadError},
 };
 use std::{
     sync::{Arc, PoisonError, RwLock},

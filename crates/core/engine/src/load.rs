@@ -318,10 +318,8 @@ pub async fn fold_to(store: &dyn Store, folding: Folding, head: Head) -> Result<
 #[cfg(test)]
 mod tests {
     use super::*;
-    use charter_store::{
-        MemoryStore,
-        conformance::{EventWriter, batch_of, group_renamed, meta},
-    };
+    use charter_store::MemoryStore;
+    use charter_store_conformance::{EventWriter, batch_of, group_renamed, meta};
     use charter_testkit::workload::{RbacW, Size};
 
     /// More than all stages and their queues hold at once.
@@ -352,7 +350,7 @@ mod tests {
         let folded = fold_log(store, None).await.unwrap();
 
         let mut expected = Folding::new(Policy::new(), chain::empty(folded.head.log_id));
-        expected.fold(&charter_store::conformance::read_verified(store).await).unwrap();
+        expected.fold(&charter_store_conformance::read_verified(store).await).unwrap();
         assert_eq!(folded.head, expected.head());
         assert_eq!(folded.policy.digest(), expected.policy.digest());
     }

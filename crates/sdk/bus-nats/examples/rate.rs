@@ -7,7 +7,8 @@ use anyhow::{Context, Result};
 use async_nats::jetstream::{self, stream::Config};
 use charter_bus_nats::{Consumer, EventSource, NatsConfig, Position, Publisher, connect};
 use charter_events::{Hash, Offset, StoredEvent};
-use charter_store::{BoxError, LogStore, MemoryStore, conformance::append_command};
+use charter_store::{BoxError, LogStore, MemoryStore};
+use charter_store_conformance::append_command;
 use charter_test_services::Nats;
 use futures_util::{StreamExt, stream::FuturesOrdered};
 use std::{

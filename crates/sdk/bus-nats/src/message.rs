@@ -119,7 +119,8 @@ pub(crate) fn read_body(body: &[u8]) -> Result<StoredEvent, serde_json::Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use charter_store::{chain, conformance::EventWriter};
+    use charter_store::chain;
+    use charter_store_conformance::EventWriter;
 
     fn sample() -> (LogId, StoredEvent) {
         let log_id = LogId::from_u128(0x0199_0000_0000_7000_8000_0000_0000_0001);

@@ -9,11 +9,8 @@ use crate::{
     store::StoreLocation,
 };
 use charter_events::{Hash, LogId, Offset, Timestamp};
-use charter_store::{
-    BoxError, Store, StoreError,
-    merkle::{Checkpoint, NOTE_BYTES_MAX, SignedNote},
-    snapshot_files::SnapshotFiles,
-};
+use charter_store::{BoxError, Store, StoreError, snapshot_files::SnapshotFiles};
+use charter_transparency::{Checkpoint, NOTE_BYTES_MAX, SignedNote};
 use serde::{Deserialize, Serialize};
 use std::{
     fs::{self, File},

@@ -9,8 +9,8 @@ use charter_events::{Event, Hash, Head, LogId, Offset, StoredEvent, Timestamp};
 use charter_store::{
     AsOf, Store,
     as_of::{ResolveVersionError, clock_corrections, resolve_version},
-    merkle::Tree,
 };
+use charter_transparency::Tree;
 
 /// A log up to the head that it had when this was made.
 pub(super) struct LogView<'a> {

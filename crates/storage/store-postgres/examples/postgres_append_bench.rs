@@ -2,10 +2,8 @@
 //! server that syncs every commit to the disk.
 #![expect(clippy::print_stdout, clippy::unwrap_used, clippy::indexing_slicing, reason = "a measuring tool")]
 
-use charter_store::{
-    LogStore,
-    conformance::{EventWriter, batch_of},
-};
+use charter_store::LogStore;
+use charter_store_conformance::{EventWriter, batch_of};
 use charter_store_postgres::{Access, PostgresStore, migrate};
 use charter_test_services::{Database, Postgres};
 use sqlx::{Connection, PgConnection, raw_sql};

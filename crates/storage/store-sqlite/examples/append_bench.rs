@@ -2,11 +2,8 @@
 #![expect(clippy::print_stdout, clippy::unwrap_used, clippy::indexing_slicing, reason = "a measuring tool")]
 
 use charter_events::{Offset, StoredEvent};
-use charter_store::{
-    LogStore, READ_EVENTS_MAX,
-    conformance::{EventWriter, batch_of},
-    verify,
-};
+use charter_store::{LogStore, READ_EVENTS_MAX, verify};
+use charter_store_conformance::{EventWriter, batch_of};
 use charter_store_sqlite::{Access, SqliteStore};
 use sqlx::{
     ConnectOptions, Connection,

@@ -1,22 +1,20 @@
-//! The interfaces of the stores, a store in memory, the hash chain, and a conformance suite for every store.
+//! The ports of the stores, a store in memory, and the hash chain.
 //!
 //! Owns what a database must offer to hold a log of events and the secrets beside it ([`LogStore`],
 //! [`SecretStore`], [`SnapshotStore`], [`ServerStore`], [`SecretExport`], [`TableStore`]), the hash chain that links
-//! the events ([`chain`]), the Merkle tree over them and its proofs ([`merkle`]), the check of a whole log
-//! ([`verify`]), and the suite that every database must pass ([`conformance`]). Must not know any database, what events
-//! mean, or who the caller is. Nothing here reads a clock or generates an id.
+//! the events ([`chain`]), and the check of a whole log ([`verify`]). Must not know any database, what events mean, or
+//! who the caller is. Nothing here reads a clock or generates an id. `charter-store-conformance` has the tests that
+//! every store must pass.
 
 pub mod as_of;
 pub mod background;
 mod backoff;
 pub mod chain;
-pub mod conformance;
 mod error;
 pub mod event_columns;
 mod limits;
 mod log;
 pub mod memory;
-pub mod merkle;
 mod prefetch;
 mod secret_export;
 mod secrets;
@@ -34,7 +32,12 @@ pub use as_of::AsOf;
 pub use backoff::Backoff;
 pub use chain::{Chain, ChainError};
 pub use error::{BoxError, Fault, FaultKind, StoreError, causes};
-pub use limits::*;
+pub use limits::{
+    BATCH_EVENTS_MAX, BATCH_IDEMPOTENCY_RECORDS_MAX, COMMAND_EVENTS_MAX, DELETE_ROWS_MAX,
+    IDEMPOTENCY_KEY_BYTES_MAX, PASSWORD_HASH_BYTES_MAX, READ_EVENTS_MAX, READ_HASHES_MAX,
+    READ_PAYLOAD_BYTES_MAX, SECRET_WRITES_MAX, SESSIONS_LISTED_MAX, SNAPSHOT_BYTES_MAX, SNAPSHOTS_KEPT,
+    TAIL_EVENTS, TYPE_NAME_BYTES_MAX, USER_AGENT_BYTES_MAX,
+};
 pub use log::{Append, Batch, IdempotencyKey, IdempotencyRecord, LogStore, Staging, consecutive_hashes};
 pub use memory::{CommitFault, Hooks, MemoryStore, PauseHandle, PausePoint};
 pub use prefetch::Pages;
@@ -51,7 +54,6 @@ pub use snapshot::{
     SkippedSnapshot, Snapshot, SnapshotFilter, SnapshotHeader, SnapshotSearch, SnapshotStore,
 };
 pub use snapshot_body::SnapshotBody;
-
 pub use tables::{
     Checkpoint, Filter, Generation, GenerationRef, OPERATIONS_KEPT, Operation, OperationState, Query,
     RowPage, TABLE_CHANGES_MAX, TABLE_ROWS_MAX, TABLE_TEXT_BYTES_MAX, TableFault, TableStore,

@@ -4,7 +4,8 @@
 use super::{LOG, checkpoint, events, exported, log_of, sign_and_parse};
 use charter_events::{LogId, StoredEvent};
 use charter_replay_tools::{ToolError, VerifyError, verify, verify_file::verify_file};
-use charter_store::{Batch, LogStore, MemoryStore, chain, merkle::Checkpoint};
+use charter_store::{Batch, LogStore, MemoryStore, chain};
+use charter_transparency::Checkpoint;
 
 /// Creates a store with these events and a matching head, as an attacker with write access could.
 async fn forged(events: &[StoredEvent]) -> MemoryStore {
@@ -102,7 +103,7 @@ async fn rewritten_log_is_detected_between_two_checkpoints() {
 async fn checkpoint_of_another_log_is_rejected() {
     let store = log_of(30).await;
     let mut other = checkpoint(&events(&store).await, 30);
-    other.origin = charter_store::merkle::origin(LogId::from_u128(1));
+    other.origin = charter_transparency::origin(LogId::from_u128(1));
     let error = verify_both(&store, &[other]).await.unwrap_err();
     assert!(matches!(error, VerifyError::Tool(ToolError::OtherLog(_))), "{error}");
 }

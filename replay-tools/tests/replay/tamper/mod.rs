@@ -7,12 +7,10 @@ mod proofs;
 
 use charter_events::{Actor, CommandMeta, LogId, Offset, StoredEvent, UserId, Via};
 use charter_replay_tools::export::export;
-use charter_store::{
-    Batch, Chain, Key32, LogStore, MemoryStore, SecretStore,
-    conformance::IdCounter,
-    merkle::{Checkpoint, SignedNote, Signer, Tree, origin},
-};
+use charter_store::{Batch, Chain, Key32, LogStore, MemoryStore, SecretStore};
+use charter_store_conformance::IdCounter;
 use charter_testkit::random::History;
+use charter_transparency::{Checkpoint, SignedNote, Signer, Tree, origin};
 
 const LOG: LogId = LogId::from_u128(0x7A3F);
 

@@ -10,8 +10,8 @@ use charter_replay_tools::{
 };
 use charter_store::{
     Append, FaultKind, IdempotencyKey, IdempotencyRecord, LogStore, MemoryStore, StoreError,
-    merkle::{InclusionProof, VerifierKey},
 };
+use charter_transparency::{InclusionProof, VerifierKey};
 
 fn offset(number: usize) -> Offset {
     Offset::new(number as u64).unwrap()

@@ -10,7 +10,7 @@ use charter_events::{Offset, Scope};
 use charter_http_core::{
     problem::Problem, request_context::AuthenticatedRequest, response::POLICY_VERSION, rule::READ_HISTORY,
 };
-use charter_store::merkle::TileId;
+use charter_transparency::TileId;
 
 const TEXT: &str = "text/plain; charset=utf-8";
 

@@ -6,10 +6,8 @@ use axum::{
     http::Request,
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use charter_store::{
-    chain::write_record,
-    merkle::{Checkpoint, InclusionProof, SignedNote, VerifierKey},
-};
+use charter_store::chain::write_record;
+use charter_transparency::{Checkpoint, InclusionProof, SignedNote, VerifierKey};
 use serde_json::{Value, json};
 use signed_note::{Note, StandardVerifier, VerifierList};
 use std::{cell::RefCell, collections::BTreeMap, time::Duration};

@@ -1,7 +1,7 @@
 //! Reads signed checkpoints from the files that the command line names.
 
 use crate::exit::{Failure, Outcome, ResultExt, error_chain};
-use charter_store::merkle::{Checkpoint, NOTE_BYTES_MAX, NoteError, SignedNote, VerifierKey};
+use charter_transparency::{Checkpoint, NOTE_BYTES_MAX, NoteError, SignedNote, VerifierKey};
 use std::{
     fs::File,
     io::Read,

@@ -15,10 +15,8 @@ use charter_replay_tools::{
     prove::{ProofCheckpoint, prove},
 };
 use charter_server::store::{Access, OpenStore, StoreArgs};
-use charter_store::{
-    chain::write_record,
-    merkle::{InclusionProof, PROOF_BYTES_MAX, VerifierKey, origin},
-};
+use charter_store::chain::write_record;
+use charter_transparency::{InclusionProof, PROOF_BYTES_MAX, VerifierKey, origin};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 

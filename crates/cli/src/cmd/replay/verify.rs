@@ -13,7 +13,7 @@ use charter_replay_tools::{
     verify_file::verify_file,
 };
 use charter_server::store::{Access, OpenStore, StoreArgs, store_failure};
-use charter_store::merkle::{Checkpoint, NoteError, Signer, VerifierKey, origin};
+use charter_transparency::{Checkpoint, NoteError, Signer, VerifierKey, origin};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 

@@ -7,10 +7,8 @@ use charter_bus_nats::{
     connect, message_id, stream_name, subject,
 };
 use charter_events::{EventJson, Hash, LogId, Offset, StoredEvent};
-use charter_store::{
-    BoxError, LogStore, MemoryStore, Store,
-    conformance::{EventWriter, batch_of, group_renamed, meta},
-};
+use charter_store::{BoxError, LogStore, MemoryStore, Store};
+use charter_store_conformance::{EventWriter, batch_of, group_renamed, meta};
 use std::{
     sync::{
         Arc, Mutex,
@@ -60,7 +58,7 @@ pub(crate) async fn log_of(events: usize) -> MemoryStore {
 }
 
 pub(crate) async fn events_of(store: &dyn Store) -> Vec<StoredEvent> {
-    charter_store::conformance::read_verified(store).await
+    charter_store_conformance::read_verified(store).await
 }
 
 pub(crate) fn config(url: &str) -> NatsConfig {

@@ -3,9 +3,9 @@
 use charter_events::{Offset, StoredEvent};
 use charter_store::{
     LogStore, StoreError,
-    conformance::{EventWriter, batch_of},
     verify::{self, ScanResult},
 };
+use charter_store_conformance::{EventWriter, batch_of};
 use charter_store_postgres::{Access, PostgresStore, SecretUrl, migrate};
 use charter_test_services::Database;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};

@@ -1,7 +1,8 @@
 //! The PostgreSQL store passes the conformance suite with the role of a server, and with the role of the owner.
 
 use crate::common::Db;
-use charter_store::{Store, conformance};
+use charter_store::Store;
+use charter_store_conformance as conformance;
 use charter_store_postgres::{Access, PostgresStore, migrate};
 use std::sync::{Arc, Mutex};
 

@@ -2,10 +2,8 @@
 
 use crate::common::{Db, connection, scan};
 use charter_events::{Actor, CommandId, StoredEvent, UserId};
-use charter_store::{
-    FaultKind, LogStore,
-    conformance::{EventWriter, batch_of, group_renamed, meta},
-};
+use charter_store::{FaultKind, LogStore};
+use charter_store_conformance::{EventWriter, batch_of, group_renamed, meta};
 use charter_store_postgres::PostgresStore;
 use sqlx::{AssertSqlSafe, PgConnection};
 use std::sync::Arc;

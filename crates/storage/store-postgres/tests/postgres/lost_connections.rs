@@ -5,10 +5,8 @@ use crate::{
     common::{Db, append, connection, end_connections, fill, scan, wait_for},
     proxy::{Mode, Proxy},
 };
-use charter_store::{
-    LogStore, SecretHash, SecretStore, SecretWrite, ServerStore, StoreError, Task,
-    conformance::{EventWriter, batch_of},
-};
+use charter_store::{LogStore, SecretHash, SecretStore, SecretWrite, ServerStore, StoreError, Task};
+use charter_store_conformance::{EventWriter, batch_of};
 use charter_store_postgres::{Access, PostgresStore};
 use charter_test_services::{Postgres, StopMode};
 use std::{sync::Arc, time::Duration};

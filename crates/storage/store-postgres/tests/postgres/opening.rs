@@ -8,8 +8,8 @@ use charter_events::Offset;
 use charter_store::{
     FaultKind, LogStore, SecretStore, SecretWrite, Snapshot, SnapshotFilter, SnapshotHeader, SnapshotStore,
     StoreError, causes,
-    conformance::{EventWriter, batch_of},
 };
+use charter_store_conformance::{EventWriter, batch_of};
 use charter_store_postgres::{Access, PostgresStore, SecretUrl};
 use charter_test_services::Database;
 

@@ -5,11 +5,8 @@ use crate::{
     proxy::{Mode, Proxy},
 };
 use charter_events::{Offset, Timestamp};
-use charter_store::{
-    Lease, LogStore, SecretStore, SecretWrite, ServerStore, Task, UserKey,
-    chain::Verifier,
-    conformance::{EventWriter, batch_of, sample_time},
-};
+use charter_store::{Lease, LogStore, SecretStore, SecretWrite, ServerStore, Task, UserKey, chain::Verifier};
+use charter_store_conformance::{EventWriter, batch_of, sample_time};
 use charter_store_postgres::{Access, PostgresStore};
 use charter_test_services::Postgres;
 use std::{sync::Arc, time::Duration};

@@ -2,10 +2,8 @@
 
 use crate::common::{Db, append, fill, scan};
 use charter_events::Offset;
-use charter_store::{
-    LogStore, StoreError,
-    conformance::{EventWriter, batch_of},
-};
+use charter_store::{LogStore, StoreError};
+use charter_store_conformance::{EventWriter, batch_of};
 
 /// The row's lock prevents other sessions from moving the head during an append, so a trigger moves it within the same
 /// session.

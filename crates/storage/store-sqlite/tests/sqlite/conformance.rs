@@ -1,6 +1,7 @@
 //! The SQLite store passes the conformance suite.
 
-use charter_store::{Store, conformance};
+use charter_store::Store;
+use charter_store_conformance as conformance;
 use charter_store_sqlite::{Access, SqliteStore};
 use std::{
     sync::Arc,

@@ -34,8 +34,8 @@ async fn log_of(events: usize) -> Damaged {
     let dir = tempfile::tempdir().unwrap();
     let store = server(dir.path()).await;
     let mut append = store.append().await.unwrap();
-    let mut writing = charter_store::conformance::EventWriter::new(append.head());
-    let mut meta = charter_store::conformance::meta(1);
+    let mut writing = charter_store_conformance::EventWriter::new(append.head());
+    let mut meta = charter_store_conformance::meta(1);
     let mut all = Vec::new();
     for number in 0..events {
         meta.command_id = charter_events::CommandId::from_u128(number as u128 + 1);
@@ -43,9 +43,9 @@ async fn log_of(events: usize) -> Damaged {
         meta.reason = number.is_multiple_of(3).then(|| "because".to_owned());
         let user = charter_events::UserId::from_u128(number as u128);
         meta.actor = [charter_events::Actor::User(user), charter_events::Actor::System][number % 2].clone();
-        all.extend(writing.with(&meta, &[charter_store::conformance::group_renamed(1, "Sample")]));
+        all.extend(writing.with(&meta, &[charter_store_conformance::group_renamed(1, "Sample")]));
     }
-    append.write(&charter_store::conformance::batch_of(all.clone())).await.unwrap();
+    append.write(&charter_store_conformance::batch_of(all.clone())).await.unwrap();
     append.commit().await.unwrap();
     store.close().await;
     let raw = raw(dir.path()).await;

@@ -2,10 +2,8 @@
 
 use crate::common::{raw, reader, run, scan, server};
 use charter_events::{CommandId, StoredEvent};
-use charter_store::{
-    LogStore,
-    conformance::{EventWriter, batch_of, group_renamed, meta},
-};
+use charter_store::LogStore;
+use charter_store_conformance::{EventWriter, batch_of, group_renamed, meta};
 use sqlx::Connection;
 use std::{fs, path::Path};
 

@@ -1,10 +1,8 @@
 //! A full disk is reported as such, nothing acknowledged is lost, and appending works again when there is space.
 
 use crate::common::{scan, server};
-use charter_store::{
-    LogStore, StoreError,
-    conformance::{EventWriter, batch_of, group_renamed, meta},
-};
+use charter_store::{LogStore, StoreError};
+use charter_store_conformance::{EventWriter, batch_of, group_renamed, meta};
 use std::{fs, path::Path, process::Command};
 
 /// A file system of 4 MiB in memory, which is unmounted when it is dropped.

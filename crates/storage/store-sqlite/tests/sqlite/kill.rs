@@ -5,10 +5,8 @@
 
 use crate::common::{scan, server};
 use charter_events::Offset;
-use charter_store::{
-    LogStore,
-    conformance::{EventWriter, batch_of},
-};
+use charter_store::LogStore;
+use charter_store_conformance::{EventWriter, batch_of};
 use std::{
     io::{BufRead, BufReader, Write},
     process::{Command, Stdio},

@@ -4,8 +4,9 @@ use crate::common::{fill, raw, reader, run, scan, server};
 use charter_events::Offset;
 use charter_store::{
     FaultKind, LogStore, SecretStore, SecretWrite, Snapshot, SnapshotFilter, SnapshotHeader, SnapshotStore,
-    StoreError, UserKey, conformance::append_command,
+    StoreError, UserKey,
 };
+use charter_store_conformance::append_command;
 use charter_store_sqlite::{Access, SqliteStore};
 use std::fs;
 
@@ -167,8 +168,8 @@ async fn append_at_an_unexpected_head_stores_nothing() {
     append_command(&*store, 2).await;
     run(&mut raw(dir.path()).await, "UPDATE log_head SET head_hash = randomblob(32)").await;
     let mut append = store.append().await.unwrap();
-    let events = charter_store::conformance::EventWriter::new(append.head()).command(1);
-    append.write(&charter_store::conformance::batch_of(events)).await.unwrap();
+    let events = charter_store_conformance::EventWriter::new(append.head()).command(1);
+    append.write(&charter_store_conformance::batch_of(events)).await.unwrap();
     let error = append.commit().await.unwrap_err();
     assert!(matches!(error, StoreError::HeadMoved { .. }), "{error}");
     assert_eq!(store.read(Offset::ZERO, 10).await.unwrap().len(), 2);
@@ -200,8 +201,8 @@ async fn closing_rolls_back_the_open_append_and_unlocks_the_folder() {
     let dir = tempfile::tempdir().unwrap();
     let store = server(dir.path()).await;
     let mut append = store.append().await.unwrap();
-    let events = charter_store::conformance::EventWriter::new(append.head()).command(1);
-    append.write(&charter_store::conformance::batch_of(events)).await.unwrap();
+    let events = charter_store_conformance::EventWriter::new(append.head()).command(1);
+    append.write(&charter_store_conformance::batch_of(events)).await.unwrap();
     store.close().await;
     assert!(matches!(append.commit().await.unwrap_err(), StoreError::Closed));
     assert!(matches!(store.append().await.map(drop).unwrap_err(), StoreError::Closed));

@@ -2,10 +2,8 @@
 
 use crate::common::{fill, raw, run, server};
 use charter_events::Offset;
-use charter_store::{
-    LogStore, StoreError,
-    conformance::{EventWriter, batch_of},
-};
+use charter_store::{LogStore, StoreError};
+use charter_store_conformance::{EventWriter, batch_of};
 
 #[tokio::test]
 async fn append_with_a_stale_cached_head_stores_nothing() {

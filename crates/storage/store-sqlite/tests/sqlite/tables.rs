@@ -2,9 +2,8 @@
 
 use crate::common::{reader, run, server};
 use charter_events::{Hash, Offset, Timestamp};
-use charter_store::{
-    Checkpoint, Filter, GenerationRef, LogStore, Query, StoreError, TableStore, conformance::append_command,
-};
+use charter_store::{Checkpoint, Filter, GenerationRef, LogStore, Query, StoreError, TableStore};
+use charter_store_conformance::append_command;
 use charter_store_sqlite::SqliteStore;
 use charter_tables::{Changes, Column, Kind, Spec, TableSpec, Value};
 use sqlx::{ConnectOptions, Row, SqliteConnection, sqlite::SqliteConnectOptions};

@@ -2,10 +2,8 @@
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
 use charter_events::{Actor, CommandId, EventId, Hash, LogId, Offset, StoredEvent, Timestamp, UserId, Via};
-use charter_store::{
-    chain::{Verifier, empty},
-    conformance::{EventWriter, group_renamed, meta},
-};
+use charter_store::chain::{Verifier, empty};
+use charter_store_conformance::{EventWriter, group_renamed, meta};
 
 const EVENTS: usize = 1_000;
 

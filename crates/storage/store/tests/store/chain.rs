@@ -9,8 +9,8 @@ use charter_events::{
 use charter_store::{
     COMMAND_EVENTS_MAX, Chain, ChainError, Fault, FaultKind,
     chain::{Verifier, empty, hash, verify, write_record},
-    conformance::{EventWriter, IdCounter, group_renamed, meta, sample_time},
 };
+use charter_store_conformance::{EventWriter, IdCounter, group_renamed, meta, sample_time};
 
 const LOG: LogId = LogId::from_u128(1);
 

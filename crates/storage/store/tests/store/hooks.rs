@@ -1,9 +1,7 @@
 //! Failures and pauses of the store in memory on demand.
 
-use charter_store::{
-    LogStore, MemoryStore, PausePoint, StoreError,
-    conformance::{EventWriter, append_command, batch_of},
-};
+use charter_store::{LogStore, MemoryStore, PausePoint, StoreError};
+use charter_store_conformance::{EventWriter, append_command, batch_of};
 
 #[tokio::test]
 async fn next_commit_is_lost_or_stored_as_requested() {

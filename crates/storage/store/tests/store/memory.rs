@@ -1,6 +1,7 @@
 //! The store in memory passes the conformance suite.
 
-use charter_store::{MemoryStore, Store, conformance};
+use charter_store::{MemoryStore, Store};
+use charter_store_conformance as conformance;
 use std::sync::Arc;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

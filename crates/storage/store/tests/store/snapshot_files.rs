@@ -4,8 +4,9 @@
 use charter_events::Offset;
 use charter_store::{
     LogStore, MemoryStore, SNAPSHOTS_KEPT, Snapshot, SnapshotFilter, SnapshotHeader, StoreError, causes,
-    conformance::append_command, snapshot_files::SnapshotFiles,
+    snapshot_files::SnapshotFiles,
 };
+use charter_store_conformance::append_command;
 use std::{fs, path::PathBuf};
 
 struct Fixture {

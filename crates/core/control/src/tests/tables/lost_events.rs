@@ -12,10 +12,8 @@ use crate::{
     tests::{faulty_store::FaultyStore, fleet::start_server},
 };
 use charter_events::{Offset, StoredEvent};
-use charter_store::{
-    GenerationRef, LogStore, MemoryStore, ServerStore, Store, TableFault, TableStore, Task,
-    conformance::batch_of,
-};
+use charter_store::{GenerationRef, LogStore, MemoryStore, ServerStore, Store, TableFault, TableStore, Task};
+use charter_store_conformance::batch_of;
 use charter_store_sqlite::{Access, SqliteStore};
 use std::{
     sync::{
