@@ -3,10 +3,11 @@
 
 use crate::{
     Progress, ToolError, export_cloudevents, export_ocsf,
+    line_format::{LineFormat, damaged, event_json, write_json},
     ndjson::{FORMAT, Header},
 };
-use charter_events::{EventJson, Head, Offset, StoredEvent};
-use charter_store::{Fault, FaultKind, LogStore, Pages, chain::Verifier};
+use charter_events::{Head, Offset, StoredEvent};
+use charter_store::{FaultKind, LogStore, Pages, chain::Verifier};
 use std::io::Write;
 
 /// The format of the lines.
@@ -19,12 +20,6 @@ pub enum Format {
     CloudEvents,
     /// Open Cybersecurity Schema Framework, version [`OCSF_VERSION`](export_ocsf::OCSF_VERSION).
     Ocsf,
-}
-
-/// Formats events as lines.
-pub(crate) trait LineFormat: Send {
-    /// Writes an event as JSON, without the line break.
-    fn write(&mut self, event: &StoredEvent, out: &mut (dyn Write + Send)) -> Result<(), ToolError>;
 }
 
 /// Exports the log up to its current head and verifies the chain, so that a damaged log is not exported as a valid one.
@@ -102,20 +97,4 @@ impl LineFormat for CharterLines {
     fn write(&mut self, event: &StoredEvent, out: &mut (dyn Write + Send)) -> Result<(), ToolError> {
         write_json(out, &event_json(event)?)
     }
-}
-
-/// Converts an event to a JSON object. Fails if its payload is damaged.
-pub(crate) fn event_json(event: &StoredEvent) -> Result<EventJson<'_>, ToolError> {
-    EventJson::new(event).map_err(|error| damaged(event.offset, FaultKind::Unreadable(error.to_string())))
-}
-
-fn damaged(offset: Offset, what: FaultKind) -> ToolError {
-    ToolError::Store(Fault::new(offset, what).into())
-}
-
-pub(crate) fn write_json(
-    out: &mut (dyn Write + Send),
-    line: &impl serde::Serialize,
-) -> Result<(), ToolError> {
-    Ok(serde_json::to_writer(&mut *out, line).map_err(std::io::Error::from)?)
 }

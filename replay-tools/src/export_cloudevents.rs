@@ -4,7 +4,7 @@
 
 use crate::{
     ToolError,
-    export::{LineFormat, event_json, write_json},
+    line_format::{LineFormat, event_json, write_json},
 };
 use charter_events::{EventId, EventJson, Hash, LogId, StoredEvent, Timestamp};
 use serde::Serialize;

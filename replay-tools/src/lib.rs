@@ -13,6 +13,7 @@ mod export_cloudevents;
 pub mod export_ocsf;
 pub mod import;
 pub mod inventory;
+mod line_format;
 pub mod ndjson;
 pub mod prove;
 pub mod rebuild;

@@ -9,7 +9,7 @@ mod entities;
 
 use crate::{
     ToolError,
-    export::{LineFormat, write_json},
+    line_format::{LineFormat, write_json},
 };
 use charter_events::{
     Actor, CommandId, CommandMeta, Event, EventId, Hash, LogId, Offset, StoredEvent, Timestamp, Via,

@@ -1,7 +1,7 @@
 //! Compares the decisions of all engines before anything is measured.
 
 use crate::{
-    baseline::Baseline,
+    baseline::{Baseline, object_index},
     facts::Facts,
     peers::{Index, casbin::Casbin, cedar::Cedar},
     questions::{Question, Workload},
@@ -63,7 +63,7 @@ pub(crate) fn show(
     };
     let micros = now.as_micros();
     compare("baseline", "all of it", counts.all, &mut |q| {
-        Ok(engines.baseline.check(q.user, q.key, q.object_index(), micros))
+        Ok(engines.baseline.check(q.user, q.key, object_index(q), micros))
     })?;
     if let Some(model) = model {
         compare("naive model", "all of it", counts.all, &mut |q| {

@@ -3,7 +3,7 @@
 
 use crate::{
     facts::{Facts, Grant, Grantee},
-    questions::CheckRequest,
+    questions::{CheckRequest, Question},
 };
 use charter_events::{Affects, ChildTypes, PermissionKey, Reach, Scope, Timestamp};
 use std::{
@@ -13,7 +13,12 @@ use std::{
 
 const NONE: u32 = u32::MAX;
 /// The global scope, in place of an object.
-pub(crate) const GLOBAL: u32 = NONE;
+const GLOBAL: u32 = NONE;
+
+/// Returns the index of a question's object in the arrays.
+pub(crate) fn object_index(question: &Question) -> u32 {
+    question.object.unwrap_or(GLOBAL)
+}
 const DENIES: u32 = 1;
 const TO_GROUP: u32 = 1 << 1;
 /// The grant has a start, an end or a limited reach, which is stored in `terms`.

@@ -52,7 +52,7 @@ pub(crate) fn in_each_database(
 ) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     if world.options.databases.contains(&DatabaseKind::Sqlite) {
-        let folder = world.copy_of(&world.log()?)?;
+        let folder = world.copy_of(&data_folder(world)?)?;
         runtime.block_on(async {
             let store = SqliteStore::open(folder.path(), charter_store_sqlite::Access::Server).await?;
             let store: Arc<dyn Store> = store;
@@ -85,8 +85,12 @@ pub(crate) fn in_each_database(
     })
 }
 
-/// Writes a world's log into a new data folder.
-pub(crate) fn generate(world: &World<'_>, folder: &Path) -> anyhow::Result<()> {
+/// Returns a data folder with a world's log alone. Measurements that change it work on a copy.
+pub(crate) fn data_folder(world: &World<'_>) -> anyhow::Result<PathBuf> {
+    world.once("log", |folder| generate(world, folder))
+}
+
+fn generate(world: &World<'_>, folder: &Path) -> anyhow::Result<()> {
     tokio::runtime::Runtime::new()?.block_on(async {
         let store = SqliteStore::open(folder, charter_store_sqlite::Access::Server).await?;
         write(store.as_ref(), world.workload().events()).await.context("write the log")?;

@@ -1,6 +1,6 @@
 //! The workloads of the benchmark, and their questions.
 
-use crate::{baseline, facts::Facts};
+use crate::facts::Facts;
 use charter_events::{Event, EventMeta, PermissionKey, Scope, Timestamp, UserId};
 use charter_testkit::{
     at,
@@ -31,13 +31,6 @@ pub(crate) struct CheckRequest {
     pub(crate) user: UserId,
     pub(crate) key: PermissionKey,
     pub(crate) scope: Scope,
-}
-
-impl Question {
-    /// Returns the object's index for the baseline.
-    pub(crate) fn object_index(&self) -> u32 {
-        self.object.unwrap_or(baseline::GLOBAL)
-    }
 }
 
 impl Workload {

@@ -2,7 +2,7 @@
 
 use crate::{
     agreement::{self, Counts, Engines},
-    baseline::{Baseline, Numbers},
+    baseline::{Baseline, Numbers, object_index},
     charter::{self, Kind, Writer},
     child,
     facts::Facts,
@@ -133,7 +133,7 @@ impl Samples {
         let mut samples = Self::default();
         for _ in 0..REPEATS {
             let floor = measure::each(questions, PASSES, |q| {
-                black_box(baseline.check(black_box(q.user), q.key, q.object_index(), micros));
+                black_box(baseline.check(black_box(q.user), q.key, object_index(q), micros));
             });
             let floor_by_ids = measure::each(questions, PASSES, |q| {
                 let (user, key, object) = numbers.of(&q.request);

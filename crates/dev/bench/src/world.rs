@@ -1,6 +1,6 @@
 //! One size of the workload, with the files that its measurements share.
 
-use crate::{logs, questions::Workload};
+use crate::questions::Workload;
 use anyhow::Context;
 use charter_testkit::workload::Size;
 use std::{
@@ -70,11 +70,6 @@ impl<'a> World<'a> {
             }
         }
         Ok(())
-    }
-
-    /// Returns a data folder with the log alone. Measurements that change it work on a copy.
-    pub(crate) fn log(&self) -> anyhow::Result<PathBuf> {
-        self.once("log", |folder| logs::generate(self, folder))
     }
 
     /// Returns a folder that is filled at its first use. It gets its name only when it is complete.

@@ -1,11 +1,10 @@
 //! Creates databases with the two roles of an installation: the owner, which migrates the database, and the server's.
 
-use crate::{find, shared_postgres};
+use crate::find;
 use anyhow::{Context, ensure};
 use std::{
     io::Write,
     process::{Command, Stdio},
-    sync::atomic::{AtomicU32, Ordering},
 };
 
 /// A database of a PostgreSQL server. It is empty when it is created.
@@ -45,19 +44,6 @@ impl Database {
             server_url: url("server"),
             server_role: format!("{name}_server"),
         })
-    }
-
-    /// Creates a new database on the server that the test run shares.
-    ///
-    /// # Errors
-    /// As [`shared_postgres`] and [`Database::make`].
-    pub fn fresh(prefix: &str) -> anyhow::Result<Self> {
-        static COUNTER: AtomicU32 = AtomicU32::new(0);
-        let number = COUNTER.fetch_add(1, Ordering::Relaxed);
-        // Process ids are reused in a long test run, so the time is added.
-        let micros =
-            std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH)?.as_micros() % 1_000_000_000;
-        Self::make(&shared_postgres()?, &format!("{prefix}_{}_{micros}_{number}", std::process::id()))
     }
 
     /// Returns the superuser's URL of this database.

@@ -90,12 +90,6 @@ pub(crate) fn seaweedfs() -> anyhow::Result<PathBuf> {
     program.canonicalize().with_context(|| format!("CHARTER_SEAWEEDFS: {} is missing", program.display()))
 }
 
-/// Returns the checkout that this crate was built from.
-pub(crate) fn checkout() -> PathBuf {
-    let here = Path::new(env!("CARGO_MANIFEST_DIR"));
-    here.ancestors().nth(3).unwrap_or(here).to_path_buf()
-}
-
 fn nats_version(program: &Path) -> Option<(u32, u32)> {
     let output = Command::new(program).arg("--version").output().ok()?;
     version_in(&String::from_utf8(output.stdout).ok()?)

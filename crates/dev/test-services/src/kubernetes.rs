@@ -1,9 +1,8 @@
 //! A Kubernetes control plane without nodes: etcd, the API server and the controller manager.
 
 use crate::{
-    find::checkout,
     process::free_port,
-    tool::{Tool, path_with_tools},
+    tool::{Tool, checkout, path_with_tools},
 };
 use anyhow::{Context, ensure};
 use std::{

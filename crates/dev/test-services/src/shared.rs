@@ -1,7 +1,10 @@
 //! Servers that a whole test run shares, so that tests don't have to wait for their own.
 
-use crate::{Nats, Postgres};
-use std::sync::{Mutex, PoisonError};
+use crate::{Database, Nats, Postgres};
+use std::sync::{
+    Mutex, PoisonError,
+    atomic::{AtomicU32, Ordering},
+};
 
 /// The variable with the superuser's URL of the test run's PostgreSQL server.
 pub(crate) const POSTGRES_VARIABLE: &str = "CHARTER_TEST_POSTGRES_URL";
@@ -26,6 +29,21 @@ pub fn shared_postgres() -> anyhow::Result<String> {
 pub fn shared_nats() -> anyhow::Result<String> {
     static SERVER: Mutex<Option<Nats>> = Mutex::new(None);
     named_or(NATS_VARIABLE, &SERVER, Nats::start, Nats::url)
+}
+
+impl Database {
+    /// Creates a new database on the server that the test run shares.
+    ///
+    /// # Errors
+    /// As [`shared_postgres`] and [`Database::make`].
+    pub fn fresh(prefix: &str) -> anyhow::Result<Self> {
+        static COUNTER: AtomicU32 = AtomicU32::new(0);
+        let number = COUNTER.fetch_add(1, Ordering::Relaxed);
+        // Process ids are reused in a long test run, so the time is added.
+        let micros =
+            std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH)?.as_micros() % 1_000_000_000;
+        Self::make(&shared_postgres()?, &format!("{prefix}_{}_{micros}_{number}", std::process::id()))
+    }
 }
 
 /// Returns the URL in a variable, or starts a server. The server is held in a static, which is never dropped, so the

@@ -1,8 +1,11 @@
 //! The tools of `tests/tools/tools.sh` that tests ask for, and where `make setup` puts them.
 
-use crate::find::checkout;
 use anyhow::{Context, bail};
-use std::{ffi::OsString, io::ErrorKind, path::PathBuf};
+use std::{
+    ffi::OsString,
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
 
 /// Names the file from which `tests/tools/record.sh` learns that a test lacked a tool.
 const LACKS_VARIABLE: &str = "CHARTER_TEST_LACKS";
@@ -64,6 +67,12 @@ impl Tool {
     pub fn folder(self) -> PathBuf {
         tools_folder().join(self.0)
     }
+}
+
+/// Returns the checkout that this crate was built from.
+pub(crate) fn checkout() -> PathBuf {
+    let here = Path::new(env!("CARGO_MANIFEST_DIR"));
+    here.ancestors().nth(3).unwrap_or(here).to_path_buf()
 }
 
 fn tools_folder() -> PathBuf {

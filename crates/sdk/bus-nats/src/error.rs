@@ -1,8 +1,7 @@
 //! The errors of connecting and publishing. Each message is one line and names the setting to change. Must not hold a
 //! secret.
 
-use crate::stream::Fork;
-use charter_events::json::EVENT_JSON_BYTES_MAX;
+use charter_events::{Hash, Offset, json::EVENT_JSON_BYTES_MAX};
 use std::path::PathBuf;
 
 /// The space for a message's subject and headers beside the event's JSON, in bytes.
@@ -104,6 +103,24 @@ pub enum BusError {
     /// The stream holds another history than the log.
     #[error(transparent)]
     Fork(#[from] Fork),
+}
+
+/// The stream and the log hold different events: two histories have the same name. Nothing is published until an
+/// operator has removed or renamed the wrong one. Then the stream is published again.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "the stream `{stream}` holds another event than the log at offset {offset}: two histories have the same name; \
+     find out which server wrote it, then delete the stream, and it is published again"
+)]
+pub struct Fork {
+    /// The stream's name.
+    pub stream: String,
+    /// The first offset known to differ.
+    pub offset: Offset,
+    /// The log's hash at this offset; `None` if the log is shorter.
+    pub expected: Option<Hash>,
+    /// The stream's hash at this offset; `None` if the message is not a Charter event.
+    pub found: Option<Hash>,
 }
 
 impl BusError {

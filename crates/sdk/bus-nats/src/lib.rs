@@ -46,11 +46,10 @@ pub use asyncapi::{EventDoc, asyncapi};
 pub use bus::{Bus, connect, connect_later};
 pub use config::{InvalidNatsUrl, NatsConfig, NatsUrl, SERVERS_MAX};
 pub use consumer::{Consumer, ConsumerError, ConsumerOptions, EventSource, Position};
-pub use error::{BusError, HEADERS_BYTES_MAX, MESSAGE_BYTES_MAX};
+pub use error::{BusError, Fork, HEADERS_BYTES_MAX, MESSAGE_BYTES_MAX};
 pub use message::{message_id, stream_name, subject, subjects};
 pub use publisher::{Publisher, PublisherOptions};
 pub use state::StreamState;
-pub use stream::Fork;
 
 /// The former name of [`EventSource`]. A re-export, so that implementations of the old name still compile.
 pub use consumer::EventSource as Reread;

@@ -15,27 +15,9 @@ use async_nats::jetstream::{
     message::StreamMessage,
     stream::{Config, DiscardPolicy, Info, RawMessage, RetentionPolicy, StorageType},
 };
-use charter_events::{Hash, LogId, Offset};
+use charter_events::LogId;
 use serde::Deserialize;
 use std::{num::NonZeroU64, time::Duration};
-
-/// The stream and the log hold different events: two histories have the same name. Nothing is published until an
-/// operator has removed or renamed the wrong one. Then the stream is published again.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "the stream `{stream}` holds another event than the log at offset {offset}: two histories have the same name; \
-     find out which server wrote it, then delete the stream, and it is published again"
-)]
-pub struct Fork {
-    /// The stream's name.
-    pub stream: String,
-    /// The first offset known to differ.
-    pub offset: Offset,
-    /// The log's hash at this offset; `None` if the log is shorter.
-    pub expected: Option<Hash>,
-    /// The stream's hash at this offset; `None` if the message is not a Charter event.
-    pub found: Option<Hash>,
-}
 
 /// The stream of one log.
 #[derive(Debug, Clone)]

@@ -1,5 +1,6 @@
 //! Maps PostgreSQL's errors to those of the ports, and decides after which errors a connection is still usable.
 
+use crate::SecretUrl;
 use charter_events::Offset;
 use charter_store::{Fault, FaultKind, StoreError};
 use sqlx::postgres::{PgDatabaseError, PgSeverity};
@@ -97,4 +98,9 @@ pub(crate) async fn within<T>(
         let why = format!("no answer from the database within {} s", limit.as_secs());
         Err(sqlx::Error::Io(io::Error::new(io::ErrorKind::TimedOut, why)))
     })
+}
+
+/// Makes the error for a database that can't be opened.
+pub(crate) fn not_a_store(url: &SecretUrl, why: impl Into<String>) -> StoreError {
+    StoreError::NotAStore { place: url.to_string(), why: why.into(), source: None }
 }

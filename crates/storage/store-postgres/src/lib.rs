@@ -8,11 +8,14 @@
 
 mod append;
 mod connect;
+mod connection_limits;
 mod credentials;
 mod error;
+mod first_connection;
 mod idempotency;
 mod insert;
 mod leadership;
+mod log;
 mod notify;
 mod opening;
 mod pool;

@@ -1,42 +1,20 @@
-//! Opening and closing a store. Each failed check results in an error of one line that says what to change.
+//! Opening and closing a store.
 
 use crate::{
     Access, PostgresStore, SCHEMA_VERSION, SecretUrl,
     connect::{self, ConnectionPurpose, Route},
-    error,
+    connection_limits::{
+        CREDENTIALS_MAX, METADATA_CONNECTIONS_MAX, QUICK_READS_MAX, READERS_MAX, SEARCHES_MAX, TABLES_MAX,
+    },
+    first_connection,
     notify::Notifier,
     pool::ConnectionPool,
-    pooler, privileges, schema,
+    privileges, schema,
     tables::Tables,
     writer::Writer,
 };
 use charter_store::{StoreError, TAIL_EVENTS, causes, snapshot_files::SnapshotFiles, verify};
-use sqlx::{PgConnection, Row};
-use std::{io, path::Path, sync::Arc, time::Duration};
-
-/// The most connections for each purpose.
-const READERS_MAX: usize = 6;
-const QUICK_READS_MAX: usize = 2;
-const CREDENTIALS_MAX: usize = 4;
-const SEARCHES_MAX: usize = 3;
-const METADATA_CONNECTIONS_MAX: usize = 2;
-/// One updates the tables, one rebuilds them, one compares them, one stores their progress.
-const TABLES_MAX: usize = 4;
-/// The most connections of one server, including those of the writer, the notifier, the listener and three leaderships.
-const CONNECTIONS_MAX: usize = READERS_MAX
-    + QUICK_READS_MAX
-    + CREDENTIALS_MAX
-    + SEARCHES_MAX
-    + METADATA_CONNECTIONS_MAX
-    + TABLES_MAX
-    + 6;
-/// The time limit for all checks before a store is opened.
-const OPENING_SECONDS_MAX: u64 = 30;
-
-/// The oldest supported version of PostgreSQL.
-const MAJOR_OLDEST: i32 = 13;
-/// The first version that can end an idle session.
-const MAJOR_WITH_IDLE_LIMIT: i32 = 14;
+use std::{path::Path, sync::Arc};
 
 impl PostgresStore {
     /// Opens the store in a database; `snapshots` is the folder of this server's snapshots.
@@ -49,7 +27,7 @@ impl PostgresStore {
     /// privileges; [`StoreError::NeedsMigration`], [`StoreError::TooNew`], [`StoreError::Damaged`],
     /// [`StoreError::Unavailable`].
     pub async fn open(url: &SecretUrl, snapshots: &Path, access: Access) -> Result<Arc<Self>, StoreError> {
-        with_opening_timeout(check(url, access)).await?;
+        first_connection::with_timeout(check(url, access)).await?;
         let writes = access == Access::Server;
         let route = |purpose| Route::new(url, purpose, access);
         let store = Arc::new(Self {
@@ -92,8 +70,8 @@ impl PostgresStore {
 
 /// Checks the database before a store is opened.
 async fn check(url: &SecretUrl, access: Access) -> Result<(), StoreError> {
-    let mut connection = self::connect(url, ConnectionPurpose::Read, access).await?;
-    check_server(&mut connection, url).await?;
+    let mut connection = first_connection::open(url, ConnectionPurpose::Read, access).await?;
+    first_connection::check_server(&mut connection, url).await?;
     let found = schema::supported_version(&mut connection, url).await?;
     if found < SCHEMA_VERSION {
         return Err(StoreError::NeedsMigration { found, known: SCHEMA_VERSION });
@@ -111,128 +89,4 @@ async fn check(url: &SecretUrl, access: Access) -> Result<(), StoreError> {
     }
     connect::close(connection).await;
     Ok(())
-}
-
-/// Runs a check with a time limit, because a server may accept a connection and never respond.
-pub(crate) async fn with_opening_timeout<T>(
-    work: impl Future<Output = Result<T, StoreError>>,
-) -> Result<T, StoreError> {
-    let timed_out =
-        StoreError::Unavailable { what: "the database stopped responding while it was opened", source: None };
-    let limit = Duration::from_secs(OPENING_SECONDS_MAX);
-    tokio::time::timeout(limit, work).await.unwrap_or(Err(timed_out))
-}
-
-/// Opens the first connection to a database. The error says what to change.
-pub(crate) async fn connect(
-    url: &SecretUrl,
-    purpose: ConnectionPurpose,
-    access: Access,
-) -> Result<PgConnection, StoreError> {
-    let route = Route::new(url, purpose, access);
-    let connecting = async {
-        let mut connection = route.connect_without_settings().await?;
-        pooler::require_own_session(&route, &mut connection).await?;
-        route.configure(&mut connection).await?;
-        Ok(connection)
-    };
-    connecting.await.map_err(|error| refused(url, error))
-}
-
-fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
-    let server = url.server();
-    let role = url.role();
-    let database = url.database();
-    let message = error::first_line(&error);
-    let tls_failed = |why: &dyn std::fmt::Display| {
-        format!(
-            "TLS with `{server}` failed ({why}): check `sslmode`; `sslrootcert=FILE` names a private authority"
-        )
-    };
-    let why = match &error {
-        sqlx::Error::Io(io) => match io.kind() {
-            io::ErrorKind::ConnectionRefused => {
-                format!(
-                    "nothing answers at `{server}`: check the host and port, and that the database is running"
-                )
-            }
-            io::ErrorKind::InvalidData => tls_failed(io),
-            io::ErrorKind::TimedOut => {
-                format!("`{server}` does not answer ({io}): check the host, port and firewall")
-            }
-            _ => format!("`{server}` can't be reached ({io}): check the host and port"),
-        },
-        sqlx::Error::Tls(tls) => tls_failed(tls),
-        sqlx::Error::Configuration(why) => why.to_string(),
-        _ => match error::code(&error) {
-            Some("28P01") => format!("the password of the role `{role}` is wrong{}", no_password(url)),
-            Some("28000") => format!("the role `{role}` can't sign in ({message}){}", no_role(url)),
-            Some("3D000") => format!("there is no database `{database}`: create it, or correct the name"),
-            Some(error::INSUFFICIENT_PRIVILEGE) => format!(
-                "the role `{role}` can't connect to the database: as its owner, run \
-                 `GRANT CONNECT ON DATABASE {database} TO {role}`"
-            ),
-            Some(error::TOO_MANY_CONNECTIONS) => format!(
-                "the database has too many connections ({message}), and a server needs up to {CONNECTIONS_MAX}: \
-                 raise the CONNECTION LIMIT of the role `{role}` or of the database, or `max_connections`"
-            ),
-            _ => return error::map("connecting to the database", error),
-        },
-    };
-    not_a_store(url, why)
-}
-
-/// The end of an error message if the address has no role; otherwise empty.
-fn no_role(url: &SecretUrl) -> &'static str {
-    if url.names_role() {
-        ""
-    } else {
-        "; the address contains no role: write `postgres://ROLE:PASSWORD@HOST/NAME`"
-    }
-}
-
-/// The end of an error message if the address has no role or no password; otherwise empty.
-fn no_password(url: &SecretUrl) -> &'static str {
-    if url.names_role() && !url.names_password() { "; the address contains none" } else { no_role(url) }
-}
-
-pub(crate) async fn check_server(connection: &mut PgConnection, url: &SecretUrl) -> Result<(), StoreError> {
-    const SQL: &str = "SELECT current_setting('server_version_num')::integer, current_setting('server_encoding'), \
-                       current_setting('fsync'), current_setting('full_page_writes')";
-    let map = |e| error::map("reading the server's settings", e);
-    let row = sqlx::query(SQL).fetch_one(connection).await.map_err(map)?;
-    let version: i32 = row.try_get(0).map_err(map)?;
-    if version < MAJOR_OLDEST * 10_000 {
-        let found = version / 10_000;
-        return Err(not_a_store(
-            url,
-            format!("PostgreSQL {found} is too old: version {MAJOR_OLDEST} or later is needed"),
-        ));
-    }
-    if version < MAJOR_WITH_IDLE_LIMIT * 10_000 {
-        tracing::warn!(
-            "before PostgreSQL {MAJOR_WITH_IDLE_LIMIT}, a server that is paused keeps its leaderships"
-        );
-    }
-    let encoding: &str = row.try_get(1).map_err(map)?;
-    if encoding != "UTF8" {
-        let why = format!(
-            "the encoding of the database is {encoding}: create it with `ENCODING 'UTF8' TEMPLATE template0`"
-        );
-        return Err(not_a_store(url, why));
-    }
-    for (index, setting) in [(2, "fsync"), (3, "full_page_writes")] {
-        if row.try_get::<&str, _>(index).map_err(map)? == "off" {
-            tracing::warn!(
-                setting,
-                "this setting of the database is off: a power failure could damage the log"
-            );
-        }
-    }
-    Ok(())
-}
-
-/// Makes the error for a database that can't be opened.
-pub(crate) fn not_a_store(url: &SecretUrl, why: impl Into<String>) -> StoreError {
-    StoreError::NotAStore { place: url.to_string(), why: why.into(), source: None }
 }

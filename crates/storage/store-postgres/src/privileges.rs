@@ -1,6 +1,6 @@
 //! The privileges of the servers' role. The owner grants them, and each server checks them when it starts.
 
-use crate::{SecretUrl, error, opening};
+use crate::{SecretUrl, error};
 use charter_store::StoreError;
 use sqlx::{AssertSqlSafe, PgConnection, raw_sql};
 
@@ -47,7 +47,7 @@ pub(crate) async fn grant(
     let Some((name, owns)) = found else {
         let why =
             format!("there is no role `{role}`: create it with `CREATE ROLE … LOGIN`, or correct the name");
-        return Err(opening::not_a_store(owner, why));
+        return Err(error::not_a_store(owner, why));
     };
     if owns {
         tracing::warn!(
@@ -109,7 +109,7 @@ pub(crate) async fn check_server(connection: &mut PgConnection, url: &SecretUrl)
                 "the role `{role}` has {privilege} on `{table}`, which no server may have: \
                  run `charter migrate`, or as the owner `REVOKE {privilege} ON {table} FROM {role}`"
             );
-            Err(opening::not_a_store(url, why))
+            Err(error::not_a_store(url, why))
         }
     }
 }
@@ -148,5 +148,5 @@ pub(crate) fn missing_privilege(url: &SecretUrl, privilege: &str, on: &str) -> S
         "the role `{role}` has no {privilege} on `{on}`: run `charter migrate`, or as the owner \
          `GRANT {privilege} ON {on} TO {role}`"
     );
-    opening::not_a_store(url, why)
+    error::not_a_store(url, why)
 }

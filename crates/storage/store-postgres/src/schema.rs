@@ -3,7 +3,7 @@
 use crate::{
     Access, Migrated, SCHEMA_VERSION, SecretUrl,
     connect::{self, ConnectionPurpose},
-    error, leadership, opening, privileges, read,
+    error, first_connection, leadership, privileges, read,
 };
 use charter_store::StoreError;
 use sqlx::{Connection, PgConnection, Row, raw_sql};
@@ -31,9 +31,10 @@ const SET_VERSION: &str = "INSERT INTO log.schema_version (version) VALUES ($1) 
 /// [`StoreError::NotAStore`] says in one line what is wrong with the address, the database or the owner's privileges;
 /// [`StoreError::TooNew`], [`StoreError::Unavailable`].
 pub async fn migrate(owner: &SecretUrl, server_role: Option<&str>) -> Result<Migrated, StoreError> {
-    let mut connection = opening::with_opening_timeout(async {
-        let mut connection = opening::connect(owner, ConnectionPurpose::Migration, Access::Server).await?;
-        opening::check_server(&mut connection, owner).await?;
+    let mut connection = first_connection::with_timeout(async {
+        let mut connection =
+            first_connection::open(owner, ConnectionPurpose::Migration, Access::Server).await?;
+        first_connection::check_server(&mut connection, owner).await?;
         Ok(connection)
     })
     .await?;
@@ -102,7 +103,7 @@ fn not_allowed(owner: &SecretUrl, what: &'static str, error: sqlx::Error) -> Sto
         return error::map(what, error);
     }
     let role = owner.role();
-    opening::not_a_store(
+    error::not_a_store(
         owner,
         format!(
             "the role `{role}` may not change it ({}): put the address with the owner into `CHARTER_MIGRATION_URL`",
@@ -116,8 +117,8 @@ fn not_allowed(owner: &SecretUrl, what: &'static str, error: sqlx::Error) -> Sto
 /// # Errors
 /// As [`migrate`].
 pub async fn schema_version(url: &SecretUrl) -> Result<i64, StoreError> {
-    opening::with_opening_timeout(async {
-        let mut connection = opening::connect(url, ConnectionPurpose::Read, Access::ReadOnly).await?;
+    first_connection::with_timeout(async {
+        let mut connection = first_connection::open(url, ConnectionPurpose::Read, Access::ReadOnly).await?;
         let found = raw_version(&mut connection, url).await;
         connect::close(connection).await;
         found
@@ -133,8 +134,8 @@ pub async fn may_migrate(url: &SecretUrl) -> Result<bool, StoreError> {
     const SQL: &str = "SELECT coalesce( \
          (SELECT pg_has_role(nspowner, 'USAGE') FROM pg_namespace WHERE nspname = 'log'), \
          has_database_privilege(current_database(), 'CREATE'))";
-    opening::with_opening_timeout(async {
-        let mut connection = opening::connect(url, ConnectionPurpose::Read, Access::ReadOnly).await?;
+    first_connection::with_timeout(async {
+        let mut connection = first_connection::open(url, ConnectionPurpose::Read, Access::ReadOnly).await?;
         let may = sqlx::query_scalar(SQL).fetch_one(&mut connection).await;
         connect::close(connection).await;
         may.map_err(|e| error::map("checking who owns the schema", e))
@@ -171,7 +172,7 @@ async fn raw_version(connection: &mut PgConnection, url: &SecretUrl) -> Result<i
         (false, 0) => return Ok(0),
         (false, _) => {
             let why = "its schema `log` belongs to another program: use a separate database for Charter";
-            return Err(opening::not_a_store(url, why));
+            return Err(error::not_a_store(url, why));
         }
         (true, _) if !usable => return Err(privileges::missing_privilege(url, "USAGE", "SCHEMA log")),
         (true, _) => {}

@@ -9,7 +9,7 @@ use super::{
     server::{Server, object_name},
 };
 use crate::{
-    baseline::Baseline,
+    baseline::{Baseline, object_index},
     facts::Facts,
     measure::{Spread, count, ratio, shown},
     peers::Index,
@@ -67,7 +67,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let questions = workload.questions(&facts, world.options.seed, QUESTIONS)?;
     let baseline = Baseline::new(&facts);
     let index = Index::new(&facts, workload.now());
-    let expect = |q: &Question| baseline.check(q.user, q.key, q.object_index(), workload.now().as_micros());
+    let expect = |q: &Question| baseline.check(q.user, q.key, object_index(q), workload.now().as_micros());
 
     let server = Server::start(world, &[])?;
     let rbac = RbacW::new(world.size, world.options.seed);

@@ -4,7 +4,10 @@ use super::{
     client::{Client, request},
     process::Process,
 };
-use crate::world::{World, copy_folder};
+use crate::{
+    logs,
+    world::{World, copy_folder},
+};
 use anyhow::{Context, ensure};
 use charter_testkit::workload::{OBJECT_TYPE, RbacW};
 use serde_json::Value;
@@ -33,7 +36,7 @@ impl Server {
     /// Starts a server on a copy of the world's installation, with further options.
     pub(super) fn start(world: &World<'_>, options: &[&str]) -> anyhow::Result<Self> {
         let with_log = |folder: &Path| {
-            copy_folder(&world.log()?, folder)?;
+            copy_folder(&logs::data_folder(world)?, folder)?;
             install(folder, &[])
         };
         Self::on(world.copy_of(&world.once("installation", with_log)?)?, options)

@@ -2,6 +2,7 @@
 
 use super::server::serve;
 use crate::{
+    logs,
     measure::{Spread, shown},
     report::Report,
     world::World,
@@ -22,7 +23,7 @@ struct Starts {
 
 /// Measures both kinds of start.
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
-    let data = world.copy_of(&world.log()?)?;
+    let data = world.copy_of(&logs::data_folder(world)?)?;
     let snapshots = data.path().join("snapshots");
     let has_snapshot = || snapshots.read_dir().is_ok_and(|mut files| files.next().is_some());
     let repeats = world.options.repeats;
