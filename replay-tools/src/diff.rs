@@ -26,7 +26,8 @@ pub struct Comparison {
 /// As [`as_of`]; any error of `filter`.
 pub async fn diff<E: From<ToolError>>(
     log: &dyn LogStore,
-    (from, to): (AsOf, AsOf),
+    from: AsOf,
+    to: AsOf,
     now: Timestamp,
     filter: impl FnOnce(&HistoricalPolicy, &HistoricalPolicy) -> Result<DiffFilter, E> + Send,
     bounds: DiffBounds,

@@ -58,7 +58,8 @@ pub fn check(
 /// changed since the check; [`ToolError::Store`], [`ToolError::File`].
 pub async fn import<F: Read + Seek + Send + ?Sized>(
     log: &dyn LogStore,
-    (file, checked): (&mut F, Checked),
+    file: &mut F,
+    checked: Checked,
     progress: impl FnMut(Progress) + Send,
 ) -> Result<Head, ToolError> {
     file.seek(SeekFrom::Start(0))?;

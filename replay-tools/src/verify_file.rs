@@ -129,7 +129,8 @@ pub fn verify_file(
         verifier.event(&event);
         // An invalid later line matters more than an event that this build can't apply.
         if let Some(Err(error)) = policy.as_mut().map(|policy| apply(policy, &event)) {
-            (policy, fold_error) = (None, Some(error));
+            policy = None;
+            fold_error = Some(error);
         }
         events = events.saturating_add(1);
         if events.is_multiple_of(PROGRESS_EVERY) {

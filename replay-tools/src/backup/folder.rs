@@ -126,7 +126,7 @@ impl BackupFolder {
         let path = self.keys_file(store.head().await?.log_id);
         let Some(mut input) = open_if_exists(&path)? else { return Ok(Vec::new()) };
         let mut key_file = read_keys(&mut input).map_err(|error| keys_at(&path, error))?;
-        require_ours(&path, (key_file.log_id, key_file.head, key_file.head_hash), store).await?;
+        require_ours(&path, key_file.log_id, key_file.head, key_file.head_hash, store).await?;
         let mut after = None;
         loop {
             let page = store.user_keys_after(after, EXPORT_ROWS_MAX).await?;
@@ -195,7 +195,7 @@ impl BackupFolder {
         if let Some(mut input) = open_if_exists(&path)? {
             let Header { log_id, head, head_hash, .. } =
                 read_first(&mut input).map_err(|error| keys_at(&path, error))?;
-            require_ours(&path, (log_id, head, head_hash), store).await?;
+            require_ours(&path, log_id, head, head_hash, store).await?;
         }
         let unfinished = with_suffix(&path, ".new");
         let done = async {
@@ -264,7 +264,9 @@ fn keys_at(path: &Path, error: BackupError) -> BackupError {
 /// same log id as the original installation, and their histories differ after the backup.
 async fn require_ours(
     path: &Path,
-    (log_id, head, hash): (LogId, Offset, Hash),
+    log_id: LogId,
+    head: Offset,
+    hash: Hash,
     store: &dyn Store,
 ) -> Result<(), BackupError> {
     // Read after the file, so a file of this history is never ahead.

@@ -61,7 +61,8 @@ pub struct Restored {
 /// then.
 pub async fn restore<F: Read + Seek + Send>(
     store: &dyn Store,
-    (file, verified): (&mut F, Verified),
+    file: &mut F,
+    verified: Verified,
     options: &Options,
     now: Timestamp,
     progress: ProgressCallback<'_>,

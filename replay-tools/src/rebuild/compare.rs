@@ -48,6 +48,13 @@ pub struct Difference {
     pub in_rebuilt: bool,
 }
 
+/// A generation, and the store that has it.
+#[derive(Clone, Copy)]
+pub(super) struct StoredGeneration<'a> {
+    pub(super) store: &'a dyn TableStore,
+    pub(super) target: GenerationRef,
+}
+
 /// Reads the rows of one table in order of their keys, a page at a time.
 struct Rows<'a> {
     store: &'a dyn TableStore,
@@ -60,7 +67,8 @@ struct Rows<'a> {
 }
 
 impl<'a> Rows<'a> {
-    fn new((store, target): (&'a dyn TableStore, GenerationRef), table: usize, key: usize) -> Self {
+    fn new(generation: StoredGeneration<'a>, table: usize, key: usize) -> Self {
+        let StoredGeneration { store, target } = generation;
         Self { store, target, table, key, page: VecDeque::new(), last: None, ended: false }
     }
 
@@ -83,12 +91,12 @@ impl<'a> Rows<'a> {
 
 /// Compares all tables of two generations.
 pub(super) async fn rows(
-    live: (&dyn TableStore, GenerationRef),
-    rebuilt: (&dyn TableStore, GenerationRef),
+    live: StoredGeneration<'_>,
+    rebuilt: StoredGeneration<'_>,
 ) -> Result<TableComparison, ToolError> {
     let mut differences = Vec::new();
     let mut more = 0_u64;
-    for (index, table) in live.1.spec.tables.iter().enumerate() {
+    for (index, table) in live.target.spec.tables.iter().enumerate() {
         let mut live = Rows::new(live, index, table.key);
         let mut rebuilt = Rows::new(rebuilt, index, table.key);
         while let Some(difference) = next(table, &mut live, &mut rebuilt).await? {

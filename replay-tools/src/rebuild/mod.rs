@@ -123,7 +123,9 @@ async fn follow(
                 at.offset
             )));
         }
-        let compared = compare::rows((live, target), (fresh, builder.target())).await?;
+        let served = compare::StoredGeneration { store: live, target };
+        let rebuilt = compare::StoredGeneration { store: fresh, target: builder.target() };
+        let compared = compare::rows(served, rebuilt).await?;
         if generation(live, target).await?.checkpoint == at {
             return Ok(compared);
         }

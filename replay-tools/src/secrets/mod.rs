@@ -59,7 +59,7 @@ impl SecretsWriter<'_> {
             let page = store.user_keys_after(after, EXPORT_ROWS_MAX).await?;
             let Some((last, _)) = page.last() else { return Ok(()) };
             after = Some(*last);
-            self.rows(page.into_iter().map(Row::user_key))?;
+            self.rows(page.into_iter().map(|(user, key)| Row::user_key(user, &key)))?;
         }
     }
 
@@ -69,7 +69,7 @@ impl SecretsWriter<'_> {
             let page = store.passwords_after(after, EXPORT_ROWS_MAX).await?;
             let Some((last, _)) = page.last() else { return Ok(()) };
             after = Some(*last);
-            self.rows(page.into_iter().map(Row::password))?;
+            self.rows(page.into_iter().map(|(user, hash)| Row::password(user, &hash)))?;
         }
     }
 
@@ -79,7 +79,7 @@ impl SecretsWriter<'_> {
             let page = store.credentials_after(after.as_ref(), EXPORT_ROWS_MAX).await?;
             let Some((last, _)) = page.last() else { return Ok(()) };
             after = Some(last.clone());
-            self.rows(page.into_iter().map(Row::credential))?;
+            self.rows(page.into_iter().map(|(hash, row)| Row::credential(&hash, row)))?;
         }
     }
 

@@ -178,15 +178,15 @@ pub(super) enum Written {
 }
 
 impl Row {
-    pub(super) fn user_key((user, key): (UserId, UserKey)) -> Self {
+    pub(super) fn user_key(user: UserId, key: &UserKey) -> Self {
         Self::UserKey { user, key: Hex::new(key.expose()) }
     }
 
-    pub(super) fn password((user, hash): (UserId, PasswordHash)) -> Self {
+    pub(super) fn password(user: UserId, hash: &PasswordHash) -> Self {
         Self::Password { user, hash: hash.expose().to_owned() }
     }
 
-    pub(super) fn credential((hash, row): (SecretHash, CredentialRow)) -> Self {
+    pub(super) fn credential(hash: &SecretHash, row: CredentialRow) -> Self {
         let CredentialRow {
             kind,
             id,

@@ -102,7 +102,8 @@ async fn unreadable_events_are_counted() {
     let mut last = store.read(Offset::new(head.offset.get() - 1).unwrap(), 1).await.unwrap().remove(0);
     last.offset = head.offset.plus(1).unwrap();
     last.prev_hash = head.hash;
-    (last.command_index, last.command_size) = (0, 1);
+    last.command_index = 0;
+    last.command_size = 1;
     "grant.renamed".clone_into(&mut last.type_name);
     last.schema = 7;
     last.hash = chain::hash(head.log_id, &last);

@@ -115,7 +115,7 @@ fn empty() -> MemoryStore {
 
 async fn restored(store: &MemoryStore, file: &[u8], options: &Options) -> Result<Restored, BackupError> {
     let verified = verify(&mut &file[..], &mut |_| true)?;
-    restore(store, (&mut Cursor::new(file), verified), options, now(), &mut |_| true).await
+    restore(store, &mut Cursor::new(file), verified, options, now(), &mut |_| true).await
 }
 
 async fn events(store: &MemoryStore) -> Vec<StoredEvent> {
@@ -293,12 +293,12 @@ async fn restore_needs_an_empty_store_and_matching_keys() {
     let verified = || verify(&mut &file[..], &mut |_| true).unwrap();
     let options = Options::default();
     let mut input = Cursor::new(&file);
-    let stopped = restore(&copy, (&mut input, verified()), &options, now(), &mut |_| false).await;
+    let stopped = restore(&copy, &mut input, verified(), &options, now(), &mut |_| false).await;
     assert!(matches!(stopped.unwrap_err(), BackupError::Cancelled));
     assert!(is_empty(&copy).await);
     append(&store, vec![password(bob())], vec![]).await;
     let mut later = Cursor::new(backup(&store).await);
-    let swapped = restore(&copy, (&mut later, verified()), &options, now(), &mut |_| true).await;
+    let swapped = restore(&copy, &mut later, verified(), &options, now(), &mut |_| true).await;
     assert!(matches!(swapped.unwrap_err(), BackupError::Changed));
     assert!(is_empty(&copy).await);
     restored(&copy, &file, &Options::default()).await.unwrap();
@@ -320,7 +320,7 @@ async fn cancelled_restore_leaves_an_empty_store() {
         reports += 1;
         reports < 2
     };
-    let stopped = restore(&copy, (&mut input, verified()), &options, now(), &mut second).await;
+    let stopped = restore(&copy, &mut input, verified(), &options, now(), &mut second).await;
     assert!(matches!(stopped.unwrap_err(), BackupError::Cancelled));
     assert_eq!(reports, 2, "the first thousands of events were written");
     assert!(is_empty(&copy).await);

@@ -41,10 +41,9 @@ async fn sum_of_partial_diffs_equals_the_whole_diff() {
     let head = store.head().await.unwrap().offset.get();
     let filter = DiffFilter { every_place: true, ..DiffFilter::default() };
     let between = async |from: u64, to: u64| {
-        let ends = [from, to].map(|offset| AsOf::Offset(Offset::new(offset).unwrap()));
+        let [from, to] = [from, to].map(|offset| AsOf::Offset(Offset::new(offset).unwrap()));
         let filter = filter.clone();
-        let found =
-            diff(&store, ends.into(), Timestamp::MAX, |_, _| Ok::<_, ToolError>(filter), BOUNDS, |_| ());
+        let found = diff(&store, from, to, Timestamp::MAX, |_, _| Ok::<_, ToolError>(filter), BOUNDS, |_| ());
         let found = found.await.unwrap().diff;
         assert_eq!(found.ended_by, None);
         found.rows

@@ -116,7 +116,7 @@ async fn restore_into(
         true
     };
     let done =
-        restore(opened.store.as_ref(), (&mut file, verified), options, now(), &mut report_progress).await;
+        restore(opened.store.as_ref(), &mut file, verified, options, now(), &mut report_progress).await;
     bar.finish();
     done.map_err(|error| backup_failure(&error))
 }

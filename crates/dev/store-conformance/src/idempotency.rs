@@ -29,7 +29,8 @@ pub(super) async fn found_by_key(store: Arc<dyn Store>) {
         assert_eq!(find(&*store, &stored.key).await, None, "{key:?} of another caller");
     }
     let mut bare = sample_record("bare", store.head().await.unwrap());
-    (bare.created_id, bare.has_secret) = (None, false);
+    bare.created_id = None;
+    bare.has_secret = false;
     let mut append = store.append().await.unwrap();
     append.write(&Batch { idempotency_records: vec![bare.clone()], ..Batch::default() }).await.unwrap();
     let before = append.head();

@@ -115,7 +115,8 @@ async fn over_nats(shared: &Arc<Shared>, nats: &NatsConfig) -> StoppedError {
                 shared.set_error(error.to_string());
             }
         }
-        (nats_timeout, pause) = (Duration::ZERO, backoff.next_random_pause());
+        nats_timeout = Duration::ZERO;
+        pause = backoff.next_random_pause();
     }
 }
 

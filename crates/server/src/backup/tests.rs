@@ -109,7 +109,7 @@ async fn keys_file_is_not_replaced_by_restore_without_keys() {
     let verified = verify(&mut file.as_slice(), &mut |_| true).unwrap();
     let options = Options::default();
     let now = Timestamp::from_micros(2_000_000_000_000_000).unwrap();
-    restore(&copy, (&mut Cursor::new(file), verified), &options, now, &mut |_| true).await.unwrap();
+    restore(&copy, &mut Cursor::new(file), verified, &options, now, &mut |_| true).await.unwrap();
     let why = backup_error(&copy, dir.path()).await;
     assert!(why.contains("keys of 1 users that this installation does not have"), "{why}");
     assert_eq!(fs::read(dir.path().join("users.keys")).unwrap(), keys);

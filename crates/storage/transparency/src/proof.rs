@@ -104,12 +104,14 @@ pub fn check_inclusion(
         if position & 1 == 1 || position == last {
             found = node(sibling, &found);
             while position & 1 == 0 && position != 0 {
-                (position, last) = (position >> 1, last >> 1);
+                position >>= 1;
+                last >>= 1;
             }
         } else {
             found = node(&found, sibling);
         }
-        (position, last) = (position >> 1, last >> 1);
+        position >>= 1;
+        last >>= 1;
     }
     if last == 0 && found == *root { Ok(()) } else { Err(ProofError::Wrong) }
 }
@@ -119,8 +121,10 @@ pub fn check_inclusion(
 /// # Errors
 /// [`ProofError::OutOfRange`], [`ProofError::Wrong`].
 pub fn check_consistency(
-    (old, old_root): (u64, &Hash),
-    (size, root): (u64, &Hash),
+    old: u64,
+    old_root: &Hash,
+    size: u64,
+    root: &Hash,
     path: &[Hash],
 ) -> Result<(), ProofError> {
     if old > size {
@@ -139,7 +143,8 @@ pub fn check_consistency(
     let mut position = old - 1;
     let mut last = size - 1;
     while position & 1 == 1 {
-        (position, last) = (position >> 1, last >> 1);
+        position >>= 1;
+        last >>= 1;
     }
     let mut found_old = *first;
     let mut found = *first;
@@ -151,12 +156,14 @@ pub fn check_consistency(
             found_old = node(sibling, &found_old);
             found = node(sibling, &found);
             while position & 1 == 0 && position != 0 {
-                (position, last) = (position >> 1, last >> 1);
+                position >>= 1;
+                last >>= 1;
             }
         } else {
             found = node(&found, sibling);
         }
-        (position, last) = (position >> 1, last >> 1);
+        position >>= 1;
+        last >>= 1;
     }
     ensure(last == 0 && found_old == *old_root && found == *root)
 }

@@ -135,9 +135,10 @@ async fn compare(app: &App, args: &DiffArgs, log: &Log) -> Outcome<Comparison> {
     };
     let bounds = DiffBounds { rows_max: args.rows, steps_max: STEPS_MAX };
     let bar = app.out.progress("replaying", None);
-    let done =
-        diff(log.store(), ends, present, filter, bounds, |Progress { at, .. }| bar.set_position(at.get()))
-            .await;
+    let done = diff(log.store(), ends.0, ends.1, present, filter, bounds, |Progress { at, .. }| {
+        bar.set_position(at.get())
+    })
+    .await;
     bar.finish();
     done.map_err(DiffError::into_failure)
 }

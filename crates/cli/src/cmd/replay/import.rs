@@ -139,8 +139,7 @@ async fn import_files(
     }
     let bar = app.out.progress("importing", Some(log.found.head().offset.get()));
     let head =
-        import(store, (log.input.as_mut(), log.found), |Progress { at, .. }| bar.set_position(at.get()))
-            .await;
+        import(store, log.input.as_mut(), log.found, |Progress { at, .. }| bar.set_position(at.get())).await;
     bar.finish();
     let head = head.map_err(|error| ended(log.path, &error))?;
     // A server that was started in the meantime would use keys that are replaced now.

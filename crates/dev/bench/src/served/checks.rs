@@ -153,7 +153,8 @@ fn for_whole_answers(singles: &[Vec<u8>]) -> Vec<Vec<u8>> {
 fn batch_of_one_user(questions: &[Question]) -> Vec<Question> {
     let mut batch = questions.to_vec();
     for question in &mut batch {
-        (question.user, question.request.user) = (questions[0].user, questions[0].request.user);
+        question.user = questions[0].user;
+        question.request.user = questions[0].request.user;
     }
     batch
 }

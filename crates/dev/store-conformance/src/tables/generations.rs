@@ -232,7 +232,8 @@ async fn watch(store: Arc<dyn Store>, ended: Arc<AtomicBool>) -> u64 {
         assert_eq!(listed.rows.len(), 20);
         let label = Value::text(listed.checkpoint.offset.to_string());
         assert!(listed.rows.iter().all(|row| row[2] == label), "at {here:?}: {:?}", listed.rows);
-        (seen, last) = (seen + 1, here);
+        seen += 1;
+        last = here;
         tokio::task::yield_now().await;
     }
     seen

@@ -168,7 +168,8 @@ impl Consumer {
                 }
                 messages = self.subscription.next(after), if can_subscribe => self.accept_messages(messages),
                 () = self.bus.wait_for_connection(true), if self.disconnected => {
-                    (self.disconnected, self.subscribe_at) = (false, Instant::now());
+                    self.disconnected = false;
+                    self.subscribe_at = Instant::now();
                     Vec::new()
                 }
                 () = sleep_until(self.next_source_read), if self.source_read.is_none() => {
@@ -278,7 +279,8 @@ impl Consumer {
     /// Updates the state after the stream was read successfully.
     fn handle_success(&mut self, has_new_events: bool) {
         if has_new_events {
-            (self.missing, self.distrusted) = (false, false);
+            self.missing = false;
+            self.distrusted = false;
             self.stream_pause.reset();
             self.distrust_pause.reset();
         }
@@ -320,9 +322,10 @@ impl Consumer {
         metrics::counter!("charter_follower_stream_faults_total").increment(1);
         self.faults = self.faults.saturating_add(1);
         self.disconnected_since.get_or_insert_with(Instant::now);
-        (self.distrusted, self.confirm) = (true, true);
-        (self.subscribe_at, self.next_source_read) =
-            (Instant::now() + self.distrust_pause.next_pause(), Instant::now());
+        self.distrusted = true;
+        self.confirm = true;
+        self.subscribe_at = Instant::now() + self.distrust_pause.next_pause();
+        self.next_source_read = Instant::now();
     }
 
     /// Verifies an event. Returns whether it is the next one; `false` if it was already read.

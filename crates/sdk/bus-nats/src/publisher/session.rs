@@ -57,7 +57,11 @@ impl From<StoreError> for SessionError {
     }
 }
 
-type Acknowledged = (Offset, Result<PublishAck, PublishError>);
+/// The stream's response to the message of one event.
+struct Acknowledged {
+    offset: Offset,
+    response: Result<PublishAck, PublishError>,
+}
 
 pub(super) struct Session<'a> {
     bus: Bus,
@@ -128,7 +132,8 @@ impl<'a> Session<'a> {
                 "messages are missing from the stream: consumers read them from a server. Delete it to rebuild it"
             );
         }
-        (self.lacking, self.unconfirmed) = (lacking, false);
+        self.lacking = lacking;
+        self.unconfirmed = false;
         self.move_to(last).await
     }
 
@@ -271,11 +276,12 @@ impl<'a> Session<'a> {
         let publish = PublishMessage::build().headers(message.headers).payload(message.body.into());
         let sent = self.bus.jetstream().send_publish(message.subject, publish).await;
         let acknowledged = sent.map_err(|error| self.unconfirmed_error(offset, &error))?;
-        Ok(Box::pin(async move { (offset, acknowledged.await) }))
+        Ok(Box::pin(async move { Acknowledged { offset, response: acknowledged.await } }))
     }
 
-    fn acknowledge(&self, (offset, acknowledged): Acknowledged) -> Result<(), SessionError> {
-        let ack = acknowledged.map_err(|error| self.unconfirmed_error(offset, &error))?;
+    fn acknowledge(&self, acknowledged: Acknowledged) -> Result<(), SessionError> {
+        let Acknowledged { offset, response } = acknowledged;
+        let ack = response.map_err(|error| self.unconfirmed_error(offset, &error))?;
         if ack.duplicate || ack.sequence != offset.get() || ack.stream != self.stream.name() {
             let stored = if ack.duplicate { "it has stored before" } else { "it stored" };
             let why = format!("{stored} it as {} in `{}`", ack.sequence, ack.stream);

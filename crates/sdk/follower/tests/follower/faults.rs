@@ -226,7 +226,8 @@ async fn pages_are_read_if_the_server_refuses_a_stream() {
     fake.state().full = true;
     let mut config = fake.config();
     // A second attempt to open a stream would be too late.
-    (config.retry_first, config.retry_max) = (LONG * 10, LONG * 10);
+    config.retry_first = LONG * 10;
+    config.retry_max = LONG * 10;
     let follower = Follower::start(config).await.unwrap();
     for number in 0..3 {
         let more = next(&fake.state().log.clone(), &users(&[&format!("x{number}")]).pop().unwrap());

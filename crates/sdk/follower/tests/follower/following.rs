@@ -43,7 +43,8 @@ async fn follower_reaches_the_state_of_the_server() {
 async fn stream_delivers_new_events() {
     let server = Server::new().await;
     let mut config = server.config();
-    (config.check_every, config.stale_max) = (LONG, None);
+    config.check_every = LONG;
+    config.stale_max = None;
     let follower = Follower::start(config).await.unwrap();
     until("it is connected", || follower.status().connected).await;
     let mut events = follower.events();

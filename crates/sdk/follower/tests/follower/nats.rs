@@ -116,7 +116,8 @@ async fn register_user(control: &ControlPlane) -> Offset {
 async fn stream_is_followed_while_the_server_is_down() {
     for hangs in [false, true] {
         let fixture = NatsFixture::with(|config| {
-            (config.check_every, config.stale_max) = (SOON * 20, None);
+            config.check_every = SOON * 20;
+            config.stale_max = None;
             config.request_timeout = LONG * 10;
         })
         .await;
@@ -142,8 +143,10 @@ async fn stream_is_followed_while_the_server_is_down() {
 #[tokio::test]
 async fn log_is_followed_over_http_between_nats_retries() {
     let fixture = NatsFixture::with(|config| {
-        (config.check_every, config.stale_max) = (LONG, None);
-        (config.retry_first, config.retry_max) = (LONG * 10, LONG * 10);
+        config.check_every = LONG;
+        config.stale_max = None;
+        config.retry_first = LONG * 10;
+        config.retry_max = LONG * 10;
     })
     .await;
     fixture.source(Source::Nats).await;

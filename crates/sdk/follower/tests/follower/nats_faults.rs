@@ -77,7 +77,8 @@ async fn foreign_messages_on_the_stream_do_not_stop_following() {
 #[tokio::test]
 async fn forged_event_on_the_stream_is_never_confirmed() {
     let fixture = NatsFixture::with(|config| {
-        (config.check_every, config.stale_max) = (SOON * 5, Some(SOON * 100));
+        config.check_every = SOON * 5;
+        config.stale_max = Some(SOON * 100);
     })
     .await;
     fixture.source(Source::Nats).await;

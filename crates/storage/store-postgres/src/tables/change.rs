@@ -56,9 +56,9 @@ pub(super) async fn change(
     to: Checkpoint,
     changes: &Changes,
 ) -> Result<(), StoreError> {
-    let mut done = attempt(tables, target, (from, to), changes, COPIED_ROWS_MIN).await;
+    let mut done = attempt(tables, target, from, to, changes, COPIED_ROWS_MIN).await;
     if matches!(done, Err(Failure::RowExists(_))) {
-        done = attempt(tables, target, (from, to), changes, usize::MAX).await;
+        done = attempt(tables, target, from, to, changes, usize::MAX).await;
     }
     done.map_err(|(Failure::RowExists(error) | Failure::Other(error))| error)
 }
@@ -66,7 +66,8 @@ pub(super) async fn change(
 async fn attempt(
     tables: &Tables,
     target: GenerationRef,
-    (from, to): (Checkpoint, Checkpoint),
+    from: Checkpoint,
+    to: Checkpoint,
     changes: &Changes,
     copied_rows_min: usize,
 ) -> Result<(), Failure> {

@@ -119,7 +119,8 @@ impl Secrets {
                 if !self.user_keys.is_empty() {
                     return Err(StoreError::Refused("names are tagged with the installation's keys".into()));
                 }
-                (self.tag_key, self.cursor_key) = (tag_key.clone(), cursor_key.clone());
+                self.tag_key = tag_key.clone();
+                self.cursor_key = cursor_key.clone();
             }
             SecretWrite::PutSigningKey { key } => {
                 if !self.user_keys.is_empty() {

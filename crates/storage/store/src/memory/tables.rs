@@ -266,7 +266,8 @@ impl TableStore for MemoryStore {
         else {
             return Ok(false);
         };
-        (operation.state, operation.updated_at) = (to, now);
+        operation.state = to;
+        operation.updated_at = now;
         Ok(true)
     }
 

@@ -54,10 +54,11 @@ fn different_events_have_different_records() {
                 for reason in &optional {
                     for payload in texts {
                         let mut event = first();
-                        (event.type_name, event.payload) = (type_name.into(), payload.as_bytes().to_vec());
+                        event.type_name = type_name.into();
+                        event.payload = payload.as_bytes().to_vec();
                         event.command.actor = actor.clone();
-                        (event.command.request_id, event.command.reason) =
-                            (request_id.clone(), reason.clone());
+                        event.command.request_id = request_id.clone();
+                        event.command.reason = reason.clone();
                         let mut record = Vec::new();
                         write_record(LOG, &event, &mut record);
                         assert!(seen.insert(record), "{event:?}");

@@ -59,9 +59,9 @@ fn other_tile_reader_accepts_our_tiles() {
         let tiles = Tiles { tree: &tree, leaves: &leaves };
         let reader = TileHashReader::new(size, other_hash(&tree.root()), &tiles);
         for index in [0, size / 3, size / 2, size - 1] {
-            let place = tlog_tiles::stored_hash_index(0, index);
+            let stored_at = tlog_tiles::stored_hash_index(0, index);
             assert_eq!(
-                reader.read_hashes(&[place]).unwrap(),
+                reader.read_hashes(&[stored_at]).unwrap(),
                 [other_hash(&leaves[index as usize])],
                 "{index}"
             );

@@ -79,10 +79,10 @@ fn consistency_proof_is_valid_only_for_its_two_roots() {
             let path = with_tiles(&mut nodes, &leaves, |nodes| nodes.consistency(old, size)).unwrap();
             let old_root = mth(&leaves[..old as usize]);
             let root = mth(&leaves[..size as usize]);
-            check_consistency((old, &old_root), (size, &root), &path).unwrap();
+            check_consistency(old, &old_root, size, &root, &path).unwrap();
             let other = node(&old_root, &root);
             let refused = |old_root, root, path: &[Hash]| {
-                assert!(check_consistency((old, old_root), (size, root), path).is_err(), "{old} to {size}");
+                assert!(check_consistency(old, old_root, size, root, path).is_err(), "{old} to {size}");
             };
             refused(&other, &root, &path);
             if old > 0 {
