@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 /// The statistics of a log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Inventory {
-    /// The log's head.
     pub head: Head,
     /// When its first event was recorded; `None` for an empty log.
     pub began: Option<Timestamp>,
@@ -25,7 +24,6 @@ pub struct Inventory {
 /// The events of one type and version.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Kind {
-    /// The event type.
     pub type_name: String,
     /// The version of the payload.
     pub schema: u16,

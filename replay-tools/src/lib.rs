@@ -38,12 +38,7 @@ pub enum ToolError {
     Version(#[from] charter_store::as_of::ResolveVersionError),
     /// This build can't apply an event.
     #[error("the event at offset {offset} can't be replayed: {why}")]
-    Fold {
-        /// The event's offset.
-        offset: Offset,
-        /// The reason.
-        why: String,
-    },
+    Fold { offset: Offset, why: String },
     /// The file can't be read or written.
     #[error("the file can't be read or written")]
     File(#[from] std::io::Error),
@@ -52,7 +47,6 @@ pub enum ToolError {
     Line {
         /// The line's number, from 1.
         line: u64,
-        /// The reason.
         why: String,
     },
     /// The chain of the events in the file is broken.

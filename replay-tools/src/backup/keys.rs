@@ -37,7 +37,6 @@ pub struct UserKeys {
     pub head_hash: Hash,
     /// When the file was written.
     pub made_at: Timestamp,
-    /// The users' keys.
     pub keys: BTreeMap<UserId, UserKey>,
 }
 

@@ -39,7 +39,6 @@ pub enum BackupError {
     /// A file in the folder can't be created, written or renamed.
     #[error("`{path}` can't be written")]
     Folder {
-        /// The file's path.
         path: PathBuf,
         /// The error of the file system.
         #[source]
@@ -56,23 +55,19 @@ pub enum BackupError {
     Line {
         /// The line's number, from 1.
         line: u64,
-        /// The reason.
         why: String,
     },
     /// A line of the key file is invalid.
     #[error("the key file `{path}` is damaged at line {line}: {why}")]
     Keys {
-        /// The file's path.
         path: PathBuf,
         /// The line's number, from 1.
         line: u64,
-        /// The reason.
         why: String,
     },
     /// The key file belongs to another history than the store. Replacing it could destroy the only copy of keys.
     #[error("the key file `{path}` is not this installation's: {why}")]
     ForeignKeys {
-        /// The file's path.
         path: PathBuf,
         /// How this was detected.
         why: String,
@@ -87,12 +82,7 @@ pub enum BackupError {
     },
     /// This build can't apply an event.
     #[error("the event at offset {offset} can't be replayed: {why}")]
-    Replay {
-        /// The event's offset.
-        offset: Offset,
-        /// The reason.
-        why: String,
-    },
+    Replay { offset: Offset, why: String },
     /// The file changed between the verification and the restore.
     #[error("the file is not the one that was verified a moment ago")]
     Changed,

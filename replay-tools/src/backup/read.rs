@@ -29,7 +29,6 @@ pub struct Contents {
 /// A backup that can be restored.
 #[derive(Debug)]
 pub struct Verified {
-    /// Its contents.
     pub contents: Contents,
     /// The policy that results from its events.
     pub policy: Policy,
@@ -79,10 +78,14 @@ const EVENTS_BETWEEN_REPORTS: u64 = 5_000;
 pub(super) enum Entry {
     /// An event, which continues the chain.
     Event(StoredEvent),
-    /// The installation's keys.
-    Installation { tag_key: Hex, signing_key: Option<Hex> },
-    /// A password hash.
-    Password { user: UserId, hash: PasswordHash },
+    Installation {
+        tag_key: Hex,
+        signing_key: Option<Hex>,
+    },
+    Password {
+        user: UserId,
+        hash: PasswordHash,
+    },
 }
 
 /// Reads a backup line by line.

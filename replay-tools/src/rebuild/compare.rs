@@ -36,7 +36,6 @@ pub enum TableComparison {
 /// A row that differs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Difference {
-    /// The table's name.
     pub table: &'static str,
     /// The row's key, as text.
     pub key: String,

@@ -21,7 +21,6 @@ const COMPARISONS_MAX: usize = 5;
 /// A rebuilt projection.
 #[derive(Debug, Clone)]
 pub struct Rebuilt {
-    /// The projection's name.
     pub projection: &'static str,
     /// The version of its tables.
     pub version: u32,

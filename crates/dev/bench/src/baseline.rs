@@ -34,14 +34,14 @@ struct Entry {
 }
 
 #[derive(Clone, Copy)]
-struct Terms {
+struct Conditions {
     not_before: i64,
     expires_at: i64,
     affects: Affects,
     child_types: ChildTypes,
 }
 
-/// The arrays.
+/// A policy as plain arrays of integers.
 pub(crate) struct Baseline {
     /// For each object: its parent, or [`NONE`].
     parents: Vec<u32>,
@@ -51,7 +51,7 @@ pub(crate) struct Baseline {
     /// The index of each scope's first entry; the global scope is the last.
     starts: Vec<u32>,
     entries: Vec<Entry>,
-    terms: Vec<Terms>,
+    conditions: Vec<Conditions>,
     /// The index of each user's first group.
     group_starts: Vec<u32>,
     groups: Vec<u32>,
@@ -66,7 +66,6 @@ pub(crate) struct Baseline {
 }
 
 impl Baseline {
-    /// Builds the arrays.
     pub(crate) fn new(facts: &Facts) -> Self {
         let words = facts.keys.len().div_ceil(64);
         let (bits, wild_bits) = bits(facts, words);
@@ -78,7 +77,7 @@ impl Baseline {
             is_active: facts.is_active.clone(),
             starts: vec![0],
             entries: Vec::new(),
-            terms: Vec::new(),
+            conditions: Vec::new(),
             group_starts: vec![0],
             groups: Vec::new(),
             bits,
@@ -109,7 +108,7 @@ impl Baseline {
         let plain = grant.not_before.is_none() && grant.expires_at.is_none() && grant.reach == Reach::ALL;
         let flags = kind | if grant.denies { DENIES } else { 0 } | if plain { 0 } else { HAS_TERMS };
         self.entries.push(Entry { subject, what: flags | grant.content << CONTENT_SHIFT });
-        self.terms.push(Terms {
+        self.conditions.push(Conditions {
             not_before: grant.not_before.unwrap_or(Timestamp::MIN).as_micros(),
             expires_at: grant.expires_at.map_or(i64::MAX, Timestamp::as_micros),
             affects: grant.reach.affects,
@@ -173,7 +172,7 @@ impl Baseline {
     fn is_administrator(&self, user: u32, key: u32, now: i64) -> bool {
         self.wild[range(&self.wild_starts, user as usize)].iter().any(|index| {
             let content = self.entries[*index as usize].what >> CONTENT_SHIFT;
-            let terms = &self.terms[*index as usize];
+            let terms = &self.conditions[*index as usize];
             bit(&self.wild_bits, self.words, content, key)
                 && terms.not_before <= now
                 && now < terms.expires_at
@@ -211,7 +210,7 @@ impl Baseline {
     }
 
     fn counts(&self, index: usize, distance: usize, is_folder: bool, now: i64) -> bool {
-        let Terms { not_before, expires_at, affects, child_types } = self.terms[index];
+        let Conditions { not_before, expires_at, affects, child_types } = self.conditions[index];
         not_before <= now && now < expires_at && Reach { affects, child_types }.reaches(distance, is_folder)
     }
 }

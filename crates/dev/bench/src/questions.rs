@@ -11,7 +11,7 @@ use charter_testkit::{
 pub(crate) enum Workload {
     /// RBAC-W of a size.
     Rbac(RbacW),
-    /// X.
+    /// Workload X, with conflicting grants.
     Conflict(Conflict),
 }
 

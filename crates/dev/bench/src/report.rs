@@ -19,7 +19,6 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// Adds a heading.
     pub(crate) fn section(&mut self, title: &str) {
         let _ = write!(self.sections, "\n## {title}\n\n");
     }

@@ -115,10 +115,9 @@ pub async fn run_all<F: Future<Output = Arc<dyn Store>>>(make: impl Fn() -> F) {
     for case in CASES.iter().chain(TABLE_CASES) {
         let store = make().await;
         let running = tokio::time::timeout(HANGING_AFTER, tokio::spawn((case.run)(store)));
-        match running.await {
-            Ok(Ok(())) => {}
-            Ok(Err(error)) => panic!("conformance: {}: {error}", case.name),
-            Err(_) => panic!("conformance: {}: it hangs", case.name),
+        let Ok(ended) = running.await else { panic!("conformance: {}: it hangs", case.name) };
+        if let Err(error) = ended {
+            panic!("conformance: {}: {error}", case.name);
         }
     }
 }

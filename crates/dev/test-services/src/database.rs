@@ -10,7 +10,6 @@ use std::{
 /// A database of a PostgreSQL server. It is empty when it is created.
 #[derive(Debug, Clone)]
 pub struct Database {
-    /// The database's name.
     pub name: String,
     /// The superuser's URL of the PostgreSQL server.
     pub admin_url: String,

@@ -34,10 +34,10 @@ const REFUSALS: [ConnectErrorKind; 2] =
 /// A connection to NATS, shared by its clones. It reconnects automatically, without a limit on attempts.
 #[derive(Clone)]
 pub struct Bus {
-    shared: Arc<Shared>,
+    connection: Arc<Connection>,
 }
 
-struct Shared {
+struct Connection {
     client: Client,
     jetstream: jetstream::Context,
     /// The address without secrets.
@@ -74,7 +74,7 @@ struct PermissionDenied {
 
 impl std::fmt::Debug for Bus {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Bus").field("url", &self.shared.url).finish_non_exhaustive()
+        f.debug_struct("Bus").field("url", &self.connection.url).finish_non_exhaustive()
     }
 }
 
@@ -123,17 +123,19 @@ impl Bus {
         let url = config.url.to_string();
         let replicas = config.replicas.max(1);
         let credential_source = credential_source(config);
-        Ok(Self { shared: Arc::new(Shared { client, jetstream, url, replicas, credential_source, status }) })
+        Ok(Self {
+            connection: Arc::new(Connection { client, jetstream, url, replicas, credential_source, status }),
+        })
     }
 
     /// Returns whether the connection is established.
     pub fn is_connected(&self) -> bool {
-        self.shared.client.connection_state() == State::Connected
+        self.connection.client.connection_state() == State::Connected
     }
 
     /// Returns the address without secrets.
     pub fn url(&self) -> &str {
-        &self.shared.url
+        &self.connection.url
     }
 
     /// Checks the server's version and its maximum message size, and that JetStream is enabled.
@@ -141,10 +143,10 @@ impl Bus {
     /// # Errors
     /// See [`connect`].
     pub async fn check(&self) -> Result<(), BusError> {
-        let Some(info) = self.shared.client.try_server_info() else {
+        let Some(info) = self.connection.client.try_server_info() else {
             return Err(self.unreachable("not connected yet"));
         };
-        let url = self.shared.url.clone();
+        let url = self.connection.url.clone();
         if version(&info.version).is_some_and(|found| found < VERSION_MIN) {
             return Err(BusError::TooOld { url, found: info.version });
         }
@@ -153,47 +155,47 @@ impl Bus {
         }
         match self.api_request::<serde::de::IgnoredAny>("INFO", &()).await {
             // A user without this permission may still have all permissions that are needed.
-            Ok(Ok(_)) | Err(BusError::Forbidden { action: "publish to", .. }) => Ok(()),
-            Ok(Err(error)) => Err(self.refused("to say whether it is enabled", &error)),
+            Ok(Response::Ok(_)) | Err(BusError::Forbidden { action: "publish to", .. }) => Ok(()),
+            Ok(Response::Err { error }) => Err(self.refused("to say whether it is enabled", &error)),
             Err(error) => Err(error),
         }
     }
 
     pub(crate) fn jetstream(&self) -> &jetstream::Context {
-        &self.shared.jetstream
+        &self.connection.jetstream
     }
 
     pub(crate) fn replicas(&self) -> usize {
-        self.shared.replicas
+        self.connection.replicas
     }
 
     /// Waits until the connection is established (`true`) or lost (`false`).
     pub(crate) async fn wait_for_connection(&self, connected: bool) {
-        let mut state = self.shared.status.connected.subscribe();
+        let mut state = self.connection.status.connected.subscribe();
         // It only fails if the sender is dropped, which `self` prevents.
         let _ = state.wait_for(|now| *now == connected).await;
     }
 
-    /// Calls JetStream's API. The inner result is JetStream's own.
+    /// Calls JetStream's API. A refusal is a response, unless JetStream is not enabled.
     pub(crate) async fn api_request<T: DeserializeOwned>(
         &self,
         name: &str,
         payload: &(impl Serialize + ?Sized),
-    ) -> Result<Result<T, jetstream::Error>, BusError> {
+    ) -> Result<Response<T>, BusError> {
         let subject = format!("$JS.API.{name}");
         let answer =
-            self.unless_denied(&subject, self.shared.jetstream.request(name.to_owned(), payload)).await?;
+            self.unless_denied(&subject, self.connection.jetstream.request(name.to_owned(), payload)).await?;
         match answer {
-            Ok(Response::Ok(answer)) => Ok(Ok(answer)),
+            Ok(Response::Ok(answer)) => Ok(Response::Ok(answer)),
             Ok(Response::Err { error }) => match error.error_code() {
                 ErrorCode::JETSTREAM_NOT_ENABLED | ErrorCode::JETSTREAM_NOT_ENABLED_FOR_ACCOUNT => {
                     Err(self.no_jetstream())
                 }
-                _ => Ok(Err(error)),
+                _ => Ok(Response::Err { error }),
             },
             Err(error) if error.kind() == RequestErrorKind::NoResponders => Err(self.no_jetstream()),
             Err(error) => {
-                let inbox = lock(&self.shared.status.inbox_denied).clone();
+                let inbox = lock(&self.connection.status.inbox_denied).clone();
                 Err(match inbox {
                     Some(subject) => BusError::Forbidden { action: "subscribe to", subject },
                     None => self.unreachable(error.to_string()),
@@ -208,7 +210,7 @@ impl Bus {
         subject: &str,
         sent: impl Future<Output = T>,
     ) -> Result<T, BusError> {
-        let mut denied = self.shared.status.denied.subscribe();
+        let mut denied = self.connection.status.denied.subscribe();
         tokio::select! {
             done = sent => Ok(done),
             error = wait_for_denial(&mut denied, |found| found == subject) => Err(error),
@@ -217,17 +219,17 @@ impl Bus {
 
     /// Waits until the server reports that the user may not publish to one of these subjects, or may not subscribe.
     pub(crate) fn permission_error(&self, subject: impl Fn(&str) -> bool) -> impl Future<Output = BusError> {
-        let mut denied = self.shared.status.denied.subscribe();
+        let mut denied = self.connection.status.denied.subscribe();
         async move { wait_for_denial(&mut denied, subject).await }
     }
 
     /// Returns the error for a server that does not answer, with the last connection error if there is one.
     pub(crate) fn unreachable(&self, why: impl Into<String>) -> BusError {
-        let url = self.shared.url.clone();
-        let last_error = lock(&self.shared.status.last_error).clone();
+        let url = self.connection.url.clone();
+        let last_error = lock(&self.connection.status.last_error).clone();
         match last_error {
             Some(error) if is_refusal(&error) => {
-                let CredentialSource { what, variable } = self.shared.credential_source;
+                let CredentialSource { what, variable } = self.connection.credential_source;
                 BusError::Unauthorized { url, what, variable }
             }
             Some(error) => BusError::Away { url, why: error.to_string() },
@@ -246,7 +248,7 @@ impl Bus {
     }
 
     fn no_jetstream(&self) -> BusError {
-        BusError::NoJetStream { url: self.shared.url.clone() }
+        BusError::NoJetStream { url: self.connection.url.clone() }
     }
 }
 

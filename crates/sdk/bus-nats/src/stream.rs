@@ -13,6 +13,7 @@ use crate::{
 use async_nats::jetstream::{
     self, ErrorCode,
     message::StreamMessage,
+    response::Response,
     stream::{Config, DiscardPolicy, Info, RawMessage, RetentionPolicy, StorageType},
 };
 use charter_events::LogId;
@@ -50,9 +51,9 @@ impl LogStream {
     /// Returns the stream's configuration and state, or `None` if it does not exist.
     pub(crate) async fn info(&self) -> Result<Option<Info>, BusError> {
         match self.bus.api_request::<Info>(&format!("STREAM.INFO.{}", self.name), &()).await? {
-            Ok(info) => Ok(Some(info)),
-            Err(error) if error.error_code() == ErrorCode::STREAM_NOT_FOUND => Ok(None),
-            Err(error) => Err(self.refused("to describe", &error)),
+            Response::Ok(info) => Ok(Some(info)),
+            Response::Err { error } if error.error_code() == ErrorCode::STREAM_NOT_FOUND => Ok(None),
+            Response::Err { error } => Err(self.refused("to describe", &error)),
         }
     }
 
@@ -73,8 +74,10 @@ impl LogStream {
         if replicas > found.num_replicas {
             let raised = Config { num_replicas: replicas, ..found.clone() };
             match self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{stream}"), &raised).await? {
-                Ok(_) => tracing::info!(stream, replicas, "the stream has more replicas now"),
-                Err(error) => tracing::warn!(stream, %error, "the stream has fewer replicas than configured"),
+                Response::Ok(_) => tracing::info!(stream, replicas, "the stream has more replicas now"),
+                Response::Err { error } => {
+                    tracing::warn!(stream, %error, "the stream has fewer replicas than configured")
+                }
             }
         } else if replicas > 1 && replicas < found.num_replicas {
             tracing::warn!(
@@ -93,16 +96,16 @@ impl LogStream {
             .api_request::<MessageResponse>(&format!("STREAM.MSG.GET.{}", self.name), &request)
             .await?;
         match answer {
-            Ok(found) => {
+            Response::Ok(found) => {
                 let message = StreamMessage::try_from(found.message);
                 // Charter writes no headers that can't be parsed.
                 Ok(Some(message.map_or(StoredMessage { id: None, hash: None }, |m| {
                     StoredMessage::from_headers(&m.headers)
                 })))
             }
-            Err(error) if error.error_code() == ErrorCode::NO_MESSAGE_FOUND => Ok(None),
-            Err(error) if error.error_code() == ErrorCode::STREAM_NOT_FOUND => Ok(None),
-            Err(error) => Err(self.refused("to read a message of", &error)),
+            Response::Err { error } if error.error_code() == ErrorCode::NO_MESSAGE_FOUND => Ok(None),
+            Response::Err { error } if error.error_code() == ErrorCode::STREAM_NOT_FOUND => Ok(None),
+            Response::Err { error } => Err(self.refused("to read a message of", &error)),
         }
     }
 
@@ -110,20 +113,19 @@ impl LogStream {
         let answer =
             self.bus.api_request::<Info>(&format!("STREAM.CREATE.{}", self.name), &self.config()).await?;
         match answer {
-            Ok(info) => {
+            Response::Ok(info) => {
                 tracing::info!(stream = self.name, "the stream was created: all events are published");
                 Ok(info)
             }
-            Err(error) if error.error_code() == ErrorCode::STREAM_SUBJECT_OVERLAP => {
-                Err(self.stream_error(format!(
+            Response::Err { error } if error.error_code() == ErrorCode::STREAM_SUBJECT_OVERLAP => Err(self
+                .stream_error(format!(
                     "another stream has subjects of `{}`: remove them from its configuration",
                     subjects(self.log_id)
-                )))
-            }
-            Err(error) if error.error_code() == ErrorCode::STREAM_MAX_BYTES_REQUIRED => {
+                ))),
+            Response::Err { error } if error.error_code() == ErrorCode::STREAM_MAX_BYTES_REQUIRED => {
                 Err(self.limit_required())
             }
-            Err(error) => Err(self.refused("to make", &error)),
+            Response::Err { error } => Err(self.refused("to make", &error)),
         }
     }
 
@@ -131,7 +133,7 @@ impl LogStream {
         let changed = changes(&found, required).join(", ");
         let answer = self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{}", self.name), required).await?;
         match answer {
-            Ok(info) => {
+            Response::Ok(info) => {
                 tracing::warn!(
                     stream = self.name,
                     changed,
@@ -139,11 +141,13 @@ impl LogStream {
                 );
                 Ok(info)
             }
-            Err(error) if error.error_code() == ErrorCode::STREAM_MAX_BYTES_REQUIRED => {
+            Response::Err { error } if error.error_code() == ErrorCode::STREAM_MAX_BYTES_REQUIRED => {
                 Err(self.limit_required())
             }
-            Err(error) if changed == "max_bytes" => Err(self.refused("the size limit of", &error)),
-            Err(error) => Err(self.stream_error(format!(
+            Response::Err { error } if changed == "max_bytes" => {
+                Err(self.refused("the size limit of", &error))
+            }
+            Response::Err { error } => Err(self.stream_error(format!(
                 "its {changed} can't be restored ({error}): delete the stream, and it is created again"
             ))),
         }

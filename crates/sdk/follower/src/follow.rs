@@ -5,7 +5,7 @@ use crate::{
     error::{FollowerError, StoppedError},
     event_source::HttpSource,
     head_check,
-    shared::Shared,
+    replica::Replica,
     status::Source,
 };
 use charter_bus_nats::{Bus, Consumer, ConsumerOptions, NatsConfig, Position, connect};
@@ -34,28 +34,28 @@ const STREAM_DOWN_MAX: Duration = Duration::from_secs(3);
 const STABLE_AFTER: Duration = Duration::from_secs(5);
 
 /// Follows the log and checks the server's head, until the follower stops.
-pub(crate) async fn run(shared: &Arc<Shared>) {
+pub(crate) async fn run(replica: &Arc<Replica>) {
     let following = async {
-        match &shared.config.nats {
-            None => over_http(shared).await,
-            Some(nats) => over_nats(shared, nats).await,
+        match &replica.config.nats {
+            None => over_http(replica).await,
+            Some(nats) => over_nats(replica, nats).await,
         }
     };
     tokio::select! {
         // The reason is already logged and in the status.
         stopped = following => drop(stopped),
-        () = head_check::run(shared) => {}
+        () = head_check::run(replica) => {}
     }
 }
 
 /// Follows the log over HTTP, until the follower stops.
-async fn over_http(shared: &Arc<Shared>) -> StoppedError {
-    let mut backoff = Backoff::new(shared.config.retry_first, shared.config.retry_max);
+async fn over_http(replica: &Arc<Replica>) -> StoppedError {
+    let mut backoff = Backoff::new(replica.config.retry_first, replica.config.retry_max);
     loop {
-        match stream(shared, &mut backoff).await {
-            Ok(()) => shared.set_error("the server ended the stream".to_owned()),
+        match stream(replica, &mut backoff).await {
+            Ok(()) => replica.set_error("the server ended the stream".to_owned()),
             Err(FollowerError::Stopped(stopped)) => return stopped,
-            Err(error) => shared.set_error(error.to_string()),
+            Err(error) => replica.set_error(error.to_string()),
         }
         sleep(backoff.next_random_pause()).await;
     }
@@ -63,56 +63,56 @@ async fn over_http(shared: &Arc<Shared>) -> StoppedError {
 
 /// Follows one event stream until it ends. Missing events are read as pages first, which works even if no stream can be
 /// opened.
-async fn stream(shared: &Arc<Shared>, backoff: &mut Backoff) -> Result<(), FollowerError> {
-    shared.check(shared.config.request_timeout).await?;
-    let mut stream = match shared.api.stream(shared.fold_head().offset).await {
+async fn stream(replica: &Arc<Replica>, backoff: &mut Backoff) -> Result<(), FollowerError> {
+    replica.check(replica.config.request_timeout).await?;
+    let mut stream = match replica.api.stream(replica.fold_head().offset).await {
         Ok(stream) => stream,
         Err(refusal @ FollowerError::Refused { .. }) => {
-            shared.set_error(refusal.to_string());
-            poll(shared).await?;
+            replica.set_error(refusal.to_string());
+            poll(replica).await?;
             return Err(refusal);
         }
         Err(error) => return Err(error),
     };
     while let Some(events) = stream.next().await? {
-        shared.set_connected(Source::Http);
-        shared.record_contact();
+        replica.set_connected(Source::Http);
+        replica.record_contact();
         backoff.reset();
-        shared.feed_stream(&events).await?;
+        replica.feed_stream(&events).await?;
     }
     Ok(())
 }
 
 /// Reads pages for a while, if the server has no capacity for another stream.
-async fn poll(shared: &Shared) -> Result<(), FollowerError> {
+async fn poll(replica: &Replica) -> Result<(), FollowerError> {
     for _ in 0..POLLS {
-        shared.catch_up(None).await?;
+        replica.catch_up(None).await?;
         sleep(POLL_EVERY).await;
     }
     Ok(())
 }
 
 /// Follows the stream on NATS while it can be read, and the log over HTTP otherwise.
-async fn over_nats(shared: &Arc<Shared>, nats: &NatsConfig) -> StoppedError {
-    let mut backoff = Backoff::new(shared.config.retry_first, shared.config.retry_max);
+async fn over_nats(replica: &Arc<Replica>, nats: &NatsConfig) -> StoppedError {
+    let mut backoff = Backoff::new(replica.config.retry_first, replica.config.retry_max);
     let mut nats_timeout = NATS_FIRST;
     let mut pause = Duration::ZERO;
     loop {
         let (bus, mut consumer) = {
-            let mut opening = pin!(open(shared, nats, &mut backoff, pause));
+            let mut opening = pin!(open(replica, nats, &mut backoff, pause));
             match timeout(nats_timeout, &mut opening).await {
                 Ok(opened) => opened,
                 Err(_) => tokio::select! {
                     opened = &mut opening => opened,
-                    stopped = over_http(shared) => return stopped,
+                    stopped = over_http(replica) => return stopped,
                 },
             }
         };
-        match consume(shared, &bus, &mut consumer, &mut backoff).await {
+        match consume(replica, &bus, &mut consumer, &mut backoff).await {
             FollowerError::Stopped(stopped) => return stopped,
             error => {
-                shared.set_stream_error(Some(error.to_string()));
-                shared.set_error(error.to_string());
+                replica.set_stream_error(Some(error.to_string()));
+                replica.set_error(error.to_string());
             }
         }
         nats_timeout = Duration::ZERO;
@@ -122,7 +122,7 @@ async fn over_nats(shared: &Arc<Shared>, nats: &NatsConfig) -> StoppedError {
 
 /// Opens the stream at the current position after a pause, and retries until that succeeds.
 async fn open(
-    shared: &Arc<Shared>,
+    replica: &Arc<Replica>,
     nats: &NatsConfig,
     backoff: &mut Backoff,
     pause: Duration,
@@ -131,15 +131,15 @@ async fn open(
     loop {
         match connect(nats).await {
             Ok(bus) => {
-                let Head { log_id, offset, hash, .. } = shared.fold_head();
+                let Head { log_id, offset, hash, .. } = replica.fold_head();
                 let at = Position { log_id, offset, hash };
                 // If the stream can't be read, the server is read at once: nothing else does that meanwhile.
                 let options = ConsumerOptions { away_max: Duration::ZERO, ..ConsumerOptions::default() };
-                let source = Arc::new(HttpSource(shared.api.clone()));
+                let source = Arc::new(HttpSource(replica.api.clone()));
                 let consumer = Consumer::new(&bus, at, source).with_options(options);
                 return (bus, consumer);
             }
-            Err(error) => shared.set_stream_error(Some(error.to_string())),
+            Err(error) => replica.set_stream_error(Some(error.to_string())),
         }
         sleep(backoff.next_random_pause()).await;
     }
@@ -148,7 +148,7 @@ async fn open(
 /// Reads the stream until it fails. An invalid stream does not stop the follower: the server is read next, and only its
 /// events count.
 async fn consume(
-    shared: &Arc<Shared>,
+    replica: &Arc<Replica>,
     bus: &Bus,
     consumer: &mut Consumer,
     backoff: &mut Backoff,
@@ -157,9 +157,9 @@ async fn consume(
     let mut gaps = 0;
     let mut stream_checks = interval(STREAM_CHECK_EVERY);
     stream_checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    shared.stalled_checks.send_replace(0);
-    let mut stalled_checks = shared.stalled_checks.subscribe();
-    shared.set_connected(Source::Nats);
+    replica.stalled_checks.send_replace(0);
+    let mut stalled_checks = replica.stalled_checks.subscribe();
+    replica.set_connected(Source::Nats);
     loop {
         // Cancelling `next_batch` loses no events.
         let events = tokio::select! {
@@ -174,24 +174,24 @@ async fn consume(
                     Some(down_for) if down_for > STREAM_DOWN_MAX => {
                         return stream_unreachable(error.as_deref().unwrap_or("it can't be read"));
                     }
-                    None if began.elapsed() > STABLE_AFTER && *shared.stalled_checks.borrow() == 0 => backoff.reset(),
+                    None if began.elapsed() > STABLE_AFTER && *replica.stalled_checks.borrow() == 0 => backoff.reset(),
                     _ => {}
                 }
-                shared.set_stream_error(error);
+                replica.set_stream_error(error);
                 continue;
             }
         };
         let result = match &events {
-            Ok(events) => shared.feed_relayed(events).await,
+            Ok(events) => replica.feed_relayed(events).await,
             Err(error) => return stream_unreachable(&error.to_string()),
         };
         if let Err(error) = result {
             return error;
         }
-        shared.add_stream_gaps(consumer.gaps().saturating_sub(gaps));
+        replica.add_stream_gaps(consumer.gaps().saturating_sub(gaps));
         gaps = consumer.gaps();
         if consumer.from_stream() {
-            shared.set_connected(Source::Nats);
+            replica.set_connected(Source::Nats);
             backoff.reset();
         }
     }

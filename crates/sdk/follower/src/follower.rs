@@ -5,7 +5,7 @@ use crate::{
     config::FollowerConfig,
     error::{FollowerError, StaleError, VersionWaitError},
     follow, head_check,
-    shared::{Shared, State},
+    replica::{Replica, State},
     snapshots,
     status::Status,
 };
@@ -27,7 +27,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 /// A policy in this process that is kept up to date. Clones share it. Following ends when the last clone is dropped.
 #[derive(Clone)]
 pub struct Follower {
-    shared: Arc<Shared>,
+    replica: Arc<Replica>,
     running: Arc<Running>,
 }
 
@@ -39,7 +39,7 @@ struct Running {
 
 impl std::fmt::Debug for Follower {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Follower").field("version", &self.shared.version()).finish_non_exhaustive()
+        f.debug_struct("Follower").field("version", &self.replica.version()).finish_non_exhaustive()
     }
 }
 
@@ -61,34 +61,34 @@ impl Follower {
         let (policy, at) = snapshot.unwrap_or_else(|| (Policy::new(), chain::empty(head.log_id)));
         let last_snapshot = snapshots::LastSnapshot::new(at.offset);
         tracing::info!(server = api.server, from = %at.offset, to = %head.offset, "the log was read");
-        let shared = Arc::new(Shared::new(api, config, policy, at));
-        shared.check(shared.config.request_timeout).await?;
-        if shared.freshness.age() > shared.config.check_every {
+        let replica = Arc::new(Replica::new(api, config, policy, at));
+        replica.check(replica.config.request_timeout).await?;
+        if replica.freshness.age() > replica.config.check_every {
             // Reading the log took so long that there may be new events.
-            shared.check(shared.config.request_timeout).await?;
+            replica.check(replica.config.request_timeout).await?;
         }
         let stop = CancellationToken::new();
         let mut tasks = vec![tokio::spawn({
-            let shared = Arc::clone(&shared);
+            let replica = Arc::clone(&replica);
             let stop = stop.clone();
             async move {
-                let metrics = head_check::record_metrics(&shared);
+                let metrics = head_check::record_metrics(&replica);
                 tokio::select! {
                     () = stop.cancelled() => {}
                     // Metrics are recorded after a permanent stop too.
-                    ((), ()) = async { tokio::join!(follow::run(&shared), metrics) } => {}
+                    ((), ()) = async { tokio::join!(follow::run(&replica), metrics) } => {}
                 }
             }
         })];
-        if shared.config.snapshot_dir.is_some() {
+        if replica.config.snapshot_dir.is_some() {
             tasks.push(tokio::spawn(snapshots::write_periodically(
-                Arc::clone(&shared),
+                Arc::clone(&replica),
                 last_snapshot,
                 stop.clone(),
             )));
         }
         let running = Running { _stop_on_drop: stop.clone().drop_guard(), stop, tasks: Mutex::new(tasks) };
-        Ok(Self { shared, running: Arc::new(running) })
+        Ok(Self { replica, running: Arc::new(running) })
     }
 
     /// Returns the current policy if it is recent enough for decisions. A request should take it once and use it
@@ -98,17 +98,17 @@ impl Follower {
     /// [`StaleError`] if the server has not confirmed the state for longer than [`FollowerConfig::stale_max`], or if
     /// the follower has stopped. Refuse the request then.
     pub fn fresh_policy(&self) -> Result<Arc<Policy>, StaleError> {
-        self.shared.fresh_state().map(|state| Arc::clone(&state.policy))
+        self.replica.fresh_state().map(|state| Arc::clone(&state.policy))
     }
 
     /// Returns the current policy, however old it is. Use it for display; use [`Follower::fresh_policy`] for decisions.
     pub fn policy(&self) -> Arc<Policy> {
-        Arc::clone(&self.shared.state().policy)
+        Arc::clone(&self.replica.state().policy)
     }
 
     /// Returns the version of the current policy.
     pub fn version(&self) -> Offset {
-        self.shared.version()
+        self.replica.version()
     }
 
     /// Waits until the policy has reached a version, such as the `Policy-Version` header of a response, and returns it.
@@ -122,7 +122,7 @@ impl Follower {
         version: Offset,
         wait: Duration,
     ) -> Result<Arc<Policy>, VersionWaitError> {
-        self.shared.wait_for_version(version, wait).await
+        self.replica.wait_for_version(version, wait).await
     }
 
     /// Waits until the policy has reached a version.
@@ -152,28 +152,29 @@ impl Follower {
     /// Returns the time for evaluations: the system time, but never before the last event, so that a clock that is set
     /// back does not revive an expired grant.
     pub fn now(&self) -> Timestamp {
-        evaluation_time(&self.shared.state())
+        evaluation_time(&self.replica.state())
     }
 
     fn check_context(&self) -> Result<CheckContext, AccessError> {
-        let state = self.shared.fresh_state().map_err(|error| AccessError::Unavailable(error.to_string()))?;
+        let state =
+            self.replica.fresh_state().map_err(|error| AccessError::Unavailable(error.to_string()))?;
         Ok(CheckContext { now: evaluation_time(&state), policy: Arc::clone(&state.policy) })
     }
 
     /// Returns the follower's status.
     pub fn status(&self) -> Status {
-        self.shared.status()
+        self.replica.status()
     }
 
     /// Returns a receiver that is notified of each new version, and of a permanent stop.
     pub fn versions(&self) -> watch::Receiver<Offset> {
-        self.shared.versions()
+        self.replica.versions()
     }
 
     /// Returns a receiver for events from now on, as they are applied. Events of an unfinished command arrive before
     /// its version is visible. A receiver that is thousands of events behind loses some, and gets their number.
     pub fn events(&self) -> broadcast::Receiver<Arc<StoredEvent>> {
-        self.shared.events()
+        self.replica.events()
     }
 
     /// Stops following and writes a snapshot. Other clones keep their last state.

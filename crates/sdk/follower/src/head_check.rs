@@ -3,7 +3,7 @@
 
 use crate::{
     error::{FollowerError, StoppedError},
-    shared::Shared,
+    replica::Replica,
 };
 use charter_events::{Head, Offset};
 use std::time::{Duration, Instant};
@@ -31,7 +31,7 @@ pub(crate) struct ServerHead {
     is_behind: bool,
 }
 
-impl Shared {
+impl Replica {
     /// Requests the server's head and compares it with the local state. Stops the follower if there are two histories.
     pub(crate) async fn fetch_head(&self, wait: Duration) -> Result<ServerHead, FollowerError> {
         let before = self.fold_head();
@@ -110,29 +110,29 @@ impl Shared {
 }
 
 /// Checks the head periodically, until the follower has stopped.
-pub(crate) async fn run(shared: &Shared) {
+pub(crate) async fn run(replica: &Replica) {
     // Several checks have to fit into `stale_max`.
-    let every = shared.config.stale_max.map_or(Duration::MAX, |max| max / 3).min(shared.config.check_every);
+    let every = replica.config.stale_max.map_or(Duration::MAX, |max| max / 3).min(replica.config.check_every);
     let every = every.clamp(Duration::from_millis(1), CHECK_EVERY_MAX);
     let mut ticks = interval_at(TokioInstant::now() + every, every);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;
-        match shared.check_arrival().await {
+        match replica.check_arrival().await {
             Ok(()) => {}
             Err(FollowerError::Stopped(_)) => return,
-            Err(error) => shared.set_check_error(Some(error.to_string())),
+            Err(error) => replica.set_check_error(Some(error.to_string())),
         }
     }
 }
 
 /// Records the age of the state, until it is cancelled.
-pub(crate) async fn record_metrics(shared: &Shared) {
+pub(crate) async fn record_metrics(replica: &Replica) {
     metrics::gauge!("charter_follower_stopped").set(0.0);
     let mut ticks = interval(RECORD_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;
-        metrics::gauge!("charter_follower_stale_seconds").set(shared.freshness.age().as_secs_f64());
+        metrics::gauge!("charter_follower_stale_seconds").set(replica.freshness.age().as_secs_f64());
     }
 }

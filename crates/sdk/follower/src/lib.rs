@@ -71,7 +71,7 @@ mod follow;
 mod follower;
 mod freshness;
 mod head_check;
-mod shared;
+mod replica;
 mod snapshots;
 mod sse;
 mod status;

@@ -1,12 +1,12 @@
 //! A follower's snapshots, so that a start does not read the whole log. A snapshot is used only if the server's log
 //! still contains its last event. An invalid or missing snapshot only makes the start slower.
 
-use crate::{api::Api, error::FollowerError, shared::Shared};
+use crate::{api::Api, error::FollowerError, replica::Replica};
 use async_trait::async_trait;
 use charter_events::{Head, Offset, StoredEvent, Timestamp};
 use charter_policy::{CODE_VERSION, Policy};
 use charter_store::{
-    Append, IdempotencyKey, IdempotencyRecord, LogStore, SkippedSnapshot, Snapshot, SnapshotFilter,
+    Append, BoxError, IdempotencyKey, IdempotencyRecord, LogStore, SkippedSnapshot, Snapshot, SnapshotFilter,
     SnapshotHeader, SnapshotSearch, StoreError, chain, snapshot_files::SnapshotFiles,
 };
 use std::{
@@ -44,8 +44,8 @@ pub(crate) async fn newest(
         return Ok(None);
     };
     let read = tokio::task::spawn_blocking(move || Policy::read_snapshot(body)).await;
-    match read {
-        Ok(Ok(policy)) if policy.version() == at.offset => Ok(Some((policy, at))),
+    match read.ok().and_then(Result::ok) {
+        Some(policy) if policy.version() == at.offset => Ok(Some((policy, at))),
         _ => {
             tracing::warn!(offset = %at.offset, "an unreadable snapshot was skipped");
             Ok(None)
@@ -80,29 +80,29 @@ impl LastSnapshot {
 }
 
 /// Writes a snapshot whenever there are enough new events, and a last one when `stop` is cancelled.
-pub(crate) async fn write_periodically(shared: Arc<Shared>, last: LastSnapshot, stop: CancellationToken) {
-    let mut versions = shared.versions();
+pub(crate) async fn write_periodically(replica: Arc<Replica>, last: LastSnapshot, stop: CancellationToken) {
+    let mut versions = replica.versions();
     while stop.run_until_cancelled(versions.changed()).await.is_some() {
         let since = versions.borrow_and_update().get().saturating_sub(last.0.load(Ordering::Relaxed));
-        if since >= shared.config.snapshot_every_events {
-            write(&shared, &last).await;
+        if since >= replica.config.snapshot_every_events {
+            write(&replica, &last).await;
         }
     }
-    write(&shared, &last).await;
+    write(&replica, &last).await;
 }
 
-async fn write(shared: &Shared, last: &LastSnapshot) {
-    let Some(folder) = &shared.config.snapshot_dir else { return };
-    let state = shared.state();
+async fn write(replica: &Replica, last: &LastSnapshot) {
+    let Some(folder) = &replica.config.snapshot_dir else { return };
+    let state = replica.state();
     let version = state.head.offset;
     if version.get() <= last.0.load(Ordering::Relaxed) {
         return;
     }
     let policy = Arc::clone(&state.policy);
     // Encoding a large policy takes seconds of CPU time, so it does not run on the async threads.
-    let body = match tokio::task::spawn_blocking(move || policy.to_snapshot()).await {
-        Ok(Ok(body)) => body,
-        Ok(Err(error)) => return tracing::error!(%error, "a snapshot can't be created"),
+    let encoded = tokio::task::spawn_blocking(move || policy.to_snapshot().map_err(BoxError::from)).await;
+    let body = match encoded.unwrap_or_else(|panicked| Err(panicked.into())) {
+        Ok(body) => body,
         Err(error) => return tracing::error!(%error, "a snapshot can't be created"),
     };
     let bytes = body.len();

@@ -4,7 +4,7 @@
 use crate::{
     error::{FollowerError, VersionWaitError},
     head_check::CHECK_MAX,
-    shared::Shared,
+    replica::Replica,
 };
 use charter_events::Offset;
 use charter_policy::Policy;
@@ -19,7 +19,7 @@ const REQUEST_PAUSE_FIRST: Duration = Duration::from_millis(20);
 /// The longest pause between such requests.
 const REQUEST_PAUSE_MAX: Duration = Duration::from_millis(500);
 
-impl Shared {
+impl Replica {
     /// Waits for a version and returns the policy. Missing events are requested from the server at once.
     pub(crate) async fn wait_for_version(
         &self,

@@ -123,16 +123,16 @@ impl HeadNotifications for Listener {
         let lost = || StoreError::Unavailable { what: "subscribing to new events", source: None };
         let listener = self.listener.as_mut().ok_or_else(lost)?;
         let result = loop {
-            match tokio::time::timeout(IDLE_CHECK_INTERVAL, listener.try_recv()).await {
-                Ok(Ok(Some(_))) => break Ok(()),
-                Ok(Ok(None)) => break Err(lost()),
-                Ok(Err(error)) => break Err(map("subscribing to new events", error)),
-                Err(_) => {
-                    let check = sqlx::query("SELECT 1").execute(&mut *listener);
-                    if let Err(error) = within(RESPONSE_MAX, check).await {
-                        break Err(map("subscribing to new events", error));
-                    }
-                }
+            if let Ok(received) = tokio::time::timeout(IDLE_CHECK_INTERVAL, listener.try_recv()).await {
+                break match received {
+                    Ok(Some(_)) => Ok(()),
+                    Ok(None) => Err(lost()),
+                    Err(error) => Err(map("subscribing to new events", error)),
+                };
+            }
+            let check = sqlx::query("SELECT 1").execute(&mut *listener);
+            if let Err(error) = within(RESPONSE_MAX, check).await {
+                break Err(map("subscribing to new events", error));
             }
         };
         match result {

@@ -75,7 +75,6 @@ impl Session {
 }
 
 impl Writer {
-    /// Starts the task.
     pub(crate) fn start(route: Route) -> Self {
         let (jobs, queue) = mpsc::channel(JOBS_QUEUED_MAX);
         let (closing, closed) = watch::channel(false);

@@ -35,7 +35,6 @@ pub(crate) struct Writer {
 /// What follows a commit, before the next turn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum AfterCommit {
-    /// Does nothing.
     Nothing,
     /// Clears the write-ahead log, because deleted data must not remain in the files.
     ClearWal,

@@ -32,7 +32,7 @@ static LOW_PRIORITY_THREADS: LazyLock<Option<Runtime>> = LazyLock::new(|| {
 /// The priority of blocking work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Priority {
-    /// That of requests.
+    /// The same as that of requests.
     Normal,
     /// About a tenth of the share of a normal thread. This has an effect only on Linux.
     Low,

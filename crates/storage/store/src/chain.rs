@@ -68,7 +68,6 @@ pub enum ChainError {
     /// A payload can't be encoded.
     #[error("a payload of `{type_name}` can't be written")]
     Encode {
-        /// The event's type.
         type_name: &'static str,
         /// The encoder's error.
         #[source]

@@ -49,14 +49,10 @@ pub enum StoreError {
     /// A generation of a projection's tables is at another checkpoint than expected, not active, or removed: another
     /// worker was faster.
     #[error("the tables of `{projection}` were updated by another server")]
-    CheckpointMoved {
-        /// The projection's name.
-        projection: String,
-    },
+    CheckpointMoved { projection: String },
     /// The database refuses a row, and always will.
     #[error("a row of `{table}` can't be stored: {why}")]
     Row {
-        /// The table's name.
         table: String,
         /// The database's message.
         why: String,
@@ -89,7 +85,6 @@ pub enum StoreError {
     NotAStore {
         /// The folder, the file or the database's address without its password.
         place: String,
-        /// The reason.
         why: String,
         /// The error of the database or the file system.
         #[source]

@@ -179,7 +179,6 @@ pub struct IdempotencyRecord {
     pub key: IdempotencyKey,
     /// Hash of the request: a different request with the same key is refused.
     pub request_hash: Hash,
-    /// The command's id.
     pub command_id: CommandId,
     /// The first event's offset, or the policy version when the command changed nothing.
     pub first: Offset,

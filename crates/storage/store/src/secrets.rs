@@ -163,7 +163,6 @@ impl SignInMethod {
 /// How and from where a session was started. Users recognise their sessions by this.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignInOrigin {
-    /// The sign-in method.
     pub method: SignInMethod,
     /// The client's IP address, if it is known.
     pub address: Option<IpAddr>,
@@ -176,7 +175,6 @@ pub struct SignInOrigin {
 pub struct CredentialRow {
     /// The kind of credential.
     pub kind: CredentialKind,
-    /// The credential's id.
     pub id: Uuid,
     /// The user that the credential authenticates.
     pub user: UserId,
@@ -200,7 +198,6 @@ pub struct CredentialRow {
 pub enum CredentialRef {
     /// By the hash of its secret.
     Hash(SecretHash),
-    /// By its id.
     Id(Uuid),
 }
 
@@ -208,27 +205,17 @@ pub enum CredentialRef {
 #[derive(Debug, Clone)]
 pub enum SecretWrite {
     /// Stores a new user's key. A key is never replaced, because the data it encrypts would be lost.
-    PutUserKey {
-        /// The user's id.
-        user: UserId,
-        /// The user's key.
-        key: UserKey,
-    },
+    PutUserKey { user: UserId, key: UserKey },
     /// Destroys a user's key, which erases the user's personal data. No-op if there is none.
-    DestroyUserKey {
-        /// The user's id.
-        user: UserId,
-    },
+    DestroyUserKey { user: UserId },
     /// Sets or replaces a user's password.
     PutPassword {
-        /// The user's id.
         user: UserId,
         /// The hash of the password, at most [`PASSWORD_HASH_BYTES_MAX`] bytes.
         hash: PasswordHash,
     },
     /// Replaces a user's password hash by another. No-op if the current hash is not `old`.
     ReplacePassword {
-        /// The user's id.
         user: UserId,
         /// The expected current hash.
         old: PasswordHash,
@@ -236,10 +223,7 @@ pub enum SecretWrite {
         new: PasswordHash,
     },
     /// Removes a user's password. No-op if there is none.
-    RemovePassword {
-        /// The user's id.
-        user: UserId,
-    },
+    RemovePassword { user: UserId },
     /// Stores a new session, token or link. Its id and its hash must be new.
     PutCredential {
         /// The hash of its secret.
@@ -251,7 +235,6 @@ pub enum SecretWrite {
     RemoveCredential(CredentialRef),
     /// Removes a user's sessions, tokens and links.
     RemoveCredentialsOf {
-        /// The user's id.
         user: UserId,
         /// The kind to remove; all kinds if `None`.
         kind: Option<CredentialKind>,

@@ -12,7 +12,6 @@ pub struct SnapshotHeader {
     pub format: u16,
     /// The version of the code that computed the state, at most 64 bytes. Another version may compute another state.
     pub code_version: String,
-    /// The log's id.
     pub log_id: LogId,
     /// The offset of the last event in the state; never 0.
     pub offset: Offset,
@@ -23,7 +22,6 @@ pub struct SnapshotHeader {
 /// A state at an offset of the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Snapshot {
-    /// The metadata.
     pub header: SnapshotHeader,
     /// The state, in the format of the header.
     pub body: SnapshotBody,
@@ -52,9 +50,7 @@ pub struct SnapshotSearch {
 /// A snapshot that is not usable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SkippedSnapshot {
-    /// The snapshot's name.
     pub name: String,
-    /// The reason.
     pub why: String,
 }
 

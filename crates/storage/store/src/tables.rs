@@ -22,7 +22,6 @@ pub const OPERATIONS_KEPT: usize = 200;
 /// The progress of a generation: the last event it includes, which is always the end of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Checkpoint {
-    /// The log's id.
     pub log_id: LogId,
     /// The offset of the last event; 0 if there is none.
     pub offset: Offset,
@@ -33,7 +32,6 @@ pub struct Checkpoint {
 /// A stored generation of a projection's tables.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Generation {
-    /// The projection's name.
     pub projection: String,
     /// The generation's number, from 1.
     pub number: u32,
@@ -65,7 +63,6 @@ pub struct TableFault {
 pub struct GenerationRef {
     /// The definition of the projection's tables.
     pub spec: &'static Spec,
-    /// The generation's number.
     pub number: u32,
 }
 
@@ -151,7 +148,6 @@ impl OperationState {
 /// A long-running operation that a user or the server started. All servers see its state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Operation {
-    /// The operation's id.
     pub id: Uuid,
     /// The kind of operation, such as `projection.rebuild`.
     pub kind: String,

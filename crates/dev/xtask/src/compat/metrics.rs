@@ -31,7 +31,7 @@ mod tests {
     #[test]
     fn renamed_metric_is_reported() {
         let recording = |name: &str| {
-            let path = "crates/sdk/follower/src/shared.rs".to_owned();
+            let path = "crates/sdk/follower/src/replica.rs".to_owned();
             let text = format!("gauge!(\"{name}\", \"peer\" => peer)");
             surface(&Tree { files: vec![File { path, text }], ..Tree::default() })
         };

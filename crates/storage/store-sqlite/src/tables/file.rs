@@ -109,15 +109,17 @@ pub(super) fn open(data_dir: &DataDir, log: LogId) -> Result<Connection, StoreEr
     }
     make_file()?;
     match try_open(data_dir, log) {
-        Ok(Ok(connection)) => return Ok(connection),
-        Ok(Err(why)) => set_aside(data_dir, why)?,
+        Ok(Opened::Usable(connection)) => return Ok(connection),
+        Ok(Opened::Unusable { why }) => set_aside(data_dir, why)?,
         Err(error) if is_damaged(&error) => set_aside(data_dir, "it is damaged, or not a database")?,
         Err(error) => return Err(failed(OPENING, error)),
     }
     make_file()?;
     match try_open(data_dir, log).map_err(|e| failed(OPENING, e))? {
-        Ok(connection) => Ok(connection),
-        Err(why) => Err(StoreError::Refused(format!("the new file with the tables can't be used: {why}"))),
+        Opened::Usable(connection) => Ok(connection),
+        Opened::Unusable { why } => {
+            Err(StoreError::Refused(format!("the new file with the tables can't be used: {why}")))
+        }
     }
 }
 
@@ -127,8 +129,12 @@ enum FileContent {
     Foreign(&'static str),
 }
 
-/// Returns the connection, or why this file can't be used.
-fn try_open(data_dir: &DataDir, log: LogId) -> rusqlite::Result<Result<Connection, &'static str>> {
+enum Opened {
+    Usable(Connection),
+    Unusable { why: &'static str },
+}
+
+fn try_open(data_dir: &DataDir, log: LogId) -> rusqlite::Result<Opened> {
     let mut connection = connect_writer(&data_dir.tables())?;
     match file_content(&connection)? {
         FileContent::Empty => {
@@ -140,12 +146,12 @@ fn try_open(data_dir: &DataDir, log: LogId) -> rusqlite::Result<Result<Connectio
             let others = "SELECT count(*) FROM generations WHERE log_id <> ?";
             let others: i64 = connection.query_row(others, [log.as_uuid().as_bytes()], |row| row.get(0))?;
             if others > 0 {
-                return Ok(Err("it was made from another log"));
+                return Ok(Opened::Unusable { why: "it was made from another log" });
             }
         }
-        FileContent::Foreign(why) => return Ok(Err(why)),
+        FileContent::Foreign(why) => return Ok(Opened::Unusable { why }),
     }
-    Ok(Ok(connection))
+    Ok(Opened::Usable(connection))
 }
 
 fn file_content(connection: &Connection) -> rusqlite::Result<FileContent> {

@@ -31,10 +31,10 @@ use tokio::sync::OwnedMutexGuard;
 /// A store in memory. Its clones share the content.
 #[derive(Clone)]
 pub struct MemoryStore {
-    shared: Arc<Shared>,
+    state: Arc<StoreState>,
 }
 
-struct Shared {
+struct StoreState {
     contents: RwLock<Contents>,
     /// Held by the append in progress.
     head_lock: Arc<tokio::sync::Mutex<()>>,
@@ -74,28 +74,28 @@ impl MemoryStore {
             secrets: Secrets::new([0xA1, 0xB2, 0xC3].map(|byte| Key32::new([byte; 32]))),
             snapshots: Vec::new(),
         };
-        let shared = Shared {
+        let state = StoreState {
             contents: RwLock::new(contents),
             head_lock: Arc::default(),
             hooks: Hooks::default(),
             servers: servers::Servers::default(),
             tables: tables::Tables::default(),
         };
-        Self { shared: Arc::new(shared) }
+        Self { state: Arc::new(state) }
     }
 
     /// The hooks by which tests make this store fail or pause.
     pub fn hooks(&self) -> &Hooks {
-        &self.shared.hooks
+        &self.state.hooks
     }
 
     fn read_contents(&self) -> RwLockReadGuard<'_, Contents> {
         // A panic while the lock is held leaves consistent values, because each change is one assignment or push.
-        self.shared.contents.read().unwrap_or_else(std::sync::PoisonError::into_inner)
+        self.state.contents.read().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
     fn write_contents(&self) -> RwLockWriteGuard<'_, Contents> {
-        self.shared.contents.write().unwrap_or_else(std::sync::PoisonError::into_inner)
+        self.state.contents.write().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 }
 
@@ -120,19 +120,19 @@ impl Contents {
 #[async_trait]
 impl LogStore for MemoryStore {
     async fn head(&self) -> Result<Head, StoreError> {
-        self.shared.hooks.check_available()?;
+        self.state.hooks.check_available()?;
         Ok(self.read_contents().head)
     }
 
     async fn read(&self, after: Offset, limit: usize) -> Result<Vec<StoredEvent>, StoreError> {
-        self.shared.hooks.check_available()?;
+        self.state.hooks.check_available()?;
         Ok(self.read_contents().page(after, limit))
     }
 
     async fn append(&self) -> Result<Box<dyn Append>, StoreError> {
-        self.shared.hooks.pause_if_requested(PausePoint::BeforeLock).await;
-        let lock = self.shared.head_lock.clone().lock_owned().await;
-        self.shared.hooks.check_available()?;
+        self.state.hooks.pause_if_requested(PausePoint::BeforeLock).await;
+        let lock = self.state.head_lock.clone().lock_owned().await;
+        self.state.hooks.check_available()?;
         let contents = self.read_contents();
         let initial_head = contents.head;
         let secrets = contents.secrets.clone();
@@ -151,7 +151,7 @@ impl LogStore for MemoryStore {
     }
 
     async fn delete_idempotency_records_before(&self, time: Timestamp) -> Result<usize, StoreError> {
-        let _lock = self.shared.head_lock.lock().await;
+        let _lock = self.state.head_lock.lock().await;
         let mut contents = self.write_contents();
         let old: Vec<_> = contents
             .idempotency_records
@@ -165,7 +165,7 @@ impl LogStore for MemoryStore {
     }
 
     async fn adopt_log_id(&self, log_id: LogId) -> Result<(), StoreError> {
-        let _lock = self.shared.head_lock.lock().await;
+        let _lock = self.state.head_lock.lock().await;
         let mut contents = self.write_contents();
         if contents.head.offset > Offset::ZERO {
             return Err(StoreError::Refused("the id of a log can't change once it has events".into()));
@@ -265,17 +265,17 @@ impl SecretStore for MemoryStore {
     }
 
     async fn user_key(&self, user: UserId) -> Result<Option<UserKey>, StoreError> {
-        self.shared.hooks.check_available()?;
+        self.state.hooks.check_available()?;
         Ok(self.read_contents().secrets.user_key(user))
     }
 
     async fn password(&self, user: UserId) -> Result<Option<PasswordHash>, StoreError> {
-        self.shared.hooks.check_available()?;
+        self.state.hooks.check_available()?;
         Ok(self.read_contents().secrets.password(user))
     }
 
     async fn credential(&self, hash: &SecretHash) -> Result<Option<CredentialRow>, StoreError> {
-        self.shared.hooks.check_available()?;
+        self.state.hooks.check_available()?;
         Ok(self.read_contents().secrets.credential(hash))
     }
 
@@ -289,7 +289,7 @@ impl SecretStore for MemoryStore {
 
     async fn write_secrets(&self, writes: &[SecretWrite]) -> Result<(), StoreError> {
         check_writes(writes)?;
-        let _lock = self.shared.head_lock.lock().await;
+        let _lock = self.state.head_lock.lock().await;
         let mut staged = self.read_contents().secrets.clone();
         writes.iter().try_for_each(|write| staged.apply(write))?;
         self.write_contents().secrets = staged;
@@ -297,7 +297,7 @@ impl SecretStore for MemoryStore {
     }
 
     async fn delete_credentials_expired_before(&self, time: Timestamp) -> Result<usize, StoreError> {
-        let _lock = self.shared.head_lock.lock().await;
+        let _lock = self.state.head_lock.lock().await;
         Ok(self.write_contents().secrets.delete_expired_before(time))
     }
 }

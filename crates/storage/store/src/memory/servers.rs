@@ -51,39 +51,39 @@ impl ServerStore for MemoryStore {
         now: Timestamp,
         duration: Duration,
     ) -> Result<Vec<Lease>, StoreError> {
-        self.shared.hooks.check_available()?;
+        self.state.hooks.check_available()?;
         lease.check()?;
         let micros = i64::try_from(duration.as_micros()).unwrap_or(i64::MAX);
         let renewed = Lease { expires_at: now.saturating_add_micros(micros), ..lease.clone() };
-        let mut leases = self.shared.servers.leases();
+        let mut leases = self.state.servers.leases();
         leases.retain(|_, lease| lease.expires_at > now);
         leases.insert(lease.server, renewed);
         Ok(leases.values().take(SERVERS_MAX).cloned().collect())
     }
 
     async fn end_lease(&self, server: Uuid) -> Result<(), StoreError> {
-        self.shared.servers.leases().remove(&server);
+        self.state.servers.leases().remove(&server);
         Ok(())
     }
 
     async fn active_servers(&self, now: Timestamp) -> Result<Vec<Lease>, StoreError> {
-        self.shared.hooks.check_available()?;
-        let leases = self.shared.servers.leases();
+        self.state.hooks.check_available()?;
+        let leases = self.state.servers.leases();
         Ok(leases.values().filter(|lease| lease.expires_at > now).take(SERVERS_MAX).cloned().collect())
     }
 
     async fn acquire_leadership(&self, task: Task) -> Result<Option<Box<dyn Leadership>>, StoreError> {
-        self.shared.hooks.check_available()?;
-        let taken = self.shared.servers.led_tasks().insert(task);
+        self.state.hooks.check_available()?;
+        let taken = self.state.servers.led_tasks().insert(task);
         Ok(taken.then(|| Box::new(HeldLeadership { store: self.clone(), task }) as _))
     }
 
     async fn notify_head(&self, head: Offset) {
-        self.shared.servers.head_changes.send_replace(head);
+        self.state.servers.head_changes.send_replace(head);
     }
 
     async fn head_notifications(&self) -> Result<Box<dyn HeadNotifications>, StoreError> {
-        Ok(Box::new(HeadSubscription(self.shared.servers.head_changes.subscribe())))
+        Ok(Box::new(HeadSubscription(self.state.servers.head_changes.subscribe())))
     }
 }
 
@@ -95,13 +95,13 @@ struct HeldLeadership {
 #[async_trait]
 impl Leadership for HeldLeadership {
     async fn is_held(&mut self) -> bool {
-        self.store.shared.hooks.check_available().is_ok()
+        self.store.state.hooks.check_available().is_ok()
     }
 }
 
 impl Drop for HeldLeadership {
     fn drop(&mut self) {
-        self.store.shared.servers.led_tasks().remove(&self.task);
+        self.store.state.servers.led_tasks().remove(&self.task);
     }
 }
 

@@ -40,8 +40,8 @@ struct StoredGeneration {
 
 impl MemoryStore {
     fn tables(&self) -> Result<MutexGuard<'_, TableContents>, StoreError> {
-        self.shared.hooks.check_available()?;
-        Ok(self.shared.tables.0.lock().unwrap_or_else(PoisonError::into_inner))
+        self.state.hooks.check_available()?;
+        Ok(self.state.tables.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 

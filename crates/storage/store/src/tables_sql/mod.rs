@@ -26,7 +26,6 @@ pub enum Dialect {
 /// A statement with its values, in the order of its parameters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sql {
-    /// The SQL text.
     pub text: String,
     /// The values of the parameters.
     pub values: Vec<Param>,

@@ -28,8 +28,8 @@ pub(crate) struct State {
     pub(crate) head: Head,
 }
 
-/// The shared state of all clones.
-pub(crate) struct Shared {
+/// The follower's copy of the policy, and what keeps it current.
+pub(crate) struct Replica {
     pub(crate) api: Api,
     pub(crate) config: FollowerConfig,
     pub(crate) freshness: Freshness,
@@ -46,7 +46,7 @@ pub(crate) struct Shared {
     pub(crate) stalled_checks: watch::Sender<u32>,
 }
 
-impl Shared {
+impl Replica {
     pub(crate) fn new(api: Api, config: FollowerConfig, policy: Policy, head: Head) -> Self {
         let fold = Fold::new(policy.clone(), head);
         Self {
