@@ -6,11 +6,11 @@ use crate::{
 };
 use anyhow::{Context as _, anyhow};
 use charter_commands::{
-    AddMember, Command, Context, CreateObject, IssueGrant, Limits, UpsertCoreCatalog, decide,
+    AddMember, Command, Context, CreateObject, IssueGrant, Limits, RevokeGrant, UpsertCoreCatalog, decide,
 };
 use charter_events::{
-    Affects, ChildTypes, Content, Effect, Event, EventMeta, ObjectType, Offset, PermissionKey, Scope,
-    Subject, Timestamp, UserId,
+    Affects, ChildTypes, Content, Effect, Event, EventMeta, GrantId, ObjectType, Offset, PermissionKey,
+    Scope, Subject, Timestamp, UserId,
 };
 use charter_policy::{Caller, Page, Policy};
 use charter_testkit::{Rng, workload::RbacW};
@@ -68,6 +68,7 @@ pub(crate) struct Lists {
     pub(crate) effective: Vec<(f64, usize)>,
     pub(crate) who_can: Vec<(f64, usize)>,
     pub(crate) allowed_objects: Vec<(f64, usize)>,
+    pub(crate) allows_anywhere: Vec<(f64, usize)>,
 }
 
 /// Runs the list queries.
@@ -84,6 +85,9 @@ pub(crate) fn lists(policy: &Policy, questions: &[Question], now: Timestamp) -> 
             let answer = policy.allowed_objects(q.request.user, &q.request.key, object_type, now, Page::ALL);
             black_box(answer).objects.len()
         }),
+        allows_anywhere: measure::one_by_one(questions, |q| {
+            usize::from(black_box(policy.allows_anywhere(q.request.user, &q.request.key, now)))
+        }),
     }
 }
 
@@ -93,12 +97,15 @@ pub(crate) enum Kind {
     IssueGrant,
     CreateObject,
     AddMember,
+    /// Revokes the grants that [`Self::IssueGrant`] has issued before.
+    RevokeGrant,
 }
 
 /// A published policy that commands change in four steps: clone, decide, apply, publish.
 pub(crate) struct Writer {
     published: Arc<Policy>,
     limits: Limits,
+    issued: Vec<GrantId>,
     next_id: u128,
     now: Timestamp,
 }
@@ -107,7 +114,8 @@ impl Writer {
     /// Starts with a policy and adds the core catalog, because the administrator needs core's keys.
     pub(crate) fn new(policy: &Policy, now: Timestamp) -> anyhow::Result<Self> {
         let published = Arc::new(policy.clone());
-        let mut writer = Self { published, limits: Limits::default(), next_id: 1 << 100, now };
+        let mut writer =
+            Self { published, limits: Limits::default(), issued: Vec::new(), next_id: 1 << 100, now };
         writer.submit(&Caller::System, &Command::from(UpsertCoreCatalog {}))?;
         Ok(writer)
     }
@@ -128,6 +136,9 @@ impl Writer {
         for event in &decided.events {
             let offset = Offset::new(staged.version().get() + 1).context("offsets are used up")?;
             staged.apply(&EventMeta { offset, recorded_at: self.now, actor: actor.clone() }, event)?;
+            if let Event::GrantIssued(issued) = event {
+                self.issued.push(issued.grant);
+            }
         }
         self.published = Arc::new(staged);
         Ok(())
@@ -137,7 +148,8 @@ impl Writer {
     pub(crate) fn time(&mut self, kind: Kind, workload: &RbacW, count: usize) -> anyhow::Result<Spread> {
         let mut rng = Rng::part(workload.seed(), 77, kind as u64);
         let caller = Caller::of(RbacW::user_id(0));
-        let commands: Vec<Command> = (0..count).map(|_| command(kind, workload, &mut rng)).collect();
+        let commands = (0..count).map(|_| command(kind, workload, &mut rng, &mut self.issued));
+        let commands: Vec<Command> = commands.collect::<anyhow::Result<_>>()?;
         let mut samples = Vec::new();
         for command in &commands {
             let (done, nanos) = measure::once(|| self.submit(&caller, command));
@@ -148,9 +160,14 @@ impl Writer {
     }
 }
 
-fn command(kind: Kind, workload: &RbacW, rng: &mut Rng) -> Command {
+fn command(
+    kind: Kind,
+    workload: &RbacW,
+    rng: &mut Rng,
+    issued: &mut Vec<GrantId>,
+) -> anyhow::Result<Command> {
     let leaf = rng.between(workload.folder_count(), workload.object_count() - 1);
-    match kind {
+    Ok(match kind {
         Kind::IssueGrant => Command::from(IssueGrant {
             subject: Subject::User(RbacW::user_id(rng.below(workload.user_count()))),
             content: Content::Role(RbacW::role_id(rng.below(charter_testkit::workload::ROLES))),
@@ -174,5 +191,8 @@ fn command(kind: Kind, workload: &RbacW, rng: &mut Rng) -> Command {
             let group = RbacW::group_id(rng.below(workload.group_count()));
             Command::from(AddMember { group, user: RbacW::user_id(rng.below(workload.user_count())) })
         }
-    }
+        Kind::RevokeGrant => {
+            Command::from(RevokeGrant { grant: issued.pop().context("no grant is left to revoke")? })
+        }
+    })
 }

@@ -11,6 +11,7 @@
 )]
 
 mod agreement;
+mod appends;
 mod baseline;
 mod charter;
 mod child;
@@ -23,6 +24,7 @@ mod replay;
 mod report;
 mod served;
 mod size;
+mod stream;
 mod tables;
 mod world;
 
@@ -79,6 +81,10 @@ enum Part {
     Summaries,
     /// Checks, lists and commands in one process, beside Cedar and Casbin
     Process,
+    /// Appends to each database, beside plain inserts; at the first size only
+    Appends,
+    /// Publishing and reading the stream, beside plain messages; at the first size only
+    Stream,
 }
 
 /// Runs in a process of its own.
@@ -140,9 +146,13 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
         conflict(&mut report, options)?;
     }
     let mut commands = Vec::new();
-    for world in &worlds {
+    for (index, world) in worlds.iter().enumerate() {
+        let is_first = index == 0;
         world.clear()?;
         for part in cli.parts(world.size) {
+            if matches!(part, Part::Appends | Part::Stream) && !is_first {
+                continue;
+            }
             println!("{:.0} s: {part:?} at {}", started.elapsed().as_secs_f64(), world.name);
             match part {
                 Part::Http => served::checks::run(&mut report, world)?,
@@ -151,6 +161,8 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Tables => tables::run(&mut report, world)?,
                 Part::Start => served::start::run(&mut report, world)?,
                 Part::Summaries => served::summaries::run(&mut report, world)?,
+                Part::Appends => appends::run(&mut report, world)?,
+                Part::Stream => stream::run(&mut report, options)?,
                 Part::Process => {
                     let folder = &world.folder;
                     let name = &world.name;

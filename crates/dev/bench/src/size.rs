@@ -74,6 +74,7 @@ pub(crate) fn run(
     if size == GOAL_SIZE {
         goals(report, name, &samples);
     }
+    visited(report, &policy, &questions, now);
     lists(report, &policy, &questions[..LIST_QUESTIONS], now);
     if name == "S" {
         counted(report, folder, &questions[..1_000], now)?;
@@ -89,7 +90,8 @@ fn fold(report: &mut Report, folder: &Path, name: &str, workload: &Workload) -> 
     let snapshot = snapshot?;
     let (loaded, load_nanos) = measure::once(|| Policy::from_snapshot(&snapshot));
     let loaded = loaded?;
-    ensure!(loaded.digest() == replay.policy.digest(), "a loaded snapshot is another policy");
+    let (digest, digest_nanos) = measure::once(|| loaded.digest());
+    ensure!(digest == replay.policy.digest(), "a loaded snapshot is another policy");
     let path = folder.join(format!("{name}.snapshot"));
     std::fs::write(&path, &snapshot)?;
     let resident = child::resident_in_child(&path)? as f64;
@@ -102,6 +104,7 @@ fn fold(report: &mut Report, folder: &Path, name: &str, workload: &Workload) -> 
         ("decode and apply, events/s", per_second(both)),
         ("snapshot, MiB", format!("{:.1}", snapshot.len() as f64 / 1024.0 / 1024.0)),
         ("snapshot save / load", format!("{} / {}", time(save_nanos), time(load_nanos))),
+        ("digest", time(digest_nanos)),
         ("resident after loading it, MiB", format!("{:.1}", resident / 1024.0 / 1024.0)),
     ];
     for (what, value) in rows {
@@ -240,6 +243,16 @@ fn casbin(engines: &Engines<'_>, questions: &[Question]) -> anyhow::Result<(Spre
     Ok((alone, with_rows))
 }
 
+/// Reports the work of a check as a count, which does not depend on the machine.
+fn visited(report: &mut Report, policy: &Policy, questions: &[Question], now: Timestamp) {
+    let entries = questions.iter().map(|q| {
+        let (_, entries) = policy.check_counted(q.request.user, &q.request.key, q.request.scope, now);
+        entries
+    });
+    let mean = entries.sum::<u64>() as f64 / questions.len() as f64;
+    report.paragraph(&format!("Entries that a check visits, on average: **{mean:.1}**."));
+}
+
 fn lists(report: &mut Report, policy: &Policy, questions: &[Question], now: Timestamp) {
     let lists = charter::lists(policy, questions, now);
     report.head(&["one list", "median", "99 of 100", "rows: median, most", "within 50 µs + 1 µs a row"]);
@@ -247,6 +260,7 @@ fn lists(report: &mut Report, policy: &Policy, questions: &[Question], now: Time
         ("`effective`", lists.effective),
         ("`who_can`", lists.who_can),
         ("`allowed_objects`", lists.allowed_objects),
+        ("`allows_anywhere`", lists.allows_anywhere),
     ] {
         let within =
             answers.iter().filter(|(nanos, rows)| *nanos <= 50_000.0 + 1_000.0 * *rows as f64).count();
@@ -284,7 +298,7 @@ fn commands(report: &mut Report, policy: &Policy, rbac: &RbacW, now: Timestamp) 
     let mut writer = Writer::new(policy, now)?;
     report.head(&["one command: decide, clone, apply, publish (2,000 of each)", "time"]);
     let mut medians = Vec::new();
-    for kind in [Kind::IssueGrant, Kind::CreateObject, Kind::AddMember] {
+    for kind in [Kind::IssueGrant, Kind::CreateObject, Kind::AddMember, Kind::RevokeGrant] {
         let spread = writer.time(kind, rbac, COMMANDS)?;
         report.row(&[format!("{kind:?}"), shown(spread)]);
         medians.push((kind, spread.median));

@@ -8,7 +8,7 @@ use std::{net::Ipv4Addr, path::Path, sync::mpsc};
 use tokio::{net::TcpListener, sync::oneshot};
 
 /// The size of an event with its metadata.
-const ROW_BYTES: usize = 424;
+pub(crate) const ROW_BYTES: usize = 424;
 
 /// The callers that wait for a commit.
 type Queue = mpsc::Sender<oneshot::Sender<()>>;
@@ -21,14 +21,14 @@ struct Grant {
 }
 
 /// A database with one table, and the durability of the log.
-pub(super) struct BareLog {
+pub(crate) struct BareLog {
     database: Connection,
     payload: String,
 }
 
 impl BareLog {
     /// Creates the database in a new file.
-    pub(super) fn create(file: &Path) -> anyhow::Result<Self> {
+    pub(crate) fn create(file: &Path) -> anyhow::Result<Self> {
         let database = Connection::open(file)?;
         database.execute_batch(
             "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON;
@@ -38,7 +38,7 @@ impl BareLog {
     }
 
     /// Commits this many rows at once.
-    pub(super) fn commit(&mut self, rows: usize) -> anyhow::Result<()> {
+    pub(crate) fn commit(&mut self, rows: usize) -> anyhow::Result<()> {
         let transaction = self.database.transaction()?;
         for _ in 0..rows {
             transaction
