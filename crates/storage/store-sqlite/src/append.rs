@@ -1,17 +1,13 @@
 //! The append of the SQLite store: a session of the writer, with the checks that every store makes.
 
 use crate::{
-    credentials, error, insert,
-    log_readers::LogReaders,
-    read,
+    credentials, idempotency, insert, read,
+    readers::Readers,
     writer::{AfterCommit, Session},
 };
 use async_trait::async_trait;
-use charter_events::{CommandId, Hash, Head, Offset, StoredEvent, Timestamp};
+use charter_events::{Head, Offset, StoredEvent};
 use charter_store::{Append, Batch, IdempotencyKey, IdempotencyRecord, Staging, StoreError};
-use rusqlite::{Connection, OptionalExtension};
-use sqlx::SqlitePool;
-use uuid::Uuid;
 
 /// The most rows and payload bytes of a small batch. It is inserted within about a millisecond, and stays in SQLite's
 /// cache until the commit.
@@ -20,14 +16,10 @@ const SMALL_BATCH_BYTES_MAX: usize = 256 * 1024;
 /// The most events that are copied for a blocking thread at once, so that a large batch is not in memory twice.
 const EVENTS_A_STEP_MAX: usize = 1_000;
 
-const SELECT_RECORD: &str = "SELECT request_hash, command_id, first, last, created, secret, at FROM answers \
-                             WHERE caller = ? AND key = ?";
-
 pub(crate) struct SqliteAppend {
     session: Session,
     /// The head is locked, so the committed state is that of the append's beginning.
-    readers: SqlitePool,
-    log_readers: LogReaders,
+    readers: Readers,
     staging: Staging,
     /// Whether no write was begun, so that the session too sees the state of the append's beginning.
     is_untouched: bool,
@@ -35,16 +27,9 @@ pub(crate) struct SqliteAppend {
 }
 
 impl SqliteAppend {
-    pub(crate) fn new(session: Session, readers: SqlitePool, log_readers: LogReaders) -> Self {
+    pub(crate) fn new(session: Session, readers: Readers) -> Self {
         let staging = Staging::new(session.head);
-        Self {
-            session,
-            readers,
-            log_readers,
-            staging,
-            is_untouched: true,
-            after_commit: AfterCommit::Nothing,
-        }
+        Self { session, readers, staging, is_untouched: true, after_commit: AfterCommit::Nothing }
     }
 }
 
@@ -78,7 +63,7 @@ impl Append for SqliteAppend {
         if after >= self.session.head.offset {
             return Ok(Vec::new());
         }
-        read::page(&self.log_readers, after, limit).await
+        read::page(&self.readers, after, limit).await
     }
 
     async fn idempotency_record(
@@ -86,9 +71,9 @@ impl Append for SqliteAppend {
         key: &IdempotencyKey,
     ) -> Result<Option<IdempotencyRecord>, StoreError> {
         if self.is_untouched {
-            return self.session.run(|log| select_idempotency_record(log, key));
+            return self.session.run(|log| idempotency::select(log, key));
         }
-        find_idempotency_record(&self.readers, key).await
+        idempotency::find(&self.readers, key).await
     }
 
     async fn write(&mut self, batch: &Batch) -> Result<(), StoreError> {
@@ -121,53 +106,4 @@ impl Append for SqliteAppend {
         drop(self);
         Ok(())
     }
-}
-
-fn select_idempotency_record(
-    connection: &Connection,
-    key: &IdempotencyKey,
-) -> Result<Option<IdempotencyRecord>, StoreError> {
-    let row: Option<IdempotencyRow> = connection
-        .prepare_cached(SELECT_RECORD)
-        .and_then(|mut select| select.query_row((&key.caller, &key.key), |row| row.try_into()).optional())
-        .map_err(|e| error::map_direct("reading an idempotency record", e))?;
-    row.map(|row| decode_idempotency_record(key.clone(), row)).transpose()
-}
-
-pub(crate) async fn find_idempotency_record(
-    from: &SqlitePool,
-    key: &IdempotencyKey,
-) -> Result<Option<IdempotencyRecord>, StoreError> {
-    let row: Option<IdempotencyRow> = sqlx::query_as(SELECT_RECORD)
-        .bind(&key.caller)
-        .bind(&key.key)
-        .fetch_optional(from)
-        .await
-        .map_err(|e| error::map("reading an idempotency record", e))?;
-    row.map(|row| decode_idempotency_record(key.clone(), row)).transpose()
-}
-
-/// The columns of an idempotency record without its key.
-pub(crate) type IdempotencyRow = (Vec<u8>, Vec<u8>, i64, i64, Option<Vec<u8>>, bool, i64);
-
-/// Decodes the columns of an idempotency record.
-pub(crate) fn decode_idempotency_record(
-    key: IdempotencyKey,
-    row: IdempotencyRow,
-) -> Result<IdempotencyRecord, StoreError> {
-    let (request_hash, command_id, first, last, created, secret, at) = row;
-    let offset = |number| u64::try_from(number).ok().and_then(Offset::new);
-    let read = || {
-        Some(IdempotencyRecord {
-            key,
-            request_hash: Hash::new(request_hash.try_into().ok()?),
-            command_id: CommandId::new(Uuid::from_slice(&command_id).ok()?),
-            first: offset(first)?,
-            last: offset(last)?,
-            created_id: created.map(|id| Uuid::from_slice(&id)).transpose().ok()?,
-            has_secret: secret,
-            at: Timestamp::from_micros(at)?,
-        })
-    };
-    read().ok_or_else(|| error::damaged("an idempotency record can't be read"))
 }

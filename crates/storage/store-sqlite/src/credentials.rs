@@ -1,9 +1,6 @@
 //! Writes changes of secrets.
 
-use crate::{
-    insert::integer,
-    writer::{AfterCommit, execute},
-};
+use crate::{connection::execute, insert::integer, writer::AfterCommit};
 use charter_events::{Timestamp, UserId};
 use charter_store::{CredentialRef, CredentialRow, SecretHash, SecretWrite, StoreError};
 use rusqlite::{Connection, ToSql};

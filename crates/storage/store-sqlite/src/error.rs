@@ -2,6 +2,7 @@
 
 use charter_events::Offset;
 use charter_store::{BoxError, Fault, FaultKind, StoreError};
+use rusqlite::Error;
 
 // Primary result codes, the low byte of the extended ones: https://www.sqlite.org/rescode.html
 const CONSTRAINT: i32 = 19;
@@ -15,22 +16,20 @@ const READ_ONLY_FOLDER: i32 = 1544;
 /// The read-only codes that mean a failed recovery, not a store that was opened for reading.
 const READ_ONLY_RECOVERY: [i32; 3] = [264, 520, 1288];
 
-/// Maps the error of a failed statement; `what` names the action.
-pub(crate) fn map(what: &'static str, error: sqlx::Error) -> StoreError {
-    match code(&error) {
-        Some(code) => by_code(what, code, error.into()),
-        None => other(what, error),
-    }
-}
+pub(crate) const OPENING: &str = "opening the database";
 
-/// As [`map`], for a connection that calls SQLite directly.
-pub(crate) fn map_direct(what: &'static str, error: rusqlite::Error) -> StoreError {
-    match error.sqlite_error().map(|failure| failure.extended_code) {
-        Some(code) => by_code(what, code, error.into()),
-        None if matches!(error, rusqlite::Error::InvalidColumnType(..)) => {
-            damaged(format!("{what}: {error}"))
-        }
-        None => StoreError::unavailable(what, error),
+/// Maps the error of a failed statement; `what` names the action.
+pub(crate) fn map(what: &'static str, error: Error) -> StoreError {
+    if let Some(code) = code(&error) {
+        return by_code(what, code, error.into());
+    }
+    match error {
+        // The tables are strict, so only a damaged file has such values.
+        Error::InvalidColumnType(..)
+        | Error::FromSqlConversionFailure(..)
+        | Error::Utf8Error(..)
+        | Error::QueryReturnedNoRows => damaged(format!("{what}: {error}")),
+        _ => StoreError::unavailable(what, error),
     }
 }
 
@@ -47,22 +46,12 @@ fn by_code(what: &'static str, code: i32, error: BoxError) -> StoreError {
     }
 }
 
-fn other(what: &'static str, error: sqlx::Error) -> StoreError {
-    match error {
-        sqlx::Error::PoolClosed | sqlx::Error::WorkerCrashed => StoreError::Closed,
-        sqlx::Error::ColumnDecode { .. } | sqlx::Error::Decode(_) | sqlx::Error::RowNotFound => {
-            damaged(format!("{what}: {error}"))
-        }
-        _ => StoreError::unavailable(what, error),
-    }
-}
-
 /// Makes the error for damage that can't be assigned to one event.
 pub(crate) fn damaged(why: impl Into<String>) -> StoreError {
     Fault::new(Offset::ZERO, FaultKind::File(why.into())).into()
 }
 
 /// Returns SQLite's extended result code.
-pub(crate) fn code(error: &sqlx::Error) -> Option<i32> {
-    error.as_database_error()?.code()?.parse().ok()
+pub(crate) fn code(error: &Error) -> Option<i32> {
+    error.sqlite_error().map(|failure| failure.extended_code)
 }

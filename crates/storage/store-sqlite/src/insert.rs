@@ -1,6 +1,6 @@
 //! Inserts events and idempotency records.
 
-use crate::{error, writer::execute};
+use crate::{connection::execute, error};
 use charter_events::StoredEvent;
 use charter_store::{IdempotencyRecord, StoreError, event_columns::actor_columns};
 use rusqlite::Connection;
@@ -10,7 +10,7 @@ pub(crate) fn events(connection: &Connection, events: &[StoredEvent]) -> Result<
     const SQL: &str = "INSERT INTO events (\"offset\", event_id, command_id, command_index, command_size, type, \
                        schema, recorded_at, actor_kind, actor_id, via, request_id, reason, payload, prev_hash, hash) \
                        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
-    let map = |e| error::map_direct("writing", e);
+    let map = |e| error::map("writing", e);
     let mut insert = connection.prepare_cached(SQL).map_err(map)?;
     for event in events {
         let (actor_kind, actor_id) = actor_columns(&event.command.actor);

@@ -6,14 +6,19 @@
 //! tables derived from the log, `server.lock`, which is locked by the one running server, and `snapshots/`.
 
 mod append;
+mod connection;
 mod credentials;
 mod data_dir;
 mod error;
 mod file_system;
+mod head;
+mod idempotency;
 mod insert;
-mod log_readers;
+mod log;
 mod open;
+mod pool;
 mod read;
+mod readers;
 mod rows;
 mod schema;
 mod secret_export;
@@ -24,7 +29,6 @@ mod writer;
 use charter_store::snapshot_files::SnapshotFiles;
 pub use open::{has_events, schema_version};
 pub use schema::SCHEMA_VERSION;
-use sqlx::SqlitePool;
 pub use tables::tables_checkpoint;
 
 /// The kind of access to a store.
@@ -39,8 +43,7 @@ pub enum Access {
 
 /// The store in one SQLite file.
 pub struct SqliteStore {
-    readers: SqlitePool,
-    log_readers: log_readers::LogReaders,
+    readers: readers::Readers,
     /// `None` if the store is read-only.
     writer: Option<writer::Writer>,
     snapshots: SnapshotFiles,

@@ -1,42 +1,17 @@
-//! Opening and closing a store: the settings of its connections, and the checks before it is used.
+//! Opening and closing a store, and the checks before it is used.
 
 use crate::{
-    Access, SqliteStore, data_dir::DataDir, error, file_system, log_readers::LogReaders, read, schema,
+    Access, SqliteStore, connection, data_dir::DataDir, error, head, readers::Readers, schema,
     tables::Tables, writer::Writer,
 };
 use charter_store::{StoreError, TAIL_EVENTS, snapshot_files::SnapshotFiles, verify};
-use sqlx::{
-    ConnectOptions, SqliteConnection,
-    sqlite::{SqliteConnectOptions, SqlitePoolOptions},
-};
-use std::{path::Path, sync::Arc, time::Duration};
+use rusqlite::{Connection, TransactionBehavior};
+use std::{path::Path, sync::Arc};
 use uuid::Uuid;
+use zeroize::Zeroizing;
 
 /// The oldest supported version of SQLite. Earlier ones could damage a write-ahead log that is reset while it is read.
-pub(crate) const SQLITE_OLDEST: [u32; 3] = [3, 51, 3];
-
-/// How long to wait for another program that locks the file, such as a backup.
-pub(crate) const BUSY_SECONDS_MAX: u64 = 5;
-const READERS_MAX: u32 = 4;
-const ROWS_BUFFERED_MAX: usize = 1024;
-/// More than there are statements that write the log.
-const PREPARED_STATEMENTS_MAX: usize = 32;
-
-/// The settings of every connection.
-pub(crate) const SETTINGS: [(&str, &str); 3] =
-    [("foreign_keys", "ON"), ("trusted_schema", "OFF"), ("cell_size_check", "ON")];
-
-/// The further settings of a connection that writes.
-const WRITE_SETTINGS: [(&str, &str); 5] = [
-    ("journal_mode", "WAL"),
-    // A commit is durable when it returns.
-    ("synchronous", "FULL"),
-    // On macOS, a plain `fsync` leaves the data in the cache of the disk.
-    ("fullfsync", "ON"),
-    // Deleted data is overwritten, so that a destroyed key can't be found in the file.
-    ("secure_delete", "ON"),
-    ("journal_size_limit", "67108864"),
-];
+const SQLITE_OLDEST: [u32; 3] = [3, 51, 3];
 
 impl SqliteStore {
     /// Opens the store in a folder.
@@ -61,20 +36,16 @@ impl SqliteStore {
         let lock = data_dir.lock()?;
         data_dir.make_database(&lock)?;
         #[cfg(target_os = "linux")]
-        file_system::warn_if_on_network(&data_dir.database());
-        let mut connection = connect_first(&writing(data_dir), data_dir).await?;
-        let found = schema::check(&mut connection, data_dir).await?;
-        check_version(&mut connection).await?;
-        schema::migrate(&mut connection, found).await?;
-        make_installation(&mut connection).await?;
-        make_signing_key(&mut connection).await?;
-        let readers = pool(data_dir);
+        crate::file_system::warn_if_on_network(&data_dir.database());
+        // The lock goes with the work, which continues if the caller stops waiting.
+        let prepared = on_blocking_thread(data_dir, move |data_dir| Ok((prepare(data_dir)?, lock)));
+        let (connection, lock) = prepared.await?;
         let writer = Writer::open(data_dir.database(), lock).await?;
-        close(connection).await?;
+        on_blocking_thread(data_dir, move |_| close(connection)).await?;
+        let readers = Readers::new(&data_dir.database());
         let snapshots = SnapshotFiles::new(data_dir.snapshots());
         let tables = Tables::open_server(data_dir.clone(), readers.clone()).await;
-        let log_readers = LogReaders::new(data_dir.database());
-        let store = Arc::new(Self { readers, log_readers, writer: Some(writer), snapshots, tables });
+        let store = Arc::new(Self { readers, writer: Some(writer), snapshots, tables });
         if let Err(error) = verify::check_ends(&*store, TAIL_EVENTS).await {
             store.close().await;
             return Err(error);
@@ -86,18 +57,11 @@ impl SqliteStore {
         if !data_dir.database().is_file() {
             return Err(data_dir.not_a_store("it contains no `charter.db`"));
         }
-        let empty = || data_dir.not_a_store("it is still empty: start the server once");
-        let (mut connection, found) = inspect(data_dir).await?.ok_or_else(empty)?;
-        check_version(&mut connection).await?;
-        if found < schema::OLDEST_READABLE_VERSION {
-            return Err(empty());
-        }
-        close(connection).await?;
+        on_blocking_thread(data_dir, check_readable).await?;
         let snapshots = SnapshotFiles::new(data_dir.snapshots());
-        let readers = pool(data_dir);
+        let readers = Readers::new(&data_dir.database());
         let tables = Tables::open_reader(data_dir.clone(), readers.clone()).await;
-        let log_readers = LogReaders::new(data_dir.database());
-        Ok(Arc::new(Self { readers, log_readers, writer: None, snapshots, tables }))
+        Ok(Arc::new(Self { readers, writer: None, snapshots, tables }))
     }
 
     /// Closes all connections and unlocks the folder. An append in progress is rolled back.
@@ -106,7 +70,6 @@ impl SqliteStore {
         // Readers are closed first: the last connection moves the write-ahead log into the file, and readers could
         // prevent that.
         self.readers.close().await;
-        self.log_readers.close().await;
         if let Some(writer) = &self.writer {
             writer.close().await;
         }
@@ -118,9 +81,12 @@ impl SqliteStore {
 /// # Errors
 /// [`StoreError::TooNew`], [`StoreError::NotAStore`], [`StoreError::Unavailable`].
 pub async fn schema_version(dir: &Path) -> Result<i64, StoreError> {
-    let Some((connection, found)) = inspect(&DataDir::new(dir)).await? else { return Ok(0) };
-    close(connection).await?;
-    Ok(found)
+    on_blocking_thread(&DataDir::new(dir), |data_dir| {
+        let Some((connection, found)) = inspect(data_dir)? else { return Ok(0) };
+        close(connection)?;
+        Ok(found)
+    })
+    .await
 }
 
 /// Returns whether the store in a folder has or had events, without changing anything. One without is empty, however
@@ -131,105 +97,86 @@ pub async fn schema_version(dir: &Path) -> Result<i64, StoreError> {
 pub async fn has_events(dir: &Path) -> Result<bool, StoreError> {
     const SQL: &str =
         "SELECT EXISTS (SELECT 1 FROM events) OR EXISTS (SELECT 1 FROM log_head WHERE head <> 0)";
-    let Some((mut connection, found)) = inspect(&DataDir::new(dir)).await? else { return Ok(false) };
-    let has_events = if found < schema::OLDEST_READABLE_VERSION {
-        false
-    } else {
-        let answer = sqlx::query_scalar::<_, bool>(SQL).fetch_one(&mut connection).await;
-        answer.map_err(|e| error::map("looking for events", e))?
-    };
-    close(connection).await?;
-    Ok(has_events)
+    on_blocking_thread(&DataDir::new(dir), |data_dir| {
+        let Some((connection, found)) = inspect(data_dir)? else { return Ok(false) };
+        let has_events = if found < schema::OLDEST_READABLE_VERSION {
+            false
+        } else {
+            connection
+                .query_row(SQL, (), |row| row.get(0))
+                .map_err(|e| error::map("looking for events", e))?
+        };
+        close(connection)?;
+        Ok(has_events)
+    })
+    .await
+}
+
+async fn on_blocking_thread<T: Send + 'static>(
+    data_dir: &DataDir,
+    work: impl FnOnce(&DataDir) -> Result<T, StoreError> + Send + 'static,
+) -> Result<T, StoreError> {
+    let data_dir = data_dir.clone();
+    let working = tokio::task::spawn_blocking(move || work(&data_dir));
+    working.await.map_err(|e| StoreError::unavailable(error::OPENING, e))?
+}
+
+/// Migrates a server's file and gives it its id and keys. Returns the connection that did so.
+fn prepare(data_dir: &DataDir) -> Result<Connection, StoreError> {
+    let (mut connection, found) = check_first(connection::open_log_writer(&data_dir.database()), data_dir)?;
+    check_version(&connection)?;
+    schema::migrate(&mut connection, found)?;
+    make_installation(&mut connection)?;
+    make_signing_key(&connection)?;
+    Ok(connection)
+}
+
+/// Checks that a tool can read the file.
+fn check_readable(data_dir: &DataDir) -> Result<(), StoreError> {
+    let empty = || data_dir.not_a_store("it is still empty: start the server once");
+    let (connection, found) = inspect(data_dir)?.ok_or_else(empty)?;
+    check_version(&connection)?;
+    if found < schema::OLDEST_READABLE_VERSION {
+        return Err(empty());
+    }
+    close(connection)
 }
 
 /// Returns a connection that reads, and the schema version; `None` if the file is missing or has no bytes.
 ///
 /// A process that was killed while it created the file leaves a journal, which only a connection that writes can roll
 /// back.
-async fn inspect(data_dir: &DataDir) -> Result<Option<(SqliteConnection, i64)>, StoreError> {
+fn inspect(data_dir: &DataDir) -> Result<Option<(Connection, i64)>, StoreError> {
     if !data_dir.has_database() {
         return Ok(None);
     }
-    match connect_and_check(&reading(data_dir), data_dir).await {
-        Err(StoreError::ReadOnly) => connect_and_check(&base(data_dir), data_dir).await.map(Some),
+    let database = data_dir.database();
+    match check_first(connection::open_reader(&database), data_dir) {
+        Err(StoreError::ReadOnly) => check_first(connection::open_writer(&database, &[]), data_dir).map(Some),
         inspected => inspected.map(Some),
     }
 }
 
-async fn connect_and_check(
-    options: &SqliteConnectOptions,
+/// Returns the first connection, which shows whether the file is a database at all, and the schema version.
+fn check_first(
+    opened: rusqlite::Result<Connection>,
     data_dir: &DataDir,
-) -> Result<(SqliteConnection, i64), StoreError> {
-    let mut connection = connect_first(options, data_dir).await?;
-    let found = schema::check(&mut connection, data_dir).await?;
+) -> Result<(Connection, i64), StoreError> {
+    let connection = opened.map_err(|e| match error::code(&e) {
+        Some(error::NOT_A_DATABASE) => data_dir.not_a_store("`charter.db` is not an SQLite database"),
+        _ => error::map(error::OPENING, e),
+    })?;
+    let found = schema::check(&connection, data_dir)?;
     Ok((connection, found))
 }
 
-async fn close(connection: SqliteConnection) -> Result<(), StoreError> {
-    sqlx::Connection::close(connection).await.map_err(|e| error::map("opening the database", e))
+fn close(connection: Connection) -> Result<(), StoreError> {
+    connection.close().map_err(|(_, e)| error::map(error::OPENING, e))
 }
 
-fn base(data_dir: &DataDir) -> SqliteConnectOptions {
-    with_settings(SqliteConnectOptions::new(), &SETTINGS)
-        .filename(data_dir.database())
-        .create_if_missing(false)
-        .busy_timeout(Duration::from_secs(BUSY_SECONDS_MAX))
-        .row_buffer_size(ROWS_BUFFERED_MAX)
-        .disable_statement_logging()
-}
-
-fn writing(data_dir: &DataDir) -> SqliteConnectOptions {
-    with_settings(base(data_dir), &WRITE_SETTINGS)
-}
-
-fn with_settings(
-    options: SqliteConnectOptions,
-    settings: &[(&'static str, &'static str)],
-) -> SqliteConnectOptions {
-    settings.iter().fold(options, |options, (name, value)| options.pragma(*name, *value))
-}
-
-fn reading(data_dir: &DataDir) -> SqliteConnectOptions {
-    base(data_dir).read_only(true).immutable(file_system::is_read_only_copy(&data_dir.database()))
-}
-
-fn pool(data_dir: &DataDir) -> sqlx::SqlitePool {
-    SqlitePoolOptions::new()
-        .max_connections(READERS_MAX)
-        .test_before_acquire(false)
-        .idle_timeout(None)
-        .max_lifetime(None)
-        .connect_lazy_with(reading(data_dir))
-}
-
-/// Opens the first connection, which shows whether the file is a database at all.
-async fn connect_first(
-    options: &SqliteConnectOptions,
-    data_dir: &DataDir,
-) -> Result<SqliteConnection, StoreError> {
-    options.connect().await.map_err(|e| match error::code(&e) {
-        Some(error::NOT_A_DATABASE) => data_dir.not_a_store("`charter.db` is not an SQLite database"),
-        _ => error::map("opening the database", e),
-    })
-}
-
-/// Opens the connection of the [`Writer`]. This blocks.
-pub(crate) fn connect_writer(database: &Path) -> Result<rusqlite::Connection, StoreError> {
-    let map = |e| error::map_direct("opening the database", e);
-    let flags = rusqlite::OpenFlags::SQLITE_OPEN_READ_WRITE | rusqlite::OpenFlags::SQLITE_OPEN_NO_MUTEX;
-    let connection = rusqlite::Connection::open_with_flags(database, flags).map_err(map)?;
-    connection.busy_timeout(Duration::from_secs(BUSY_SECONDS_MAX)).map_err(map)?;
-    connection.set_prepared_statement_cache_capacity(PREPARED_STATEMENTS_MAX);
-    for (name, value) in SETTINGS.iter().chain(&WRITE_SETTINGS) {
-        connection.execute_batch(&format!("PRAGMA {name} = {value}")).map_err(map)?;
-    }
-    Ok(connection)
-}
-
-async fn check_version(connection: &mut SqliteConnection) -> Result<(), StoreError> {
-    let found: String = sqlx::query_scalar("SELECT sqlite_version()")
-        .fetch_one(connection)
-        .await
+fn check_version(connection: &Connection) -> Result<(), StoreError> {
+    let found: String = connection
+        .query_row("SELECT sqlite_version()", (), |row| row.get(0))
         .map_err(|e| error::map("reading SQLite's version", e))?;
     if is_new_enough(&found) {
         return Ok(());
@@ -247,52 +194,39 @@ fn is_new_enough(version: &str) -> bool {
 }
 
 /// Creates the log's id and the installation's keys, if they don't exist yet.
-async fn make_installation(connection: &mut SqliteConnection) -> Result<(), StoreError> {
+fn make_installation(connection: &mut Connection) -> Result<(), StoreError> {
+    const INSERT_HEAD: &str =
+        "INSERT INTO log_head (one, log_id, head, head_hash, recorded_at) VALUES (1, ?, 0, ?, ?)";
+    const INSERT_KEY: &str = "INSERT INTO installation_secrets (name, value) VALUES (?, ?)";
     let map = |e| error::map("creating the installation's keys", e);
-    let mut transaction = sqlx::Connection::begin_with(connection, "BEGIN IMMEDIATE").await.map_err(map)?;
-    let heads: i64 = sqlx::query_scalar("SELECT count(*) FROM log_head")
-        .fetch_one(&mut *transaction)
-        .await
-        .map_err(map)?;
-    if heads > 0 {
+    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate).map_err(map)?;
+    let count = |sql| transaction.query_row(sql, (), |row| row.get::<_, i64>(0)).map_err(map);
+    if count("SELECT count(*) FROM log_head")? > 0 {
         return Ok(());
     }
-    let events: i64 =
-        sqlx::query_scalar("SELECT count(*) FROM events").fetch_one(&mut *transaction).await.map_err(map)?;
-    if events > 0 {
-        return Err(error::damaged(read::HEAD_UNREADABLE));
+    if count("SELECT count(*) FROM events")? > 0 {
+        return Err(error::damaged(head::UNREADABLE));
     }
     let empty = charter_store::chain::empty(Uuid::now_v7().into());
-    sqlx::query("INSERT INTO log_head (one, log_id, head, head_hash, recorded_at) VALUES (1, ?, 0, ?, ?)")
-        .bind(empty.log_id.as_uuid().as_bytes().to_vec())
-        .bind(empty.hash.as_bytes().to_vec())
-        .bind(empty.recorded_at.as_micros())
-        .execute(&mut *transaction)
-        .await
-        .map_err(map)?;
+    let values = (empty.log_id.as_uuid().into_bytes(), empty.hash.as_bytes(), empty.recorded_at.as_micros());
+    transaction.execute(INSERT_HEAD, values).map_err(map)?;
     for name in ["tag_key", "cursor_key"] {
-        let mut key = zeroize::Zeroizing::new([0; 32]);
-        getrandom::fill(&mut *key).map_err(|e| StoreError::unavailable("generating a key", e))?;
-        sqlx::query("INSERT INTO installation_secrets (name, value) VALUES (?, ?)")
-            .bind(name)
-            .bind(key.to_vec())
-            .execute(&mut *transaction)
-            .await
-            .map_err(map)?;
+        transaction.execute(INSERT_KEY, (name, random_key()?.as_slice())).map_err(map)?;
     }
-    transaction.commit().await.map_err(map)
+    transaction.commit().map_err(map)
 }
 
 /// Creates the key that signs checkpoints, if it doesn't exist yet.
-async fn make_signing_key(connection: &mut SqliteConnection) -> Result<(), StoreError> {
-    let mut key = zeroize::Zeroizing::new([0; 32]);
+fn make_signing_key(connection: &Connection) -> Result<(), StoreError> {
+    const SQL: &str = "INSERT INTO signing_key (one, key) VALUES (1, ?) ON CONFLICT DO NOTHING";
+    let inserted = connection.execute(SQL, [random_key()?.as_slice()]);
+    inserted.map(drop).map_err(|e| error::map("creating the signing key for checkpoints", e))
+}
+
+fn random_key() -> Result<Zeroizing<[u8; 32]>, StoreError> {
+    let mut key = Zeroizing::new([0; 32]);
     getrandom::fill(&mut *key).map_err(|e| StoreError::unavailable("generating a key", e))?;
-    sqlx::query("INSERT INTO signing_key (one, key) VALUES (1, ?) ON CONFLICT DO NOTHING")
-        .bind(key.to_vec())
-        .execute(connection)
-        .await
-        .map(drop)
-        .map_err(|e| error::map("creating the signing key for checkpoints", e))
+    Ok(key)
 }
 
 #[cfg(test)]
@@ -313,17 +247,8 @@ mod tests {
         }
     }
 
-    #[tokio::test]
-    async fn bundled_sqlite_is_new_enough() {
-        let mut connection = SqliteConnectOptions::new().in_memory(true).connect().await.unwrap();
-        check_version(&mut connection).await.unwrap();
-    }
-
     #[test]
-    fn commits_reach_the_disk_also_on_macos() {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        let connection = connect_writer(file.path()).unwrap();
-        let setting = |name| connection.pragma_query_value(None, name, |row| row.get::<_, i64>(0)).unwrap();
-        assert_eq!((setting("synchronous"), setting("fullfsync")), (2, 1));
+    fn bundled_sqlite_is_new_enough() {
+        check_version(&Connection::open_in_memory().unwrap()).unwrap();
     }
 }

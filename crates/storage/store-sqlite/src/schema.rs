@@ -2,7 +2,7 @@
 
 use crate::{data_dir::DataDir, error};
 use charter_store::StoreError;
-use sqlx::{Connection, SqliteConnection, raw_sql};
+use rusqlite::{Connection, TransactionBehavior};
 
 /// `CHRT`: the application id of Charter's database files.
 const APPLICATION_ID: i64 = 0x4348_5254;
@@ -32,14 +32,14 @@ const SET_VERSION: &[&str] = &[
 
 /// Refuses a file that belongs to another program or a newer build, and returns its schema version; 0 for an empty
 /// file.
-pub(crate) async fn check(connection: &mut SqliteConnection, data_dir: &DataDir) -> Result<i64, StoreError> {
+pub(crate) fn check(connection: &Connection, data_dir: &DataDir) -> Result<i64, StoreError> {
     let map = |e| match error::code(&e) {
         Some(error::NOT_A_DATABASE) => data_dir.not_a_store("`charter.db` is not an SQLite database"),
         _ => error::map("reading the schema's version", e),
     };
-    let application: i64 = number(connection, "PRAGMA application_id").await.map_err(map)?;
-    let found: i64 = number(connection, "PRAGMA user_version").await.map_err(map)?;
-    let tables: i64 = number(connection, "SELECT count(*) FROM sqlite_schema").await.map_err(map)?;
+    let application: i64 = number(connection, "PRAGMA application_id").map_err(map)?;
+    let found: i64 = number(connection, "PRAGMA user_version").map_err(map)?;
+    let tables: i64 = number(connection, "SELECT count(*) FROM sqlite_schema").map_err(map)?;
     if application != APPLICATION_ID && (application != 0 || found != 0 || tables != 0) {
         return Err(data_dir.not_a_store("`charter.db` belongs to another program"));
     }
@@ -50,21 +50,22 @@ pub(crate) async fn check(connection: &mut SqliteConnection, data_dir: &DataDir)
 }
 
 /// Applies the missing migrations, each in its own transaction.
-pub(crate) async fn migrate(connection: &mut SqliteConnection, found: i64) -> Result<(), StoreError> {
+pub(crate) fn migrate(connection: &mut Connection, found: i64) -> Result<(), StoreError> {
     let done = usize::try_from(found).unwrap_or(0);
     for (migration, set_version) in MIGRATIONS.iter().zip(SET_VERSION).skip(done) {
         let map = |e| error::map("upgrading the schema", e);
-        let mut transaction = connection.begin_with("BEGIN IMMEDIATE").await.map_err(map)?;
-        raw_sql(*migration).execute(&mut *transaction).await.map_err(map)?;
-        raw_sql("PRAGMA application_id = 1128813140").execute(&mut *transaction).await.map_err(map)?;
-        raw_sql(*set_version).execute(&mut *transaction).await.map_err(map)?;
-        transaction.commit().await.map_err(map)?;
+        let transaction =
+            connection.transaction_with_behavior(TransactionBehavior::Immediate).map_err(map)?;
+        transaction.execute_batch(migration).map_err(map)?;
+        transaction.execute_batch("PRAGMA application_id = 1128813140").map_err(map)?;
+        transaction.execute_batch(set_version).map_err(map)?;
+        transaction.commit().map_err(map)?;
     }
     Ok(())
 }
 
-async fn number(connection: &mut SqliteConnection, sql: &'static str) -> Result<i64, sqlx::Error> {
-    sqlx::query_scalar(sql).fetch_one(connection).await
+fn number(connection: &Connection, sql: &str) -> rusqlite::Result<i64> {
+    connection.query_row(sql, (), |row| row.get(0))
 }
 
 #[cfg(test)]

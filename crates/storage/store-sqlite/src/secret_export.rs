@@ -1,13 +1,13 @@
 //! Export of secrets and idempotency records, page by page.
 
-use crate::{SqliteStore, append, error, secrets::credential};
+use crate::{SqliteStore, connection::select_all, error, idempotency::RecordRow, secrets::credential};
 use async_trait::async_trait;
 use charter_events::UserId;
 use charter_store::{
     CredentialRow, EXPORT_ROWS_MAX, IdempotencyKey, IdempotencyRecord, PasswordHash, SecretExport,
     SecretHash, StoreError, UserKey,
 };
-use sqlx::Row;
+use rusqlite::{Connection, Row};
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
@@ -36,14 +36,13 @@ impl SecretExport for SqliteStore {
         limit: usize,
     ) -> Result<Vec<(UserId, UserKey)>, StoreError> {
         const SQL: &str = "SELECT user_id, key FROM user_keys WHERE user_id > ? ORDER BY user_id LIMIT ?";
-        let rows: Vec<(Vec<u8>, Vec<u8>)> = sqlx::query_as(SQL)
-            .bind(after_user(after))
-            .bind(rows_max(limit))
-            .fetch_all(&self.readers)
-            .await
-            .map_err(|e| error::map("reading users' keys", e))?;
-        let rows = rows.into_iter().map(|(id, bytes)| (id, Zeroizing::new(bytes)));
-        rows.map(|(id, bytes)| Ok((user(&id)?, UserKey::new(key(&bytes)?)))).collect()
+        let values = (after_user(after), rows_max(limit));
+        let convert = |row: &Row<'_>| Ok((row.get("user_id")?, Zeroizing::new(row.get("key")?)));
+        let rows: Vec<(Vec<u8>, Zeroizing<Vec<u8>>)> = self
+            .readers
+            .query(move |log| select_all(log, "reading users' keys", SQL, values, convert))
+            .await?;
+        rows.into_iter().map(|(id, bytes)| Ok((user(&id)?, UserKey::new(key(&bytes)?)))).collect()
     }
 
     async fn passwords_after(
@@ -52,12 +51,11 @@ impl SecretExport for SqliteStore {
         limit: usize,
     ) -> Result<Vec<(UserId, PasswordHash)>, StoreError> {
         const SQL: &str = "SELECT user_id, hash FROM passwords WHERE user_id > ? ORDER BY user_id LIMIT ?";
-        let rows: Vec<(Vec<u8>, String)> = sqlx::query_as(SQL)
-            .bind(after_user(after))
-            .bind(rows_max(limit))
-            .fetch_all(&self.readers)
-            .await
-            .map_err(|e| error::map("reading passwords' hashes", e))?;
+        let values = (after_user(after), rows_max(limit));
+        let select = move |log: &Connection| {
+            select_all(log, "reading passwords' hashes", SQL, values, |row| row.try_into())
+        };
+        let rows: Vec<(Vec<u8>, String)> = self.readers.query(select).await?;
         rows.into_iter().map(|(id, hash)| Ok((user(&id)?, PasswordHash::new(hash)))).collect()
     }
 
@@ -68,18 +66,12 @@ impl SecretExport for SqliteStore {
     ) -> Result<Vec<(SecretHash, CredentialRow)>, StoreError> {
         // All columns, because a file that is opened read-only may have an older schema.
         const SQL: &str = "SELECT * FROM credentials WHERE hash > ? ORDER BY hash LIMIT ?";
-        let rows = sqlx::query(SQL)
-            .bind(after.map(|hash| hash.expose().to_vec()).unwrap_or_default())
-            .bind(rows_max(limit))
-            .fetch_all(&self.readers)
-            .await
-            .map_err(|e| error::map("reading sessions and tokens", e))?;
-        let hash = |row: &sqlx::sqlite::SqliteRow| {
-            let bytes: &[u8] =
-                row.try_get("hash").map_err(|_| error::damaged("a session or token can't be read"))?;
-            key(bytes).map(SecretHash::new)
-        };
-        rows.iter().map(|row| Ok((hash(row)?, credential(row)?))).collect()
+        let values = (after.map(|hash| hash.expose().to_vec()).unwrap_or_default(), rows_max(limit));
+        let convert = |row: &Row<'_>| Ok((row.get::<_, Vec<u8>>("hash")?, credential(row)));
+        let rows = self
+            .readers
+            .query(move |log| select_all(log, "reading sessions and tokens", SQL, values, convert));
+        rows.await?.into_iter().map(|(hash, row)| Ok((SecretHash::new(key(&hash)?), row?))).collect()
     }
 
     async fn idempotency_records_after(
@@ -87,21 +79,14 @@ impl SecretExport for SqliteStore {
         after: Option<&IdempotencyKey>,
         limit: usize,
     ) -> Result<Vec<IdempotencyRecord>, StoreError> {
-        const SQL: &str = "SELECT caller, key, request_hash, command_id, first, last, created, secret, at \
-                           FROM answers WHERE (caller, key) > (?, ?) OR ? ORDER BY caller, key LIMIT ?";
-        type KeyAndRecord = (String, String, Vec<u8>, Vec<u8>, i64, i64, Option<Vec<u8>>, bool, i64);
-        let rows: Vec<KeyAndRecord> = sqlx::query_as(SQL)
-            .bind(after.map_or("", |key| key.caller.as_str()))
-            .bind(after.map_or("", |key| key.key.as_str()))
-            .bind(after.is_none())
-            .bind(rows_max(limit))
-            .fetch_all(&self.readers)
-            .await
-            .map_err(|e| error::map("reading idempotency records", e))?;
-        let read = |(caller, key, request_hash, command_id, first, last, created, secret, at)| {
-            let row = (request_hash, command_id, first, last, created, secret, at);
-            append::decode_idempotency_record(IdempotencyKey { caller, key }, row)
-        };
-        rows.into_iter().map(read).collect()
+        const SQL: &str =
+            "SELECT * FROM answers WHERE (caller, key) > (?, ?) OR ? ORDER BY caller, key LIMIT ?";
+        let caller = after.map(|key| key.caller.clone()).unwrap_or_default();
+        let key = after.map(|key| key.key.clone()).unwrap_or_default();
+        let values = (caller, key, after.is_none(), rows_max(limit));
+        let rows = self
+            .readers
+            .query(move |log| select_all(log, "reading idempotency records", SQL, values, RecordRow::read));
+        rows.await?.into_iter().map(RecordRow::decode).collect()
     }
 }

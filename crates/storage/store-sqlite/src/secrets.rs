@@ -1,8 +1,10 @@
 //! Reads secrets and changes them outside an append. It also has the snapshots beside the database.
 
 use crate::{
-    SqliteStore, credentials, error,
-    writer::{AfterCommit, Writer, execute},
+    SqliteStore,
+    connection::{execute, select_all, select_one},
+    credentials, error,
+    writer::{AfterCommit, Writer},
 };
 use async_trait::async_trait;
 use charter_events::{NameTag, Offset, Timestamp, UserId};
@@ -11,8 +13,7 @@ use charter_store::{
     SECRET_WRITES_MAX, SESSIONS_LISTED_MAX, SecretHash, SecretStore, SecretWrite, ServerStore, SignInMethod,
     SignInOrigin, Snapshot, SnapshotFilter, SnapshotSearch, SnapshotStore, StoreError, UserKey, check_writes,
 };
-use rusqlite::{Connection, OptionalExtension};
-use sqlx::{Row, sqlite::SqliteRow};
+use rusqlite::{Connection, Row, types::FromSql};
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
@@ -20,50 +21,16 @@ impl SqliteStore {
     pub(crate) fn writer(&self) -> Result<&Writer, StoreError> {
         self.writer.as_ref().ok_or(StoreError::ReadOnly)
     }
-
-    /// `None` for a file with schema version 1, which can only be open read-only.
-    async fn signing_key(&self) -> Result<Option<Key32>, StoreError> {
-        const THERE: &str = "SELECT count(*) FROM sqlite_schema WHERE name = 'signing_key'";
-        let map = |e| error::map("reading the signing key for checkpoints", e);
-        let there: i64 = sqlx::query_scalar(THERE).fetch_one(&self.readers).await.map_err(map)?;
-        if there == 0 {
-            return Ok(None);
-        }
-        let key: Option<Vec<u8>> = sqlx::query_scalar("SELECT key FROM signing_key")
-            .fetch_optional(&self.readers)
-            .await
-            .map_err(map)?;
-        let Some(key) = key.map(Zeroizing::new) else { return Ok(None) };
-        let bytes = key.as_slice().try_into();
-        bytes
-            .map(|bytes| Some(Key32::new(bytes)))
-            .map_err(|_| error::damaged("the signing key can't be read"))
-    }
 }
 
 #[async_trait]
 impl SecretStore for SqliteStore {
     async fn installation_secrets(&self) -> Result<InstallationSecrets, StoreError> {
-        let rows: Vec<(String, Vec<u8>)> = sqlx::query_as("SELECT name, value FROM installation_secrets")
-            .fetch_all(&self.readers)
-            .await
-            .map_err(|e| error::map("reading the installation's keys", e))?;
-        let rows: Vec<_> = rows.into_iter().map(|(name, value)| (name, Zeroizing::new(value))).collect();
-        let find = |name: &str| {
-            let value = rows.iter().find(|(found, _)| found == name).map(|(_, value)| value)?;
-            <[u8; 32]>::try_from(value.as_slice()).ok()
-        };
-        let missing = || error::damaged("the installation's keys are missing");
-        Ok(InstallationSecrets {
-            tag_key: Key32::new(find("tag_key").ok_or_else(missing)?),
-            cursor_key: Key32::new(find("cursor_key").ok_or_else(missing)?),
-            signing_key: self.signing_key().await?,
-            setup_code_hash: find("setup_code_hash").map(SecretHash::new),
-        })
+        self.readers.query(select_installation_secrets).await
     }
 
     async fn user_key(&self, user: UserId) -> Result<Option<UserKey>, StoreError> {
-        self.log_readers.look_up(move |connection| select_user_key(connection, user)).await
+        self.readers.look_up(move |connection| select_user_key(connection, user)).await
     }
 
     async fn user_keys(&self, users: &[UserId]) -> Result<Vec<(UserId, UserKey)>, StoreError> {
@@ -76,27 +43,26 @@ impl SecretStore for SqliteStore {
             }
             Ok(found)
         };
-        if is_one { self.log_readers.look_up(select).await } else { self.log_readers.run(select).await }
+        if is_one { self.readers.look_up(select).await } else { self.readers.scan(select).await }
     }
 
     async fn password(&self, user: UserId) -> Result<Option<PasswordHash>, StoreError> {
-        let hash: Option<String> = sqlx::query_scalar("SELECT hash FROM passwords WHERE user_id = ?")
-            .bind(user.as_uuid().as_bytes().as_slice())
-            .fetch_optional(&self.readers)
+        const SQL: &str = "SELECT hash FROM passwords WHERE user_id = ?";
+        let values = [user.as_uuid().into_bytes()];
+        let convert = |row: &Row<'_>| row.get::<_, String>(0).map(PasswordHash::new);
+        self.readers
+            .query(move |log| select_one(log, "reading a password's hash", SQL, values, convert))
             .await
-            .map_err(|e| error::map("reading a password's hash", e))?;
-        Ok(hash.map(PasswordHash::new))
     }
 
     async fn credential(&self, hash: &SecretHash) -> Result<Option<CredentialRow>, StoreError> {
         const SQL: &str = "SELECT kind, id, user_id, created_at, expires_at, began, last_used, method, address, \
                            user_agent, made_for FROM credentials WHERE hash = ?";
-        let row = sqlx::query(SQL)
-            .bind(hash.expose().as_slice())
-            .fetch_optional(&self.readers)
-            .await
-            .map_err(|e| error::map("reading a credential", e))?;
-        row.as_ref().map(credential).transpose()
+        let values = [*hash.expose()];
+        let convert = |row: &Row<'_>| Ok(credential(row));
+        let row =
+            self.readers.query(move |log| select_one(log, "reading a credential", SQL, values, convert));
+        row.await?.transpose()
     }
 
     async fn credentials_of(
@@ -107,14 +73,12 @@ impl SecretStore for SqliteStore {
         const SQL: &str = "SELECT kind, id, user_id, created_at, expires_at, began, last_used, method, address, \
                            user_agent, made_for FROM credentials \
                            WHERE user_id = ? AND kind = ? ORDER BY created_at DESC, id DESC LIMIT ?";
-        let rows = sqlx::query(SQL)
-            .bind(user.as_uuid().as_bytes().as_slice())
-            .bind(kind.as_str())
-            .bind(i64::try_from(SESSIONS_LISTED_MAX).unwrap_or(i64::MAX))
-            .fetch_all(&self.readers)
-            .await
-            .map_err(|e| error::map("listing credentials", e))?;
-        rows.iter().map(credential).collect()
+        let limit = i64::try_from(SESSIONS_LISTED_MAX).unwrap_or(i64::MAX);
+        let values = (user.as_uuid().into_bytes(), kind.as_str(), limit);
+        let convert = |row: &Row<'_>| Ok(credential(row));
+        let rows =
+            self.readers.query(move |log| select_all(log, "listing credentials", SQL, values, convert));
+        rows.await?.into_iter().collect()
     }
 
     async fn write_secrets(&self, writes: &[SecretWrite]) -> Result<(), StoreError> {
@@ -137,44 +101,79 @@ impl SecretStore for SqliteStore {
     }
 }
 
+fn select_installation_secrets(connection: &Connection) -> Result<InstallationSecrets, StoreError> {
+    const SQL: &str = "SELECT name, value FROM installation_secrets";
+    let convert = |row: &Row<'_>| Ok((row.get("name")?, Zeroizing::new(row.get("value")?)));
+    let rows: Vec<(String, Zeroizing<Vec<u8>>)> =
+        select_all(connection, "reading the installation's keys", SQL, (), convert)?;
+    let find = |name: &str| {
+        let value = rows.iter().find(|(found, _)| found == name).map(|(_, value)| value)?;
+        <[u8; 32]>::try_from(value.as_slice()).ok()
+    };
+    let missing = || error::damaged("the installation's keys are missing");
+    Ok(InstallationSecrets {
+        tag_key: Key32::new(find("tag_key").ok_or_else(missing)?),
+        cursor_key: Key32::new(find("cursor_key").ok_or_else(missing)?),
+        signing_key: select_signing_key(connection)?,
+        setup_code_hash: find("setup_code_hash").map(SecretHash::new),
+    })
+}
+
+/// `None` for a file with schema version 1, which can only be open read-only.
+fn select_signing_key(connection: &Connection) -> Result<Option<Key32>, StoreError> {
+    const WHAT: &str = "reading the signing key for checkpoints";
+    const TABLE: &str = "SELECT 1 FROM sqlite_schema WHERE name = 'signing_key'";
+    if select_one(connection, WHAT, TABLE, (), |_| Ok(()))?.is_none() {
+        return Ok(None);
+    }
+    let key: Option<Vec<u8>> =
+        select_one(connection, WHAT, "SELECT key FROM signing_key", (), |row| row.get(0))?;
+    let Some(key) = key.map(Zeroizing::new) else { return Ok(None) };
+    let bytes = key.as_slice().try_into().map_err(|_| error::damaged("the signing key can't be read"))?;
+    Ok(Some(Key32::new(bytes)))
+}
+
 fn select_user_key(connection: &Connection, user: UserId) -> Result<Option<UserKey>, StoreError> {
-    let key: Option<Vec<u8>> = connection
-        .prepare_cached("SELECT key FROM user_keys WHERE user_id = ?")
-        .and_then(|mut select| select.query_row([user.as_uuid().into_bytes()], |row| row.get(0)).optional())
-        .map_err(|e| error::map_direct("reading a user's key", e))?;
+    const SQL: &str = "SELECT key FROM user_keys WHERE user_id = ?";
+    let values = [user.as_uuid().into_bytes()];
+    let key: Option<Vec<u8>> = select_one(connection, "reading a user's key", SQL, values, |row| row.get(0))?;
     let Some(key) = key.map(Zeroizing::new) else { return Ok(None) };
     let bytes = key.as_slice().try_into().map_err(|_| error::damaged("a user's key can't be read"))?;
     Ok(Some(UserKey::new(bytes)))
 }
 
 /// Decodes a row with the columns of a session, token or link.
-pub(crate) fn credential(row: &SqliteRow) -> Result<CredentialRow, StoreError> {
-    let bytes = |name| row.try_get::<&[u8], _>(name).ok().and_then(|bytes| Uuid::from_slice(bytes).ok());
+pub(crate) fn credential(row: &Row<'_>) -> Result<CredentialRow, StoreError> {
+    let bytes = |name: &str| row.get::<_, [u8; 16]>(name).ok().map(Uuid::from_bytes);
     // `None` if it is unreadable, `Some(None)` if it is null.
-    let time = |name| match row.try_get::<Option<i64>, _>(name).ok()? {
+    let time = |name: &str| match row.get::<_, Option<i64>>(name).ok()? {
         Some(micros) => Timestamp::from_micros(micros).map(Some),
         None => Some(None),
     };
-    let origin = || match optional_column::<&str>(row, "method")? {
+    let origin = || match optional_column::<String>(row, "method")? {
         None => Some(None),
         Some(method) => Some(Some(SignInOrigin {
-            method: SignInMethod::parse(method)?,
-            address: optional_column::<&str>(row, "address")?.map(str::parse).transpose().ok()?,
+            method: SignInMethod::parse(&method)?,
+            address: optional_column::<String>(row, "address")?
+                .as_deref()
+                .map(str::parse)
+                .transpose()
+                .ok()?,
             user_agent: optional_column(row, "user_agent")?,
         })),
     };
-    let recipient_tag = || match optional_column::<&[u8]>(row, "made_for")? {
+    let recipient_tag = || match optional_column::<Vec<u8>>(row, "made_for")? {
         None => Some(None),
-        Some(bytes) => Some(Some(NameTag::new(bytes.try_into().ok()?))),
+        Some(bytes) => Some(Some(NameTag::new(bytes.as_slice().try_into().ok()?))),
     };
     let read = || {
         Some(CredentialRow {
-            kind: CredentialKind::parse(row.try_get("kind").ok()?)?,
+            kind: CredentialKind::parse(row.get_ref("kind").ok()?.as_str().ok()?)?,
             id: bytes("id")?,
             user: UserId::new(bytes("user_id")?),
             created_at: time("created_at")??,
             expires_at: time("expires_at")?,
-            created_at_version: Offset::new(u64::try_from(row.try_get::<i64, _>("began").ok()?).ok()?)?,
+            created_at_version: Offset::new(u64::try_from(row.get::<_, i64>("began").ok()?).ok()?)?,
             last_used: time("last_used")?,
             origin: origin()?,
             recipient_tag: recipient_tag()?,
@@ -184,13 +183,10 @@ pub(crate) fn credential(row: &SqliteRow) -> Result<CredentialRow, StoreError> {
 }
 
 /// Reads a column of schema version 4, which a file that is opened read-only may lack. `None` if it is unreadable.
-fn optional_column<'r, T>(row: &'r SqliteRow, name: &str) -> Option<Option<T>>
-where
-    T: sqlx::Decode<'r, sqlx::Sqlite> + sqlx::Type<sqlx::Sqlite>,
-{
-    match row.try_get(name) {
+fn optional_column<T: FromSql>(row: &Row<'_>, name: &str) -> Option<Option<T>> {
+    match row.get(name) {
         Ok(value) => Some(value),
-        Err(sqlx::Error::ColumnNotFound(_)) => Some(None),
+        Err(rusqlite::Error::InvalidColumnName(_)) => Some(None),
         Err(_) => None,
     }
 }

@@ -5,11 +5,11 @@ mod change;
 mod file;
 mod generations;
 mod operations;
-mod pool;
 mod read;
+mod transaction;
 mod values;
 
-use crate::{SqliteStore, data_dir::DataDir, error, log_readers};
+use crate::{SqliteStore, connection, data_dir::DataDir, error, head, readers::Readers};
 use async_trait::async_trait;
 use charter_events::{Offset, Timestamp};
 use charter_store::{
@@ -17,9 +17,7 @@ use charter_store::{
     TableStore, background::Priority,
 };
 use charter_tables::{Changes, Row, RowsDigest, Spec};
-use pool::{Failure, Pool};
 use rusqlite::Connection;
-use sqlx::SqlitePool;
 use std::{
     path::Path,
     sync::{
@@ -28,6 +26,7 @@ use std::{
     },
 };
 use tokio::sync::OnceCell;
+use transaction::{Failure, Transactions};
 use uuid::Uuid;
 
 const READERS_MAX: u8 = 4;
@@ -37,15 +36,15 @@ const DIGEST_READERS_MAX: u8 = 2;
 /// The connections to the tables.
 pub(crate) struct Tables {
     /// For pages of rows.
-    readers: Arc<Pool>,
+    readers: Transactions,
     /// For generations and operations, so that slow searches don't delay them.
-    metadata_readers: Arc<Pool>,
+    metadata_readers: Transactions,
     /// For whole tables, which are read with low priority, so that no request waits for that.
-    digest_readers: Arc<Pool>,
+    digest_readers: Transactions,
     /// `None` for a tool.
-    writer: Option<Arc<Pool>>,
+    writer: Option<Transactions>,
     /// Connections to the log, to read its id.
-    log: SqlitePool,
+    log: Readers,
     data_dir: DataDir,
     /// Set once the file is known to exist and to be usable.
     ready: OnceCell<()>,
@@ -64,9 +63,9 @@ pub fn tables_checkpoint(dir: &Path) -> Result<Option<Checkpoint>, StoreError> {
 impl Tables {
     /// Opens the tables for the server. An unusable file does not prevent the start: opening is tried again when the
     /// tables are needed.
-    pub(crate) async fn open_server(data_dir: DataDir, log: SqlitePool) -> Self {
+    pub(crate) async fn open_server(data_dir: DataDir, log: Readers) -> Self {
         let path = data_dir.tables();
-        let writer = Pool::writing(move || file::connect_writer(&path));
+        let writer = Transactions::writing(move || file::connect_writer(&path));
         let tables = Self { writer: Some(writer), ..Self::new(data_dir, log) };
         if !tables.may_belong_to_restored_log().await
             && let Err(error) = tables.ready_writer().await
@@ -79,24 +78,23 @@ impl Tables {
     /// Whether the log is empty and the tables are of another one. A restore or an import may be about to bring that
     /// back, so they are not replaced before they are needed.
     async fn may_belong_to_restored_log(&self) -> bool {
-        let Ok(head) = crate::read::head_row(&self.log).await else { return false };
+        let Ok(head) = self.log.query(head::read).await else { return false };
         head.offset == Offset::ZERO
             && matches!(file::furthest_checkpoint(&self.data_dir), Ok(Some(at)) if at.log_id != head.log_id)
     }
 
     /// Opens the tables for a tool.
-    pub(crate) async fn open_reader(data_dir: DataDir, log: SqlitePool) -> Self {
+    pub(crate) async fn open_reader(data_dir: DataDir, log: Readers) -> Self {
         let tables = Self::new(data_dir, log);
         let check = |connection: &Connection| Ok(file::is_usable(connection));
-        let is_usable =
-            matches!(tables.metadata_readers.transaction(Priority::Normal, check).await, Ok(true));
+        let is_usable = matches!(tables.metadata_readers.run(Priority::Normal, check).await, Ok(true));
         Self { ready: OnceCell::new_with(is_usable.then_some(())), ..tables }
     }
 
-    fn new(data_dir: DataDir, log: SqlitePool) -> Self {
+    fn new(data_dir: DataDir, log: Readers) -> Self {
         let pool = |connections_max| {
             let path = data_dir.tables();
-            Pool::reading(connections_max, move || log_readers::connect(&path))
+            Transactions::reading(connections_max, move || connection::open_reader(&path))
         };
         Self {
             readers: pool(READERS_MAX),
@@ -120,10 +118,10 @@ impl Tables {
     }
 
     /// Returns the connection that writes. It first opens the file, unless that is done.
-    async fn ready_writer(&self) -> Result<&Arc<Pool>, StoreError> {
+    async fn ready_writer(&self) -> Result<&Transactions, StoreError> {
         let writer = self.writer.as_ref().ok_or(StoreError::ReadOnly)?;
         let open = || async {
-            let log_id = crate::read::head_row(&self.log).await?.log_id;
+            let log_id = self.log.query(head::read).await?.log_id;
             let data_dir = self.data_dir.clone();
             let opened = tokio::task::spawn_blocking(move || file::open(&data_dir, log_id)).await;
             writer.add(opened.map_err(|e| StoreError::unavailable(file::OPENING, e))??);
@@ -145,7 +143,7 @@ impl Tables {
         let work = Arc::new(work);
         let attempt = |priority| {
             let work = Arc::clone(&work);
-            writer.transaction(priority, move |connection: &Connection| work(connection))
+            writer.run(priority, move |connection: &Connection| work(connection))
         };
         let mut done = attempt(priority).await;
         if matches!(done, Err(Failure::GivenUp)) {
@@ -157,7 +155,7 @@ impl Tables {
     /// Runs a transaction that reads; `None` if the file is not ready, because then nothing was ever written.
     async fn read<T: Send + 'static>(
         &self,
-        pool: &Arc<Pool>,
+        pool: &Transactions,
         what: &'static str,
         priority: Priority,
         work: impl FnOnce(&Connection) -> Result<T, Failure> + Send + 'static,
@@ -165,7 +163,7 @@ impl Tables {
         if !self.ready.initialized() {
             return Ok(None);
         }
-        pool.transaction(priority, work).await.map(Some).map_err(|failure| self.failed(what, failure))
+        pool.run(priority, work).await.map(Some).map_err(|failure| self.failed(what, failure))
     }
 
     /// Reads all rows of a statement about generations or operations.
@@ -205,7 +203,7 @@ fn failed(what: &'static str, error: rusqlite::Error) -> StoreError {
     if error.sqlite_error().is_none() || file::is_damaged(&error) {
         return StoreError::unavailable(what, error);
     }
-    error::map_direct(what, error)
+    error::map(what, error)
 }
 
 fn checkpoint_moved<E: From<StoreError>>(projection: &str) -> E {

@@ -4,10 +4,14 @@
 //! Handing work to another thread costs more than a few statements do. So only what waits for the disk or for another
 //! program, or is large, runs on a blocking thread: for a usual append that is the commit alone.
 
-use crate::{error, insert::integer, open, read};
+use crate::{
+    connection::{self, BUSY_TIMEOUT, execute},
+    error, head,
+    insert::integer,
+};
 use charter_events::Head;
 use charter_store::StoreError;
-use rusqlite::{Connection, OptionalExtension, Params};
+use rusqlite::Connection;
 use std::{
     io,
     path::{Path, PathBuf},
@@ -48,7 +52,7 @@ impl Writer {
     /// Opens the connection; `lock` is released when that is closed.
     pub(crate) async fn open(path: PathBuf, lock: crate::data_dir::FolderLock) -> Result<Self, StoreError> {
         let log = on_blocking_thread(move || {
-            let connection = Some(open::connect_writer(&path)?);
+            let connection = Some(connect(&path)?);
             sync_wal(&path).map_err(|error| StoreError::unavailable("syncing the write-ahead log", error))?;
             // The previous server may have been killed between deleting data and clearing the write-ahead log.
             Ok(LogFile { connection, path, head: None, wal_uncleared: true, _lock: lock })
@@ -226,23 +230,22 @@ impl LogFile {
     fn begin(&mut self) -> Result<Head, StoreError> {
         let connection = match &mut self.connection {
             Some(connection) => connection,
-            none => none.insert(open::connect_writer(&self.path)?),
+            none => none.insert(connect(&self.path)?),
         };
         execute(connection, "starting an append", BEGIN, ())?;
         match self.head {
             Some(head) => Ok(head),
-            None => Ok(*self.head.insert(head_row(connection)?)),
+            None => Ok(*self.head.insert(head::read(connection)?)),
         }
     }
 
     /// Does the same if that takes nothing but a lock that is free.
     fn begin_without_waiting(&mut self) -> Result<Option<Head>, StoreError> {
         let (Some(connection), Some(head)) = (&self.connection, self.head) else { return Ok(None) };
-        let wait =
-            |time| connection.busy_timeout(time).map_err(|e| error::map_direct("starting an append", e));
+        let wait = |time| connection.busy_timeout(time).map_err(|e| error::map("starting an append", e));
         wait(Duration::ZERO)?;
         let begun = execute(connection, "starting an append", BEGIN, ());
-        wait(Duration::from_secs(open::BUSY_SECONDS_MAX))?;
+        wait(BUSY_TIMEOUT)?;
         Ok(begun.is_ok().then_some(head))
     }
 
@@ -305,8 +308,12 @@ impl LogFile {
         let connection = self.connection.as_ref().ok_or(StoreError::Closed)?;
         connection
             .query_row("PRAGMA wal_checkpoint(TRUNCATE)", (), |row| row.get(0))
-            .map_err(|e| error::map_direct("clearing the write-ahead log", e))
+            .map_err(|e| error::map("clearing the write-ahead log", e))
     }
+}
+
+fn connect(database: &Path) -> Result<Connection, StoreError> {
+    connection::open_log_writer(database).map_err(|e| error::map(error::OPENING, e))
 }
 
 /// Makes durable what the previous server wrote. If it was killed before its sync, SQLite finds that commit in the
@@ -320,20 +327,4 @@ fn sync_wal(database: &Path) -> io::Result<()> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error),
     }
-}
-
-fn head_row(connection: &Connection) -> Result<Head, StoreError> {
-    let row = connection.query_row(read::SELECT_HEAD, (), |row| row.try_into()).optional();
-    read::decode_head(row.map_err(|e| error::map_direct("reading the head", e))?)
-}
-
-/// Executes a statement, which stays prepared, and returns how many rows it changed; `what` names the action.
-pub(crate) fn execute(
-    connection: &Connection,
-    what: &'static str,
-    sql: &'static str,
-    values: impl Params,
-) -> Result<usize, StoreError> {
-    let changed = connection.prepare_cached(sql).and_then(|mut statement| statement.execute(values));
-    changed.map_err(|e| error::map_direct(what, e))
 }

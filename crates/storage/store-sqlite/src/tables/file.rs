@@ -2,15 +2,11 @@
 //! rebuilt from the log, so it never prevents a server from starting.
 
 use super::{failed, values};
-use crate::{
-    data_dir::DataDir,
-    log_readers,
-    open::{BUSY_SECONDS_MAX, SETTINGS},
-};
+use crate::{connection, data_dir::DataDir};
 use charter_events::LogId;
 use charter_store::{Checkpoint, StoreError};
-use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, TransactionBehavior};
-use std::{fs, io, path::Path, time::Duration};
+use rusqlite::{Connection, ErrorCode, OptionalExtension, TransactionBehavior};
+use std::{fs, io, path::Path};
 
 pub(super) const OPENING: &str = "opening the file with the tables";
 
@@ -60,13 +56,8 @@ PRAGMA application_id = 1128813634;
 PRAGMA user_version = 1";
 
 pub(super) fn connect_writer(path: &Path) -> rusqlite::Result<Connection> {
-    let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-    let connection = Connection::open_with_flags(path, flags)?;
-    connection.busy_timeout(Duration::from_secs(BUSY_SECONDS_MAX))?;
+    let connection = connection::open_writer(path, &WRITE_SETTINGS)?;
     connection.set_prepared_statement_cache_capacity(STATEMENTS_KEPT);
-    for (name, value) in SETTINGS.iter().chain(&WRITE_SETTINGS) {
-        connection.execute_batch(&format!("PRAGMA {name} = {value}"))?;
-    }
     Ok(connection)
 }
 
@@ -94,7 +85,7 @@ pub(super) fn furthest_checkpoint(data_dir: &DataDir) -> rusqlite::Result<Option
     if !data_dir.tables().is_file() {
         return Ok(None);
     }
-    let connection = log_readers::connect(&data_dir.tables())?;
+    let connection = connection::open_reader(&data_dir.tables())?;
     match file_content(&connection)? {
         FileContent::Charter => connection.query_row(SQL, [], values::checkpoint).optional(),
         FileContent::Empty | FileContent::Foreign(_) => Ok(None),

@@ -62,7 +62,7 @@ fn generation(row: &Row<'_>) -> rusqlite::Result<Generation> {
 }
 
 pub(super) async fn create(tables: &Tables, spec: &'static Spec, now: Timestamp) -> Result<u32, StoreError> {
-    let log = crate::read::head_row(&tables.log).await?.log_id.as_uuid();
+    let log = tables.log.query(crate::head::read).await?.log_id.as_uuid();
     let work = move |connection: &Connection| {
         let found: i64 = connection.query_row(NUMBER, [spec.name], |row| row.get(0))?;
         let number = u32::try_from(found).map_err(|_| StoreError::Refused("too many generations".into()))?;

@@ -7,7 +7,7 @@ use charter_store::{
 };
 use charter_store_conformance::{EventWriter, batch_of};
 use charter_store_sqlite::{Access, SqliteStore};
-use sqlx::{ConnectOptions, SqliteConnection, sqlite::SqliteConnectOptions};
+use rusqlite::Connection;
 use std::{path::Path, sync::Arc};
 
 pub(crate) async fn server(dir: &Path) -> Arc<SqliteStore> {
@@ -33,21 +33,21 @@ pub(crate) async fn fill(store: &dyn LogStore, events: usize) -> Vec<StoredEvent
 }
 
 /// Opens the database directly, without the log's triggers and without syncing.
-pub(crate) async fn raw(dir: &Path) -> SqliteConnection {
-    let options = SqliteConnectOptions::new().filename(dir.join("charter.db")).pragma("synchronous", "OFF");
-    let mut connection = options.connect().await.unwrap();
+pub(crate) fn raw(dir: &Path) -> Connection {
+    let connection = Connection::open(dir.join("charter.db")).unwrap();
+    run(&connection, "PRAGMA synchronous = OFF");
     for sql in [
         "DROP TRIGGER IF EXISTS events_are_never_changed",
         "DROP TRIGGER IF EXISTS events_are_never_deleted",
         "DROP TRIGGER IF EXISTS log_head_is_never_deleted",
     ] {
-        run(&mut connection, sql).await;
+        run(&connection, sql);
     }
     connection
 }
 
-pub(crate) async fn run(connection: &mut SqliteConnection, sql: &'static str) {
-    sqlx::raw_sql(sql).execute(connection).await.unwrap();
+pub(crate) fn run(connection: &Connection, sql: &str) {
+    connection.execute_batch(sql).unwrap();
 }
 
 pub(crate) async fn scan(store: &dyn LogStore) -> Result<ScanResult, StoreError> {

@@ -4,7 +4,7 @@ use crate::common::{fill, raw, reader, run, scan, server};
 use charter_events::StoredEvent;
 use charter_store::{FaultKind, LogStore};
 use charter_store_sqlite::{Access, SqliteStore};
-use sqlx::{AssertSqlSafe, SqliteConnection};
+use rusqlite::Connection;
 use std::{fs, sync::Arc};
 
 const INTEGERS: &[&str] = &["\"offset\"", "command_index", "command_size", "schema", "recorded_at"];
@@ -26,7 +26,7 @@ const TEXTS: &[&str] = &["type", "actor_kind", "via", "request_id", "reason"];
 struct Damaged {
     dir: tempfile::TempDir,
     store: Arc<SqliteStore>,
-    raw: SqliteConnection,
+    raw: Connection,
     events: Vec<StoredEvent>,
 }
 
@@ -48,22 +48,20 @@ async fn log_of(events: usize) -> Damaged {
     append.write(&charter_store_conformance::batch_of(all.clone())).await.unwrap();
     append.commit().await.unwrap();
     store.close().await;
-    let raw = raw(dir.path()).await;
+    let raw = raw(dir.path());
     Damaged { store: reader(dir.path()).await, dir, raw, events: all }
 }
 
 impl Damaged {
-    async fn bytes(&mut self, column: &str, offset: u64) -> Option<Vec<u8>> {
+    fn bytes(&self, column: &str, offset: u64) -> Option<Vec<u8>> {
         let sql = format!("SELECT CAST({column} AS BLOB) FROM events WHERE \"offset\" = ?");
-        let offset = offset.cast_signed();
-        sqlx::query_scalar(AssertSqlSafe(sql)).bind(offset).fetch_one(&mut self.raw).await.unwrap()
+        self.raw.query_row(&sql, [offset.cast_signed()], |row| row.get(0)).unwrap()
     }
 
-    async fn put_bytes(&mut self, column: &str, offset: u64, value: Option<&[u8]>) {
+    fn put_bytes(&self, column: &str, offset: u64, value: Option<&[u8]>) {
         let cast = if TEXTS.contains(&column) { "CAST(? AS TEXT)" } else { "?" };
         let sql = format!("UPDATE events SET {column} = {cast} WHERE \"offset\" = ?");
-        let query = sqlx::query(AssertSqlSafe(sql)).bind(value).bind(offset.cast_signed());
-        assert_eq!(query.execute(&mut self.raw).await.unwrap().rows_affected(), 1);
+        assert_eq!(self.raw.execute(&sql, (value, offset.cast_signed())).unwrap(), 1);
     }
 
     async fn first_fault(&self) -> Option<u64> {
@@ -74,38 +72,33 @@ impl Damaged {
     }
 
     /// Flips one bit in every `step`-th byte of a column, and scans the log after each change.
-    async fn flip_bytes(&mut self, column: &str, offset: u64, step: usize) -> usize {
-        let Some(original) = self.bytes(column, offset).await else { return 0 };
+    async fn flip_bytes(&self, column: &str, offset: u64, step: usize) -> usize {
+        let Some(original) = self.bytes(column, offset) else { return 0 };
         let mut flipped = 0;
         for index in (0..original.len()).step_by(step) {
             let mut bytes = original.clone();
             bytes[index] ^= 1 << (index % 8);
-            self.put_bytes(column, offset, Some(&bytes)).await;
+            self.put_bytes(column, offset, Some(&bytes));
             assert_eq!(self.first_fault().await, Some(offset), "{column}, byte {index}");
             flipped += 1;
         }
-        self.put_bytes(column, offset, Some(&original)).await;
+        self.put_bytes(column, offset, Some(&original));
         flipped
     }
 
-    async fn flip_integer(&mut self, column: &str, offset: u64) -> usize {
+    async fn flip_integer(&self, column: &str, offset: u64) -> usize {
         let mut flipped = 0;
         for byte in 0..8 {
             let mask = 1_i64 << (byte * 8 + (byte + 1) % 7);
             let flip =
                 format!("UPDATE events SET {column} = ({column} | ?1) - ({column} & ?1) WHERE event_id = ?2");
             let id = self.events[offset as usize - 1].event_id.as_uuid().as_bytes().to_vec();
-            let changed = sqlx::query(AssertSqlSafe(flip.clone()))
-                .bind(mask)
-                .bind(id.clone())
-                .execute(&mut self.raw)
-                .await;
-            if changed.is_err() {
+            if self.raw.execute(&flip, (mask, &id)).is_err() {
                 // Another event has that offset.
                 continue;
             }
             assert_eq!(self.first_fault().await, Some(offset), "{column}, byte {byte}");
-            sqlx::query(AssertSqlSafe(flip)).bind(mask).bind(id).execute(&mut self.raw).await.unwrap();
+            self.raw.execute(&flip, (mask, &id)).unwrap();
             flipped += 1;
         }
         flipped
@@ -114,7 +107,7 @@ impl Damaged {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_flipped_byte_of_50_events_is_reported_at_its_offset() {
-    let mut log = log_of(50).await;
+    let log = log_of(50).await;
     let mut flipped = 0;
     for offset in 1..=50 {
         for column in BYTES {
@@ -130,7 +123,7 @@ async fn every_flipped_byte_of_50_events_is_reported_at_its_offset() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn flipped_bytes_in_1000_events_are_reported_at_their_offsets() {
-    let mut log = log_of(1_000).await;
+    let log = log_of(1_000).await;
     for (number, column) in BYTES.iter().enumerate() {
         for offset in [1, 2, 64 + number as u64, 499, 999, 1_000] {
             log.flip_bytes(column, offset, 13).await;
@@ -146,14 +139,14 @@ async fn flipped_bytes_in_1000_events_are_reported_at_their_offsets() {
 
 #[tokio::test]
 async fn added_or_removed_text_is_reported_at_its_offset() {
-    let mut log = log_of(20).await;
+    let log = log_of(20).await;
     for column in ["request_id", "reason", "actor_id"] {
         for offset in 1..=20 {
-            let original = log.bytes(column, offset).await;
+            let original = log.bytes(column, offset);
             let other = if original.is_some() { None } else { Some(b"".as_slice()) };
-            log.put_bytes(column, offset, other).await;
+            log.put_bytes(column, offset, other);
             assert_eq!(log.first_fault().await, Some(offset), "{column}");
-            log.put_bytes(column, offset, original.as_deref()).await;
+            log.put_bytes(column, offset, original.as_deref());
         }
     }
     assert_eq!(log.first_fault().await, None);
@@ -187,20 +180,20 @@ async fn changed_rows_and_head_are_reported_at_first_bad_offset() {
         ("UPDATE log_head SET log_id = randomblob(16)", 1),
         ("DELETE FROM log_head", 0),
     ] {
-        let mut log = log_of(1_000).await;
-        run(&mut log.raw, sql).await;
+        let log = log_of(1_000).await;
+        run(&log.raw, sql);
         assert_eq!(log.first_fault().await, Some(offset), "{sql}");
     }
 }
 
 #[tokio::test]
 async fn log_truncated_with_its_head_is_revealed_by_an_older_head() {
-    let mut log = log_of(100).await;
+    let log = log_of(100).await;
     let saved_head = log.store.head().await.unwrap();
     let cut = "DELETE FROM events WHERE \"offset\" > 90; UPDATE log_head SET head = 90, \
                head_hash = (SELECT hash FROM events WHERE \"offset\" = 90), \
                recorded_at = (SELECT recorded_at FROM events WHERE \"offset\" = 90)";
-    run(&mut log.raw, cut).await;
+    run(&log.raw, cut);
     let scanned = scan(&*log.store).await.unwrap();
     assert!(scanned.head.offset < saved_head.offset);
 }
@@ -216,7 +209,7 @@ async fn log_truncated_within_a_command_is_reported() {
          head_hash = (SELECT hash FROM events WHERE \"offset\" = {inside}), \
          recorded_at = (SELECT recorded_at FROM events WHERE \"offset\" = {inside})"
     );
-    sqlx::raw_sql(AssertSqlSafe(cut)).execute(&mut raw(dir.path()).await).await.unwrap();
+    run(&raw(dir.path()), &cut);
     let error = scan(&*store).await.unwrap_err();
     assert_eq!(error.fault().unwrap().offset.get(), inside + 1);
     assert_eq!(error.fault().unwrap().what, FaultKind::Missing);
@@ -228,8 +221,7 @@ async fn flipped_byte_in_the_file_never_changes_events_silently() {
     let log = log_of(200).await;
     let events = log.events.clone();
     log.store.close().await;
-    let close = sqlx::Connection::close(log.raw);
-    close.await.unwrap();
+    log.raw.close().unwrap();
     let original = fs::read(log.dir.path().join("charter.db")).unwrap();
     let mut reported = 0;
     let mut harmless = 0;

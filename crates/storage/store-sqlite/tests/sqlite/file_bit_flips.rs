@@ -4,7 +4,6 @@ use crate::common::{raw, reader, run, scan, server};
 use charter_events::{CommandId, StoredEvent};
 use charter_store::LogStore;
 use charter_store_conformance::{EventWriter, batch_of, group_renamed, meta};
-use sqlx::Connection;
 use std::{fs, path::Path};
 
 const EVENTS: usize = 1_000;
@@ -27,9 +26,9 @@ async fn write_log(dir: &Path) -> Vec<StoredEvent> {
     append.commit().await.unwrap();
     store.close().await;
     // Moves everything from the write-ahead log into the file itself.
-    let mut raw = raw(dir).await;
-    run(&mut raw, "PRAGMA wal_checkpoint(TRUNCATE)").await;
-    raw.close().await.unwrap();
+    let raw = raw(dir);
+    run(&raw, "PRAGMA wal_checkpoint(TRUNCATE)");
+    raw.close().unwrap();
     events
 }
 

@@ -77,12 +77,12 @@ async fn folder_without_a_store_is_refused() {
 async fn foreign_database_is_refused_unchanged() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("charter.db"), "").unwrap();
-    let mut connection = raw(dir.path()).await;
-    run(&mut connection, "CREATE TABLE theirs (x INTEGER)").await;
+    let connection = raw(dir.path());
+    run(&connection, "CREATE TABLE theirs (x INTEGER)");
     let error = SqliteStore::open(dir.path(), Access::Server).await.unwrap_err();
     assert!(matches!(error, StoreError::NotAStore { .. }), "{error}");
     let tables: i64 =
-        sqlx::query_scalar("SELECT count(*) FROM sqlite_schema").fetch_one(&mut connection).await.unwrap();
+        connection.query_row("SELECT count(*) FROM sqlite_schema", (), |row| row.get(0)).unwrap();
     assert_eq!(tables, 1);
 }
 
@@ -90,7 +90,7 @@ async fn foreign_database_is_refused_unchanged() {
 async fn database_of_a_newer_build_is_refused() {
     let dir = tempfile::tempdir().unwrap();
     server(dir.path()).await.close().await;
-    run(&mut raw(dir.path()).await, "PRAGMA user_version = 1000").await;
+    run(&raw(dir.path()), "PRAGMA user_version = 1000");
     for access in [Access::Server, Access::ReadOnly] {
         let error = SqliteStore::open(dir.path(), access).await.unwrap_err();
         assert!(matches!(error, StoreError::TooNew { found: 1000, .. }), "{error}");
@@ -119,19 +119,18 @@ async fn events_can_not_be_changed_or_deleted() {
     let dir = tempfile::tempdir().unwrap();
     let store = server(dir.path()).await;
     append_command(&*store, 2).await;
-    let options = sqlx::sqlite::SqliteConnectOptions::new().filename(dir.path().join("charter.db"));
-    let mut connection = sqlx::ConnectOptions::connect(&options).await.unwrap();
+    let connection = rusqlite::Connection::open(dir.path().join("charter.db")).unwrap();
     for sql in [
         "UPDATE events SET reason = 'other' WHERE \"offset\" = 1",
         "DELETE FROM events WHERE \"offset\" = 2",
         "DELETE FROM events",
         "DELETE FROM log_head",
     ] {
-        let error = sqlx::raw_sql(sql).execute(&mut connection).await.unwrap_err();
+        let error = connection.execute_batch(sql).unwrap_err();
         assert!(error.to_string().contains("never"), "{sql}: {error}");
     }
     let loose = "UPDATE events SET schema = 'text'";
-    assert!(sqlx::raw_sql(loose).execute(&mut raw(dir.path()).await).await.is_err(), "a STRICT table");
+    assert!(raw(dir.path()).execute_batch(loose).is_err(), "a STRICT table");
     assert_eq!(scan(&*store).await.unwrap().events, 2);
 }
 
@@ -150,7 +149,7 @@ async fn damaged_ends_of_the_log_stop_a_server_but_not_a_tool() {
         let store = server(dir.path()).await;
         fill(&*store, 300).await;
         store.close().await;
-        run(&mut raw(dir.path()).await, sql).await;
+        run(&raw(dir.path()), sql);
         let error = SqliteStore::open(dir.path(), Access::Server).await.unwrap_err();
         let fault = error.fault().unwrap_or_else(|| panic!("{sql}: {error}"));
         assert_eq!(fault.offset.get(), offset, "{sql}: {fault}");
@@ -166,7 +165,7 @@ async fn append_at_an_unexpected_head_stores_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let store = server(dir.path()).await;
     append_command(&*store, 2).await;
-    run(&mut raw(dir.path()).await, "UPDATE log_head SET head_hash = randomblob(32)").await;
+    run(&raw(dir.path()), "UPDATE log_head SET head_hash = randomblob(32)");
     let mut append = store.append().await.unwrap();
     let events = charter_store_conformance::EventWriter::new(append.head()).command(1);
     append.write(&charter_store_conformance::batch_of(events)).await.unwrap();
@@ -236,7 +235,7 @@ async fn unreadable_row_ends_the_page_before_it() {
     let dir = tempfile::tempdir().unwrap();
     let store = server(dir.path()).await;
     fill(&*store, 10).await;
-    run(&mut raw(dir.path()).await, "UPDATE events SET via = 'pigeon' WHERE \"offset\" = 5").await;
+    run(&raw(dir.path()), "UPDATE events SET via = 'pigeon' WHERE \"offset\" = 5");
     assert_eq!(store.read(Offset::ZERO, 100).await.unwrap().len(), 4);
     let error = store.read(Offset::new(4).unwrap(), 100).await.unwrap_err();
     let fault = error.fault().unwrap();
@@ -274,8 +273,8 @@ async fn destroyed_key_left_in_the_wal_by_a_kill_is_cleared_later() {
     let store = server(dir.path()).await;
     let user = charter_events::UserId::from_u128(7);
     store.write_secrets(&[SecretWrite::PutUserKey { user, key: UserKey::new([7; 32]) }]).await.unwrap();
-    let mut reading = raw(dir.path()).await;
-    run(&mut reading, "BEGIN; SELECT count(*) FROM events").await;
+    let reading = raw(dir.path());
+    run(&reading, "BEGIN; SELECT count(*) FROM events");
     store.write_secrets(&[SecretWrite::DestroyUserKey { user }]).await.unwrap();
     // The clearing after the change failed because of the reader. The files are now as a kill would leave them.
     drop(store.append().await.unwrap());
@@ -298,13 +297,13 @@ async fn destroyed_key_left_in_the_wal_by_a_reader_is_cleared_later() {
     let store = server(dir.path()).await;
     let user = charter_events::UserId::from_u128(7);
     store.write_secrets(&[SecretWrite::PutUserKey { user, key: UserKey::new([7; 32]) }]).await.unwrap();
-    let mut reading = raw(dir.path()).await;
-    run(&mut reading, "BEGIN; SELECT count(*) FROM events").await;
+    let reading = raw(dir.path());
+    run(&reading, "BEGIN; SELECT count(*) FROM events");
     store.write_secrets(&[SecretWrite::DestroyUserKey { user }]).await.unwrap();
     let wal = || fs::metadata(dir.path().join("charter.db-wal")).unwrap().len();
     store.write_secrets(&[SecretWrite::ClearSetupCode]).await.unwrap();
     assert_ne!(wal(), 0, "the reader prevented clearing");
-    run(&mut reading, "COMMIT").await;
+    run(&reading, "COMMIT");
     store.delete_credentials_expired_before(charter_events::Timestamp::MIN).await.unwrap();
     // The log is cleared after the reply; the next append waits for that.
     drop(store.append().await.unwrap());

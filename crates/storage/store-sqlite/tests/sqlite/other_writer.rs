@@ -11,14 +11,14 @@ async fn append_waits_for_another_program_without_blocking_the_runtime() {
     let dir = tempfile::tempdir().unwrap();
     let store = server(dir.path()).await;
     fill(&*store, 3).await;
-    let mut other = raw(dir.path()).await;
-    run(&mut other, "BEGIN IMMEDIATE").await;
+    let other = raw(dir.path());
+    run(&other, "BEGIN IMMEDIATE");
 
     // When an append begins
     let mut append = store.append();
 
     // Then it gets the head once the other program is done
     assert!(append.as_mut().now_or_never().is_none());
-    run(&mut other, "COMMIT").await;
+    run(&other, "COMMIT");
     assert_eq!(append.await.unwrap().head().offset.get(), 3);
 }

@@ -12,7 +12,7 @@ async fn append_with_a_stale_cached_head_stores_nothing() {
         let store = server(dir.path()).await;
         let events = fill(&*store, 3).await;
         // The store caches the head, because nothing else may write. This change does so anyway.
-        run(&mut raw(dir.path()).await, moved).await;
+        run(&raw(dir.path()), moved);
 
         let mut append = store.append().await.unwrap();
         assert_eq!(append.head().offset.get(), 3, "the store still has the old head cached");

@@ -6,7 +6,7 @@ use charter_store::{Checkpoint, Filter, GenerationRef, LogStore, Query, StoreErr
 use charter_store_conformance::append_command;
 use charter_store_sqlite::SqliteStore;
 use charter_tables::{Changes, Column, Kind, Spec, TableSpec, Value};
-use sqlx::{ConnectOptions, Row, SqliteConnection, sqlite::SqliteConnectOptions};
+use rusqlite::Connection;
 use std::{fs, os::unix::fs::PermissionsExt, path::Path, sync::Arc};
 use uuid::Uuid;
 
@@ -50,8 +50,8 @@ async fn filled(store: &SqliteStore) -> GenerationRef {
     target
 }
 
-async fn raw(dir: &Path) -> SqliteConnection {
-    SqliteConnectOptions::new().filename(dir.join("tables.db")).connect().await.unwrap()
+fn raw(dir: &Path) -> Connection {
+    Connection::open(dir.join("tables.db")).unwrap()
 }
 
 async fn open_with_replaced_tables(dir: &Path) -> Arc<SqliteStore> {
@@ -96,14 +96,12 @@ async fn views_are_readable_with_sql_and_have_comments() {
     let dir = tempfile::tempdir().unwrap();
     let store = server(dir.path()).await;
     filled(&store).await;
-    let mut connection = raw(dir.path()).await;
-    let row = sqlx::query("SELECT hex(id), name FROM kept_things").fetch_one(&mut connection).await.unwrap();
-    assert_eq!((row.get::<String, _>(0).len(), row.get::<String, _>(1).as_str()), (32, "seven"));
-    let schema: String =
-        sqlx::query_scalar("SELECT sql FROM sqlite_schema WHERE type = 'view' AND name = 'kept_things'")
-            .fetch_one(&mut connection)
-            .await
-            .unwrap();
+    let connection = raw(dir.path());
+    let (id, name): (String, String) =
+        connection.query_row("SELECT hex(id), name FROM kept_things", (), |row| row.try_into()).unwrap();
+    assert_eq!((id.len(), name.as_str()), (32, "seven"));
+    let view = "SELECT sql FROM sqlite_schema WHERE type = 'view' AND name = 'kept_things'";
+    let schema: String = connection.query_row(view, (), |row| row.get(0)).unwrap();
     assert!(schema.contains("-- one row a thing") && schema.contains("-- its name"), "{schema}");
 }
 
@@ -124,12 +122,11 @@ async fn tables_file_of_another_log_or_build_is_replaced() {
     append_command(&*store, 1).await;
     filled(&store).await;
     store.close().await;
-    run(&mut raw(dir.path()).await, "UPDATE generations SET log_id = x'00112233445566778899aabbccddeeff'")
-        .await;
+    run(&raw(dir.path()), "UPDATE generations SET log_id = x'00112233445566778899aabbccddeeff'");
     open_with_replaced_tables(dir.path()).await.close().await;
-    run(&mut raw(dir.path()).await, "PRAGMA user_version = 99").await;
+    run(&raw(dir.path()), "PRAGMA user_version = 99");
     open_with_replaced_tables(dir.path()).await.close().await;
-    run(&mut raw(dir.path()).await, "PRAGMA application_id = 5").await;
+    run(&raw(dir.path()), "PRAGMA application_id = 5");
     open_with_replaced_tables(dir.path()).await;
 }
 
