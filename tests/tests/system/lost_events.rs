@@ -6,7 +6,6 @@ use charter_tests::{
     ADMIN, Caller, DatabaseKind, Installation, Log, PASSWORD, Server, Stream, eventually, on_both_databases,
 };
 use serde_json::{Value, json};
-use sqlx::{Connection, SqliteConnection, sqlite::SqliteConnectOptions};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -267,11 +266,9 @@ async fn no_new_log_is_created_beside_the_files_of_another() {
 
 /// Leaves what a process leaves that is killed while it creates a store: after a number of migrations, or before the
 /// first one, with a journal that has to be rolled back.
-async fn interrupt_creation(data: &Path, migrations: usize) {
+fn interrupt_creation(data: &Path, migrations: usize) {
     let scratch = tempfile::tempdir().unwrap();
-    let options =
-        SqliteConnectOptions::new().filename(scratch.path().join("charter.db")).create_if_missing(true);
-    let mut connection = SqliteConnection::connect_with(&options).await.unwrap();
+    let connection = rusqlite::Connection::open(scratch.path().join("charter.db")).unwrap();
     let mut scripts = files_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../migrations/sqlite"));
     scripts.sort();
     let sql = if migrations == 0 {
@@ -283,12 +280,12 @@ async fn interrupt_creation(data: &Path, migrations: usize) {
             scripts.iter().take(migrations).map(|file| fs::read_to_string(file).unwrap()).collect();
         format!("{schema}\nPRAGMA application_id = 1128813140; PRAGMA user_version = {migrations}")
     };
-    sqlx::raw_sql(sqlx::AssertSqlSafe(sql)).execute(&mut connection).await.unwrap();
+    connection.execute_batch(&sql).unwrap();
     for file in files_in(scratch.path()) {
         fs::copy(&file, data.join(file.file_name().unwrap())).unwrap();
     }
     assert_eq!(data.join("charter.db-journal").exists(), migrations == 0);
-    connection.close().await.unwrap();
+    connection.close().unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -301,7 +298,7 @@ async fn store_whose_creation_was_interrupted_is_empty() {
     source.run_ok(&["replay", "export", "--out", export]).unwrap();
     let interrupted = async |migrations| {
         let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
-        interrupt_creation(&installation.data_folder(0), migrations).await;
+        interrupt_creation(&installation.data_folder(0), migrations);
         installation
     };
 

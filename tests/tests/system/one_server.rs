@@ -40,10 +40,10 @@ async fn acknowledged_command_survives_graceful_restart(installation: Installati
 }
 
 /// Flips a byte in the payload of an event, directly in the database, as a faulty disk would.
-async fn flip_a_byte(installation: &Installation, offset: i64) {
+fn flip_a_byte(installation: &Installation, offset: i64) {
     match installation.kind() {
         DatabaseKind::Sqlite => {
-            flip_a_byte_of_the_file(&installation.data_folder(0).join("charter.db"), offset).await
+            flip_a_byte_of_the_file(&installation.data_folder(0).join("charter.db"), offset)
         }
         DatabaseKind::Postgres => {
             let statements = format!(
@@ -56,35 +56,25 @@ async fn flip_a_byte(installation: &Installation, offset: i64) {
     }
 }
 
-async fn flip_a_byte_of_the_file(file: &std::path::Path, offset: i64) {
-    use sqlx::Connection;
-    let options = sqlx::sqlite::SqliteConnectOptions::new().filename(file);
-    let mut connection = sqlx::SqliteConnection::connect_with(&options).await.unwrap();
-    let triggers: Vec<(String,)> =
-        sqlx::query_as("SELECT name FROM sqlite_master WHERE type = 'trigger' AND tbl_name = 'events'")
-            .fetch_all(&mut connection)
-            .await
-            .unwrap();
+fn flip_a_byte_of_the_file(file: &std::path::Path, offset: i64) {
+    let connection = rusqlite::Connection::open(file).unwrap();
+    let select = "SELECT name FROM sqlite_master WHERE type = 'trigger' AND tbl_name = 'events'";
+    let triggers: Vec<String> = connection
+        .prepare(select)
+        .unwrap()
+        .query_map((), |row| row.get(0))
+        .unwrap()
+        .map(Result::unwrap)
+        .collect();
     assert!(!triggers.is_empty(), "the log has no triggers that refuse changes");
-    for (name,) in triggers {
-        sqlx::query(sqlx::AssertSqlSafe(format!("DROP TRIGGER {name}")))
-            .execute(&mut connection)
-            .await
-            .unwrap();
+    for name in triggers {
+        connection.execute_batch(&format!("DROP TRIGGER {name}")).unwrap();
     }
-    let (mut payload,): (Vec<u8>,) = sqlx::query_as("SELECT payload FROM events WHERE \"offset\" = $1")
-        .bind(offset)
-        .fetch_one(&mut connection)
-        .await
-        .unwrap();
+    let select = "SELECT payload FROM events WHERE \"offset\" = ?";
+    let mut payload: Vec<u8> = connection.query_row(select, [offset], |row| row.get(0)).unwrap();
     payload[0] ^= 1;
-    sqlx::query("UPDATE events SET payload = $1 WHERE \"offset\" = $2")
-        .bind(payload)
-        .bind(offset)
-        .execute(&mut connection)
-        .await
-        .unwrap();
-    connection.close().await.unwrap();
+    connection.execute("UPDATE events SET payload = ? WHERE \"offset\" = ?", (payload, offset)).unwrap();
+    connection.close().unwrap();
 }
 
 async fn damage_at_head_prevents_start_and_names_the_offset(installation: Installation) {
@@ -92,7 +82,7 @@ async fn damage_at_head_prevents_start_and_names_the_offset(installation: Instal
     let head = server.set_up().await.unwrap().get("/api/v1/log").await.unwrap().expect(200).unwrap();
     let head = head.body["head"].as_i64().unwrap();
     server.stop().unwrap();
-    flip_a_byte(&installation, head).await;
+    flip_a_byte(&installation, head);
 
     let start = installation.run(&["serve", "--listen", "127.0.0.1:0"]).unwrap();
 
@@ -114,7 +104,7 @@ async fn damage_below_snapshot_is_found_and_stops_writes(installation: Installat
             .unwrap();
     }
     server.stop().unwrap();
-    flip_a_byte(&installation, 30).await;
+    flip_a_byte(&installation, 30);
 
     let server = Server::start_unready(&installation).await.unwrap();
 

@@ -115,7 +115,7 @@ async fn every_documented_example_returns_rows(installation: Installation) {
     assert_eq!(examples().len(), 6);
     for example in examples() {
         let rows = match installation.kind() {
-            DatabaseKind::Sqlite => rows_in_file(&installation, example).await,
+            DatabaseKind::Sqlite => rows_in_file(&installation, example),
             DatabaseKind::Postgres => rows_in_database(&installation, example).await,
         };
         assert!(rows > 0, "no rows are returned by\n{example}");
@@ -127,12 +127,12 @@ fn has_active_generation(projection: &Value) -> bool {
     projection["generations"].as_array().unwrap().iter().any(|generation| generation["active"] == true)
 }
 
-async fn rows_in_file(installation: &Installation, example: &'static str) -> usize {
-    use sqlx::Connection as _;
+fn rows_in_file(installation: &Installation, example: &str) -> usize {
     let file = installation.data_folder(0).join("tables.db");
-    let options = sqlx::sqlite::SqliteConnectOptions::new().filename(file).read_only(true);
-    let mut connection = sqlx::SqliteConnection::connect_with(&options).await.unwrap();
-    let rows = sqlx::query(example).fetch_all(&mut connection).await;
+    let connection =
+        rusqlite::Connection::open_with_flags(file, rusqlite::OpenFlags::SQLITE_OPEN_READ_ONLY).unwrap();
+    let rows: rusqlite::Result<Vec<()>> =
+        connection.prepare(example).and_then(|mut query| query.query_map((), |_| Ok(()))?.collect());
     rows.unwrap_or_else(|error| panic!("{error}\n{example}")).len()
 }
 

@@ -4,7 +4,6 @@
 
 use charter_tests::{Caller, DatabaseKind, Installation, Server, eventually, on_both_databases};
 use serde_json::{Value, json};
-use sqlx::{AssertSqlSafe, Connection, SqliteConnection};
 use std::{fs, path::PathBuf};
 
 on_both_databases!(
@@ -45,11 +44,11 @@ struct Tampering<'a> {
 }
 
 impl<'a> Tampering<'a> {
-    async fn new(installation: &'a Installation) -> Self {
+    fn new(installation: &'a Installation) -> Self {
         let mut tampering = Self { installation, original: None };
         match installation.kind() {
             DatabaseKind::Sqlite => {
-                tampering.sqlite("PRAGMA wal_checkpoint(TRUNCATE)").await;
+                tampering.sqlite("PRAGMA wal_checkpoint(TRUNCATE)");
                 tampering.original = Some(fs::read(tampering.file()).unwrap());
             }
             DatabaseKind::Postgres => {
@@ -67,15 +66,13 @@ impl<'a> Tampering<'a> {
         self.installation.data_folder(0).join("charter.db")
     }
 
-    async fn sqlite(&self, sql: &str) {
-        let url = format!("sqlite://{}", self.file().display());
-        let mut connection = SqliteConnection::connect(&url).await.unwrap();
+    fn sqlite(&self, sql: &str) {
+        let connection = rusqlite::Connection::open(self.file()).unwrap();
         for trigger in ["events_are_never_changed", "events_are_never_deleted", "log_head_is_never_deleted"] {
-            let drop = AssertSqlSafe(format!("DROP TRIGGER IF EXISTS {trigger}"));
-            sqlx::raw_sql(drop).execute(&mut connection).await.unwrap();
+            connection.execute_batch(&format!("DROP TRIGGER IF EXISTS {trigger}")).unwrap();
         }
-        sqlx::raw_sql(AssertSqlSafe(sql.to_owned())).execute(&mut connection).await.unwrap();
-        connection.close().await.unwrap();
+        connection.execute_batch(sql).unwrap();
+        connection.close().unwrap();
     }
 
     fn postgres(&self, sql: &str) {
@@ -83,11 +80,9 @@ impl<'a> Tampering<'a> {
         database.sql(sql).unwrap();
     }
 
-    async fn change(&self, sql: &str) {
+    fn change(&self, sql: &str) {
         match self.installation.kind() {
-            DatabaseKind::Sqlite => {
-                self.sqlite(&sql.replace("{e}", "events").replace("{h}", "log_head")).await
-            }
+            DatabaseKind::Sqlite => self.sqlite(&sql.replace("{e}", "events").replace("{h}", "log_head")),
             DatabaseKind::Postgres => {
                 self.postgres(&sql.replace("{e}", "log.events").replace("{h}", "log.log_head"))
             }
@@ -171,7 +166,7 @@ async fn changed_log_is_reported_at_first_bad_offset(installation: Installation)
     let SavedCheckpoint { head, .. } = create_log(&installation).await;
     // This command has one event and was sent by a user, so each of its fields can be changed.
     let changed = head - 3;
-    let tampering = Tampering::new(&installation).await;
+    let tampering = Tampering::new(&installation);
     let mut changes: Vec<(String, u64)> = FIELDS
         .iter()
         .map(|field| (format!("UPDATE {{e}} SET {field} WHERE \"offset\" = {changed}"), changed))
@@ -189,7 +184,7 @@ async fn changed_log_is_reported_at_first_bad_offset(installation: Installation)
         ),
     ]);
     for (sql, offset) in changes {
-        tampering.change(&sql).await;
+        tampering.change(&sql);
         let output = verify_error(&installation, &[]);
         assert!(output.contains(&format!("damaged at offset {offset}:")), "{sql}: {output}");
         tampering.restore();
@@ -200,7 +195,7 @@ async fn changed_log_is_reported_at_first_bad_offset(installation: Installation)
 async fn truncated_log_is_found_with_saved_checkpoint(installation: Installation) {
     let SavedCheckpoint { head, checkpoint, key } = create_log(&installation).await;
     let checkpoint = checkpoint.to_str().unwrap();
-    let tampering = Tampering::new(&installation).await;
+    let tampering = Tampering::new(&installation);
     let whole = ["replay", "verify", "-o", "json", "--checkpoint", checkpoint, "--key", &key];
     let output: Value = serde_json::from_str(&installation.run_ok(&whole).unwrap()).unwrap();
     assert_eq!((&output["events"], &output["checkpoint_size"]), (&json!(head), &json!(head)));
@@ -210,7 +205,7 @@ async fn truncated_log_is_found_with_saved_checkpoint(installation: Installation
          head_hash = (SELECT hash FROM {{e}} WHERE \"offset\" = {cut}), \
          recorded_at = (SELECT recorded_at FROM {{e}} WHERE \"offset\" = {cut})"
     );
-    tampering.change(&with_its_head).await;
+    tampering.change(&with_its_head);
     installation.run_ok(&["replay", "verify"]).unwrap();
     let output = verify_error(&installation, &["--checkpoint", checkpoint, "--key", &key]);
     assert!(output.contains(&format!("the log is cut at offset {}", cut + 1)), "{output}");
@@ -238,8 +233,8 @@ async fn server_with_changed_log_serves_no_proof(installation: Installation) {
     let proof = admin.get(&format!("/api/v1/log/proof?offset={CHANGED}")).await.unwrap().expect(200).unwrap();
     let path = installation.data_folder(0).join("proof");
     fs::write(&path, proof.body.as_str().unwrap()).unwrap();
-    let tampering = Tampering::new(&installation).await;
-    tampering.change(&format!("UPDATE {{e}} SET reason = 'another' WHERE \"offset\" = {CHANGED}")).await;
+    let tampering = Tampering::new(&installation);
+    tampering.change(&format!("UPDATE {{e}} SET reason = 'another' WHERE \"offset\" = {CHANGED}"));
     for route in [format!("proof?offset={CHANGED}"), "tile/entries/000.p/9".to_owned()] {
         let refused = admin.get(&format!("/api/v1/log/{route}")).await.unwrap().expect(503).unwrap();
         assert_eq!(refused.code(), "log_damaged", "{refused:?}");
@@ -265,8 +260,8 @@ async fn server_with_changed_log_serves_no_tile(installation: Installation) {
     }
     save_checkpoint(&installation, &admin, head).await;
     admin.get("/api/v1/log/tile/0/000").await.unwrap().expect(200).unwrap();
-    let tampering = Tampering::new(&installation).await;
-    tampering.change(&format!("UPDATE {{e}} SET hash = prev_hash WHERE \"offset\" = {CHANGED}")).await;
+    let tampering = Tampering::new(&installation);
+    tampering.change(&format!("UPDATE {{e}} SET hash = prev_hash WHERE \"offset\" = {CHANGED}"));
     for route in ["tile/0/000", "tile/entries/000", "proof?offset=200"] {
         let refused = admin.get(&format!("/api/v1/log/{route}")).await.unwrap().expect(503).unwrap();
         assert_eq!(refused.code(), "log_damaged", "{refused:?}");

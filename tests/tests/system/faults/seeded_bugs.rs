@@ -11,7 +11,6 @@ use super::{
 };
 use charter_control::failpoints::Bug;
 use charter_tests::DatabaseKind;
-use sqlx::{Connection, SqliteConnection};
 
 /// A bug shows with some probability in each round. The run ends at the first violation.
 const ROUNDS_MAX: usize = 20;
@@ -81,9 +80,8 @@ async fn missing_row_of_a_table_is_noticed() -> anyhow::Result<()> {
     let mut fixture = fixture_on_sqlite().await;
     let mut seen = Seen::start(&fixture).await?;
     seen.judge_all(&mut fixture).await?;
-    let url = format!("sqlite://{}", fixture.machines.data_folder(0).join("tables.db").display());
-    let mut tables = SqliteConnection::connect(&url).await?;
-    sqlx::query("DELETE FROM groups_g1").execute(&mut tables).await?;
+    let tables = rusqlite::Connection::open(fixture.machines.data_folder(0).join("tables.db"))?;
+    tables.execute("DELETE FROM groups_g1", ())?;
 
     assert_violates(seen.judge_all(&mut fixture).await, &[Invariant::CopiesEqualLog]);
     Ok(())
