@@ -21,7 +21,7 @@ pub use caller::{Caller, Response};
 pub use clock::SettableClock;
 pub use fleet::Fleet;
 pub use installation::{DatabaseKind, Installation, binary, companion};
-pub use link::{CommitFault, Link, LinkMode};
+pub use link::start_link;
 pub use load::{Load, LoadTasks, Urls};
 pub use log::{Log, server_state_digest};
 pub use metrics::Metrics;

@@ -1,4 +1,5 @@
-//! Temporary PostgreSQL, NATS, S3, Samba and Kubernetes servers on loopback, for development and tests.
+//! Temporary PostgreSQL, NATS, S3, Samba and Kubernetes servers on loopback, for development and tests, and a
+//! proxy that makes the way to them fail.
 //!
 //! Owns finding the programs, starting them on free ports in separate folders, and removing everything afterwards, even
 //! if the parent process is killed. Must not know the product: it only handles URLs and folders.
@@ -12,6 +13,7 @@ mod nats;
 mod pgbouncer;
 mod postgres;
 mod process;
+mod proxy;
 mod s3;
 mod samba;
 mod shared;
@@ -24,6 +26,7 @@ pub use nats::{Nats, NatsSettings};
 pub use pgbouncer::PgBouncer;
 pub use postgres::{Postgres, PostgresSettings, StopMode};
 pub use process::{free_port, signal};
+pub use proxy::{CommitFault, Proxy, ProxyMode};
 pub use s3::S3;
 pub use samba::Samba;
 pub use shared::{shared_nats, shared_postgres};

@@ -1,11 +1,9 @@
 //! The log gets each switch once, whatever stops or comes between.
 
-use super::{
-    fixture::{Fixture, Ran, sequences},
-    proxy::Mode,
-};
+use super::fixture::{Fixture, Ran, sequences};
 use charter_deploy_bucket::Deploy;
 use charter_events::Actor;
+use charter_test_services::{CommitFault, ProxyMode};
 use charter_tests::eventually;
 use tokio::process::Child;
 
@@ -57,7 +55,7 @@ pub(super) async fn restored_bucket_continues_after_the_last_sequence(fixture: &
 
 /// Begins a deploy on the first server, which never learns that it has written `current`.
 async fn switch_without_event(fixture: &Fixture, sequence: u64) -> Child {
-    fixture.proxy.as_ref().unwrap().set(Mode::LoseNextResponse);
+    fixture.proxy.as_ref().unwrap().set(ProxyMode::AtNextCommit(CommitFault::WithholdResponse));
     let line = format!("deploy --app APP --access room=existing:{sequence} --reason number-{sequence}");
     let deploying = fixture.spawn(&fixture.admin(), &line);
     eventually("`current` is written", 60, async || fixture.current().await.sequence == sequence)

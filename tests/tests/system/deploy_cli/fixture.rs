@@ -1,9 +1,9 @@
 //! Servers with a bucket, the command line of their administrator, and a look into the bucket and the log.
 
-use super::proxy::{Mode, Proxy};
+use super::proxy::proxy_to;
 use charter_deploy_bucket::{App, Bucket, Current, Manifest, Values};
 use charter_events::{Actor, AppSwitch, Event, StoredEvent};
-use charter_test_services::S3;
+use charter_test_services::{Proxy, ProxyMode, S3};
 use charter_tests::{Caller, DatabaseKind, Fleet, Installation, Log, eventually};
 use serde_json::json;
 use std::{fs, path::PathBuf, process::Stdio};
@@ -61,7 +61,7 @@ pub(crate) struct Hold<'a> {
 
 impl Drop for Hold<'_> {
     fn drop(&mut self) {
-        self.proxy.iter().for_each(|proxy| proxy.set(Mode::Pass));
+        self.proxy.iter().for_each(|proxy| proxy.set(ProxyMode::Pass));
     }
 }
 
@@ -86,14 +86,14 @@ impl Fixture {
 
     /// Starts two servers on PostgreSQL.
     pub(crate) async fn on_s3(s3: &S3) -> Self {
-        let proxy = Proxy::start(s3.port()).await;
+        let proxy = proxy_to(s3).await;
         let credentials = Values::from_pairs(s3.credentials()).unwrap();
         let bucket = Bucket::open(&s3.address("cli"), Some(&credentials)).unwrap();
         let installation = Installation::new(DatabaseKind::Postgres).unwrap();
         let installation = credentials
             .iter()
             .fold(installation, |installation, (name, value)| installation.with_env(name, value));
-        let address = s3.address_through(proxy.port, "cli");
+        let address = s3.address_through(proxy.port(), "cli");
         Self::start(installation, address, bucket, Some(proxy), tempfile::tempdir().unwrap()).await
     }
 
@@ -201,7 +201,7 @@ impl Fixture {
     }
 
     pub(crate) fn hold_switches(&self) -> Hold<'_> {
-        self.proxy.iter().for_each(|proxy| proxy.set(Mode::HoldRequests));
+        self.proxy.iter().for_each(|proxy| proxy.set(ProxyMode::HoldAllCommits));
         let lock = self.proxy.is_none().then(|| {
             let file = fs::File::create(format!("{}/apps/{}/current#0", self.address, self.app)).unwrap();
             file.lock().unwrap();

@@ -7,9 +7,8 @@ use super::{
     processes::{LEADERSHIPS, check_others_take_over},
 };
 use anyhow::{Context, ensure};
-use charter_test_services::StopMode;
+use charter_test_services::{CommitFault, ProxyMode, StopMode};
 use charter_testkit::Rng;
-use charter_tests::{CommitFault, LinkMode};
 use reqwest::Method;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -33,12 +32,12 @@ pub(super) async fn cut_commit(
 /// A leader's connections stay open and carry nothing, for longer than it may decide without the database.
 pub(super) async fn silence_link_of_leader(fixture: &mut Fixture, rng: &mut Rng) -> anyhow::Result<()> {
     let leader = fixture.leader(LEADERSHIPS[rng.below(LEADERSHIPS.len())]).await?;
-    fixture.machines.links[leader].set(LinkMode::Silent);
+    fixture.machines.links[leader].set(ProxyMode::Silent);
     fixture.commands(USERS.len() + 1).await?;
     let overdue_at = Instant::now() + STALE_DECISIONS + Duration::from_secs(1);
     check_others_take_over(fixture, leader).await?;
     sleep_until(overdue_at).await;
-    fixture.machines.links[leader].set(LinkMode::Pass);
+    fixture.machines.links[leader].set(ProxyMode::Pass);
     Ok(())
 }
 
@@ -73,10 +72,10 @@ pub(super) async fn repeat_late(fixture: &mut Fixture, slow: usize) -> anyhow::R
         api.carry_out(&api.membership(Method::DELETE, USERS[0]), slow + 1).await
     };
     if let Some(link) = fixture.machines.links.get(slow) {
-        link.set(LinkMode::Silent);
+        link.set(ProxyMode::Silent);
         let (late, removed) = tokio::join!(api.attempt(&add, slow, TIMEOUT), async {
             let removed = add_and_remove.await;
-            link.set(LinkMode::Pass);
+            link.set(ProxyMode::Pass);
             removed
         });
         removed?;

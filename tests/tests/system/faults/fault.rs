@@ -4,9 +4,9 @@ use super::{
     clocks, database, disks, fixture::Fixture, judge::Seen, losses, machines::Machines, processes, stream,
 };
 use anyhow::ensure;
-use charter_test_services::StopMode;
+use charter_test_services::{CommitFault, StopMode};
 use charter_testkit::Rng;
-use charter_tests::{CommitFault, DatabaseKind};
+use charter_tests::DatabaseKind;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fault {

@@ -9,8 +9,9 @@ use super::{
     machines::{Standby, copy_folder},
 };
 use anyhow::{Context, anyhow, ensure};
+use charter_test_services::ProxyMode;
 use charter_testkit::Rng;
-use charter_tests::{DatabaseKind, LinkMode};
+use charter_tests::DatabaseKind;
 use serde_json::Value;
 use std::{fs, time::Duration};
 
@@ -33,7 +34,7 @@ pub(super) async fn fail_over_while_commit_waits(
     rng: &mut Rng,
 ) -> anyhow::Result<()> {
     let standby = start_synchronous_standby(fixture).await?;
-    standby.link.set(LinkMode::Silent);
+    standby.link.set(ProxyMode::Silent);
     let interrupt = rng.pick(&["pg_terminate_backend", "pg_cancel_backend"]);
     let interrupt =
         format!("SELECT count({interrupt}(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
@@ -98,7 +99,7 @@ async fn put_back_old_log(fixture: &mut Fixture, seen: &mut Seen) -> anyhow::Res
 async fn fail_over_to_asynchronous_standby(fixture: &mut Fixture, seen: &mut Seen) -> anyhow::Result<()> {
     // Its first copy has everything that is acknowledged so far.
     let standby = fixture.machines.start_standby().await?;
-    standby.link.set(LinkMode::Cut);
+    standby.link.set(ProxyMode::Cut);
     fixture.commands(4).await?;
     seen.judge(fixture).await?;
     fixture.machines.fail_over(standby)?;

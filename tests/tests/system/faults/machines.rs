@@ -2,8 +2,8 @@
 
 use crate::durability::{fsync_shim::FsyncShim, small_disk::SmallDisk};
 use charter_control::failpoints::Bug;
-use charter_test_services::{Postgres, PostgresSettings, StopMode, Tool};
-use charter_tests::{DatabaseKind, Installation, Link, SettableClock};
+use charter_test_services::{Postgres, PostgresSettings, Proxy, StopMode, Tool};
+use charter_tests::{DatabaseKind, Installation, SettableClock, start_link};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -21,7 +21,7 @@ type Variables = Vec<(String, String)>;
 pub(super) struct Machines {
     installation: Installation,
     /// By server. There is none on SQLite.
-    pub(super) links: Vec<Link>,
+    pub(super) links: Vec<Proxy>,
     pub(super) postgres: Option<Postgres>,
     /// One clock for each server, in the order of the servers.
     pub(super) clocks: Vec<SettableClock>,
@@ -69,7 +69,7 @@ impl Machines {
             take_plain_passwords(&postgres)?;
             machines.installation = Installation::in_database(postgres.database("charter")?)?;
             for _ in 0..count {
-                machines.links.push(Link::start(postgres.port()).await?);
+                machines.links.push(start_link(postgres.port()).await?);
             }
             machines.postgres = Some(postgres);
         }
@@ -134,7 +134,7 @@ impl Machines {
 
     /// Starts an asynchronous standby, with a link of its own to the primary.
     pub(super) async fn start_standby(&self) -> anyhow::Result<Standby> {
-        let link = Link::start(self.postgres().port()).await?;
+        let link = start_link(self.postgres().port()).await?;
         let postgres =
             self.postgres().start_standby(&self.postgres_settings(self.failovers + 1)?, link.port())?;
         Ok(Standby { postgres, link })
@@ -145,7 +145,7 @@ impl Machines {
         self.postgres().stop(StopMode::Immediate)?;
         drop(link);
         postgres.promote()?;
-        self.links.iter().for_each(|link| link.redirect(postgres.port()));
+        self.links.iter().for_each(|link| link.redirect(&format!("127.0.0.1:{}", postgres.port())));
         self.postgres = Some(postgres);
         self.postgres_folder(self.failovers).map_or(Ok(()), fs::remove_dir_all)?;
         self.failovers += 1;
@@ -163,7 +163,7 @@ fn take_plain_passwords(postgres: &Postgres) -> anyhow::Result<()> {
 
 pub(super) struct Standby {
     postgres: Postgres,
-    pub(super) link: Link,
+    pub(super) link: Proxy,
 }
 
 pub(super) fn copy_folder(from: &Path, to: &Path) -> std::io::Result<()> {

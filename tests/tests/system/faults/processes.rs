@@ -2,9 +2,8 @@
 
 use super::{api::patiently, fixture::Fixture, invariant::Invariant, load::USERS};
 use anyhow::{Context, ensure};
-use charter_test_services::signal;
+use charter_test_services::{CommitFault, ProxyMode, signal};
 use charter_testkit::Rng;
-use charter_tests::{CommitFault, LinkMode};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use reqwest::Method;
 use std::time::Duration;
@@ -32,9 +31,9 @@ pub(super) async fn kill(fixture: &mut Fixture, rng: &mut Rng) -> anyhow::Result
 pub(super) async fn kill_within_append(fixture: &mut Fixture, server: usize) -> anyhow::Result<()> {
     fixture.machines.links[server].fail_next_commit(CommitFault::Hold).await?;
     fixture.kill(server)?;
-    fixture.machines.links[server].set(LinkMode::Cut);
+    fixture.machines.links[server].set(ProxyMode::Cut);
     fixture.commands(USERS.len() + 1).await?;
-    fixture.machines.links[server].set(LinkMode::Pass);
+    fixture.machines.links[server].set(ProxyMode::Pass);
     fixture.start_all().await
 }
 
@@ -72,7 +71,7 @@ pub(super) async fn pause_leader(fixture: &mut Fixture, rng: &mut Rng) -> anyhow
     fixture.machines.links[leader].fail_next_commit(CommitFault::Hold).await?;
     fixture.server(leader).pause()?;
     check_others_take_over(fixture, leader).await?;
-    fixture.machines.links[leader].set(LinkMode::Pass);
+    fixture.machines.links[leader].set(ProxyMode::Pass);
     fixture.server(leader).resume()
 }
 

@@ -3,12 +3,12 @@
 
 use crate::{
     common::{Db, append, connection, end_connections, fill, scan, wait_for},
-    proxy::{Mode, Proxy},
+    proxy::proxy_to,
 };
 use charter_store::{LogStore, SecretHash, SecretStore, SecretWrite, ServerStore, StoreError, Task};
 use charter_store_conformance::{EventWriter, batch_of};
 use charter_store_postgres::{Access, PostgresStore};
-use charter_test_services::{Postgres, StopMode};
+use charter_test_services::{CommitFault, Postgres, Proxy, ProxyMode, StopMode};
 use std::{sync::Arc, time::Duration};
 
 /// Far above all time limits of the store: a call that takes longer hangs.
@@ -144,7 +144,7 @@ async fn slow_append_is_kept_alive_and_hung_server_loses_the_head() {
 
     let mut silent = stopped.append().await.unwrap();
     silent.write(&batch_of(EventWriter::new(silent.head()).command(1))).await.unwrap();
-    proxy.set(Mode::Hang);
+    proxy.set(ProxyMode::Silent);
     let next = async {
         loop {
             match append(&*store).await {
@@ -198,8 +198,8 @@ async fn locked_credentials_table_does_not_block_reading_the_head() {
 
 /// Opens the store through a proxy.
 async fn behind_proxy(db: &Db) -> (Proxy, Arc<PostgresStore>) {
-    let proxy = Proxy::to(&db.database.server_url).await;
-    let url = proxy.url(&db.database.server_url).parse().unwrap();
+    let (proxy, url) = proxy_to(&db.database.server_url).await;
+    let url = url.parse().unwrap();
     let store = PostgresStore::open(&url, db.folder.path(), Access::Server).await.unwrap();
     (proxy, store)
 }
@@ -210,7 +210,7 @@ async fn vanished_database_makes_polls_and_appends_time_out() {
     let (proxy, store) = behind_proxy(&db).await;
     assert_eq!(append(&*store).await.unwrap(), 1);
     let mut leadership = store.acquire_leadership(Task::Publish).await.unwrap().unwrap();
-    proxy.set(Mode::Hang);
+    proxy.set(ProxyMode::Silent);
     let appending = tokio::spawn({
         let store = store.clone();
         async move { append(&*store).await }
@@ -227,7 +227,7 @@ async fn vanished_database_makes_polls_and_appends_time_out() {
     store.notify_head(charter_events::Offset::MAX).await;
     let error = bounded(appending).await.unwrap().unwrap_err();
     assert!(is_unavailable(&error), "{error}");
-    proxy.set(Mode::Pass);
+    proxy.set(ProxyMode::Pass);
     assert_eq!(store.poll().await.unwrap().head.offset.get(), 1);
     // The server may need some time to notice that the old connection is lost.
     assert_eq!(bounded(append(&*store)).await.unwrap(), 2);
@@ -240,16 +240,18 @@ async fn unanswered_commit_is_resolved_by_the_next_head() {
     let (proxy, store) = behind_proxy(&db).await;
     fill(&*store, 3).await;
     let mut expected = 3;
-    for (mode, stored) in [(Mode::CutBeforeCommit, 0), (Mode::CutAfterCommit, 2), (Mode::CutAfterCommit, 2)] {
+    for (fault, stored) in
+        [(CommitFault::LoseRequest, 0), (CommitFault::LoseResponse, 2), (CommitFault::LoseResponse, 2)]
+    {
         let mut open = store.append().await.unwrap();
         open.write(&batch_of(EventWriter::new(open.head()).command(2))).await.unwrap();
-        proxy.set(mode);
+        proxy.set(ProxyMode::AtNextCommit(fault));
         let error = bounded(open.commit()).await.unwrap_err();
-        assert!(is_unavailable(&error), "{mode:?}: {error}");
-        proxy.set(Mode::Pass);
+        assert!(is_unavailable(&error), "{fault:?}: {error}");
+        proxy.set(ProxyMode::Pass);
         expected += stored;
         let next = bounded(store.append()).await.unwrap();
-        assert_eq!(next.head().offset.get(), expected, "{mode:?}");
+        assert_eq!(next.head().offset.get(), expected, "{fault:?}");
         drop(next);
         assert_eq!(store.head().await.unwrap().offset.get(), expected);
     }

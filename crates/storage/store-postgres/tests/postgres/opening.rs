@@ -2,7 +2,7 @@
 
 use crate::{
     common::{Db, append, connection, fill, on_database, scan},
-    proxy::Proxy,
+    proxy::proxy_to,
 };
 use charter_events::Offset;
 use charter_store::{
@@ -65,8 +65,8 @@ async fn later_error_has_its_cause_but_not_the_password() {
     let db = Db::fresh().await;
     let url = &db.database.server_url;
     let secret = password(&db.database.server_url);
-    let proxy = Proxy::to(url).await;
-    let address = proxy.url(url).parse::<SecretUrl>().unwrap();
+    let (proxy, address) = proxy_to(url).await;
+    let address = address.parse::<SecretUrl>().unwrap();
     let store = PostgresStore::open(&address, db.folder.path(), Access::Server).await.unwrap();
     db.sql(&format!("REVOKE INSERT ON log.events FROM {}", db.database.server_role));
     let message = causes(&append(&*store).await.unwrap_err());

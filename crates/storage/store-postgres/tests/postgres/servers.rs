@@ -2,13 +2,13 @@
 
 use crate::{
     common::{Db, append, connection, end_connections, fill, scan, wait_for},
-    proxy::{Mode, Proxy},
+    proxy::proxy_to,
 };
 use charter_events::{Offset, Timestamp};
 use charter_store::{Lease, LogStore, SecretStore, SecretWrite, ServerStore, Task, UserKey, chain::Verifier};
 use charter_store_conformance::{EventWriter, batch_of, sample_time};
 use charter_store_postgres::{Access, PostgresStore};
-use charter_test_services::Postgres;
+use charter_test_services::{Postgres, ProxyMode};
 use std::{sync::Arc, time::Duration};
 use uuid::Uuid;
 
@@ -44,8 +44,8 @@ async fn leadership_passes_on_when_its_connection_ends() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leadership_passes_on_from_a_silent_server_and_stays_with_an_idle_one() {
     let db = Db::fresh().await;
-    let proxy = Proxy::to(&db.database.server_url).await;
-    let url = proxy.url(&db.database.server_url).parse().unwrap();
+    let (proxy, url) = proxy_to(&db.database.server_url).await;
+    let url = url.parse().unwrap();
     let silent = PostgresStore::open(&url, db.folder.path(), Access::Server).await.unwrap();
     let other = db.server().await;
     let mut idle = other.acquire_leadership(Task::Housekeeping).await.unwrap().unwrap();
@@ -53,7 +53,7 @@ async fn leadership_passes_on_from_a_silent_server_and_stays_with_an_idle_one() 
     assert!(other.acquire_leadership(Task::Tables).await.unwrap().is_none());
 
     // The connection stays open, as that of a paused process does.
-    proxy.set(Mode::Hang);
+    proxy.set(ProxyMode::Silent);
 
     let taken = async {
         while other.acquire_leadership(Task::Tables).await.unwrap().is_none() {
@@ -62,7 +62,7 @@ async fn leadership_passes_on_from_a_silent_server_and_stays_with_an_idle_one() 
     };
     tokio::time::timeout(Duration::from_secs(60), taken).await.unwrap();
     assert!(idle.is_held().await);
-    proxy.set(Mode::Pass);
+    proxy.set(ProxyMode::Pass);
     assert!(!lost.is_held().await);
 }
 

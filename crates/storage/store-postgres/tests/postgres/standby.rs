@@ -2,7 +2,7 @@
 
 use crate::{
     common::{Db, append, scan},
-    proxy::Proxy,
+    proxy::{host_and_port, proxy_to},
 };
 use charter_store::{LogStore, ServerStore, StoreError};
 use charter_store_postgres::{Access, PostgresStore};
@@ -41,8 +41,7 @@ fn standby_of(primary: &Postgres, folder: &Path) -> Postgres {
 async fn standby_in_place_of_the_primary_is_refused() {
     let primary = Postgres::start().unwrap();
     let db = Db::on(primary.database("charter").unwrap()).migrated().await;
-    let proxy = Proxy::to(&db.database.server_url).await;
-    let url = proxy.url(&db.database.server_url);
+    let (proxy, url) = proxy_to(&db.database.server_url).await;
     let store = PostgresStore::open(&url.parse().unwrap(), db.folder.path(), Access::Server).await.unwrap();
     append(&*store).await.unwrap();
     let folder = tempfile::tempdir().unwrap();
@@ -50,7 +49,8 @@ async fn standby_in_place_of_the_primary_is_refused() {
     let standby = standby_of(&primary, &folder.path().join("kept"));
     append(&*store).await.unwrap();
 
-    proxy.switch_to(&standby.admin_url());
+    proxy.redirect(host_and_port(&standby.admin_url()));
+    proxy.disconnect();
 
     let unavailable = |error: StoreError| assert!(matches!(error, StoreError::Unavailable { .. }), "{error}");
     unavailable(store.poll().await.unwrap_err());

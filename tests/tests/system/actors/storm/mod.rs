@@ -10,9 +10,9 @@ mod judge;
 mod steps;
 
 use super::node::{Node, TIMEOUT_SECONDS};
-use crate::deploy_cli::{closed::EMPTY_COMPONENT, fixture::Fixture, proxy::Proxy};
+use crate::deploy_cli::{closed::EMPTY_COMPONENT, fixture::Fixture, proxy::proxy_to};
 use charter_events::Actor;
-use charter_test_services::S3;
+use charter_test_services::{Proxy, S3};
 use charter_testkit::Rng;
 use charter_tests::eventually;
 use clients::Clients;
@@ -51,11 +51,12 @@ const REQUIRED_WITH_PROXIES: [&str; 3] =
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_answer_belongs_to_one_version_on_s3() {
     let s3 = S3::start().unwrap();
-    let proxies = vec![Proxy::start(s3.port()).await, Proxy::start(s3.port()).await];
+    let proxies = vec![proxy_to(&s3).await, proxy_to(&s3).await];
     let fixture = Fixture::on_s3(&s3).await;
-    let server_port = fixture.proxy.as_ref().unwrap().port;
-    let buckets = [0, 1]
-        .map(|node| fixture.address.replace(&format!(":{server_port}"), &format!(":{}", proxies[node].port)));
+    let server_port = fixture.proxy.as_ref().unwrap().port();
+    let buckets = [0, 1].map(|node| {
+        fixture.address.replace(&format!(":{server_port}"), &format!(":{}", proxies[node].port()))
+    });
     run(fixture, buckets, proxies).await;
 }
 

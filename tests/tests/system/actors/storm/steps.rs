@@ -6,13 +6,10 @@ use super::{
 };
 use crate::{
     actors::node::{Node, TIMEOUT_SECONDS},
-    deploy_cli::{
-        fixture::Fixture,
-        proxy::{Mode, Proxy},
-    },
+    deploy_cli::fixture::Fixture,
 };
 use charter_deploy_bucket::{Error, Values};
-use charter_test_services::signal;
+use charter_test_services::{CommitFault, Proxy, ProxyMode, signal};
 use charter_testkit::Rng;
 use charter_tests::eventually;
 use std::{
@@ -116,9 +113,9 @@ impl Storm {
             }
             Step::CutNode => {
                 let victim = self.next_victim();
-                self.hit_node(|storm| storm.proxies[victim].set(Mode::Cut), true).await;
+                self.hit_node(|storm| storm.proxies[victim].set(ProxyMode::Cut), true).await;
                 self.until_unavailable(victim).await;
-                self.proxies[victim].set(Mode::Pass);
+                self.proxies[victim].set(ProxyMode::Pass);
             }
             Step::KillServerBeforeSwitch => self.kill_server(false).await,
             Step::KillServerAfterSwitch => self.kill_server(true).await,
@@ -302,12 +299,12 @@ impl Storm {
         let set = |mode| self.proxies.iter().chain(&self.fixture.proxy).for_each(|proxy| proxy.set(mode));
         tokio::join!(self.attempt(during), async {
             self.clients.until_more(delay).await;
-            set(Mode::Cut);
+            set(ProxyMode::Cut);
         });
         let (report, ..) =
             tokio::join!(self.attempt(after), self.until_unavailable(0), self.until_unavailable(1));
         assert_eq!(report, Report::Refused("bucket_unavailable"));
-        set(Mode::Pass);
+        set(ProxyMode::Pass);
     }
 
     /// Kills the server while it waits for the write of `current`, before or after the bucket has it.
@@ -322,7 +319,7 @@ impl Storm {
             .proxy
             .iter()
             .filter(|_| has_switched)
-            .for_each(|proxy| proxy.set(Mode::LoseNextResponse));
+            .for_each(|proxy| proxy.set(ProxyMode::AtNextCommit(CommitFault::WithholdResponse)));
         tokio::join!(self.attempt(change), async {
             self.until_started(&[next]).await;
             let is_time = async || !has_switched || self.fixture.current().await.sequence > before;
