@@ -227,7 +227,7 @@ lint-dashboard:
 	@diff -rq dashboard/dist $(BUILT)/dashboard || { echo "dashboard/dist is outdated: run 'make dashboard'" >&2; exit 1; }
 
 lint-api:
-	$(SPECTRAL) lint --fail-severity=warn --ruleset $(TOOLS)/spectral.yaml crates/api/http/openapi.json
+	$(SPECTRAL) lint --fail-severity=warn --ruleset $(TOOLS)/spectral.yaml crates/server/openapi.json
 	$(SPECTRAL) lint --fail-severity=warn --ruleset $(TOOLS)/spectral-asyncapi.yaml event-schemas/asyncapi.yaml
 
 lint-shell:

@@ -21,7 +21,7 @@ const UNUSED: [reason: string, routes: RegExp][] = [
 ];
 
 test("every route that changes something is used by a screen's test", () => {
-  const { paths } = JSON.parse(readFileSync(join(ROOT, "crates/api/http/openapi.json"), "utf8")) as {
+  const { paths } = JSON.parse(readFileSync(join(ROOT, "crates/server/openapi.json"), "utf8")) as {
     paths: Record<string, object>;
   };
   const routes = Object.entries(paths).flatMap(([path, methods]) =>

@@ -11,11 +11,19 @@ pub(crate) use gateway::GatewayListener;
 use crate::{error::Result, store::StoreLocation};
 use charter_control::ControlPlane;
 use charter_deploy_host::Apps;
-use charter_http::{HttpConfig, ServerOptions};
+use charter_http::{Feature, HttpConfig, ServerOptions};
 use charter_module_host::Modules;
 use std::{net::SocketAddr, sync::Arc};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
+
+/// What the API has beside the core.
+pub const FEATURES: &[Feature] = &[
+    charter_module_host::FEATURE,
+    charter_deploy_host::FEATURE,
+    charter_escalation_host::FEATURE,
+    charter_gateway::FEATURE,
+];
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct FeatureArgs {
@@ -70,12 +78,18 @@ impl Features {
         shutdown: impl Future<Output = ()> + Send,
     ) -> std::io::Result<()> {
         let Listeners { api, gateway, options } = listeners;
-        let config = HttpConfig { modules: Some(self.modules.clone()), apps: self.apps.clone(), ..config };
+        let mut config = HttpConfig { features: FEATURES, ..config };
+        config.feature_states.insert(self.modules.clone());
+        if let Some(apps) = &self.apps {
+            config.feature_states.insert(apps.clone());
+        }
+        if let Some(gateway) = &gateway {
+            config.feature_states.insert(Arc::clone(&gateway.routes));
+        }
         let router = charter_http::router(control.clone(), config.clone());
         let Some(gateway) = gateway else {
             return charter_http::serve_with(api, options, router, shutdown).await;
         };
-        let router = charter_http::with_gateway_routes(router, Arc::clone(&gateway.routes));
         let stopping = CancellationToken::new();
         let shutdown = async {
             shutdown.await;

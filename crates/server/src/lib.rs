@@ -32,6 +32,7 @@ mod telemetry;
 pub use banner::Banner;
 pub use charter_control::StartProgress;
 pub use error::{ErrorKind, Result, ServerError, error_chain};
+pub use features::FEATURES;
 pub use options::Options;
 pub use process::run;
 pub use reporter::Reporter;

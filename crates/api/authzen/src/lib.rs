@@ -8,6 +8,7 @@
 //! the time.
 
 mod access_requests;
+mod access_table;
 mod body;
 mod discovery;
 pub mod dto;
@@ -18,6 +19,7 @@ pub mod request_dto;
 pub mod routes;
 mod search;
 
+pub use access_table::ROUTES;
 pub use fail_closed::{deny_all, is_evaluation_route};
 
 /// The path for a single evaluation.

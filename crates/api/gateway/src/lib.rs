@@ -4,6 +4,7 @@
 //!
 //! Both protocols become an [`OriginalRequest`](request::OriginalRequest), and one function decides about it.
 
+mod api;
 mod decide;
 mod envoy;
 mod forward_auth;
@@ -13,17 +14,21 @@ mod request;
 mod routes;
 mod sign_in;
 
-pub use permission::{is_allowed, scope_of};
 pub use routes::{Access, InvalidRoutes, Match, ROUTES_BYTES_MAX, Refusal, Routes};
-pub use sign_in::SignInRequest;
 
 use axum::{
     Router,
     routing::{any, post},
 };
 use charter_control::ControlPlane;
-use charter_http_core::{app::App, config::HttpConfig};
+use charter_http_core::{app::App, config::HttpConfig, feature::Feature, rule::Gate::SignedIn};
 use std::sync::Arc;
+
+/// The part of gateways in the API. Its state is an `Arc<Routes>`, if the server has routes for gateways.
+pub const FEATURE: Feature = Feature::with_routes(charter_http_core::routes! {
+    read   GET    "/api/v1/gateway/route", SignedIn, ["request"], api::route;
+    read   POST   "/api/v1/gateway/sign-in", SignedIn, [], api::sign_in;
+});
 
 /// Builds the router that gateways ask. It has limits of its own, so that gateways and the API do not starve each
 /// other.

@@ -6,7 +6,7 @@ use charter_events::{ObjectType, Pattern, Scope};
 use charter_policy::{AccessControl, Caller, Policy};
 
 /// Whether a signed-in caller has what a route needs.
-pub fn is_allowed(control: &ControlPlane, policy: &Policy, caller: &Caller, access: &Access) -> bool {
+pub(crate) fn is_allowed(control: &ControlPlane, policy: &Policy, caller: &Caller, access: &Access) -> bool {
     match access {
         Access::Public => true,
         // A token that is limited to some permissions is for those alone.
@@ -25,7 +25,7 @@ pub fn is_allowed(control: &ControlPlane, policy: &Policy, caller: &Caller, acce
 }
 
 /// Returns the scope that a route is about. `None` if its object does not exist.
-pub fn scope_of(control: &ControlPlane, policy: &Policy, access: &Access) -> Option<Scope> {
+pub(crate) fn scope_of(control: &ControlPlane, policy: &Policy, access: &Access) -> Option<Scope> {
     match access {
         Access::Permission { object: Some((object_type, name)), .. } => {
             object_scope(control, policy, object_type, name)

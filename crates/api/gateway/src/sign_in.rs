@@ -25,7 +25,7 @@ const RETURN_TO_BYTES_MAX: usize = 4 * 1024;
 const NOT_IN_LOCATION: &AsciiSet = &CONTROLS.add(b' ');
 
 /// What a browser takes to the dashboard. It is no secret, and anyone can write one.
-pub struct SignInRequest<'a> {
+pub(crate) struct SignInRequest<'a> {
     application: &'a Application,
     /// The hash of the browser's mark.
     browser: [u8; 32],
@@ -35,7 +35,7 @@ pub struct SignInRequest<'a> {
 
 impl<'a> SignInRequest<'a> {
     /// Reads a request. Returns `None` unless it is well-formed and for one of the applications of `routes`.
-    pub fn parse(routes: &'a Routes, text: &str) -> Option<Self> {
+    pub(crate) fn parse(routes: &'a Routes, text: &str) -> Option<Self> {
         let (host, rest) = text.split_once('~')?;
         let (browser, return_to) = rest.split_once('~')?;
         Some(Self {
@@ -51,12 +51,12 @@ impl<'a> SignInRequest<'a> {
     }
 
     /// Returns what the code must be bound to: the application and the browser.
-    pub fn recipient(&self) -> [u8; 32] {
+    pub(crate) fn recipient(&self) -> [u8; 32] {
         digest(&[self.application.origin.as_bytes(), &self.browser])
     }
 
     /// Returns the address at which the browser presents its code.
-    pub fn callback(&self, code: &SecretText) -> String {
+    pub(crate) fn callback(&self, code: &SecretText) -> String {
         let return_to = URL_SAFE_NO_PAD.encode(&self.return_to);
         format!("{}{CALLBACK_PATH}?code={}&return_to={return_to}", self.application.origin, code.expose())
     }

@@ -5,7 +5,6 @@ use crate::{
     rate_limit::RateLimiters,
 };
 use charter_control::ControlPlane;
-use charter_module_host::{Modules, ModulesConfig};
 use std::{ops::Deref, sync::Arc};
 
 /// The state that every handler shares. Each request holds a clone, which only counts one reference.
@@ -24,8 +23,6 @@ impl Deref for App {
 pub struct AppState {
     /// The control plane that answers.
     pub control: ControlPlane,
-    /// The use cases of modules.
-    pub modules: Modules,
     /// The configuration of the API.
     pub config: Arc<HttpConfig>,
     /// Limits how many requests are answered at once.
@@ -45,10 +42,6 @@ impl App {
         metrics::gauge!("charter_http_event_streams").increment(0.0);
         let oidc = config.oidc.as_ref().map(|provider| OidcState::new(provider, control.cursor_key()));
         Self(Arc::new(AppState {
-            modules: config
-                .modules
-                .clone()
-                .unwrap_or_else(|| Modules::new(control.clone(), ModulesConfig::default())),
             control,
             oidc: oidc.map(Arc::new),
             concurrency: ConcurrencyLimits::new(&config),
@@ -58,12 +51,9 @@ impl App {
         }))
     }
 
-    /// Returns the use cases of apps.
-    ///
-    /// # Errors
-    /// 409, if the server has no bucket.
-    pub fn require_apps(&self) -> Result<&charter_deploy_host::Apps, Problem> {
-        self.config.apps.as_ref().ok_or_else(Problem::deploys_disabled)
+    /// Returns what a feature keeps while it runs, if the server has started it.
+    pub fn feature_state<T: Send + Sync + 'static>(&self) -> Option<&T> {
+        self.config.feature_states.get()
     }
 
     /// Returns the state of sign-in at the identity provider.

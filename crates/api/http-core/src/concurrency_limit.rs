@@ -10,7 +10,7 @@ use crate::{
     config::HttpConfig,
     oidc,
     problem::Problem,
-    rule::{Gate, RouteRule, UPLOAD_PATH},
+    rule::{Gate, RouteRule},
 };
 use axum::extract::Request;
 use charter_control::{ClientKey, PermitPool, Permits};
@@ -88,8 +88,8 @@ impl ConcurrencyLimits {
         request: &mut Request,
     ) -> Result<Admission, Problem> {
         let mut memory = self.memory.try_acquire(share, HEAD_BYTES).ok_or_else(overloaded)?;
-        let waited = route.path != UPLOAD_PATH
-            && body::buffer_body(request, |bytes| memory.try_acquire_more(bytes)).await?;
+        let waited =
+            !route.is_upload && body::buffer_body(request, |bytes| memory.try_acquire_more(bytes)).await?;
         let at_provider = oidc::PROVIDER_ROUTES.contains(&route.path);
         let at_provider =
             at_provider.then(|| self.at_provider.try_acquire(share, 1).ok_or_else(overloaded)).transpose()?;

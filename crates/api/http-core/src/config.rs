@@ -1,7 +1,7 @@
 //! The configuration of the API.
 
-use crate::{oidc::IdentityProvider, public_url::PublicUrl};
-use axum::http::HeaderName;
+use crate::{feature::Feature, oidc::IdentityProvider, public_url::PublicUrl};
+use axum::http::{Extensions, HeaderName};
 use ipnet::IpNet;
 use metrics_exporter_prometheus::PrometheusHandle;
 use std::{num::NonZeroU32, str::FromStr, time::Duration};
@@ -43,10 +43,10 @@ pub struct HttpConfig {
     pub credential_rate: Option<RateLimit>,
     /// How many requests without a valid credential may come from one address.
     pub address_rate: Option<RateLimit>,
-    /// The modules of this server. Without them it runs none.
-    pub modules: Option<charter_module_host::Modules>,
-    /// The apps in the bucket of the installation. Without them nothing can be deployed.
-    pub apps: Option<charter_deploy_host::Apps>,
+    /// The features that the API has beside the core.
+    pub features: &'static [Feature],
+    /// What those features keep while they run, by its type.
+    pub feature_states: Extensions,
 }
 
 /// A limit on how many requests a client may send.
@@ -92,8 +92,8 @@ impl Default for HttpConfig {
             caller_rate: None,
             credential_rate: None,
             address_rate: None,
-            modules: None,
-            apps: None,
+            features: &[],
+            feature_states: Extensions::new(),
         }
     }
 }

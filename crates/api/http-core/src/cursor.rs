@@ -36,7 +36,7 @@ pub struct Cursor {
 
 impl CursorBinding {
     /// Identifies a list by its path and the values of the path's variable segments.
-    pub fn new((path, segments): (&str, &[&str]), filter: &[&str], caller: UserId) -> Self {
+    pub fn new(path: &str, segments: &[&str], filter: &[&str], caller: UserId) -> Self {
         let hash_parts =
             |parts: &[&str]| digest(&parts.iter().map(|part| part.as_bytes()).collect::<Vec<_>>());
         Self(digest(&[
@@ -127,7 +127,7 @@ mod tests {
     const KEY: [u8; 32] = [7; 32];
 
     fn binding(list: &str, filter: &str, caller: u128) -> CursorBinding {
-        CursorBinding::new((list, &[]), &[filter], UserId::from_u128(caller))
+        CursorBinding::new(list, &[], &[filter], UserId::from_u128(caller))
     }
 
     /// Returns every text of up to two characters, out of those that separate others somewhere.
@@ -148,15 +148,16 @@ mod tests {
             for other in &texts {
                 for caller in [1, 256] {
                     let caller = UserId::from_u128(caller);
-                    for (list, filter) in [
+                    for ((path, segments), filter) in [
                         ((one.as_str(), &[] as &[&str]), &[other.as_str()] as &[&str]),
                         ((one, &[other]), &[]),
                         (("", &[one, other]), &["a"]),
                         (("", &["a"]), &[one, other]),
                         (("a", &[]), &[one, other, ""]),
                     ] {
-                        let made_of = format!("{list:?} {filter:?} {caller}");
-                        let known = seen.insert(CursorBinding::new(list, filter, caller).0, made_of.clone());
+                        let made_of = format!("{path:?} {segments:?} {filter:?} {caller}");
+                        let known = seen
+                            .insert(CursorBinding::new(path, segments, filter, caller).0, made_of.clone());
                         assert!(
                             known.as_ref().is_none_or(|known| *known == made_of),
                             "{known:?} and {made_of}"

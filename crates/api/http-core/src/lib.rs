@@ -1,7 +1,7 @@
 //! What the native API, SCIM and AuthZEN share: a request as handlers see it, its limits, its body, responses and
 //! problems, and what a caller may see of the policy.
 //!
-//! Must not know which routes exist, or contain a handler.
+//! Must not know which routes or features exist, or contain a handler.
 
 pub mod app;
 pub mod body;
@@ -10,6 +10,7 @@ pub mod config;
 pub mod cookies;
 pub mod cursor;
 pub mod digest;
+pub mod feature;
 pub mod oidc;
 pub mod problem;
 pub mod public_url;
@@ -18,5 +19,6 @@ pub mod rate_limit;
 pub mod renamed;
 pub mod request_context;
 pub mod response;
+pub mod route;
 pub mod rule;
 pub mod views;

@@ -1,8 +1,6 @@
 //! The one place where an error becomes a response: `application/problem+json` (RFC 9457) with a stable code.
 
-mod apps;
 mod backups;
-mod modules;
 mod oidc;
 mod operations;
 mod sign_in;
@@ -27,7 +25,7 @@ use charter_store::{StoreError, causes};
 pub(crate) const SECRET_PREFIXES: [&str; 4] = [SESSION_PREFIX, TOKEN_PREFIX, INVITATION_PREFIX, RESET_PREFIX];
 
 /// How long a client should wait before it repeats the request, in seconds.
-const RETRY_SECONDS: &str = "1";
+pub const RETRY_SECONDS: &str = "1";
 
 /// The detail for a missing resource that has no name here.
 const NOT_FOUND: &str = "this does not exist, or you can't see it";
@@ -94,7 +92,8 @@ impl Problem {
         self
     }
 
-    fn with_header(mut self, name: HeaderName, value: &'static str) -> Self {
+    #[must_use]
+    pub fn with_header(mut self, name: HeaderName, value: &'static str) -> Self {
         self.0.headers.push((name, HeaderValue::from_static(value)));
         self
     }

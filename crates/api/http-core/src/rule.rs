@@ -1,10 +1,7 @@
-//! What a route requires of its callers. The rules themselves are in the access table of `charter_http`.
+//! What a route requires of its callers. The rules themselves are in access tables.
 
 /// The routes of health checks.
 pub const PROBE_PATHS: [&str; 2] = ["/healthz", "/readyz"];
-
-/// The route whose body may be large. Its handler reads it, once it has checked the permission.
-pub const UPLOAD_PATH: &str = "/api/v1/apps/{tenant}/{app}/deploy";
 
 /// The permission to read the log, and so every historical state.
 pub const READ_HISTORY: &str = "core.audit.read";
@@ -49,4 +46,10 @@ pub struct RouteRule {
     pub if_match: bool,
     /// Whether it is a command, which accepts `Idempotency-Key` and `X-Reason`.
     pub writes: bool,
+    /// Whether it returns a decision, which applications ask for all the time.
+    pub is_decision: bool,
+    /// Whether it may take minutes longer than other requests.
+    pub is_slow: bool,
+    /// Whether its body may be large. Its handler reads it, once it has checked the permission.
+    pub is_upload: bool,
 }

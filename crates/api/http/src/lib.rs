@@ -1,4 +1,4 @@
-//! The HTTP API: the native routes, and the access table and middleware of all protocols.
+//! The HTTP API: the routes of the core, and the middleware of all protocols and features.
 //!
 //! Owns what a client sees. Must not decide anything: a handler parses, calls a use case, and responds.
 //!
@@ -18,14 +18,15 @@ mod openmetrics;
 mod pages;
 mod preview_router;
 mod routes;
-mod views;
+pub mod views;
 
-pub use access_table::ACCESS_TABLE;
+pub use access_table::access_table;
 pub use axum::http::HeaderName;
 pub use charter_api_types as dto;
 pub use charter_http_core::{
     body::BODY_BYTES_MAX,
     config::{HttpConfig, InvalidSubjectType, RateLimit, SubjectType},
+    feature::Feature,
     oidc::{CALLBACK_PATH, IdentityProvider},
     public_url::{InvalidUrl, PublicUrl},
     request_context::PAGE_ROWS_MAX,
@@ -37,7 +38,7 @@ pub use charter_http_server::{
 pub use ipnet::IpNet;
 pub use not_ready::not_ready_router;
 
-use crate::{preview_router::PreviewRouter, routes::preview::PREVIEW_PATH};
+use crate::{access_table::Api, preview_router::PreviewRouter, routes::PREVIEW_PATH};
 use axum::{Extension, Router};
 use charter_control::ControlPlane;
 use charter_http_core::app::App;
@@ -45,16 +46,16 @@ use utoipa::openapi::OpenApi;
 
 /// Builds the router that serves the API of a control plane.
 pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
-    let app = App::new(control, config, openapi().to_json().unwrap_or_default().into());
+    let Api { routes, document } = access_table::assemble(config.features);
+    let app = App::new(control, config, document.to_json().unwrap_or_default().into());
     let mut served = Router::new();
     let mut previewed = Router::new();
-    let routes = access_table::routes();
     for route in &routes {
-        previewed = previewed.route(route.rule.path, route.previewed(&app));
+        previewed = previewed.route(route.rule.path, middleware::previewed(route, &app));
     }
     let previewed = PreviewRouter::new(middleware::with_previewed_fallbacks(previewed));
     for route in &routes {
-        let mut methods = route.served(&app);
+        let mut methods = middleware::served(route, &app);
         if route.rule.path == PREVIEW_PATH {
             methods = methods.route_layer(Extension(previewed.clone()));
         }
@@ -63,12 +64,7 @@ pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
     middleware::with_served_fallbacks(served, &app)
 }
 
-/// Lets the API explain the routes that gateways are answered by, and sign browsers in to their applications.
-pub fn with_gateway_routes(router: Router, routes: std::sync::Arc<charter_gateway::Routes>) -> Router {
-    router.layer(Extension(routes))
-}
-
-/// Returns the OpenAPI 3.1 document of the API.
-pub fn openapi() -> OpenApi {
-    access_table::document()
+/// Returns the OpenAPI 3.1 document of an API with these features.
+pub fn openapi(features: &[Feature]) -> OpenApi {
+    access_table::assemble(features).document
 }

@@ -134,7 +134,7 @@ impl GroupUpdate {
         let mut update = Self { external_id: Some(None), ..Self::default() };
         for (name, value) in message.into_rest() {
             let ignored = READ_ONLY.contains(&name.as_str()) || user_update::is_extension(&name);
-            if !ignored && !update.apply(request, None, &name, (None, None), PatchOp::Replace(value))? {
+            if !ignored && !update.apply(request, None, &name, None, None, PatchOp::Replace(value))? {
                 let detail = format!("unknown attribute `{}`", json_object::printable(&name));
                 return Err(bad_request(ErrorType::Syntax, detail));
             }
@@ -152,7 +152,8 @@ impl GroupUpdate {
         request: &AuthenticatedRequest,
         resource: Option<&GroupResource<'_>>,
         name: &str,
-        (filter, part): (Option<&Filter>, Option<&str>),
+        filter: Option<&Filter>,
+        part: Option<&str>,
         op: PatchOp,
     ) -> Result<bool, Problem> {
         if READ_ONLY.contains(&name) {

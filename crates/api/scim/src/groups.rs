@@ -110,8 +110,9 @@ pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResu
     for operation in
         patch::operations(ResourceType::Group, view.id.as_uuid(), JsonObject::new(message.members)?)?
     {
-        let which = (operation.filter.as_ref(), operation.part.as_deref());
-        if !update.apply(&request, Some(&resource), &operation.name, which, operation.op)? {
+        let filter = operation.filter.as_ref();
+        let part = operation.part.as_deref();
+        if !update.apply(&request, Some(&resource), &operation.name, filter, part, operation.op)? {
             let detail = format!("unknown attribute `{}`", super::json_object::printable(&operation.name));
             return Err(bad_request(ErrorType::Path, detail));
         }

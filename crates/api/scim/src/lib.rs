@@ -4,6 +4,7 @@
 //! same use cases, commands and guards as the native routes. The provider acts as the user whose API token it has. SCIM
 //! shows only persons: services, and accounts that await deletion, are hidden.
 
+mod access_table;
 mod attribute_selection;
 pub mod discovery;
 mod error;
@@ -22,6 +23,7 @@ mod user;
 mod user_update;
 pub mod users;
 
+pub use access_table::ROUTES;
 pub use error::into_scim_error;
 #[doc(hidden)]
 pub use patch::check_patch;

@@ -19,7 +19,6 @@ pub struct RecordedSwitch {
     pub reason: Option<String>,
     /// Whether it is a rollback.
     pub rollback: bool,
-    /// The switch.
     pub switch: AppSwitch,
 }
 
@@ -69,11 +68,12 @@ impl Apps {
     pub(crate) async fn switch_for(
         &self,
         name: &AppName,
-        (began_at, started): &(Offset, AppDeployStarted),
+        began_at: Offset,
+        started: &AppDeployStarted,
     ) -> Result<Option<RecordedSwitch>> {
         let policy = self.control.policy();
         let switches = policy.app(name.as_str()).map(|known| known.switches.as_slice()).unwrap_or_default();
-        for offset in switches.iter().filter(|offset| *offset > began_at) {
+        for offset in switches.iter().filter(|offset| **offset > began_at) {
             let recorded = self.recorded_switch(*offset).await?;
             if recorded.switch.sequence >= started.sequence {
                 let is_it = recorded.switch.sequence == started.sequence

@@ -51,7 +51,8 @@ impl Apps {
     pub async fn collect(
         &self,
         name: &AppName,
-        (previous_versions, age_seconds): (usize, u32),
+        previous_versions: usize,
+        age_seconds: u32,
         dry_run: bool,
     ) -> Result<Collection> {
         let app = self.app(name);
@@ -102,7 +103,7 @@ impl Apps {
             return;
         }
         let done = if collects {
-            self.collect(name, (self.previous_versions(), Self::AGE_SECONDS_MIN), false).await.map(drop)
+            self.collect(name, self.previous_versions(), Self::AGE_SECONDS_MIN, false).await.map(drop)
         } else {
             self.record_current(&self.app(name)).await
         };

@@ -2,7 +2,7 @@
 //!
 //! The bucket says what runs, and the log says who made it so. A switch lies between two commands: the first permits it
 //! at the head of the log, and the second records it. Any server can send the second, so a crash loses nothing.
-//! Must not know routes, or how a component runs.
+//! Must not know how a component runs.
 
 mod apps;
 mod closed_classes;
@@ -11,10 +11,12 @@ mod error;
 mod history;
 mod housekeeping;
 mod record;
+mod routes;
 mod summary;
 mod switch;
 
 pub use apps::Apps;
 pub use error::AppError;
 pub use history::RecordedSwitch;
+pub use routes::FEATURE;
 pub use switch::{Change, SwitchRequest, Switched};

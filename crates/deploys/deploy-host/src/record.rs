@@ -39,7 +39,7 @@ impl Apps {
         };
         let manifest = app.manifest(&current.version).await?;
         let differences = known_differences(app, previous.as_deref(), &current.version).await?;
-        let switch = summary((current, &manifest), previous, &differences, started.map(|it| it.offset));
+        let switch = summary(current, &manifest, previous, &differences, started.map(|it| it.offset));
         let command = RecordSwitch { app: logged_name(app.name())?, switch };
         self.record_as_system(command, reason, request_id).await.map(drop)
     }

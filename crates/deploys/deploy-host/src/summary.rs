@@ -10,7 +10,8 @@ const LINE_BYTES_MAX: usize = 1024;
 
 /// The digests of configuration are left out, because a short value could be guessed from one.
 pub(crate) fn summary(
-    (current, manifest): (&Current, &Manifest),
+    current: &Current,
+    manifest: &Manifest,
     previous: Option<String>,
     differences: &[Difference],
     started: Option<Offset>,
@@ -67,7 +68,7 @@ mod tests {
         let differences: Vec<_> = manifest.classes.keys().map(added).collect();
         let current = Current { version: manifest.id(), sequence: u64::MAX, has_marker: true };
 
-        let switch = summary((&current, &manifest), None, &differences, None);
+        let switch = summary(&current, &manifest, None, &differences, None);
 
         assert_eq!(switch.differences.len() + switch.omitted_differences as usize, CLASSES_MAX);
         assert!(

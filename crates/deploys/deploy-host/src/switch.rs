@@ -26,9 +26,7 @@ pub enum Change {
 
 /// Who switches an app, and on which terms.
 pub struct SwitchRequest {
-    /// The app.
     pub name: AppName,
-    /// The user.
     pub caller: Caller,
     /// Their reason, credential and idempotency key.
     pub meta: RequestMeta,
@@ -43,7 +41,6 @@ pub struct SwitchRequest {
 pub struct Switched {
     /// The version that is current afterwards.
     pub version: VersionId,
-    /// Its sequence.
     pub sequence: u64,
     /// The version that it replaces.
     pub previous: Option<String>,
@@ -53,7 +50,6 @@ pub struct Switched {
     pub changed: bool,
     /// Whether it is a rollback.
     pub rollback: bool,
-    /// What changes.
     pub differences: Vec<Difference>,
     /// What the user should know.
     pub warnings: Vec<Warning>,
@@ -73,10 +69,10 @@ impl Apps {
     ///
     /// # Errors
     /// `current` is as it was after any error but [`AppError::OutcomeUnknown`].
-    pub async fn switch(&self, request: SwitchRequest, change: Change, place: Permits) -> Result<Switched> {
+    pub async fn switch(&self, request: SwitchRequest, change: Change, permit: Permits) -> Result<Switched> {
         let apps = self.clone();
         let running = self.control.spawn(async move {
-            let _until_done = place;
+            let _until_done = permit;
             apps.run(&request, change).await
         });
         running.await.map_err(|error| AppError::OutcomeUnknown(error.to_string()))?
@@ -207,7 +203,7 @@ impl Apps {
 
     async fn record_own(&self, request: &SwitchRequest, plan: &Plan, started: Offset) -> Result<Offset> {
         let switch =
-            summary((&plan.target, &plan.manifest), previous_of(plan), &plan.differences, Some(started));
+            summary(&plan.target, &plan.manifest, previous_of(plan), &plan.differences, Some(started));
         let command = RecordSwitch { app: logged_name(&request.name)?, switch };
         let meta = RequestMeta { idempotency: None, ended_credentials: None, ..request.meta.clone() };
         match self
@@ -241,8 +237,10 @@ impl Apps {
             warnings: Vec::new(),
             is_event_due: false,
         };
-        let Some(started) = self.started_by(&receipt).await? else { return Ok(Some(unchanged)) };
-        let Some(recorded) = self.switch_for(&request.name, &started).await? else { return Ok(None) };
+        let Some((began_at, started)) = self.started_by(&receipt).await? else { return Ok(Some(unchanged)) };
+        let Some(recorded) = self.switch_for(&request.name, began_at, &started).await? else {
+            return Ok(None);
+        };
         let version = recorded.switch.version.parse()?;
         let sequence = recorded.switch.sequence;
         let previous = recorded.switch.previous;

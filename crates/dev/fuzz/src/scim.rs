@@ -104,7 +104,7 @@ const fn path(field: Field) -> &'static str {
 }
 
 pub(crate) fn seeds() -> Seeds {
-    let mut texts = seeds::literals("crates/api/http/tests/routes/scim/filters.rs")?;
+    let mut texts = seeds::literals("crates/server/tests/routes/scim/filters.rs")?;
     texts.extend(seeds::literals("crates/api/api-types/src/scim.rs")?);
     let patch = json!({
         "schemas": ["urn:ietf:params:scim:api:messages:2.0:PatchOp"],

@@ -50,7 +50,7 @@ enum Task {
         #[arg(long, conflicts_with = "check")]
         freeze: bool,
     },
-    /// Write `crates/api/http/openapi.json`.
+    /// Write `crates/server/openapi.json`.
     Openapi {
         /// Write nothing; fail when the file is not what would be written.
         #[arg(long)]

@@ -1,12 +1,8 @@
-//! Sends the events of escalations to a webhook, signed as Standard Webhooks prescribes. Must not know routes.
+//! Escalation, as far as it runs in the server: its routes, its metrics, and the webhook. Who may escalate is decided
+//! by the guards of `charter_commands`.
 
-mod addresses;
-mod body;
-mod delivery;
-mod endpoint;
-mod failure;
-mod lane;
-mod queue;
+mod routes;
+mod webhook;
 
-pub use delivery::start_delivery;
-pub use endpoint::Endpoint;
+pub use routes::FEATURE;
+pub use webhook::{Endpoint, start_delivery};

@@ -3,7 +3,8 @@
 mod modules;
 mod nodes;
 mod peers;
+mod routes;
 
-pub use charter_module_protocol::{ForwardedRequest, HttpRequest, HttpResponse};
 pub use modules::{ModuleError, Modules, ModulesConfig};
 pub use nodes::Nodes;
+pub use routes::FEATURE;

@@ -8,13 +8,12 @@ use std::collections::BTreeSet;
 /// What a request needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Access<Name = String> {
-    /// Nothing.
+    /// No credential is needed.
     Public,
     /// The user must be signed in.
     SignedIn,
     /// The user must have a permission.
     Permission {
-        /// The permission.
         key: PermissionKey,
         /// The type and the external id of the object. Without one, the permission is checked platform-wide.
         object: Option<(ObjectType, Name)>,

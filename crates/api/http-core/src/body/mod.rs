@@ -32,7 +32,7 @@ pub use strict::{from_json_value, parse, parse_large};
 pub const BODY_BYTES_MAX: usize = 1024 * 1024;
 /// How long a body may take to arrive, in seconds.
 const BODY_SECONDS_MAX: u64 = 10;
-/// The largest upload, in bytes: the components of a deploy in Base64, and its configuration.
+/// The largest upload, in bytes: 128 MiB in Base64, and some more.
 const UPLOAD_BYTES_MAX: usize = 192 << 20;
 /// How long an upload may take to arrive, in seconds.
 const UPLOAD_SECONDS_MAX: u64 = 300;
@@ -146,7 +146,7 @@ pub async fn read_bytes(request: Request) -> Result<(Bytes, Hash), Problem> {
         return Err(Problem::body_too_large(BODY_BYTES_MAX));
     }
     let (bytes, _) = collect_in_time(body, |_| true).await?;
-    // The hash and modules read these bytes without the strict reader.
+    // The hash and some handlers read these bytes without the strict reader.
     refuse_reserved_key(&bytes)?;
     if !parts.headers.contains_key(IDEMPOTENCY_KEY) {
         return Ok((bytes, Hash::default()));

@@ -51,7 +51,7 @@ impl AuthenticatedRequest {
         cursor: Option<&str>,
     ) -> Result<PageRequest, Problem> {
         let segments: Vec<&str> = self.path_params.iter().map(|(_, value)| value.as_str()).collect();
-        let binding = CursorBinding::new((self.route.path, &segments), filter, self.user);
+        let binding = CursorBinding::new(self.route.path, &segments, filter, self.user);
         let key = self.app.control.cursor_key();
         let start = match cursor {
             None => Cursor::at(self.policy.version(), 0, None),

@@ -1,7 +1,7 @@
 //! Lists in which the caller needs a permission for each row. Rows are filtered before they are paged, so that neither
 //! the page size nor the cursor reveals rows that the caller can't see.
 
-use super::{can_see_grant_if, evaluate::QuestionSubject};
+use super::{evaluate::QuestionSubject, resources::can_see_grant_if};
 use crate::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},

@@ -15,4 +15,8 @@ pub use evaluate::{
 };
 pub use lists::{GrantFilter, allowed_objects, grants as list_grants, objects, objects_in};
 pub use object_search::{FoundObjects, ObjectSearch};
-pub use resources::*;
+pub use resources::{
+    UserNames, as_user, can_see_grant, denies, external_id, grant, grants, group, group_ref, object,
+    object_path, object_ref, parse_grant_id, permission, role, scope_ref, subject_ref, user, user_ref,
+    user_without_profile,
+};

@@ -1,7 +1,6 @@
 //! Finds out who sent a request, from its bearer secret or its cookie, and counts it in their rate limits.
 
 use axum::http::{HeaderMap, Method, StatusCode, header};
-use charter_authzen as authzen;
 use charter_control::{Authenticated, ClientKey, SESSION_PREFIX};
 use charter_http_core::{
     app::App,
@@ -12,14 +11,13 @@ use charter_http_core::{
 };
 use std::net::IpAddr;
 
-/// The routes that return decisions, besides those of AuthZEN.
-const DECISION_PATHS: [&str; 3] = ["/api/v1/check", "/api/v1/check/batch", "/api/v1/apps/check"];
-
 /// Authenticates the caller, unless the route is public, and counts the request in the rate limits.
 pub(super) async fn authenticate_and_limit(
     app: &App,
     route: &RouteRule,
-    (method, headers, client_ip): (&Method, &HeaderMap, Option<IpAddr>),
+    method: &Method,
+    headers: &HeaderMap,
+    client_ip: Option<IpAddr>,
     is_preview: bool,
 ) -> Result<(Option<Authenticated>, RateLimitStatus), Problem> {
     if route.gate == Gate::Public {
@@ -49,14 +47,9 @@ pub(super) async fn authenticate_and_limit(
     let rate_limits = if is_preview {
         RateLimitStatus::default()
     } else {
-        app.rate_limiters.check_caller(&authenticated, returns_decision(route))?
+        app.rate_limiters.check_caller(&authenticated, route.is_decision)?
     };
     Ok((Some(authenticated), rate_limits))
-}
-
-/// Whether a route returns a decision, which gateways and services request all the time.
-fn returns_decision(route: &RouteRule) -> bool {
-    authzen::is_evaluation_route(route) || DECISION_PATHS.contains(&route.path)
 }
 
 /// Authenticates the caller. With a header `Authorization` the cookie is ignored, because browsers send cookies by

@@ -18,12 +18,12 @@ use charter_http_core::{
     rate_limit::RateLimitStatus,
     request_context::{AuthenticatedRequest, RequestContext, RequiredPermission, core_key, single_header},
     response::POLICY_VERSION,
+    route::HandlerFn,
     rule::{Gate, PROBE_PATHS, READ_HISTORY, RouteRule, TypeKey},
 };
 use charter_policy::{AccessControl, Policy};
 use charter_scim as scim;
 use charter_store::as_of::{AsOf, InvalidAsOf};
-use futures_util::future::BoxFuture;
 use std::{
     net::IpAddr,
     sync::{
@@ -37,9 +37,6 @@ const AS_OF: &str = "as_of";
 const AS_OF_TIME: HeaderName = HeaderName::from_static("as-of-time");
 const AS_OF_HASH: HeaderName = HeaderName::from_static("as-of-hash");
 const CREDENTIALS_ENDED: HeaderName = HeaderName::from_static("credentials-ended");
-
-/// Runs the handler of a route.
-pub(crate) type HandlerFn = fn(Request) -> BoxFuture<'static, Response>;
 
 /// Passes a request to its handler, or refuses it. What few requests wait for is boxed, to keep this future small.
 pub(super) async fn authorize(
@@ -59,13 +56,9 @@ pub(super) async fn authorize(
         require_recent_policy(app, route)?;
     }
     let params = Params::parse(request.uri().query(), route.query)?;
-    let identified = authenticate_and_limit(
-        app,
-        route,
-        (request.method(), request.headers(), client_ip),
-        preview.is_some(),
-    )
-    .await;
+    let identified =
+        authenticate_and_limit(app, route, request.method(), request.headers(), client_ip, preview.is_some())
+            .await;
     let (share, identified) = match identified {
         Ok((Some(caller), rate_limits)) => (ClientKey::User(caller.user), Ok((Some(caller), rate_limits))),
         Err(problem) if !(denies_on_error && problem.is_unavailable()) => return Err(problem),

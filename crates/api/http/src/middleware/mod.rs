@@ -9,4 +9,4 @@ mod route;
 mod trace;
 
 pub(crate) use request::Revalidated;
-pub(crate) use route::{Route, with_previewed_fallbacks, with_served_fallbacks};
+pub(crate) use route::{previewed, served, with_previewed_fallbacks, with_served_fallbacks};

@@ -14,6 +14,7 @@ use charter_http_core::{
     app::App,
     problem::{Problem, ProblemCode},
     response::POLICY_VERSION,
+    rule::RouteRule,
 };
 use charter_http_server::{Peer, client_ip};
 use charter_scim as scim;
@@ -55,6 +56,7 @@ pub(crate) struct Revalidated;
 pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     app: &App,
     route: &str,
+    rule: Option<&RouteRule>,
     metrics: &RequestMetrics,
     mut request: Request,
     respond: impl FnOnce(Request, Option<IpAddr>) -> F,
@@ -72,7 +74,7 @@ pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     let is_scim = scim::is_path(request.uri().path());
     let responding = pin!(respond(request, client_ip));
     let mut response =
-        respond_in_time(time_limit(app, route), began, responding).instrument(span.clone()).await;
+        respond_in_time(time_limit(app, rule), began, responding).instrument(span.clone()).await;
     complete_response(app, &mut response, echo);
     if is_scim {
         response = scim::into_scim_error(response);
@@ -82,7 +84,7 @@ pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     }
     trace::record_response(&span, &response);
     let seconds = began.elapsed().as_secs_f64();
-    entry.log(&response, seconds);
+    entry.log(&response, seconds, rule.is_some_and(|rule| rule.is_decision));
     metrics.record(entry.method, route, response.status(), seconds);
     response
 }
@@ -124,12 +126,11 @@ fn echoed_id(request: &Request) -> Option<HeaderValue> {
     only.filter(|_| other.is_none()).cloned()
 }
 
-/// The routes that move whole components, and how much longer than others they may take.
-const SLOW_ROUTES: [&str; 2] = [charter_http_core::rule::UPLOAD_PATH, "/api/v1/apps/{tenant}/{app}/rollback"];
+/// How much longer than others a slow route may take.
 const SLOW_ROUTE_TIME_MAX: Duration = Duration::from_secs(600);
 
-fn time_limit(app: &App, route: &str) -> Duration {
-    let more = if SLOW_ROUTES.contains(&route) { SLOW_ROUTE_TIME_MAX } else { Duration::ZERO };
+fn time_limit(app: &App, rule: Option<&RouteRule>) -> Duration {
+    let more = if rule.is_some_and(|rule| rule.is_slow) { SLOW_ROUTE_TIME_MAX } else { Duration::ZERO };
     app.config.request_timeout.saturating_add(more)
 }
 
@@ -211,18 +212,8 @@ struct AccessLogEntry<'a> {
     id: HeaderValue,
 }
 
-/// Routes that machines request all the time. They are logged at level `info` only when they fail.
-const FREQUENT_ROUTES: [&str; 9] = [
-    "/healthz",
-    "/readyz",
-    "/metrics",
-    "/api/v1/log",
-    "/api/v1/check",
-    "/api/v1/check/batch",
-    "/api/v1/apps/check",
-    "/access/v1/evaluation",
-    "/access/v1/evaluations",
-];
+/// Routes that monitoring requests all the time. Like decisions, they are logged at level `info` only when they fail.
+const MONITORED_ROUTES: [&str; 4] = ["/healthz", "/readyz", "/metrics", "/api/v1/log"];
 
 /// Returns the method as logs and metrics name it. Clients can invent any number of methods, so all unknown ones have
 /// one name.
@@ -271,7 +262,7 @@ impl<'a> AccessLogEntry<'a> {
         }
     }
 
-    fn log(&self, response: &Response, seconds: f64) {
+    fn log(&self, response: &Response, seconds: f64, is_decision: bool) {
         let extensions = response.extensions();
         // The values are computed only if the line is written.
         macro_rules! log_at {
@@ -291,7 +282,7 @@ impl<'a> AccessLogEntry<'a> {
                 )
             };
         }
-        if response.status().is_success() && FREQUENT_ROUTES.contains(&self.route) {
+        if response.status().is_success() && (is_decision || MONITORED_ROUTES.contains(&self.route)) {
             log_at!(debug);
         } else {
             log_at!(info);
@@ -328,7 +319,7 @@ mod tests {
         let request = Request::builder().uri(path).body(Body::empty()).unwrap();
         let respond = |request: Request, _| async move { Ok(router.oneshot(request).await.unwrap()) };
         let (parts, body) =
-            wrap_request(&app, path, &RequestMetrics::default(), request, respond).await.into_parts();
+            wrap_request(&app, path, None, &RequestMetrics::default(), request, respond).await.into_parts();
         let bytes = axum::body::to_bytes(body, usize::MAX).await.unwrap();
         (parts.status.as_u16(), String::from_utf8(bytes.to_vec()).unwrap(), parts.headers)
     }

@@ -1,45 +1,32 @@
 //! Puts the middleware in front of handlers. Its steps call each other directly: as layers of the router, each would be
 //! boxed and cloned for every request.
 
-use super::{
-    authorize::{HandlerFn, authorize},
-    request::wrap_request,
-    request_metrics::RequestMetrics,
-};
+use super::{authorize::authorize, request::wrap_request, request_metrics::RequestMetrics};
 use axum::{
     Router,
     extract::{MatchedPath, Request},
     response::Response,
-    routing::{MethodFilter, MethodRouter, on},
+    routing::{MethodRouter, on},
 };
-use charter_http_core::{app::App, problem::Problem, rule::RouteRule};
+use charter_http_core::{app::App, problem::Problem, route::Route};
 use std::{future::ready, sync::Arc};
 
-/// A handler with its rule.
-pub(crate) struct Route {
-    pub(crate) rule: &'static RouteRule,
-    pub(crate) method: MethodFilter,
-    pub(crate) handler: HandlerFn,
+/// Returns a route for clients: behind the whole middleware.
+pub(crate) fn served(route: &'static Route, app: &App) -> MethodRouter {
+    let Route { rule, method, handler, .. } = route;
+    let shared = Arc::new((app.clone(), RequestMetrics::default()));
+    on(*method, move |request: Request| async move {
+        let (app, metrics) = &*shared;
+        let respond = move |request, client_ip| authorize(app, rule, *handler, request, client_ip);
+        wrap_request(app, rule.path, Some(rule), metrics, request, respond).await
+    })
 }
 
-impl Route {
-    /// Returns the route for clients: behind the whole middleware.
-    pub(crate) fn served(&self, app: &App) -> MethodRouter {
-        let Self { rule, method, handler } = *self;
-        let shared = Arc::new((app.clone(), RequestMetrics::default()));
-        on(method, move |request: Request| async move {
-            let (app, metrics) = &*shared;
-            let respond = move |request, client_ip| authorize(app, rule, handler, request, client_ip);
-            wrap_request(app, rule.path, metrics, request, respond).await
-        })
-    }
-
-    /// Returns the route for previews: behind its gate alone.
-    pub(crate) fn previewed(&self, app: &App) -> MethodRouter {
-        let Self { rule, method, handler } = *self;
-        let app = app.clone();
-        on(method, move |request: Request| async move { authorize(&app, rule, handler, request, None).await })
-    }
+/// Returns a route for previews: behind its gate alone.
+pub(crate) fn previewed(route: &'static Route, app: &App) -> MethodRouter {
+    let Route { rule, method, handler, .. } = route;
+    let app = app.clone();
+    on(*method, move |request: Request| async move { authorize(&app, rule, *handler, request, None).await })
 }
 
 /// Completes the router for clients with the responses to unknown paths and methods.
@@ -65,5 +52,6 @@ pub(crate) fn with_previewed_fallbacks(router: Router) -> Router {
 async fn refuse(app: App, request: Request, problem: Problem) -> Response {
     let matched = request.extensions().get::<MatchedPath>().cloned();
     let route = matched.as_ref().map_or("none", MatchedPath::as_str);
-    wrap_request(&app, route, &RequestMetrics::default(), request, |_, _| ready(Err(problem))).await
+    let respond = |_, _| ready(Err(problem));
+    wrap_request(&app, route, None, &RequestMetrics::default(), request, respond).await
 }

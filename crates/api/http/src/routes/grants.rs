@@ -203,23 +203,10 @@ async fn to_response(request: &AuthenticatedRequest, view: GrantView<'_>) -> Res
     views::grants(request, &[view]).await.pop().ok_or_else(Problem::internal)
 }
 
-/// Resolves `user:…` or `group:…`. Returns `None` if no such subject exists.
-pub(super) fn resolve_subject(
-    request: &AuthenticatedRequest,
-    text: &str,
-) -> Result<Option<Subject>, Problem> {
-    let control = &request.app.control;
-    match text.split_once(':') {
-        Some(("user", name)) => Ok(request.find_user(name).map(Subject::User)),
-        Some(("group", name)) => Ok(control.resolve_group(&request.policy, name).map(Subject::Group)),
-        _ => Err(filters::invalid_subject()),
-    }
-}
-
 fn to_command(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<IssueGrant, Problem> {
     Ok(IssueGrant {
         scope: request.scope_ref(&new.scope, "scope", &RequiredPermission::Core("core.grant.manage"))?,
-        subject: resolve_subject(request, &new.subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),
+        subject: filters::resolve_subject(request, &new.subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),
         content: content(request, new)?,
         effect: new.effect.unwrap_or_default(),
         not_before: new.not_before,

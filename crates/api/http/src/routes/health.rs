@@ -48,8 +48,10 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
         (String = "text/plain"), (String = "application/openmetrics-text")))))]
 pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, Problem> {
     request.require("core.projection.read", Scope::Global)?;
-    let text = request.app.config.metrics.as_ref().map(|metrics| metrics.render()).unwrap_or_default();
-    let text = text + &views::escalation_metrics::render(&request).await?;
+    let mut text = request.app.config.metrics.as_ref().map(|metrics| metrics.render()).unwrap_or_default();
+    for render in request.app.config.features.iter().filter_map(|feature| feature.metrics) {
+        text += &render(&request).await?;
+    }
     let (form, text) = if accepts(&request.headers, OPENMETRICS_TYPE) {
         ("application/openmetrics-text; version=1.0.0; charset=utf-8", to_openmetrics(&text))
     } else {

@@ -1,39 +1,186 @@
-//! The request handlers, one file for each area. A handler parses the request, calls a use case, and builds the
-//! response.
+//! The access table of the core, and its handlers, one file for each area. A handler parses the request, calls a use
+//! case, and builds the response.
 
-pub(crate) mod audit;
+mod audit;
+mod backups;
+mod clock;
+mod decisions;
+mod demo;
+mod diff;
+mod grants;
+mod groups;
+mod health;
+mod history;
+mod invitations;
+mod me;
+mod object_access;
+mod objects;
+mod oidc;
+mod operations;
+mod permissions;
+mod preview;
+mod projections;
+mod roles;
+mod session;
+mod setup;
+mod sharing;
+mod tokens;
+mod transparency_log;
+mod undo;
+mod users;
 
-pub(crate) mod agents;
-pub(crate) mod apps;
-pub(crate) mod backups;
-pub(crate) mod clock;
-pub(crate) mod decisions;
-pub(crate) mod demo;
-pub(crate) mod deploys;
-pub(crate) mod diff;
-pub(crate) mod eligibilities;
-pub(crate) mod escalations;
-pub(crate) mod gateway;
-pub(crate) mod grants;
-pub(crate) mod groups;
-pub(crate) mod health;
-pub(crate) mod history;
-pub(crate) mod invitations;
-pub(crate) mod me;
-pub(crate) mod module_api;
-pub(crate) mod modules;
-pub(crate) mod object_access;
-pub(crate) mod objects;
-pub(crate) mod oidc;
-pub(crate) mod operations;
-pub(crate) mod permissions;
-pub(crate) mod preview;
-pub(crate) mod projections;
-pub(crate) mod roles;
-pub(crate) mod session;
-pub(crate) mod setup;
-pub(crate) mod sharing;
-pub(crate) mod tokens;
-pub(crate) mod transparency_log;
-pub(crate) mod undo;
-pub(crate) mod users;
+pub(crate) use preview::PREVIEW_PATH;
+
+use crate::pages;
+use charter_http_core::{
+    route::Route,
+    routes,
+    rule::{
+        Gate::{self, Key, Public, SignedIn},
+        TypeKey,
+    },
+};
+
+const READS: Gate = Gate::TypeKey(TypeKey::Read);
+const MANAGES: Gate = Gate::TypeKey(TypeKey::Manage);
+
+pub(crate) const ROUTES: &[Route] = routes! {
+    read   GET    "/healthz", Public, [], health::healthz;
+    read   GET    "/readyz", Public, [], health::readyz;
+    read   GET    "/metrics", Key("core.projection.read"), [], health::metrics;
+    read   GET    "/api/openapi.json", Public, [], health::openapi_json;
+
+    read   GET    "/", Public, ["*"], pages::dashboard;
+    read   GET    "/invitation", Public, [], pages::invitation;
+    read   GET    "/reset-password", Public, [], pages::reset_password;
+    read   GET    "/assets/{file}", Public, [], pages::asset;
+    read   GET    "/assets/links.js", Public, [], pages::script;
+    read   GET    "/assets/links.css", Public, [], pages::style;
+
+    read   GET    "/api/v1/setup", Public, [], setup::state;
+    write  POST   "/api/v1/setup", Public, [], setup::first_administrator;
+    read   GET    "/api/v1/sign-in", Public, [], session::sign_in_methods;
+    read   POST   "/api/v1/session", Public, [], session::sign_in;
+    write  DELETE "/api/v1/session", SignedIn, [], session::sign_out;
+    read   GET    "/api/v1/session/oidc", Public, ["return_to"], oidc::begin;
+    read   GET    "/api/v1/session/oidc/callback", Public, ["code", "state", "iss", "error", "*"], oidc::callback;
+    read   POST   "/api/v1/session/device", Public, [], oidc::begin_device;
+    read   POST   "/api/v1/session/device/token", Public, [], oidc::finish_device;
+    read   GET    "/api/v1/user/me", SignedIn, [], me::me;
+    write  PUT    "/api/v1/user/me/password", SignedIn, [], me::change_password;
+    read   GET    "/api/v1/user/me/sessions", SignedIn, [], me::sessions;
+    write  DELETE "/api/v1/user/me/sessions", SignedIn, [], me::end_sessions;
+    write  DELETE "/api/v1/user/me/sessions/{id}", SignedIn, [], me::end_session;
+    read   GET    "/api/v1/user/me/tokens", SignedIn, [], tokens::list_own;
+    write  POST   "/api/v1/user/me/tokens", SignedIn, [], tokens::issue_own;
+    write  POST   "/api/v1/user/me/tokens/renew", SignedIn, [], tokens::renew;
+    write  DELETE "/api/v1/user/me/tokens/{id}", SignedIn, [], tokens::revoke_own;
+    write  POST   "/api/v1/user/me/identity/confirm", SignedIn, [], me::confirm_identity;
+
+    read   GET    "/api/v1/users", Key("core.user.read"),
+           ["limit", "cursor", "q", "sort", "kind", "status", "group", "administrator", "as_of"], users::list;
+    write  POST   "/api/v1/users", Key("core.user.create"), [], users::create;
+    read   GET    "/api/v1/users/{id}", Key("core.user.read"), ["as_of"], users::get;
+    write  PATCH  "/api/v1/users/{id}", Key("core.user.edit"), [], users::patch;
+    write  POST   "/api/v1/users/{id}/suspend", Key("core.user.suspend"), [], users::suspend;
+    write  POST   "/api/v1/users/{id}/reactivate", Key("core.user.suspend"), [], users::reactivate;
+    write  POST   "/api/v1/users/{id}/schedule-deletion", Key("core.user.delete"), [], users::schedule_deletion;
+    write  POST   "/api/v1/users/{id}/restore", Key("core.user.delete"), [], users::restore;
+    write  POST   "/api/v1/users/{id}/credential-reset", Key("core.user.edit"), [], users::credential_reset;
+    write  PUT    "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::link_identity;
+    write  DELETE "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::unlink_identity;
+    write  POST   "/api/v1/users/{id}/identity/confirm", Key("core.user.edit"), [], users::confirm_identity;
+    write  POST   "/api/v1/users/{id}/reset-link", Key("core.user.edit"), [], users::send_reset_link;
+    read   GET    "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::list_for_user;
+    write  POST   "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::issue_for_user;
+    write  DELETE "/api/v1/users/{id}/tokens/{token}", Key("core.user.edit"), [], tokens::revoke_for_user;
+
+    read   GET    "/api/v1/invitations", Key("core.user.read"), ["limit", "cursor"], invitations::list;
+    write  POST   "/api/v1/invitations", Key("core.user.create"), [], invitations::invite;
+    read   POST   "/api/v1/invitations/accept", Public, [], invitations::accept;
+    read   POST   "/api/v1/invitations/oidc", Public, [], oidc::begin_invitation;
+    write  POST   "/api/v1/invitations/{id}/resend", Key("core.user.create"), [], invitations::resend;
+    write  DELETE "/api/v1/invitations/{id}", Key("core.user.delete"), [], invitations::withdraw;
+    read   POST   "/api/v1/password/forgotten", Public, [], invitations::forgot_password;
+    read   POST   "/api/v1/password/reset", Public, [], invitations::reset_password;
+
+    read   GET    "/api/v1/permissions", Key("core.permission.read"),
+           ["limit", "cursor", "shape", "namespace", "object_type", "scope", "as_of"], permissions::list;
+    write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"), [], permissions::apply;
+    write DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
+    read   GET    "/api/v1/demo/company", Key("core.module.install"), [], demo::company;
+
+    read   GET    "/api/v1/roles", Key("core.role.read"),
+           ["limit", "cursor", "q", "sort", "scope", "as_of"], roles::list;
+    write  POST   "/api/v1/roles", Key("core.role.create"), [], roles::create;
+    read   GET    "/api/v1/roles/{id}", Key("core.role.read"), ["as_of"], roles::get;
+    change PATCH  "/api/v1/roles/{id}", Key("core.role.edit"), [], roles::patch;
+    change DELETE "/api/v1/roles/{id}", Key("core.role.delete"), [], roles::delete;
+
+    read   GET    "/api/v1/groups", Key("core.group.read"),
+           ["limit", "cursor", "q", "sort", "as_of"], groups::list;
+    write  POST   "/api/v1/groups", Key("core.group.create"), [], groups::create;
+    read   GET    "/api/v1/groups/{id}", Key("core.group.read"), ["as_of"], groups::get;
+    change PATCH  "/api/v1/groups/{id}", Key("core.group.edit"), [], groups::patch;
+    change DELETE "/api/v1/groups/{id}", Key("core.group.delete"), [], groups::delete;
+    read   GET    "/api/v1/groups/{id}/members", Key("core.group.read"),
+           ["limit", "cursor", "as_of"], groups::members;
+    write  POST   "/api/v1/groups/{id}/members", Key("core.group.manage"), [], groups::change_members;
+    write  PUT    "/api/v1/groups/{id}/members/{user}", Key("core.group.manage"), [], groups::add_member;
+    write  DELETE "/api/v1/groups/{id}/members/{user}", SignedIn, [], groups::remove_member;
+
+    read   GET    "/api/v1/objects", SignedIn,
+           ["limit", "cursor", "q", "sort", "type", "parent", "owner", "words", "as_of"], objects::list;
+    write  POST   "/api/v1/objects", SignedIn, [], objects::create;
+    read   GET    "/api/v1/objects/{type}/{id}", READS, ["as_of"], objects::get;
+    change PATCH  "/api/v1/objects/{type}/{id}", MANAGES, [], objects::patch;
+    change DELETE "/api/v1/objects/{type}/{id}", MANAGES, [], objects::delete;
+    write  POST   "/api/v1/objects/{type}/{id}/transfer", Key("core.object.transfer"), [], objects::transfer;
+    write  POST   "/api/v1/objects/{type}/{id}/move", Key("core.object.move"), [], objects::move_to_folder;
+    write  POST   "/api/v1/objects/{type}/{id}/inheritance", Key("core.grant.manage"), [], objects::set_inheritance;
+    read   GET    "/api/v1/objects/{type}/{id}/access", Key("core.grant.read"),
+           ["limit", "cursor", "subject", "as_of"], object_access::get;
+    read   GET    "/api/v1/objects/{type}/{id}/sharing", Key("core.grant.manage"), ["q"], sharing::options;
+
+    read   GET    "/api/v1/grants", Key("core.grant.read"),
+           ["limit", "cursor", "subject", "scope", "role", "expires_before", "as_of"], grants::list;
+    write  POST   "/api/v1/grants", Key("core.grant.manage"), [], grants::issue;
+    write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch;
+    read   GET    "/api/v1/grants/{id}", Key("core.grant.read"), ["as_of"], grants::get;
+    write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke;
+
+    check  POST   "/api/v1/check", SignedIn, ["as_of"], decisions::check;
+    check  POST   "/api/v1/check/batch", SignedIn, ["as_of"], decisions::check_batch;
+    read   POST   "/api/v1/explain", SignedIn, ["details", "as_of"], decisions::explain;
+    read   POST   "/api/v1/effective", SignedIn, ["details", "as_of"], decisions::effective;
+    read   POST   "/api/v1/allowed-objects", SignedIn, ["as_of"], decisions::allowed_objects;
+    read   POST   "/api/v1/who-can", Key("core.decision.read"), ["details", "as_of"], decisions::who_can;
+
+    read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview;
+    read   GET    "/api/v1/history/diff", Key("core.audit.read"),
+           ["from", "to", "user", "object", "permission", "every_place", "rows", "lines", "lines_from", "names"],
+           diff::diff;
+
+    read   GET    "/api/v1/audit", Key("core.audit.read"),
+           ["limit", "cursor", "actor", "subject", "object", "type", "from", "to", "q", "inherited"], audit::list;
+    read   GET    "/api/v1/events", Key("core.audit.read"), ["after", "limit"], history::events;
+    write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
+    read   GET    "/api/v1/log", Key("core.audit.read"), ["digest"], history::log;
+    read   GET    "/api/v1/log/checkpoint", Key("core.audit.read"), [], transparency_log::checkpoint;
+    read   GET    "/api/v1/log/proof", Key("core.audit.read"), ["offset"], transparency_log::proof;
+    read   GET    "/api/v1/log/tile/{*tile}", Key("core.audit.read"), [], transparency_log::tile;
+    read   GET    "/api/v1/servers", Key("core.projection.read"), [], health::servers;
+    read   GET    "/api/v1/clock", Key("core.projection.read"), [], clock::get;
+    write  POST   "/api/v1/clock/confirm", Key("core.clock.confirm"), [], clock::confirm;
+
+    read   GET    "/api/v1/projections", Key("core.projection.read"), [], projections::list;
+    read   POST   "/api/v1/projections/{name}/rebuild", Key("core.projection.rebuild"), [], projections::rebuild;
+    read   POST   "/api/v1/projections/{name}/switch", Key("core.projection.rebuild"), [], projections::switch;
+    read   POST   "/api/v1/projections/{name}/rollback", Key("core.projection.rebuild"), [], projections::rollback;
+    write  POST   "/api/v1/projections/{name}/skip", Key("core.projection.rebuild"), [], projections::skip;
+    read   POST   "/api/v1/backups", Key("core.backup.create"), [], backups::create;
+    read   GET    "/api/v1/operations", SignedIn, [], operations::list;
+    read   GET    "/api/v1/operations/{id}", SignedIn, [], operations::get;
+    read   POST   "/api/v1/operations/{id}/cancel", SignedIn, [], operations::cancel;
+    read   POST   "/api/v1/operations/{id}/resume", SignedIn, [], operations::resume;
+};

@@ -111,7 +111,11 @@ pub(crate) async fn patch(
     responses((status = 204, description = "The object was deleted")))]
 pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let object = request.path_object(&RequiredPermission::Manage)?.id;
-    request.app.modules.require_may_delete(object).await?;
+    for require_may_delete in
+        request.app.config.features.iter().filter_map(|feature| feature.require_may_delete)
+    {
+        require_may_delete(&request, object).await?;
+    }
     let receipt = request.submit(DeleteObject { object }, body.hash).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }

@@ -72,8 +72,8 @@ pub(crate) async fn preview(
     let response = commands.call(build_request(&request, body.value, &slot)?).await;
     match slot.get() {
         Some(preview) => {
-            let wanted = Wanted { filter, rows_max, page };
-            Ok(to_preview_response(&request, preview, wanted).await?.into_response())
+            let options = PreviewOptions { filter, rows_max, page };
+            Ok(to_preview_response(&request, preview, options).await?.into_response())
         }
         None if response.status().is_success() => {
             let nothing = dto::PreviewResponse {
@@ -139,7 +139,7 @@ fn build_request(
 }
 
 /// What a request asks to be told about access.
-struct Wanted {
+struct PreviewOptions {
     filter: DiffFilter,
     rows_max: usize,
     page: SummaryPage,
@@ -149,7 +149,7 @@ struct Wanted {
 async fn to_preview_response(
     request: &AuthenticatedRequest,
     preview: &Preview,
-    wanted: Wanted,
+    options: PreviewOptions,
 ) -> ApiResult<dto::PreviewResponse> {
     let sides = Arc::new(BeforeAndAfter {
         before: request.with_policy(Arc::clone(&preview.before), preview.now),
@@ -157,12 +157,12 @@ async fn to_preview_response(
     });
     let DecodedEvents { all, visible: events } = decode_events(&sides, preview).await?;
     let others_hidden = would_reveal_members(request, &all);
-    let own_filter = DiffFilter { user: Some(request.user), ..wanted.filter.clone() };
+    let own_filter = DiffFilter { user: Some(request.user), ..options.filter.clone() };
     // With a second subject, the numbers would tell whether it is in the group.
-    let leaves_others_out = others_hidden && wanted.filter.user.is_none() && !has_one_subject(&sides, &all);
-    let filter = if leaves_others_out { own_filter.clone() } else { wanted.filter.clone() };
+    let leaves_others_out = others_hidden && options.filter.user.is_none() && !has_one_subject(&sides, &all);
+    let filter = if leaves_others_out { own_filter.clone() } else { options.filter.clone() };
     let of_summary =
-        SummaryRequest { filter, looks_ahead: true, hides_others: others_hidden, page: wanted.page };
+        SummaryRequest { filter, looks_ahead: true, hides_others: others_hidden, page: options.page };
     let mut summary = access_summary(&sides, of_summary).await?;
     summary.exact &= !leaves_others_out;
     summary.complete &= !leaves_others_out;
@@ -182,9 +182,9 @@ async fn to_preview_response(
         later: None,
         eligibilities: sides.eligibility_changes(&all).await,
     };
-    if wanted.rows_max > 0 {
-        let filter = if others_hidden { own_filter } else { wanted.filter };
-        add_rows(&mut answer, &sides, &all, filter, wanted.rows_max).await?;
+    if options.rows_max > 0 {
+        let filter = if others_hidden { own_filter } else { options.filter };
+        add_rows(&mut answer, &sides, &all, filter, options.rows_max).await?;
     }
     Ok(ApiResponse::ok(version, answer))
 }

@@ -1,6 +1,6 @@
 //! Eligibilities in the views of who has access: a user who may escalate to a role is one request away from it.
 
-use super::{BeforeAndAfter, UserNames, escalations::eligibilities, reach::scope_chain};
+use super::{BeforeAndAfter, UserNames, eligibilities::eligibilities, reach::scope_chain};
 use charter_api_types as dto;
 use charter_events::{Eligibility, EligibilityId, Event, Pattern, PermissionKey, Scope, Subject, UserId};
 use charter_http_core::request_context::{AuthenticatedRequest, PAGE_ROWS_MAX};
@@ -8,7 +8,7 @@ use charter_policy::Policy;
 use std::collections::BTreeMap;
 
 /// Whether the caller may see an eligibility of others.
-pub(crate) fn can_see(request: &AuthenticatedRequest, it: &Eligibility) -> bool {
+pub fn can_see(request: &AuthenticatedRequest, it: &Eligibility) -> bool {
     ["core.escalation.read", "core.escalation.configure"]
         .iter()
         .any(|key| request.has_core_permission(key, it.scope))

@@ -17,7 +17,9 @@ fn found_or_hidden<T>(
     request: &AuthenticatedRequest,
     found: Option<T>,
     read_key: &str,
-    (kind, name, parameter): (&str, &str, &str),
+    kind: &str,
+    name: &str,
+    parameter: &str,
 ) -> Result<Option<T>, Problem> {
     let may_know =
         || [read_key, READ_HISTORY].iter().any(|key| request.has_core_permission(key, Scope::Global));
@@ -30,13 +32,9 @@ fn found_or_hidden<T>(
 }
 
 /// Finds the user that a parameter names by id, username or external id.
-pub(crate) fn user(
-    request: &AuthenticatedRequest,
-    parameter: &str,
-    name: &str,
-) -> Result<Option<UserId>, Problem> {
+pub fn user(request: &AuthenticatedRequest, parameter: &str, name: &str) -> Result<Option<UserId>, Problem> {
     let found = request.find_user(name);
-    found_or_hidden(request, found, "core.user.read", ("user", name, parameter))
+    found_or_hidden(request, found, "core.user.read", "user", name, parameter)
 }
 
 /// Finds the group that a parameter names by id or slug.
@@ -46,7 +44,17 @@ pub(crate) fn group(
     name: &str,
 ) -> Result<Option<GroupId>, Problem> {
     let found = request.app.control.resolve_group(&request.policy, name);
-    found_or_hidden(request, found, "core.group.read", ("group", name, parameter))
+    found_or_hidden(request, found, "core.group.read", "group", name, parameter)
+}
+
+/// Resolves `user:…` or `group:…`. Returns `None` if no such subject exists.
+pub fn resolve_subject(request: &AuthenticatedRequest, text: &str) -> Result<Option<Subject>, Problem> {
+    let control = &request.app.control;
+    match text.split_once(':') {
+        Some(("user", name)) => Ok(request.find_user(name).map(Subject::User)),
+        Some(("group", name)) => Ok(control.resolve_group(&request.policy, name).map(Subject::Group)),
+        _ => Err(invalid_subject()),
+    }
 }
 
 /// Finds the user or group that the parameter `subject` names.
@@ -71,7 +79,7 @@ pub(crate) fn role(
     name: &str,
 ) -> Result<Option<RoleId>, Problem> {
     let found = request.app.control.resolve_role(&request.policy, name);
-    found_or_hidden(request, found, "core.role.read", ("role", name, parameter))
+    found_or_hidden(request, found, "core.role.read", "role", name, parameter)
 }
 
 /// Returns the object type that a parameter names. Every caller may know the types of the catalog.

@@ -1,14 +1,12 @@
-//! The views that only the native API has, beside those that all protocols share.
+//! The views that only the native API has, beside those that all protocols share. Features use the public ones.
 
 mod access_changes;
 mod access_summary;
-pub(crate) mod apps;
 mod audit;
 pub(crate) mod audit_rows;
-pub(crate) mod eligible_access;
-pub(crate) mod escalation_metrics;
-pub(crate) mod escalations;
-pub(crate) mod filters;
+pub mod eligibilities;
+pub mod eligible_access;
+pub mod filters;
 mod inactive_grants;
 pub(crate) mod inherited_history;
 mod later_gains;
@@ -18,7 +16,6 @@ mod operations;
 mod preview_events;
 pub(crate) mod question_details;
 mod reach;
-pub(crate) mod requested_access;
 pub(crate) mod search;
 pub(crate) mod subject_access;
 pub(crate) mod undo_offers;
@@ -27,6 +24,7 @@ pub(crate) mod who_can_details;
 mod why_not_set;
 
 pub(crate) use access_changes::BeforeAndAfter;
+pub use access_summary::summary_of_change;
 pub(crate) use access_summary::{SummaryPage, SummaryRequest, access_summary};
 pub(crate) use audit::entries as audit_entries;
 pub(crate) use charter_http_core::views::*;

@@ -38,7 +38,7 @@ pub(super) fn permissions(
                 Subject::User(user) => {
                     user_outcome(request, &policy.check(user, known.key, scope, request.now))
                 }
-                Subject::Group(_) => group_outcome(request, (&global, &grants), known.key),
+                Subject::Group(_) => group_outcome(request, &global, &grants, known.key),
             };
             let source = explained.then(|| dto::PermissionSource {
                 reason_code: decision_reason(outcome.reason),
@@ -101,7 +101,8 @@ fn user_outcome(request: &AuthenticatedRequest, decision: &Decision) -> Outcome 
 /// the result for a member without other grants. The access of an actual member has to be checked for the member.
 fn group_outcome(
     request: &AuthenticatedRequest,
-    (global, grants): (&[GrantView<'_>], &[GrantView<'_>]),
+    global: &[GrantView<'_>],
+    grants: &[GrantView<'_>],
     key: &PermissionKey,
 ) -> Outcome {
     let by_wildcard: Vec<_> =

@@ -24,6 +24,8 @@ pub(crate) const FOLDERS: &[&str] = &[
     "crates/modules/agent/src/",
     "crates/sdk/bus-nats/src/",
     "crates/deploys/deploy-bucket/src/",
+    "crates/deploys/deploy-host/src/",
+    "crates/escalation/escalation-host/src/",
     "crates/sdk/follower/src/",
     "crates/api/gateway/src/",
     "crates/modules/minetest/src/",

@@ -9,7 +9,7 @@ use charter_testkit::Surface;
 const FOLDERS: &[&str] = &[
     "crates/sdk/bus-nats/src/",
     "crates/sdk/follower/src/",
-    "crates/api/http/src/",
+    "crates/escalation/escalation-host/src/",
     "crates/escalation/kubernetes/src/",
 ];
 const PREFIXES: &[&str] =

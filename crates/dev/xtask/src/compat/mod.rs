@@ -30,7 +30,8 @@ struct Interface {
 }
 
 fn interfaces() -> anyhow::Result<Vec<Interface>> {
-    let document = serde_json::to_value(charter_http::openapi()).context("write the API's document")?;
+    let document = serde_json::to_value(charter_http::openapi(charter_server::FEATURES))
+        .context("write the API's document")?;
     let tree = Tree::read()?;
     Ok(vec![
         Interface { file: "api.txt", now: api::surface(&document), why: "clients of the API rely on it" },

@@ -79,7 +79,7 @@ impl Session {
             |error: InvalidName| Status::invalid_argument(format!("the heartbeat is invalid: {error}"));
         // One faulty runtime must not keep the others out.
         let (valid, faulty): (Vec<_>, Vec<_>) =
-            heartbeat.runtimes.iter().map(runtime).partition(Result::is_ok);
+            heartbeat.runtimes.iter().map(|(name, given)| runtime(name, given)).partition(Result::is_ok);
         if let Some(Err(error)) = faulty.first() {
             tracing::warn!(agent = %self.identity.agent, %error, "a runtime is left out");
         }
@@ -172,7 +172,7 @@ async fn next_heartbeat(heartbeats: &mut Streaming<Heartbeat>) -> Result<Heartbe
     }
 }
 
-fn runtime((name, given): (&String, &Capabilities)) -> Result<AgentRuntime, InvalidName> {
+fn runtime(name: &str, given: &Capabilities) -> Result<AgentRuntime, InvalidName> {
     let names = |list: &[String]| list.iter().map(|name| name.parse()).collect::<Result<_, InvalidName>>();
     Ok(AgentRuntime {
         name: name.parse()?,

@@ -10,8 +10,8 @@ pub(crate) use page::SummaryPage;
 use super::BeforeAndAfter;
 use charter_api_types as dto;
 use charter_control::SUMMARY_STEPS_MAX;
-use charter_http_core::problem::Problem;
-use charter_policy::{DiffFilter, SummaryOptions};
+use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
+use charter_policy::{DiffFilter, Policy, SummaryOptions};
 use select::Selector;
 use std::sync::Arc;
 
@@ -44,4 +44,18 @@ pub(crate) async fn access_summary(
     };
     let selected = sides.before.app.control.run_comparison(sides.before.share, select).await?;
     Ok(describe::with_names(sides, selected).await)
+}
+
+/// Returns the first page of who would gain and lose if the policy became `after`. It hides no user, so it is for
+/// callers who may see all of them.
+pub async fn summary_of_change(
+    request: &AuthenticatedRequest,
+    after: Policy,
+) -> Result<dto::AccessSummary, Problem> {
+    let sides =
+        BeforeAndAfter { before: request.clone(), after: request.with_policy(Arc::new(after), request.now) };
+    let page = SummaryPage::default();
+    let wanted =
+        SummaryRequest { filter: DiffFilter::default(), looks_ahead: true, hides_others: false, page };
+    access_summary(&Arc::new(sides), wanted).await
 }

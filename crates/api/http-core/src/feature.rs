@@ -1,0 +1,25 @@
+//! What a feature adds to the API. The server lists its features once, and nothing here knows any of them.
+
+use crate::{problem::Problem, request_context::AuthenticatedRequest, route::Route};
+use charter_events::ObjectId;
+use futures_util::future::BoxFuture;
+
+/// What a feature answers when a route of the core asks it.
+pub type Answer<'a, T> = BoxFuture<'a, Result<T, Problem>>;
+
+/// A feature's part of the API. What it keeps while it runs is in `HttpConfig::feature_states`.
+#[derive(Debug)]
+pub struct Feature {
+    pub routes: &'static [Route],
+    /// Runs before an object is deleted, and may refuse that.
+    pub require_may_delete: Option<fn(&AuthenticatedRequest, ObjectId) -> Answer<'_, ()>>,
+    /// Returns the metrics that depend on who scrapes them, in the text format of Prometheus.
+    pub metrics: Option<fn(&AuthenticatedRequest) -> Answer<'_, String>>,
+}
+
+impl Feature {
+    /// Returns a feature that only has routes.
+    pub const fn with_routes(routes: &'static [Route]) -> Self {
+        Self { routes, require_may_delete: None, metrics: None }
+    }
+}

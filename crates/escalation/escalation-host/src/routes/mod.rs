@@ -1,0 +1,35 @@
+//! The part of eligibilities and escalations in the API.
+
+mod eligibilities;
+mod escalations;
+mod metrics;
+mod requested_access;
+mod views;
+
+use charter_http_core::{
+    feature::Feature,
+    route::Route,
+    routes,
+    rule::Gate::{Key, SignedIn},
+};
+
+/// It has no state beside the policy.
+pub const FEATURE: Feature =
+    Feature { metrics: Some(|request| Box::pin(metrics::render(request))), ..Feature::with_routes(ROUTES) };
+
+const ROUTES: &[Route] = routes! {
+    read   GET    "/api/v1/eligibilities", SignedIn, ["limit", "cursor", "user", "as_of"], eligibilities::list;
+    write  POST   "/api/v1/eligibilities", Key("core.escalation.configure"), [], eligibilities::give;
+    write  DELETE "/api/v1/eligibilities/{id}", Key("core.escalation.configure"), [], eligibilities::withdraw;
+    read   GET    "/api/v1/user/me/eligibilities", SignedIn, ["limit", "cursor"], eligibilities::own;
+    // An eligibility, not a permission, lets a user request and approve.
+    read   GET    "/api/v1/escalations", SignedIn, ["limit", "cursor", "state", "user", "as_of"], escalations::list;
+    write  POST   "/api/v1/escalations", SignedIn, [], escalations::create;
+    read   POST   "/api/v1/escalation-dry-run", SignedIn, [], escalations::dry_run;
+    read   GET    "/api/v1/escalations/{id}", SignedIn, ["as_of"], escalations::get;
+    write  POST   "/api/v1/escalations/{id}/approve", SignedIn, [], escalations::approve;
+    write  POST   "/api/v1/escalations/{id}/deny", SignedIn, [], escalations::deny;
+    write  POST   "/api/v1/escalations/{id}/activate", SignedIn, [], escalations::activate;
+    write  POST   "/api/v1/escalations/{id}/revoke", SignedIn, [], escalations::revoke;
+    write  POST   "/api/v1/escalations/{id}/review", SignedIn, [], escalations::review;
+};

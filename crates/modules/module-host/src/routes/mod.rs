@@ -1,0 +1,56 @@
+//! The part of modules and agents in the API.
+
+mod agents;
+mod module_api;
+mod modules;
+mod problems;
+
+use crate::modules::Modules;
+use charter_events::ObjectId;
+use charter_http_core::{
+    feature::{Answer, Feature},
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    route::Route,
+    routes,
+    rule::Gate::{Key, SignedIn},
+};
+
+/// Its state is [`Modules`].
+pub const FEATURE: Feature = Feature { require_may_delete: Some(ask_module), ..Feature::with_routes(ROUTES) };
+
+const ROUTES: &[Route] = routes! {
+    read GET "/api/v1/modules", Key("core.module.read"), [], modules::list;
+    write POST "/api/v1/modules", Key("core.module.install"), [], modules::install;
+    read GET "/api/v1/modules/{name}", Key("core.module.read"), [], modules::get;
+    write POST "/api/v1/modules/{name}/upgrade", Key("core.module.install"), [], modules::upgrade;
+    read GET "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::preview_uninstall;
+    write POST "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::uninstall;
+    write DELETE "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::abandon_uninstall;
+    // These are no commands, so they have no preview. The use case requires one of the module's permissions.
+    read GET "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::get;
+    read POST "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::post;
+    read PUT "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::put;
+    read PATCH "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::patch;
+    read DELETE "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::delete;
+
+    read   GET    "/api/v1/agents", Key("core.agent.read"), [], agents::list;
+    write  POST   "/api/v1/agents", Key("core.agent.enroll"), [], agents::enroll;
+    read   GET    "/api/v1/agents/{id}", Key("core.agent.read"), [], agents::get;
+    write  POST   "/api/v1/agents/{id}/rotate", Key("core.agent.enroll"), [], agents::rotate;
+    write  POST   "/api/v1/agents/{id}/revoke", Key("core.agent.revoke"), [], agents::revoke;
+    write  DELETE "/api/v1/agents/{id}", Key("core.agent.revoke"), [], agents::remove;
+    // The command decides: a job's own user needs no permission for this.
+    write  POST   "/api/v1/jobs/{id}/cancel", SignedIn, [], agents::cancel_job;
+};
+
+fn modules_of(request: &AuthenticatedRequest) -> Result<&Modules, Problem> {
+    request.app.feature_state().ok_or_else(|| {
+        tracing::error!("the API has the routes of modules without their state");
+        Problem::internal()
+    })
+}
+
+fn ask_module(request: &AuthenticatedRequest, object: ObjectId) -> Answer<'_, ()> {
+    Box::pin(async move { Ok(modules_of(request)?.require_may_delete(object).await?) })
+}

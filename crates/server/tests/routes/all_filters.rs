@@ -1,0 +1,124 @@
+//! Filters of lists. A filter with a name that does not exist is an error: an empty list would read as an answer.
+
+use crate::support::{Api, access_table};
+use serde_json::{Value, json};
+
+/// Filters that name something, each with a misspelt name and the status of the error.
+const MISSPELT: [(&str, &str, &str, u16); 31] = [
+    ("/eligibilities", "user", "alicia", 404),
+    ("/escalations", "user", "alicia", 404),
+    ("/escalations", "state", "activ", 400),
+    ("/grants", "subject", "user:alicia", 404),
+    ("/grants", "subject", "group:opps", 404),
+    ("/grants", "scope", "server:s11", 404),
+    ("/grants", "role", "vewer", 404),
+    ("/grants", "expires_before", "soon", 400),
+    ("/objects/{type}/{id}/access", "subject", "user:alicia", 404),
+    ("/objects", "type", "servr", 404),
+    ("/objects", "parent", "folder:ue", 404),
+    ("/objects", "owner", "alicia", 404),
+    ("/permissions", "namespace", "minecarft", 200),
+    ("/permissions", "object_type", "servr", 404),
+    ("/permissions", "scope", "objekt", 400),
+    ("/roles", "scope", "globl", 400),
+    ("/users", "group", "opps", 404),
+    ("/users", "administrator", "yes", 400),
+    ("/users", "kind", "robot", 400),
+    ("/users", "status", "asleep", 400),
+    ("/audit", "actor", "alicia", 404),
+    ("/audit", "actor", "module:minecarft", 404),
+    ("/audit", "subject", "user:alicia", 404),
+    ("/audit", "subject", "group:opps", 404),
+    ("/audit", "object", "server:s11", 404),
+    ("/audit", "type", "grnt", 400),
+    ("/audit", "inherited", "yes", 400),
+    ("/history/diff", "user", "alicia", 404),
+    ("/history/diff", "object", "server:s11", 404),
+    ("/history/diff", "permission", "minecraft.server.restrat", 422),
+    ("/history/diff", "every_place", "yes", 400),
+];
+
+/// Parameters that name nothing.
+const OTHER_PARAMETERS: &[&str] = &[
+    "lines",
+    "lines_from",
+    "names",
+    "words",
+    "limit",
+    "cursor",
+    "q",
+    "sort",
+    "as_of",
+    "shape",
+    "from",
+    "to",
+    "rows",
+    "after",
+    "digest",
+    "offset",
+    "request",
+];
+
+#[tokio::test]
+async fn misspelt_name_in_filter_is_an_error() {
+    let api = Api::populated().await;
+    let from = format!("from={}&", api.head());
+    for (path, parameter, name, status) in MISSPELT {
+        let from = if path == "/history/diff" { from.as_str() } else { "" };
+        let path = path.replace("{type}/{id}", "server/s1");
+        let reply = api.admin("GET", &format!("{path}?{from}{parameter}={name}"), Value::Null).await;
+        assert_eq!(reply.status, status, "{path} {parameter}={name}: {}", reply.text);
+        // An earlier client looks this way whether a namespace is registered.
+        if parameter == "namespace" {
+            continue;
+        }
+        assert_eq!(reply.body["field"], parameter, "{path} {parameter}={name}: {}", reply.text);
+        if status == 404 {
+            let name =
+                name.trim_start_matches("user:").trim_start_matches("group:").trim_start_matches("module:");
+            assert_eq!(reply.code(), "not_found", "{}", reply.text);
+            assert!(reply.text.contains(&format!("`{name}`")), "the error repeats the name: {}", reply.text);
+        }
+    }
+}
+
+#[test]
+fn every_filter_is_tested() {
+    for row in access_table().iter().filter(|row| row.method == "GET") {
+        let Some(path) = row.path.strip_prefix("/api/v1") else { continue };
+        for parameter in row.query.iter().filter(|name| **name != "*" && !OTHER_PARAMETERS.contains(name)) {
+            let is_tested = MISSPELT.iter().any(|(known, name, ..)| *known == path && name == parameter);
+            // The sign-in with an identity provider has parameters, but no list.
+            assert!(is_tested || path.starts_with("/session/"), "{path}?{parameter}=…");
+        }
+    }
+}
+
+#[tokio::test]
+async fn filter_does_not_reveal_users_groups_and_roles() {
+    let api = Api::populated().await;
+    let carol = api.user("carol").await;
+    api.user_without_token("dave").await;
+    api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
+    api.grant("user:carol", &["core.grant.read", "minecraft.server.read"], "server:s1").await;
+    for (path, existing, misspelt) in [
+        ("/grants?subject=", "user:dave", "user:dvae"),
+        ("/grants?subject=", "group:ops", "group:opps"),
+        ("/grants?role=", "viewer", "vewer"),
+        ("/objects?owner=", "dave", "dvae"),
+    ] {
+        for name in [existing, misspelt] {
+            let reply = api.by(&carol, "GET", &format!("{path}{name}"), Value::Null).await.ok(200);
+            assert_eq!(reply.body["items"], json!([]), "{path}{name}");
+        }
+    }
+    api.grant("user:carol", &["core.user.read", "core.group.read", "core.role.read"], "global").await;
+    for path in [
+        "/grants?subject=user:dvae",
+        "/grants?subject=group:opps",
+        "/grants?role=vewer",
+        "/objects?owner=dvae",
+    ] {
+        api.by(&carol, "GET", path, Value::Null).await.refused(404, "not_found");
+    }
+}
