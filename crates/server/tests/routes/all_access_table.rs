@@ -1,27 +1,9 @@
-//! Compares the access table with its committed text, and calls every row with and without the required credential.
+//! Calls every row of the access table with and without the required credential.
 
 use crate::support::{Api, Reply, access_table};
 use charter_http::{Gate, RouteRule, TypeKey};
 use serde_json::{Value, json};
-use std::{collections::BTreeSet, fmt::Write as _};
-
-/// `BLESS=1` rewrites the committed copy.
-#[test]
-fn access_table_matches_committed_text() {
-    let mut table = String::new();
-    for row in access_table() {
-        let gate = match row.gate {
-            Gate::Public => "public".to_owned(),
-            Gate::SignedIn => "self".to_owned(),
-            Gate::Key(key) => key.to_owned(),
-            Gate::TypeKey(which) => format!("type's {which:?} key").to_lowercase(),
-        };
-        let flags = [(row.writes, " writes"), (row.if_match, " if-match")];
-        let flags: String = flags.into_iter().filter(|(set, _)| *set).map(|(_, text)| text).collect();
-        writeln!(table, "{:6} {:48} {gate}{flags} {}", row.method, row.path, row.query.join(",")).unwrap();
-    }
-    crate::openapi::assert_matches_committed("tests/routes/access_table.txt", &table);
-}
+use std::collections::BTreeSet;
 
 /// Returns the content type of error responses on a route.
 fn error_content_type(row: &RouteRule) -> &'static str {

@@ -82,15 +82,35 @@ async fn response_statuses(fixture: &mut RouteFixture, row: &RouteRule) -> Vec<u
     statuses
 }
 
+/// Returns a rule as the committed text has it.
+fn rule_text(row: &RouteRule) -> String {
+    let gate = match row.gate {
+        Gate::Public => "public".to_owned(),
+        Gate::SignedIn => "self".to_owned(),
+        Gate::Key(key) => key.to_owned(),
+        Gate::TypeKey(which) => format!("type's {which:?} key").to_lowercase(),
+    };
+    let flags = [
+        (row.writes, " writes"),
+        (row.if_match, " if-match"),
+        (row.is_decision, " decision"),
+        (row.is_slow, " slow"),
+        (row.is_upload, " upload"),
+    ];
+    let flags: String = flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, text)| text).collect();
+    format!("{gate}{flags} {}", row.query.join(",")).trim_end().to_owned()
+}
+
 /// `BLESS=1` rewrites the committed copy; the rules above still apply.
 #[tokio::test]
-async fn response_statuses_of_each_caller_match_committed_text() {
+async fn rules_and_the_statuses_of_each_caller_match_committed_text() {
     let mut fixture = RouteFixture::new().await;
     let mut table = format!("{:56}{}\n", "", COLUMNS.join(", "));
     for row in access_table() {
         let statuses: Vec<String> =
             response_statuses(&mut fixture, row).await.iter().map(u16::to_string).collect();
-        writeln!(table, "{:6} {:48} {}", row.method, row.path, statuses.join(" ")).unwrap();
+        writeln!(table, "{:6} {:48} {}  {}", row.method, row.path, statuses.join(" "), rule_text(row))
+            .unwrap();
     }
     crate::openapi::assert_matches_committed("tests/routes/access_answers.txt", &table);
 }

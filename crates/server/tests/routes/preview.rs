@@ -1,5 +1,6 @@
 //! `/commands/preview`: a preview shows exactly what the change then does, and stores nothing.
 
+use crate::route_fixture::{ADMIN, RouteFixture};
 use crate::support::{Api, PASSWORD, Reply, access_table, catalog};
 use charter_store::SecretExport;
 use serde_json::{Value, json};
@@ -253,15 +254,23 @@ async fn preview_of_every_change_agrees_with_its_effect() {
     note("DELETE", "/user/me/sessions");
     // Refused since there is an administrator: see the test of refusals.
     note("POST", "/setup");
-    let missing: Vec<_> = access_table()
-        .iter()
-        .filter(|row| row.writes && !is_tested_elsewhere(row))
-        // Identity providers request no previews, and a preview accepts only paths below `/api/`.
-        .filter(|row| row.path.starts_with("/api/"))
-        .map(|row| (row.method.to_owned(), row.path.trim_start_matches("/api/v1").to_owned()))
-        .filter(|row| !seen.contains(row))
-        .collect();
-    assert!(missing.is_empty(), "changes that were not previewed: {missing:?}");
+    let others = access_table().iter().filter(|row| row.writes && !is_tested_elsewhere(row));
+    // Identity providers request no previews, and a preview accepts only paths below `/api/`.
+    for row in others.filter(|row| row.path.starts_with("/api/")) {
+        if !seen.contains(&(row.method.to_owned(), row.path.trim_start_matches("/api/v1").to_owned())) {
+            assert_preview_of_fixture_agrees(row).await;
+        }
+    }
+}
+
+/// Previews the request that the tests of all routes send.
+async fn assert_preview_of_fixture_agrees(row: &charter_http::RouteRule) {
+    let mut fixture = RouteFixture::new().await;
+    let prepared = fixture.prepare(row, ADMIN).await;
+    let path = prepared.path(row);
+    let body = prepared.body().cloned().unwrap_or_default();
+    let api = &fixture.api;
+    assert_preview_agrees(api, &api.admin, row.method, path.trim_start_matches("/api/v1"), body).await;
 }
 
 /// Previewed in the tests of projections, because it needs a projection that has stopped.

@@ -1,7 +1,9 @@
-//! Valid bodies for the routes of AuthZEN and SCIM.
+//! Valid bodies for the routes of AuthZEN and SCIM, and for those that document one.
 
 use crate::scim::{GROUP, PATCH, SEARCH, USER};
+use charter_http::RouteRule;
 use serde_json::{Value, json};
+use std::sync::LazyLock;
 
 pub(crate) fn authzen_body(path: &str, n: usize) -> Value {
     let subject = json!({"type": "user", "id": "nobody"});
@@ -36,4 +38,12 @@ pub(crate) fn scim_body(method: &str, path: &str, n: usize) -> Value {
         }
         _ => json!({"schemas": [GROUP], "displayName": new}),
     }
+}
+
+/// Returns the example that a route gives of its body in the API document. A route with one needs no body here.
+pub(crate) fn documented_body(row: &RouteRule) -> Option<Value> {
+    static DOCUMENT: LazyLock<Value> =
+        LazyLock::new(|| json!(charter_http::openapi(charter_server::FEATURES)));
+    let operation = &DOCUMENT["paths"][row.path][row.method.to_lowercase()];
+    operation["requestBody"]["content"]["application/json"].get("example").cloned()
 }

@@ -2,7 +2,7 @@
 //! permitted caller. Each request is well-formed and concerns a resource of its own, so that a refusal is never caused
 //! by the request itself. The tests of rules for every route send these requests.
 
-use crate::protocol_bodies::{authzen_body, scim_body};
+use crate::protocol_bodies::{authzen_body, documented_body, scim_body};
 use crate::{
     agents, apps,
     invitations::RecordingMailer,
@@ -552,7 +552,7 @@ impl RouteFixture {
             }
             ("POST", "/projections/{name}/rebuild") => json!({"switch": true}),
             ("POST", "/projections/{name}/skip") => json!({"offset": self.stopped}),
-            _ => return None,
+            _ => return documented_body(row),
         })
     }
 
