@@ -1,233 +1,79 @@
-//! Which crate may depend on which: the layer table, and the check that the workspace keeps to it.
-//!
-//! The table here is the one that counts; ARCHITECTURE.md shows it and is compared with it.
+//! Which crate may depend on which. A crate's folder says what its layer is.
 
 use crate::{
     metadata::{Member, Workspace},
     module_cycles,
     tree::Tree,
 };
-use std::fmt::Write;
+use std::collections::BTreeSet;
 
-/// A crate of the workspace, and what it may depend on.
-struct CrateRule {
-    name: &'static str,
-    layer: &'static str,
-    /// No async, no I/O, no clock, no environment, no randomness.
-    pure: bool,
-    /// The crates it may depend on directly, except in tests.
-    dependencies: &'static [&'static str],
+/// The folders, from the top. A crate may depend on those in its own folder and in the folders below it.
+const LAYERS: &[&str] = &[
+    "crates/cli",
+    "crates/server",
+    "crates/acl",
+    "crates/deploys",
+    "crates/escalation",
+    "crates/modules",
+    "crates/sdk",
+    "crates/api",
+    "crates/core",
+    "replay-tools",
+    "crates/storage",
+    "crates/commands",
+    "projections",
+    "crates/events",
+    "crates/support",
+];
+/// The folders beside all layers. Their crates may depend on any, and only tests may depend on them.
+const BESIDE: &[&str] = &["crates/dev", "tests"];
+/// The one exception: `charter bench gen` generates workloads.
+const GENERATOR: Dependency = Dependency { of: "cli", on: "testkit" };
+/// Crates that nothing may depend on, not even tests.
+const NEVER_BELOW: &[&str] = &["bench", "fuzz", "xtask", "tests"];
+
+struct Dependency {
+    of: &'static str,
+    on: &'static str,
 }
 
-const fn pure(name: &'static str, layer: &'static str, dependencies: &'static [&'static str]) -> CrateRule {
-    CrateRule { name, layer, pure: true, dependencies }
+/// Crates that must not reach others, directly or through any number of crates, although the layers would allow it.
+struct Separation {
+    crates: &'static [&'static str],
+    from: &'static [&'static str],
+    because: &'static str,
 }
 
-const fn impure(name: &'static str, layer: &'static str, dependencies: &'static [&'static str]) -> CrateRule {
-    CrateRule { name, layer, pure: false, dependencies }
-}
-
-const CRATES: &[CrateRule] = &[
-    pure("events", "0", &[]),
-    pure("policy", "1", &["events"]),
-    pure("tables", "1", &["events", "policy"]),
-    pure("commands", "2", &["events", "policy"]),
-    impure("store", "2", &["events", "tables"]),
-    pure("scenarios", "2", &["events", "policy"]),
-    pure("json-guard", "0", &[]),
-    pure("import-files", "2", &[]),
-    pure("acl", "2", &[]),
-    pure("security-descriptor", "2", &[]),
-    impure("acl-windows", "3 (adapter)", &["acl", "security-descriptor"]),
-    impure("acl-agent", "aside", &["acl", "acl-windows", "module-sdk"]),
-    impure("deploy-bucket", "2", &[]),
-    impure("store-sqlite", "3 (adapter)", &["events", "store", "tables"]),
-    impure("store-postgres", "3 (adapter)", &["events", "store", "tables"]),
-    impure("bus-nats", "3 (adapter)", &["events", "store"]),
-    impure("follower", "4", &["events", "policy", "store", "bus-nats"]),
-    impure("engine", "3", &["events", "policy", "commands", "store"]),
-    impure("accounts", "3", &["events", "policy", "commands", "store", "engine"]),
-    impure("projector", "3", &["events", "policy", "tables", "commands", "store", "engine"]),
-    impure("control", "3", &["events", "policy", "commands", "store", "engine", "accounts", "projector"]),
-    impure("plugin", "2", &["json-guard"]),
-    impure("module-protocol", "2", &["plugin"]),
-    impure("module-sdk", "aside", &["plugin", "module-protocol"]),
-    impure("minetest", "aside", &["module-sdk"]),
-    impure("daemon", "2", &[]),
-    impure("agent-protocol", "2", &["plugin", "module-protocol"]),
-    impure("agent", "aside", &["plugin", "module-protocol", "agent-protocol", "daemon"]),
-    impure("peers", "3", &["events", "control", "plugin"]),
-    impure(
-        "nodes",
-        "3",
-        &["events", "policy", "commands", "control", "module-protocol", "agent-protocol", "peers"],
-    ),
-    impure(
-        "module-host",
-        "3",
-        &["events", "policy", "commands", "control", "plugin", "module-protocol", "peers", "nodes"],
-    ),
-    impure("escalation-host", "3", &["events", "commands", "store", "control"]),
-    impure("deploy-host", "3", &["events", "policy", "commands", "control", "deploy-bucket"]),
-    impure("oidc", "2", &["json-guard"]),
-    impure("api-types", "2", &["events"]),
-    pure("demo", "2", &["events", "api-types"]),
-    impure("contexts", "2", &["api-types"]),
-    impure("http-server", "2", &[]),
-    impure("actors", "aside", &["deploy-bucket", "http-server", "daemon", "module-sdk"]),
-    impure(
-        "http-core",
-        "4",
-        &[
-            "events",
-            "policy",
-            "commands",
-            "store",
-            "oidc",
-            "api-types",
-            "module-host",
-            "deploy-bucket",
-            "deploy-host",
-            "control",
-            "json-guard",
-        ],
-    ),
-    impure("scim", "4", &["events", "policy", "commands", "api-types", "control", "http-core"]),
-    impure("authzen", "4", &["events", "policy", "commands", "api-types", "http-core"]),
-    impure("gateway", "4", &["events", "policy", "control", "oidc", "http-server", "http-core"]),
-    impure("kubernetes", "aside", &["events", "api-types", "contexts", "http-server", "daemon"]),
-    impure(
-        "http",
-        "4",
-        &[
-            "events",
-            "policy",
-            "tables",
-            "commands",
-            "store",
-            "oidc",
-            "api-types",
-            "module-host",
-            "deploy-bucket",
-            "deploy-host",
-            "control",
-            "http-server",
-            "http-core",
-            "scim",
-            "authzen",
-            "gateway",
-            "demo",
-        ],
-    ),
-    impure("replay-tools", "4", &["events", "policy", "tables", "commands", "store"]),
-    impure(
-        "cli",
-        "4",
-        &[
-            "events",
-            "policy",
-            "tables",
-            "commands",
-            "store",
-            "scenarios",
-            "acl",
-            "acl-windows",
-            "store-sqlite",
-            "store-postgres",
+const SEPARATIONS: &[Separation] = &[
+    Separation {
+        crates: &[
+            "acl-agent",
+            "acl-charter",
+            "actors",
+            "agent",
             "bus-nats",
+            "client",
             "follower",
-            "control",
-            "oidc",
-            "api-types",
-            "module-host",
-            "deploy-bucket",
-            "deploy-host",
-            "escalation-host",
-            "contexts",
-            "daemon",
-            "gateway",
-            "http",
-            "replay-tools",
-            "testkit",
-            "import-files",
+            "kubernetes",
+            "minetest",
+            "module-sdk",
         ],
-    ),
-    impure(
-        "tests",
-        "4",
-        &[
-            "events",
-            "policy",
-            "tables",
-            "commands",
-            "store",
-            "scenarios",
-            "store-sqlite",
-            "store-postgres",
-            "bus-nats",
-            "follower",
-            "control",
-            "http",
-            "replay-tools",
-            "testkit",
-            "test-services",
-            "module-protocol",
-            "agent-protocol",
-            "deploy-bucket",
-        ],
-    ),
-    pure("testkit", "aside", &["events"]),
-    impure("test-services", "aside", &[]),
-    impure(
-        "fuzz",
-        "aside",
-        &[
-            "events",
-            "policy",
-            "store",
-            "acl",
-            "security-descriptor",
-            "deploy-bucket",
-            "plugin",
-            "json-guard",
-            "import-files",
-            "http-core",
-            "scim",
-            "gateway",
-            "replay-tools",
-            "testkit",
-        ],
-    ),
-    impure(
-        "xtask",
-        "aside",
-        &["events", "tables", "commands", "store", "http", "bus-nats", "test-services", "testkit"],
-    ),
-    impure(
-        "bench",
-        "outside",
-        &[
-            "events",
-            "policy",
-            "tables",
-            "commands",
-            "store",
-            "store-sqlite",
-            "store-postgres",
-            "control",
-            "replay-tools",
-            "testkit",
-            "test-services",
-        ],
-    ),
+        from: &["engine", "commands", "store-sqlite", "store-postgres"],
+        because: "it runs outside the server",
+    },
+    Separation {
+        crates: &["control", "http", "replay-tools", "deploy-host", "escalation-host", "module-host"],
+        from: &["store-sqlite", "store-postgres", "bus-nats"],
+        because: "it knows only the ports",
+    },
+    Separation { crates: &["store"], from: &["commands"], because: "it does not know how events come about" },
+    Separation {
+        crates: &["testkit"],
+        from: &["policy"],
+        because: "the naive model shares no line with the evaluator",
+    },
 ];
 
-/// What the tests of any crate may use in addition.
-const FOR_TESTS: &[&str] = &["testkit", "scenarios", "policy", "store-sqlite", "test-services"];
-/// What the tests of a single crate may use in addition: a follower is tested with a real server.
-const FOR_TESTS_OF: &[(&str, &[&str])] = &[("follower", &["control", "http"]), ("control", &["tables"])];
-/// Crates that no other crate may depend on.
-const NEVER_BELOW: &[&str] = &["bench", "fuzz", "xtask", "tests"];
 /// Packages that a pure crate must not depend on.
 const NOT_IN_PURE: &[&str] =
     &["tokio", "sqlx", "axum", "async-nats", "tracing", "getrandom", "rand", "reqwest"];
@@ -237,18 +83,6 @@ const NOT_IN_PRODUCT: &[&str] =
     &["ring", "openssl-sys", "openssl", "native-tls", "cedar-policy", "cedar-policy-core", "casbin"];
 
 const PREFIX: &str = "charter-";
-
-/// The table as ARCHITECTURE.md shows it.
-pub(crate) fn table() -> String {
-    let mut text = String::from("| crate | layer | pure | depends on |\n|---|---|---|---|\n");
-    for CrateRule { name, layer, pure, dependencies } in CRATES {
-        let pure = if *pure { "yes" } else { "" };
-        let dependencies =
-            if dependencies.is_empty() { "nothing".to_owned() } else { dependencies.join(", ") };
-        let _ = writeln!(text, "| {name} | {layer} | {pure} | {dependencies} |");
-    }
-    text
-}
 
 /// Checks this workspace: the dependencies between its crates, and those between their modules.
 pub(crate) fn check_workspace() -> anyhow::Result<Vec<String>> {
@@ -260,124 +94,164 @@ pub(crate) fn check_workspace() -> anyhow::Result<Vec<String>> {
 fn check(workspace: &Workspace) -> Vec<String> {
     let mut faults = Vec::new();
     for member in &workspace.crates {
-        let name = member.name.strip_prefix(PREFIX).unwrap_or(&member.name);
-        let Some(rule) = CRATES.iter().find(|r| r.name == name) else {
-            faults.push(format!("`{}` is not in the layer table", member.name));
+        if layer_of(member).is_none() && !is_beside(member) {
+            faults.push(format!("`{}` is in no folder of a layer", member.folder));
             continue;
-        };
-        check_edges(rule, member, &mut faults);
+        }
+        faults.extend(wrong_directions(workspace, member));
+        faults.extend(impurities(workspace, member));
     }
-    let bad = NOT_IN_PRODUCT.iter().filter(|name| workspace.built_from.contains(**name));
-    faults.extend(bad.map(|name| format!("the product is built from `{name}`, which it never is")));
+    faults.extend(SEPARATIONS.iter().flat_map(|separation| crossings(workspace, separation)));
+    let forbidden = NOT_IN_PRODUCT.iter().filter(|name| workspace.built_from.contains(**name));
+    faults.extend(forbidden.map(|name| format!("the product is built from `{name}`, which it never is")));
     faults
 }
 
-fn check_edges(rule: &CrateRule, member: &Member, faults: &mut Vec<String>) {
+fn wrong_directions(workspace: &Workspace, member: &Member) -> Vec<String> {
+    let mut faults = Vec::new();
     for edge in &member.edges {
-        let Some(on) = edge.on.strip_prefix(PREFIX) else {
-            if rule.pure && !edge.dev && NOT_IN_PURE.contains(&edge.on.as_str()) {
-                faults.push(format!("`{}` is pure and must not depend on `{}`", rule.name, edge.on));
-            }
-            continue;
+        let Some(other) = workspace.member(&edge.on) else { continue };
+        let name = short_name(member);
+        let other_name = short_name(other);
+        let is_allowed = match (layer_of(member), layer_of(other)) {
+            _ if NEVER_BELOW.contains(&other_name) => false,
+            _ if edge.dev => true,
+            (Some(layer), Some(other_layer)) => layer <= other_layer,
+            (Some(_), None) => name == GENERATOR.of && other_name == GENERATOR.on,
+            (None, _) => true,
         };
-        let for_its_tests =
-            FOR_TESTS_OF.iter().any(|(name, crates)| *name == rule.name && crates.contains(&on));
-        let for_tests = on == rule.name || FOR_TESTS.contains(&on) || for_its_tests;
-        let allowed = rule.dependencies.contains(&on) || (edge.dev && for_tests);
-        if !allowed || NEVER_BELOW.contains(&on) {
-            let kind = if edge.dev { "in its tests " } else { "" };
-            faults.push(format!("`{}` must not depend on `{on}` {kind}(see the layer table)", rule.name));
+        if !is_allowed {
+            faults.push(format!("`{name}` must not depend on `{other_name}`, which is not below it"));
         }
     }
+    faults
+}
+
+fn impurities(workspace: &Workspace, member: &Member) -> Vec<String> {
+    // The API's types do nothing, but their derived code is not held to the lints of pure crates.
+    let is_impure = |name: &str| match workspace.member(name) {
+        Some(other) => !other.is_pure && short_name(other) != "api-types",
+        None => NOT_IN_PURE.contains(&name),
+    };
+    let edges = member.edges.iter().filter(|edge| member.is_pure && !edge.dev && is_impure(&edge.on));
+    edges
+        .map(|edge| format!("`{}` is pure and must not depend on `{}`", short_name(member), edge.on))
+        .collect()
+}
+
+fn crossings(workspace: &Workspace, separation: &Separation) -> Vec<String> {
+    let mut faults = Vec::new();
+    for member in workspace.crates.iter().filter(|member| separation.crates.contains(&short_name(member))) {
+        let reached = reached_by(workspace, member);
+        for other in separation.from.iter().filter(|other| reached.contains(**other)) {
+            faults.push(format!("`{}` must not reach `{other}`: {}", short_name(member), separation.because));
+        }
+    }
+    faults
+}
+
+/// Returns the crates of the workspace that a crate is built from.
+fn reached_by<'a>(workspace: &'a Workspace, start: &'a Member) -> BTreeSet<&'a str> {
+    let mut reached = BTreeSet::new();
+    let mut open = vec![start];
+    while let Some(member) = open.pop() {
+        let edges = member.edges.iter().filter(|edge| !edge.dev);
+        let others = edges.filter_map(|edge| workspace.member(&edge.on));
+        open.extend(others.filter(|other| reached.insert(short_name(other))));
+    }
+    reached
+}
+
+/// Returns the position of a crate's layer, from the top.
+fn layer_of(member: &Member) -> Option<usize> {
+    LAYERS.iter().position(|folder| member.is_in(folder))
+}
+
+fn is_beside(member: &Member) -> bool {
+    BESIDE.iter().any(|folder| member.is_in(folder))
+}
+
+fn short_name(member: &Member) -> &str {
+    member.name.strip_prefix(PREFIX).unwrap_or(&member.name)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metadata::Edge;
+    use crate::metadata::{self, Edge};
 
-    fn workspace(name: &str, edges: &[(&str, bool)], built_from: &[&str]) -> Workspace {
-        let edges = edges.iter().map(|&(on, dev)| Edge { on: on.to_owned(), dev }).collect();
-        Workspace {
-            crates: vec![Member { name: name.to_owned(), edges }],
-            built_from: built_from.iter().map(|&name| name.to_owned()).collect(),
-        }
+    /// Returns the faults of this workspace with one more dependency.
+    fn faults_with(of: &str, on: &str, dev: bool) -> Vec<String> {
+        static WORKSPACE: std::sync::LazyLock<Workspace> =
+            std::sync::LazyLock::new(|| metadata::read().unwrap());
+        let mut workspace = WORKSPACE.clone();
+        let member = workspace.crates.iter_mut().find(|member| short_name(member) == of).unwrap();
+        member.edges.push(Edge { on: on.to_owned(), dev });
+        check(&workspace)
     }
 
     #[test]
-    fn workspace_follows_the_layer_table() {
+    fn workspace_keeps_to_its_layers() {
         assert_eq!(check_workspace().unwrap(), Vec::<String>::new());
     }
 
     #[test]
-    fn architecture_document_contains_the_layer_table() {
-        let document = std::fs::read_to_string(crate::tree::root().join("ARCHITECTURE.md")).unwrap();
-        assert!(
-            document.contains(&table()),
-            "put the output of `cargo xtask layers --table` into ARCHITECTURE.md"
-        );
+    fn rules_name_only_crates_that_exist() {
+        let workspace = metadata::read().unwrap();
+        let separated =
+            SEPARATIONS.iter().flat_map(|separation| separation.crates.iter().chain(separation.from));
+        for name in separated.chain(NEVER_BELOW) {
+            assert!(workspace.member(&format!("{PREFIX}{name}")).is_some(), "{name}");
+        }
     }
 
     #[test]
     fn allowed_dependencies_are_no_fault() {
-        for (name, edges) in [
-            ("charter-policy", &[("charter-events", false), ("imbl", false)][..]),
-            ("charter-policy", &[("charter-testkit", true), ("tokio", true)]),
-            ("charter-events", &[("charter-events", true)]),
-            ("charter-control", &[("charter-store", false), ("tokio", false)]),
-            ("charter-follower", &[("charter-http", true), ("charter-control", true)]),
+        for (of, on, dev) in [
+            ("policy", "imbl", false),
+            ("policy", "tokio", true),
+            ("scim", "charter-oidc", false),
+            ("server", "charter-events", false),
+            ("client", "charter-server", true),
         ] {
-            assert_eq!(check(&workspace(name, edges, &[])), Vec::<String>::new(), "{name}");
+            assert_eq!(faults_with(of, on, dev), Vec::<String>::new(), "{of} on {on}");
         }
     }
 
     #[test]
     fn each_forbidden_dependency_is_reported() {
-        for (name, edges, built_from, fault) in [
+        for (of, on, dev, fault) in [
+            ("policy", "charter-commands", false, "`policy` must not depend on `commands`"),
+            ("http-core", "charter-module-host", false, "`http-core` must not depend on `module-host`"),
+            ("store", "charter-testkit", false, "`store` must not depend on `testkit`"),
+            ("http", "charter-bench", true, "`http` must not depend on `bench`"),
+            ("commands", "tracing", false, "`commands` is pure and must not depend on `tracing`"),
             (
-                "charter-policy",
-                &[("charter-commands", false)][..],
-                &[][..],
-                "`policy` must not depend on `commands`",
+                "commands",
+                "charter-daemon",
+                false,
+                "`commands` is pure and must not depend on `charter-daemon`",
             ),
-            (
-                "charter-store-sqlite",
-                &[("charter-control", false)],
-                &[],
-                "`store-sqlite` must not depend on `control`",
-            ),
-            ("charter-events", &[("charter-policy", false)], &[], "`events` must not depend on `policy`"),
-            (
-                "charter-http",
-                &[("charter-bench", true)],
-                &[],
-                "`http` must not depend on `bench` in its tests",
-            ),
-            (
-                "charter-commands",
-                &[("tracing", false)],
-                &[],
-                "`commands` is pure and must not depend on `tracing`",
-            ),
-            ("charter-policy", &[("tokio", false)], &[], "`policy` is pure and must not depend on `tokio`"),
-            ("charter-follower", &[("charter-http", false)], &[], "`follower` must not depend on `http`"),
-            ("charter-attic", &[], &[], "`charter-attic` is not in the layer table"),
-            ("charter-cli", &[], &["ring"], "the product is built from `ring`"),
-            ("charter-http", &[], &["casbin"], "the product is built from `casbin`"),
+            ("follower", "charter-http", false, "`follower` must not reach `engine`"),
+            ("engine", "charter-store-sqlite", false, "`control` must not reach `store-sqlite`"),
+            ("testkit", "charter-policy", false, "`testkit` must not reach `policy`"),
         ] {
-            let faults = check(&workspace(name, edges, built_from));
-            assert!(faults.len() == 1 && faults[0].starts_with(fault), "{name}: {faults:?}");
+            let faults = faults_with(of, on, dev);
+            assert!(faults.iter().any(|found| found.starts_with(fault)), "{of} on {on}: {faults:?}");
         }
     }
 
     #[test]
-    fn layer_table_has_no_cycles() {
-        // A crate is listed after its dependencies, except for the crates aside.
-        for (index, rule) in CRATES.iter().enumerate() {
-            for on in rule.dependencies {
-                let below = CRATES.iter().position(|r| r.name == *on).unwrap();
-                assert!(below < index || CRATES[below].layer == "aside", "{} on {on}", rule.name);
-            }
-        }
+    fn crate_outside_the_layers_and_forbidden_package_are_reported() {
+        let attic = Member { folder: "crates/attic".to_owned(), ..Member::default() };
+        let workspace = Workspace { crates: vec![attic], built_from: ["ring".to_owned()].into() };
+
+        assert_eq!(
+            check(&workspace),
+            [
+                "`crates/attic` is in no folder of a layer",
+                "the product is built from `ring`, which it never is"
+            ]
+        );
     }
 }

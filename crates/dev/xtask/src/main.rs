@@ -33,12 +33,8 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Fail on a dependency between crates that the layer table does not have, and on cycles of modules.
-    Layers {
-        /// Print the table as ARCHITECTURE.md must show it, and check nothing.
-        #[arg(long)]
-        table: bool,
-    },
+    /// Fail on a dependency against the order of the layers, and on cycles of modules.
+    Layers,
     /// Fail on files that break the rules of the house, and list those that grow too long.
     Tidy,
     /// Write `event-schemas/`: one JSON Schema for each version of each event type, and the index.
@@ -91,11 +87,7 @@ fn main() -> ExitCode {
 /// Returns success if there are no faults.
 fn run(task: Task) -> anyhow::Result<ExitCode> {
     let passed = match task {
-        Task::Layers { table: true } => {
-            print!("{}", layers::table());
-            true
-        }
-        Task::Layers { table: false } => report("layers", &layers::check_workspace()?),
+        Task::Layers => report("layers", &layers::check_workspace()?),
         Task::Tidy => {
             let tree = tree::Tree::read()?;
             for file in tidy::long_files(&tree) {

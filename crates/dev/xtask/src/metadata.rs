@@ -2,23 +2,41 @@
 
 use anyhow::{Context, ensure};
 use serde::Deserialize;
-use std::{collections::BTreeSet, process::Command};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+    process::Command,
+};
 
 /// The workspace's crates and everything they are built from.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Workspace {
-    /// The workspace's own crates.
     pub(crate) crates: Vec<Member>,
     /// The names of all packages that the product is built from, without `bench` and tests.
     pub(crate) built_from: BTreeSet<String>,
+}
+
+impl Workspace {
+    pub(crate) fn member(&self, name: &str) -> Option<&Member> {
+        self.crates.iter().find(|member| member.name == name)
+    }
 }
 
 /// One crate of the workspace.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Member {
     pub(crate) name: String,
-    /// Its direct dependencies.
+    /// The path from the root of the checkout.
+    pub(crate) folder: String,
+    /// A pure crate has a `clippy.toml` that forbids I/O, clocks and randomness.
+    pub(crate) is_pure: bool,
     pub(crate) edges: Vec<Edge>,
+}
+
+impl Member {
+    pub(crate) fn is_in(&self, folder: &str) -> bool {
+        Path::new(&self.folder).starts_with(folder)
+    }
 }
 
 /// One direct dependency.
@@ -33,11 +51,13 @@ pub(crate) struct Edge {
 #[derive(Deserialize)]
 struct Metadata {
     packages: Vec<Package>,
+    workspace_root: PathBuf,
 }
 
 #[derive(Deserialize)]
 struct Package {
     name: String,
+    manifest_path: PathBuf,
     dependencies: Vec<Dependency>,
 }
 
@@ -54,7 +74,10 @@ pub(crate) fn read() -> anyhow::Result<Workspace> {
     let crates = metadata.packages.into_iter().map(|package| {
         let edges = package.dependencies.into_iter();
         let edges = edges.map(|d| Edge { on: d.name, dev: d.kind.as_deref() == Some("dev") });
-        Member { name: package.name, edges: edges.collect() }
+        let folder = package.manifest_path.parent().unwrap_or(&metadata.workspace_root);
+        let is_pure = folder.join("clippy.toml").exists();
+        let folder = folder.strip_prefix(&metadata.workspace_root).unwrap_or(folder).display().to_string();
+        Member { name: package.name, folder, is_pure, edges: edges.collect() }
     });
     let built_from = ["tree", "--workspace", "--exclude=charter-bench", "--edges=normal,build"];
     let lines = cargo(&[&built_from[..], &["--prefix=none", "--format={p}"]].concat())?;

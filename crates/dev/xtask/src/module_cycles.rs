@@ -10,54 +10,20 @@ use syn::{
     visit::{self, Visit},
 };
 
-/// The crates that must have no cycle. Add each new one.
-const CRATES: &[&str] = &[
-    "accounts",
-    "acl",
-    "acl-agent",
-    "acl-windows",
-    "actors",
-    "agent",
-    "agent-protocol",
-    "api-types",
-    "deploy-host",
-    "authzen",
-    "control",
-    "daemon",
-    "demo",
-    "deploy-bucket",
-    "engine",
-    "fuzz",
-    "gateway",
-    "http",
-    "http-core",
-    "http-server",
-    "import-files",
-    "kubernetes",
-    "module-sdk",
-    "module-host",
-    "nodes",
-    "plugin",
-    "projector",
-    "scim",
-    "security-descriptor",
-    "escalation-host",
-];
-
 /// The segments of a path, from the root of its crate.
 type Path = Vec<String>;
 
 /// Returns one line for each group of modules that import each other.
 pub(crate) fn check(tree: &Tree) -> anyhow::Result<Vec<String>> {
     let mut faults = Vec::new();
-    for name in CRATES {
-        let folder = format!("/{name}/src/");
+    for package in tree.files.iter().filter_map(|file| file.path.strip_suffix("/Cargo.toml")) {
+        let folder = format!("{package}/src/");
         let files = tree.files.iter().filter_map(|file| {
-            Some((file.path.split_once(&folder)?.1.strip_suffix(".rs")?, file.text.as_str()))
+            Some((file.path.strip_prefix(&folder)?.strip_suffix(".rs")?, file.text.as_str()))
         });
-        faults.extend(
-            cycles(files)?.iter().map(|cycle| format!("modules of `{name}` import each other: {cycle}")),
-        );
+        for cycle in cycles(files)? {
+            faults.push(format!("modules of `{package}` import each other: {cycle}"));
+        }
     }
     Ok(faults)
 }
@@ -65,8 +31,11 @@ pub(crate) fn check(tree: &Tree) -> anyhow::Result<Vec<String>> {
 fn cycles<'a>(files: impl Iterator<Item = (&'a str, &'a str)>) -> anyhow::Result<BTreeSet<String>> {
     let mut modules = BTreeMap::new();
     for (file, text) in files.filter(|(file, _)| !file.starts_with("tests")) {
-        let module: Path =
-            file.split('/').filter(|part| !["mod", "lib"].contains(part)).map(str::to_owned).collect();
+        let module: Path = file
+            .split('/')
+            .filter(|part| !["mod", "lib", "main"].contains(part))
+            .map(str::to_owned)
+            .collect();
         let mut imports = Imports { module: module.clone(), paths: Vec::new() };
         imports.visit_file(&syn::parse_file(text).with_context(|| format!("parse `{file}.rs`"))?);
         modules.insert(module, imports.paths);
