@@ -30,7 +30,8 @@ impl Permissions {
     pub(crate) fn new(options: &Options) -> Result<Self> {
         let Some(server) = &options.server else { return Ok(Self { client: None }) };
         ensure!(matches!(server.scheme(), "http" | "https"), "--server begins with https:// or http://");
-        let builder = Client::builder(server.as_str()).timeout(TIMEOUT);
+        // The operator of the server decides for how long checks go on without its database.
+        let builder = Client::builder(server.as_str()).timeout(TIMEOUT).allow_stale();
         let Some(path) = &options.server_ca else { return Ok(Self { client: Some(builder.build()?) }) };
         let pem = std::fs::read(path).with_context(|| format!("`{}` can't be read", path.display()))?;
         let client = builder.authorities(pem).build().map_err(|error| match error {
