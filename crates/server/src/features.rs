@@ -73,12 +73,11 @@ impl Features {
     pub(crate) async fn serve(
         &self,
         control: &ControlPlane,
-        config: HttpConfig,
+        mut config: HttpConfig,
         listeners: Listeners,
         shutdown: impl Future<Output = ()> + Send,
     ) -> std::io::Result<()> {
         let Listeners { api, gateway, options } = listeners;
-        let mut config = HttpConfig { features: FEATURES, ..config };
         config.feature_states.insert(self.modules.clone());
         if let Some(apps) = &self.apps {
             config.feature_states.insert(apps.clone());
@@ -86,7 +85,7 @@ impl Features {
         if let Some(gateway) = &gateway {
             config.feature_states.insert(Arc::clone(&gateway.routes));
         }
-        let router = charter_http::router(control.clone(), config.clone());
+        let router = charter_http::router_with_features(control.clone(), config.clone(), FEATURES);
         let Some(gateway) = gateway else {
             return charter_http::serve_with(api, options, router, shutdown).await;
         };

@@ -1,6 +1,6 @@
 //! The configuration of the API.
 
-use crate::{feature::Feature, oidc::IdentityProvider, public_url::PublicUrl};
+use crate::{oidc::IdentityProvider, public_url::PublicUrl};
 use axum::http::{Extensions, HeaderName};
 use ipnet::IpNet;
 use metrics_exporter_prometheus::PrometheusHandle;
@@ -43,9 +43,7 @@ pub struct HttpConfig {
     pub credential_rate: Option<RateLimit>,
     /// How many requests without a valid credential may come from one address.
     pub address_rate: Option<RateLimit>,
-    /// The features that the API has beside the core.
-    pub features: &'static [Feature],
-    /// What those features keep while they run, by its type.
+    /// What the features keep while they run, by its type.
     pub feature_states: Extensions,
 }
 
@@ -92,7 +90,6 @@ impl Default for HttpConfig {
             caller_rate: None,
             credential_rate: None,
             address_rate: None,
-            features: &[],
             feature_states: Extensions::new(),
         }
     }

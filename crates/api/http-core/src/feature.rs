@@ -1,6 +1,8 @@
 //! What a feature adds to the API. The server lists its features once, and nothing here knows any of them.
 
-use crate::{problem::Problem, request_context::AuthenticatedRequest, route::Route};
+use crate::{
+    app::App, config::HttpConfig, problem::Problem, request_context::AuthenticatedRequest, route::Route,
+};
 use charter_events::ObjectId;
 use futures_util::future::BoxFuture;
 
@@ -22,4 +24,18 @@ impl Feature {
     pub const fn with_routes(routes: &'static [Route]) -> Self {
         Self { routes, require_may_delete: None, metrics: None }
     }
+}
+
+/// The features of an API. They are kept among their states, which every handler reaches.
+#[derive(Clone, Copy)]
+struct Installed(&'static [Feature]);
+
+/// Makes the routes of the core ask these features.
+pub fn install(features: &'static [Feature], config: &mut HttpConfig) {
+    config.feature_states.insert(Installed(features));
+}
+
+/// Returns the features that the routes of the core have to ask.
+pub fn installed(app: &App) -> &'static [Feature] {
+    app.feature_state::<Installed>().map_or(&[], |installed| installed.0)
 }

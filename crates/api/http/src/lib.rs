@@ -41,12 +41,22 @@ pub use not_ready::not_ready_router;
 use crate::{access_table::Api, preview_router::PreviewRouter, routes::PREVIEW_PATH};
 use axum::{Extension, Router};
 use charter_control::ControlPlane;
-use charter_http_core::app::App;
+use charter_http_core::{app::App, feature};
 use utoipa::openapi::OpenApi;
 
-/// Builds the router that serves the API of a control plane.
+/// Builds the router that serves the API of a control plane, without features.
 pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
-    let Api { routes, document } = access_table::assemble(config.features);
+    router_with_features(control, config, &[])
+}
+
+/// Builds the router that serves the API of a control plane, and the routes of these features.
+pub fn router_with_features(
+    control: ControlPlane,
+    mut config: HttpConfig,
+    features: &'static [Feature],
+) -> Router {
+    feature::install(features, &mut config);
+    let Api { routes, document } = access_table::assemble(features);
     let app = App::new(control, config, document.to_json().unwrap_or_default().into());
     let mut served = Router::new();
     let mut previewed = Router::new();

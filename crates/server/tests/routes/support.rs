@@ -26,9 +26,8 @@ pub(crate) fn access_table() -> &'static [RouteRule] {
 
 /// Returns a router with all features of the server. It runs no module.
 pub(crate) fn router(control: ControlPlane, mut config: HttpConfig) -> Router {
-    config.features = FEATURES;
     config.feature_states.insert(Modules::new(control.clone(), ModulesConfig::default()));
-    charter_http::router(control, config)
+    charter_http::router_with_features(control, config, FEATURES)
 }
 
 /// One installation, called through its router.

@@ -11,6 +11,7 @@ use axum::{
 use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
+    feature,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest, accepts},
     response::{ApiResponse, ApiResult},
@@ -49,7 +50,7 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
 pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, Problem> {
     request.require("core.projection.read", Scope::Global)?;
     let mut text = request.app.config.metrics.as_ref().map(|metrics| metrics.render()).unwrap_or_default();
-    for render in request.app.config.features.iter().filter_map(|feature| feature.metrics) {
+    for render in feature::installed(&request.app).iter().filter_map(|feature| feature.metrics) {
         text += &render(&request).await?;
     }
     let (form, text) = if accepts(&request.headers, OPENMETRICS_TYPE) {

@@ -9,6 +9,7 @@ use charter_control::Receipt;
 use charter_events::{Hash, ObjectId, ObjectType, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
+    feature,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -112,7 +113,7 @@ pub(crate) async fn patch(
 pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let object = request.path_object(&RequiredPermission::Manage)?.id;
     for require_may_delete in
-        request.app.config.features.iter().filter_map(|feature| feature.require_may_delete)
+        feature::installed(&request.app).iter().filter_map(|feature| feature.require_may_delete)
     {
         require_may_delete(&request, object).await?;
     }
