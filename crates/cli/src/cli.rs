@@ -32,94 +32,94 @@ pub(crate) struct Cli {
 pub(crate) enum Verb {
     /// Check whether a user may do something (exit code 0 yes, 3 no)
     #[command(display_order = ASK)]
-    Check(cmd::decisions::Check),
+    Check(cmd::ask::decisions::Check),
     /// Check it, and explain the decision
     #[command(display_order = ASK)]
-    Why(cmd::why::Args),
+    Why(cmd::ask::why::Args),
     /// List the users who may do something
     #[command(display_order = ASK)]
-    Who(cmd::decisions::Who),
+    Who(cmd::ask::decisions::Who),
     /// List what a user may do
     #[command(display_order = ASK)]
-    What(cmd::decisions::What),
+    What(cmd::ask::decisions::What),
     /// List the objects on which a user may do something
     #[command(display_order = ASK)]
-    Where(cmd::decisions::Where),
+    Where(cmd::ask::decisions::Where),
 
     /// Users: people and services
     #[command(subcommand, display_order = MANAGE)]
-    User(cmd::user::Verb),
+    User(cmd::manage::user::Verb),
     /// Invitations: list, accept, resend or withdraw them
     #[command(subcommand, display_order = MANAGE)]
-    Invitation(cmd::invitation::Verb),
+    Invitation(cmd::manage::invitation::Verb),
     /// Groups of users
     #[command(subcommand, display_order = MANAGE)]
-    Group(cmd::group::Verb),
+    Group(cmd::manage::group::Verb),
     /// Roles: named sets of permissions
     #[command(subcommand, display_order = MANAGE)]
-    Role(cmd::role::Verb),
+    Role(cmd::manage::role::Verb),
     /// Grants: allow or deny permissions
     #[command(subcommand, display_order = MANAGE)]
-    Grant(cmd::grant::Verb),
+    Grant(cmd::manage::grant::Verb),
     /// Keep access in files: plan, apply, and find drift
     #[command(display_order = MANAGE)]
-    Acl(cmd::acl::Args),
+    Acl(cmd::manage::acl::Args),
     /// Objects that permissions apply to
     #[command(subcommand, display_order = MANAGE)]
-    Object(cmd::object::Verb),
+    Object(cmd::manage::object::Verb),
     /// Folders, which hold other objects
     #[command(subcommand, display_order = MANAGE)]
-    Folder(cmd::folder::Verb),
+    Folder(cmd::manage::folder::Verb),
     /// List the permissions and object types in the catalog
     #[command(subcommand, display_order = MANAGE)]
-    Permission(cmd::permission::Verb),
+    Permission(cmd::manage::permission::Verb),
     /// Register the permissions and object types of a module
     #[command(subcommand, display_order = MANAGE)]
-    Catalog(cmd::catalog::Verb),
+    Catalog(cmd::manage::catalog::Verb),
     /// Install, upgrade, uninstall and call modules
     #[command(subcommand, display_order = MANAGE)]
-    Module(cmd::module::Verb),
+    Module(cmd::manage::module::Verb),
     /// Enroll, list and revoke the agents of nodes
     #[command(subcommand, display_order = MANAGE)]
-    Agent(cmd::agent::Verb),
+    Agent(cmd::manage::agent::Verb),
     /// Deploy an app with its access rules, or roll it back
     #[command(display_order = MANAGE)]
-    Deploy(cmd::deploy::Args),
+    Deploy(cmd::manage::deploy::Args),
     /// Take a role for a time; approve, end and review escalations
     #[command(display_order = MANAGE)]
-    Escalate(cmd::escalate::Args),
+    Escalate(cmd::manage::escalate::Args),
     /// Say who may escalate to which role
     #[command(subcommand, display_order = MANAGE)]
-    Eligibility(cmd::eligibility::Verb),
+    Eligibility(cmd::manage::eligibility::Verb),
     /// Import many users, groups or grants from a file
     #[command(subcommand, display_order = MANAGE)]
-    Import(cmd::import::Verb),
+    Import(cmd::manage::import::Verb),
     /// Export users, groups or grants, as `import` reads them
     #[command(subcommand, display_order = MANAGE)]
-    Export(cmd::import::export::Verb),
+    Export(cmd::manage::import::export::Verb),
 
     /// Show who changed what, when and why
     #[command(display_order = HISTORY)]
-    Audit(cmd::audit::Args),
+    Audit(cmd::history::audit::Args),
     /// Show who gained or lost which permission between two versions
     #[command(display_order = HISTORY)]
-    Diff(cmd::changes::Args),
+    Diff(cmd::history::diff::Args),
     /// Undo an earlier change by making the opposite one
     #[command(display_order = HISTORY)]
-    Undo(cmd::undo::Args),
+    Undo(cmd::history::undo::Args),
     /// Print the events of the log
     #[command(subcommand, display_order = HISTORY)]
-    Events(cmd::events::Verb),
+    Events(cmd::history::events::Verb),
     /// Print the log's head, signed checkpoints and proofs
     #[command(subcommand, display_order = HISTORY)]
-    Log(cmd::log::Verb),
+    Log(cmd::history::log::Verb),
     /// Follow the log, and decide in this process
     #[command(display_order = HISTORY)]
-    Follow(cmd::follow::Args),
+    Follow(cmd::history::follow::Args),
 
     /// Sign in
     #[command(display_order = ACCOUNT)]
-    Login(cmd::login::Args),
+    Login(cmd::account::login::Args),
     /// Sign out
     #[command(display_order = ACCOUNT)]
     Logout,
@@ -128,35 +128,35 @@ pub(crate) enum Verb {
     Whoami,
     /// Change your password
     #[command(display_order = ACCOUNT)]
-    Password(cmd::login::Password),
+    Password(cmd::account::login::Password),
     /// Request a link to replace a forgotten password
     #[command(display_order = ACCOUNT)]
-    ForgotPassword(cmd::invitation::Forgot),
+    ForgotPassword(cmd::manage::invitation::Forgot),
     /// Choose a new password with that link
     #[command(display_order = ACCOUNT)]
-    ResetPassword(cmd::invitation::LinkArgs),
+    ResetPassword(cmd::manage::invitation::LinkArgs),
     /// API tokens, yours or those of a service
     #[command(subcommand, display_order = ACCOUNT)]
-    Token(cmd::token::Verb),
+    Token(cmd::account::token::Verb),
     /// Your sessions
     #[command(subcommand, display_order = ACCOUNT)]
-    Session(cmd::session::Verb),
+    Session(cmd::account::session::Verb),
     /// The servers you use, with your sign-in at each
     #[command(subcommand, display_order = ACCOUNT)]
-    Context(cmd::context::Verb),
+    Context(cmd::account::context::Verb),
 
     /// Create the first administrator of a new installation
     #[command(display_order = SET_UP)]
-    Setup(cmd::setup::Args),
+    Setup(cmd::set_up::setup::Args),
     /// Fill an empty installation with an example
     #[command(display_order = SET_UP)]
-    Demo(cmd::demo::Args),
+    Demo(cmd::set_up::demo::Args),
     /// Print a completion script for your shell
     #[command(display_order = SET_UP)]
-    Completions(cmd::completions::Args),
+    Completions(cmd::set_up::completions::Args),
     /// Write the manual pages to a folder
     #[command(display_order = SET_UP)]
-    ManPages(cmd::man_pages::Args),
+    ManPages(cmd::set_up::man_pages::Args),
     /// Print the version
     #[command(display_order = SET_UP)]
     Version,
@@ -166,47 +166,47 @@ pub(crate) enum Verb {
     Serve(Box<charter_server::Options>),
     /// Check or show the server's configuration
     #[command(subcommand, display_order = SERVER)]
-    Config(cmd::config::Verb),
+    Config(cmd::host::config::Verb),
     /// List the running servers of this installation
     #[command(display_order = SERVER)]
     Servers,
     /// Show the server's clock, or confirm that it is right
     #[command(display_order = SERVER)]
-    Clock(cmd::clock::Args),
+    Clock(cmd::host::clock::Args),
     /// Show or rebuild the tables behind lists and searches
     #[command(subcommand, display_order = SERVER)]
-    Projections(cmd::projections::Verb),
+    Projections(cmd::host::projections::Verb),
     /// Take or verify a backup
     #[command(display_order = SERVER)]
-    Backup(cmd::backup::Args),
+    Backup(cmd::host::backup::Args),
 
     /// Restore a backup into an empty store
     #[command(display_order = OFFLINE)]
-    Restore(cmd::restore::Args),
+    Restore(cmd::offline::restore::Args),
     /// Show lost events, or agree to go on without them
     #[command(display_order = OFFLINE)]
-    AcceptLoss(cmd::accept_loss::Args),
+    AcceptLoss(cmd::offline::accept_loss::Args),
     /// Update the schema of a store
     #[command(display_order = OFFLINE)]
-    Migrate(cmd::migrate::Args),
+    Migrate(cmd::offline::migrate::Args),
     /// Make a user an administrator again, on the server's host
     #[command(display_order = OFFLINE)]
-    RecoverAdmin(cmd::recover::Args),
+    RecoverAdmin(cmd::offline::recover::Args),
     /// Examine a store and its stream, without changing them
     #[command(display_order = OFFLINE)]
-    Doctor(cmd::doctor::Args),
+    Doctor(cmd::offline::doctor::Args),
     /// Verify every hash of a log
     #[command(display_order = OFFLINE)]
-    Verify(cmd::verify::Args),
+    Verify(cmd::offline::verify::Args),
     /// Verify, export, import or query a whole log
     #[command(subcommand, display_order = OFFLINE)]
-    Replay(cmd::replay::Verb),
+    Replay(cmd::offline::replay::Verb),
     /// Test policies: check scenario files against the evaluator
     #[command(display_order = OFFLINE)]
-    Test(cmd::test::Args),
+    Test(cmd::offline::test::Args),
     /// Generate logs for measurements
     #[command(subcommand, display_order = OFFLINE)]
-    Bench(cmd::bench::Verb),
+    Bench(cmd::offline::bench::Verb),
 }
 
 impl Verb {
@@ -243,70 +243,70 @@ pub(crate) async fn run(cli: Cli) -> Outcome {
             .hint("it shows changes at the server, such as those of `charter grant allow`"));
     }
     match dispatch(&app, cli.verb).await {
-        Err(Failure { previewed: Some(preview), .. }) => cmd::changes::show_preview(&app, &preview),
+        Err(Failure { previewed: Some(preview), .. }) => cmd::history::diff::show_preview(&app, &preview),
         result => result,
     }
 }
 
 async fn dispatch(app: &App, verb: Verb) -> Outcome {
     match verb {
-        Verb::Serve(args) => cmd::serve::run(app, *args).await,
-        Verb::Config(verb) => cmd::config::run(app, verb),
-        Verb::Setup(args) => cmd::setup::run(app, args).await,
-        Verb::Migrate(args) => cmd::migrate::run(app, args).await,
-        Verb::Clock(args) => cmd::clock::run(app, args).await,
-        Verb::Servers => cmd::servers::run(app).await,
-        Verb::Projections(verb) => cmd::projections::run(app, verb).await,
-        Verb::Replay(verb) => cmd::replay::run(app, verb).await,
-        Verb::RecoverAdmin(args) => cmd::recover::run(app, args).await,
-        Verb::Login(args) => cmd::login::login(app, args).await,
-        Verb::Logout => cmd::login::logout(app).await,
-        Verb::Whoami => cmd::login::whoami(app).await,
-        Verb::Password(args) => cmd::login::password(app, args).await,
-        Verb::ForgotPassword(args) => cmd::invitation::forgot(app, args).await,
-        Verb::ResetPassword(args) => cmd::invitation::reset(app, args).await,
-        Verb::Invitation(verb) => cmd::invitation::run(app, verb).await,
-        Verb::Context(verb) => cmd::context::run(app, verb),
-        Verb::Check(args) => cmd::decisions::check(app, args).await,
-        Verb::Why(args) => cmd::why::run(app, args).await,
-        Verb::Who(args) => cmd::decisions::who(app, args).await,
-        Verb::What(args) => cmd::decisions::what(app, args).await,
-        Verb::Where(args) => cmd::decisions::where_(app, args).await,
-        Verb::User(verb) => cmd::user::run(app, verb).await,
-        Verb::Role(verb) => cmd::role::run(app, verb).await,
-        Verb::Group(verb) => cmd::group::run(app, verb).await,
-        Verb::Grant(verb) => cmd::grant::run(app, verb).await,
-        Verb::Acl(args) => cmd::acl::run(app, args).await,
-        Verb::Object(verb) => cmd::object::run(app, verb).await,
-        Verb::Folder(verb) => cmd::folder::run(app, verb).await,
-        Verb::Permission(verb) => cmd::permission::run(app, verb).await,
-        Verb::Catalog(verb) => cmd::catalog::run(app, verb).await,
-        Verb::Module(verb) => cmd::module::run(app, verb).await,
-        Verb::Escalate(args) => cmd::escalate::run(app, args).await,
-        Verb::Eligibility(verb) => cmd::eligibility::run(app, verb).await,
-        Verb::Agent(verb) => cmd::agent::run(app, verb).await,
-        Verb::Deploy(args) => cmd::deploy::run(app, args).await,
-        Verb::Token(verb) => cmd::token::run(app, verb).await,
-        Verb::Session(verb) => cmd::session::run(app, verb).await,
-        Verb::Import(verb) => cmd::import::run(app, verb).await,
-        Verb::Export(verb) => cmd::import::export::run(app, verb).await,
-        Verb::Diff(args) => cmd::changes::run(app, args).await,
-        Verb::Undo(args) => cmd::undo::run(app, args).await,
-        Verb::Audit(args) => cmd::audit::run(app, args).await,
-        Verb::Events(verb) => cmd::events::run(app, verb).await,
-        Verb::Log(verb) => cmd::log::run(app, verb).await,
-        Verb::Follow(args) => cmd::follow::run(app, args).await,
-        Verb::Backup(args) => cmd::backup::run(app, args).await,
-        Verb::Restore(args) => cmd::restore::run(app, args).await,
-        Verb::AcceptLoss(args) => cmd::accept_loss::run(app, args).await,
-        Verb::Test(args) => cmd::test::run(app, args),
-        Verb::Demo(args) => cmd::demo::run(app, args).await,
-        Verb::Bench(verb) => cmd::bench::run(app, verb).await,
-        Verb::Doctor(args) => cmd::doctor::run(app, args).await,
-        Verb::Verify(args) => cmd::verify::run(app, args).await,
-        Verb::Completions(args) => cmd::completions::run(app, args),
-        Verb::ManPages(args) => cmd::man_pages::run(&args),
-        Verb::Version => cmd::version::run(app),
+        Verb::Serve(args) => cmd::host::serve::run(app, *args).await,
+        Verb::Config(verb) => cmd::host::config::run(app, verb),
+        Verb::Setup(args) => cmd::set_up::setup::run(app, args).await,
+        Verb::Migrate(args) => cmd::offline::migrate::run(app, args).await,
+        Verb::Clock(args) => cmd::host::clock::run(app, args).await,
+        Verb::Servers => cmd::host::servers::run(app).await,
+        Verb::Projections(verb) => cmd::host::projections::run(app, verb).await,
+        Verb::Replay(verb) => cmd::offline::replay::run(app, verb).await,
+        Verb::RecoverAdmin(args) => cmd::offline::recover::run(app, args).await,
+        Verb::Login(args) => cmd::account::login::login(app, args).await,
+        Verb::Logout => cmd::account::login::logout(app).await,
+        Verb::Whoami => cmd::account::login::whoami(app).await,
+        Verb::Password(args) => cmd::account::login::password(app, args).await,
+        Verb::ForgotPassword(args) => cmd::manage::invitation::forgot(app, args).await,
+        Verb::ResetPassword(args) => cmd::manage::invitation::reset(app, args).await,
+        Verb::Invitation(verb) => cmd::manage::invitation::run(app, verb).await,
+        Verb::Context(verb) => cmd::account::context::run(app, verb),
+        Verb::Check(args) => cmd::ask::decisions::check(app, args).await,
+        Verb::Why(args) => cmd::ask::why::run(app, args).await,
+        Verb::Who(args) => cmd::ask::decisions::who(app, args).await,
+        Verb::What(args) => cmd::ask::decisions::what(app, args).await,
+        Verb::Where(args) => cmd::ask::decisions::where_(app, args).await,
+        Verb::User(verb) => cmd::manage::user::run(app, verb).await,
+        Verb::Role(verb) => cmd::manage::role::run(app, verb).await,
+        Verb::Group(verb) => cmd::manage::group::run(app, verb).await,
+        Verb::Grant(verb) => cmd::manage::grant::run(app, verb).await,
+        Verb::Acl(args) => cmd::manage::acl::run(app, args).await,
+        Verb::Object(verb) => cmd::manage::object::run(app, verb).await,
+        Verb::Folder(verb) => cmd::manage::folder::run(app, verb).await,
+        Verb::Permission(verb) => cmd::manage::permission::run(app, verb).await,
+        Verb::Catalog(verb) => cmd::manage::catalog::run(app, verb).await,
+        Verb::Module(verb) => cmd::manage::module::run(app, verb).await,
+        Verb::Escalate(args) => cmd::manage::escalate::run(app, args).await,
+        Verb::Eligibility(verb) => cmd::manage::eligibility::run(app, verb).await,
+        Verb::Agent(verb) => cmd::manage::agent::run(app, verb).await,
+        Verb::Deploy(args) => cmd::manage::deploy::run(app, args).await,
+        Verb::Token(verb) => cmd::account::token::run(app, verb).await,
+        Verb::Session(verb) => cmd::account::session::run(app, verb).await,
+        Verb::Import(verb) => cmd::manage::import::run(app, verb).await,
+        Verb::Export(verb) => cmd::manage::import::export::run(app, verb).await,
+        Verb::Diff(args) => cmd::history::diff::run(app, args).await,
+        Verb::Undo(args) => cmd::history::undo::run(app, args).await,
+        Verb::Audit(args) => cmd::history::audit::run(app, args).await,
+        Verb::Events(verb) => cmd::history::events::run(app, verb).await,
+        Verb::Log(verb) => cmd::history::log::run(app, verb).await,
+        Verb::Follow(args) => cmd::history::follow::run(app, args).await,
+        Verb::Backup(args) => cmd::host::backup::run(app, args).await,
+        Verb::Restore(args) => cmd::offline::restore::run(app, args).await,
+        Verb::AcceptLoss(args) => cmd::offline::accept_loss::run(app, args).await,
+        Verb::Test(args) => cmd::offline::test::run(app, args),
+        Verb::Demo(args) => cmd::set_up::demo::run(app, args).await,
+        Verb::Bench(verb) => cmd::offline::bench::run(app, verb).await,
+        Verb::Doctor(args) => cmd::offline::doctor::run(app, args).await,
+        Verb::Verify(args) => cmd::offline::verify::run(app, args).await,
+        Verb::Completions(args) => cmd::set_up::completions::run(app, args),
+        Verb::ManPages(args) => cmd::set_up::man_pages::run(&args),
+        Verb::Version => cmd::set_up::version::run(app),
     }
 }
 

@@ -61,7 +61,7 @@ fn check_json(text: &str) -> bool {
 }
 
 pub(crate) fn seeds() -> Seeds {
-    let mut texts = seeds::literals("crates/cli/src/cmd/import/file.rs")?;
+    let mut texts = seeds::literals("crates/cli/src/cmd/manage/import/file.rs")?;
     for kind in [Columns::USERS, Columns::GROUPS, Columns::GRANTS] {
         let cells = vec!["\"'=a; b\""; kind.members.len()];
         texts.push(format!("sep=;\n{}\n\n{}\n", kind.members.join(";"), cells.join(";")));

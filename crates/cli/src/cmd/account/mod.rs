@@ -1,0 +1,7 @@
+//! The verbs under "Your account" in `charter --help`.
+
+pub(crate) mod context;
+mod device;
+pub(crate) mod login;
+pub(crate) mod session;
+pub(crate) mod token;

@@ -1,0 +1,117 @@
+//! `charter token`: manages API tokens of the caller and of services.
+
+use crate::{
+    app::App,
+    client::{ApiResponse, route},
+    cmd::shared::{
+        common::{ConfirmArgs, is_true, parse_end, without_user_prefix},
+        table_layouts::TOKEN,
+    },
+    exit::{Exit, Outcome},
+    help::example,
+};
+use charter_api_types::{TokenIssued, TokenRequest};
+use charter_events::{DisplayName, Pattern, Timestamp};
+use reqwest::Method;
+
+/// What to do with tokens.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List tokens
+    Ls {
+        /// Whose
+        #[command(flatten)]
+        owner: TokenOwnerArgs,
+    },
+    /// Create a token and print its secret, which is shown only once
+    #[command(after_help = example(&[
+        "charter token create nightly --for backup-bot --until 30d --only 'minecraft.world.*'",
+    ]))]
+    Create {
+        /// Whose
+        #[command(flatten)]
+        owner: TokenOwnerArgs,
+        /// Name of the token, for you
+        name: DisplayName,
+        /// When it expires: a date (its end in UTC), a time, or a duration from now, such as `12h` or `30d` [default:
+        /// never]
+        #[arg(long, value_parser = parse_end, value_name = "TIME")]
+        until: Option<Timestamp>,
+        /// Limit the token to this permission or wildcard. Can be repeated
+        #[arg(long, value_name = "KEY")]
+        only: Vec<Pattern>,
+    },
+    /// Replace the secret of the token in use. The new secret is shown only once, and the old one stops working
+    Renew,
+    /// Revoke a token
+    Revoke {
+        /// Whose
+        #[command(flatten)]
+        owner: TokenOwnerArgs,
+        /// Id of the token
+        token: String,
+        /// Whether to ask
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+}
+
+/// Whose tokens.
+#[derive(Debug, clap::Args)]
+pub(crate) struct TokenOwnerArgs {
+    /// Use the tokens of this user, such as a service, instead of yours
+    #[arg(long = "for", value_name = "USER")]
+    user: Option<String>,
+}
+
+impl TokenOwnerArgs {
+    fn route(&self, token: Option<&str>) -> Outcome<String> {
+        let mut segments = match self.user.as_deref() {
+            None | Some("me") => vec!["user", "me", "tokens"],
+            Some(user) => vec!["users", without_user_prefix(user), "tokens"],
+        };
+        segments.extend(token);
+        route(&segments)
+    }
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let client = app.client()?;
+    match verb {
+        Verb::Ls { owner } => {
+            let tokens = client.list_unpaged(&owner.route(None)?).await?;
+            app.out.rows(&TOKEN, &tokens)?;
+            if tokens.iter().any(|token| is_true(token, "secret_lost")) {
+                app.out.warn("A token whose secret was lost in a restore does not work: create a new one.");
+            }
+        }
+        Verb::Create { owner, name, until, only } => {
+            let permissions = (!only.is_empty()).then_some(only);
+            let mut body = TokenRequest { name, expires_at: until, permissions, password: None };
+            let route = owner.route(None)?;
+            let issued = match client.post(&route, &body).await {
+                Err(failure) if failure.code.as_deref() == Some("recent_sign_in_required") => {
+                    app.out.note("You signed in a while ago. Enter your password again.");
+                    body.password = Some(app.password(false, false)?);
+                    client.post(&route, &body).await
+                }
+                issued => issued,
+            };
+            show(app, &issued?)?;
+        }
+        Verb::Renew => show(app, &client.send(Method::POST, "/user/me/tokens/renew").await?)?,
+        Verb::Revoke { owner, token, confirm } => {
+            app.confirm(confirm.yes, &format!("revoke token {token}"), &token)?;
+            client.send(Method::DELETE, &owner.route(Some(&token))?).await?;
+            app.out.note(&format!("Token {token} revoked."));
+        }
+    }
+    Ok(Exit::Done)
+}
+
+fn show(app: &App, answer: &ApiResponse) -> Outcome<()> {
+    let issued: TokenIssued = answer.parse()?;
+    app.out.value(&answer.body, || issued.secret.expose().to_owned())?;
+    app.out.note("Store this secret: it is shown only once.");
+    Ok(())
+}

@@ -1,0 +1,274 @@
+//! Access checks and searches: `check`, `why`, `who`, `what`, `where`. Exit code 0 means yes, 3 means no. A permission
+//! or object that does not exist is an error, never a no.
+
+use crate::{
+    app::App,
+    client::{ApiResponse, Client},
+    cmd::shared::{
+        common::{AsOfArgs, LimitArgs, counted, is_true, note_more, parse_permission, without_user_prefix},
+        eligible_access,
+        object_names::resolve_optional,
+        table_layouts::{ALLOWED_USER, EFFECTIVE, GRANT, OBJECT_REF},
+    },
+    exit::{Exit, Failure, Outcome},
+    help::example,
+    output::Format,
+};
+use charter_api_types::{
+    AllowedObjectsRequest, CheckRequest, Decision, EffectiveRequest, EligibleAccess, Explanation,
+    WhoCanRequest,
+};
+use charter_events::PermissionKey;
+use serde::Serialize;
+use serde_json::Value;
+
+/// The number of rows requested at once.
+const PAGE_ROWS: u16 = 500;
+const DOES_NOT_APPLY: &str = "the permission is not one for this type of object";
+
+/// Whether a user may do something.
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&["charter check alice minecraft.server.restart server:survival"]))]
+pub(crate) struct Check {
+    /// Username, external id or id; `me` is you
+    pub(super) user: String,
+    /// Permission, such as minecraft.server.restart
+    #[arg(value_parser = parse_permission::<PermissionKey>)]
+    pub(super) permission: PermissionKey,
+    /// Object as `type:id`, such as server:s1 [default: platform-wide]
+    pub(super) object: Option<String>,
+    /// When
+    #[command(flatten)]
+    pub(super) as_of: AsOfArgs,
+}
+
+/// Which users may do something.
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&["charter who minecraft.server.restart server:survival"]))]
+pub(crate) struct Who {
+    /// Permission, such as minecraft.server.restart
+    #[arg(value_parser = parse_permission::<PermissionKey>)]
+    permission: PermissionKey,
+    /// Object as `type:id`, such as server:s1 [default: platform-wide]
+    object: Option<String>,
+    /// List only who may escalate to a role with the permission
+    #[arg(long)]
+    eligible: bool,
+    /// How much of the list
+    #[command(flatten)]
+    limit: LimitArgs,
+    /// When
+    #[command(flatten)]
+    as_of: AsOfArgs,
+}
+
+/// What a user may do.
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&["charter what alice server:survival", "charter what alice --all"]))]
+pub(crate) struct What {
+    /// Username, external id or id; `me` is you
+    user: String,
+    /// Object as `type:id`, such as server:s1 [default: platform-wide]
+    object: Option<String>,
+    /// Report all access of the user, and why: groups, grants, permissions on each object, owned objects and tokens
+    #[arg(long, conflicts_with_all = ["object", "unset"])]
+    all: bool,
+    /// Also list permissions that are not set
+    #[arg(long)]
+    unset: bool,
+    /// When
+    #[command(flatten)]
+    as_of: AsOfArgs,
+}
+
+/// On which objects a user may do something.
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&["charter where alice minecraft.server.restart server"]))]
+pub(crate) struct Where {
+    /// Username, external id or id; `me` is you
+    user: String,
+    /// Permission, such as minecraft.server.restart
+    #[arg(value_parser = parse_permission::<PermissionKey>)]
+    permission: PermissionKey,
+    /// Type of the objects, such as server
+    object_type: String,
+    /// How much of the list
+    #[command(flatten)]
+    limit: LimitArgs,
+    /// When
+    #[command(flatten)]
+    as_of: AsOfArgs,
+}
+
+/// Returns the user for the API, which takes no user at all for the caller.
+fn user_unless_me(user: &str) -> Option<String> {
+    (user != "me").then(|| without_user_prefix(user).to_owned())
+}
+
+const fn exit_code(decision: &Decision) -> Exit {
+    if decision.allowed && !decision.does_not_apply { Exit::Done } else { Exit::Denied }
+}
+
+impl Check {
+    async fn send(self, app: &App, path: &str) -> Outcome<ApiResponse> {
+        let client = app.client()?;
+        let object = resolve_optional(&client, self.object).await?;
+        let request = CheckRequest { user: user_unless_me(&self.user), permission: self.permission, object };
+        client.post_query(path, &self.as_of.query(), &request).await
+    }
+}
+
+/// Notes that a decision is about no object, because the object may have been forgotten.
+fn note_platform_wide(app: &App, is_platform_wide: bool) {
+    if is_platform_wide && app.out.format() == Format::Table {
+        app.out.note("Checked platform-wide, because no object is given.");
+    }
+}
+
+pub(crate) async fn check(app: &App, args: Check) -> Outcome {
+    let is_platform_wide = args.object.is_none();
+    let answer = args.send(app, "/check").await?;
+    let decision: Decision = answer.parse()?;
+    app.out.value(&answer.body, || yes_or_no(app, &decision))?;
+    note_platform_wide(app, is_platform_wide);
+    Ok(exit_code(&decision))
+}
+
+pub(super) async fn explain(app: &App, args: Check) -> Outcome {
+    let is_platform_wide = args.object.is_none();
+    let answer = args.send(app, "/explain").await?;
+    let explanation: Explanation = answer.parse()?;
+    let decision = explanation.decision;
+    let summary = if decision.does_not_apply { DOES_NOT_APPLY } else { &explanation.summary };
+    app.out.value(&answer.body, || format!("{}, {summary}", yes_or_no(app, &decision)))?;
+    if app.out.format() == Format::Table && !decision.does_not_apply {
+        let grants = answer.body.get("grants").and_then(Value::as_array).cloned().unwrap_or_default();
+        if !grants.is_empty() {
+            app.out.line("")?;
+            app.out.rows(&GRANT, &grants)?;
+        }
+        let hidden = decision.grants.len().saturating_sub(grants.len());
+        if hidden > 0 {
+            app.out.note(&format!("Not shown: {} that you can't see.", counted(hidden, "grant")));
+        }
+    }
+    note_platform_wide(app, is_platform_wide);
+    Ok(exit_code(&decision))
+}
+
+fn yes_or_no(app: &App, decision: &Decision) -> String {
+    match (decision.does_not_apply, decision.allowed) {
+        (true, _) => app.out.mark("does not apply", false),
+        (false, true) => app.out.mark("yes", true),
+        (false, false) => app.out.mark("no", false),
+    }
+}
+
+pub(crate) async fn who(app: &App, args: Who) -> Outcome {
+    let request = WhoCanRequest {
+        permission: args.permission,
+        object: resolve_optional(&app.client()?, args.object).await?,
+        limit: Some(PAGE_ROWS),
+        cursor: None,
+    };
+    let query = PagedQuery { path: "/who-can", member: "users", query: args.as_of.query() };
+    let page = |cursor| WhoCanRequest { cursor, ..request.clone() };
+    let rows_max = if args.eligible { 0 } else { args.limit.limit };
+    let found = fetch_rows(&app.client()?, &query, rows_max, page).await?;
+    if args.eligible {
+        eligible_access::print_alone(app, &found.eligibilities)?;
+        return Ok(Exit::Done);
+    }
+    app.out.rows(&ALLOWED_USER, &found.rows)?;
+    if found.has_more {
+        note_more(app, args.limit.limit);
+    }
+    eligible_access::print_below(app, &found.eligibilities)?;
+    Ok(Exit::Done)
+}
+
+pub(crate) async fn where_(app: &App, args: Where) -> Outcome {
+    let request = AllowedObjectsRequest {
+        user: user_unless_me(&args.user),
+        permission: args.permission,
+        object_type: args.object_type,
+        limit: Some(PAGE_ROWS),
+        cursor: None,
+    };
+    let query = PagedQuery { path: "/allowed-objects", member: "objects", query: args.as_of.query() };
+    let page = |cursor| AllowedObjectsRequest { cursor, ..request.clone() };
+    let found = fetch_rows(&app.client()?, &query, args.limit.limit, page).await?;
+    app.out.rows(&OBJECT_REF, &found.rows)?;
+    if found.has_more {
+        note_more(app, args.limit.limit);
+    }
+    Ok(Exit::Done)
+}
+
+pub(crate) async fn what(app: &App, args: What) -> Outcome {
+    if args.all {
+        return super::review::run(app, &args.user, args.as_of).await;
+    }
+    let request = EffectiveRequest {
+        user: user_unless_me(&args.user),
+        object: resolve_optional(&app.client()?, args.object).await?,
+    };
+    let answer = app.client()?.post_query("/effective", &args.as_of.query(), &request).await?;
+    let rows = answer.body.get("permissions").and_then(Value::as_array).cloned().unwrap_or_default();
+    let rows: Vec<Value> = rows.into_iter().filter(|row| !is_true(row, "does_not_apply")).collect();
+    let count = rows.len();
+    let is_set = |row: &Value| row.get("state").and_then(Value::as_str) != Some("not_set");
+    let rows: Vec<Value> = rows.into_iter().filter(|row| args.unset || is_set(row)).collect();
+    app.out.rows(&EFFECTIVE, &rows)?;
+    if rows.len() < count {
+        let hidden = counted(count - rows.len(), "other permission");
+        app.out.note(&format!("Not set: {hidden}. `--unset` lists them."));
+    }
+    Ok(Exit::Done)
+}
+
+/// A paged query: its route, the member that holds the rows, and its parameters.
+struct PagedQuery {
+    path: &'static str,
+    member: &'static str,
+    query: Vec<(&'static str, String)>,
+}
+
+/// What the pages of a query hold.
+struct FoundRows {
+    rows: Vec<Value>,
+    has_more: bool,
+    eligibilities: EligibleAccess,
+}
+
+/// Requests pages until there are no more, or enough rows were read.
+async fn fetch_rows<R: Serialize>(
+    client: &Client,
+    query: &PagedQuery,
+    rows_max: usize,
+    request: impl Fn(Option<String>) -> R,
+) -> Outcome<FoundRows> {
+    let mut rows = Vec::new();
+    let mut cursor: Option<String> = None;
+    let mut eligibilities = EligibleAccess::default();
+    loop {
+        let is_first = cursor.is_none();
+        let mut page = client.post_query(query.path, &query.query, &request(cursor)).await?.body;
+        if is_first {
+            eligibilities = eligible_access::of_response(&page)?;
+        }
+        if is_true(&page, "does_not_apply") {
+            return Err(Failure::new(Exit::Denied, format!("does not apply: {DOES_NOT_APPLY}"))
+                .hint("`charter permission ls --type TYPE` lists those that are"));
+        }
+        if let Some(Value::Array(items)) = page.get_mut(query.member).map(Value::take) {
+            rows.extend(items);
+        }
+        cursor = page.get("next").and_then(Value::as_str).map(str::to_owned);
+        if cursor.is_none() || rows.len() >= rows_max {
+            let has_more = cursor.is_some() || rows.len() > rows_max;
+            rows.truncate(rows_max);
+            return Ok(FoundRows { rows, has_more, eligibilities });
+        }
+    }
+}

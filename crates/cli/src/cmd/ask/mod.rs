@@ -1,0 +1,5 @@
+//! The verbs under "Ask about access" in `charter --help`.
+
+pub(crate) mod decisions;
+mod review;
+pub(crate) mod why;

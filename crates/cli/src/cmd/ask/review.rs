@@ -1,0 +1,271 @@
+//! `charter what USER --all`: reports everything a user has, and from where, for an access review. It consists of
+//! requests that the caller may also send one by one, so it shows no more than the caller may see, and it says what is
+//! missing.
+
+mod print;
+
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::shared::{
+        common::{AsOfArgs, without_user_prefix},
+        table_layouts,
+    },
+    exit::{Exit, Failure, Outcome},
+};
+use charter_api_types::EffectiveRequest;
+use serde_json::{Map, Value, json};
+use std::collections::BTreeSet;
+
+/// The most rows of a list in the report.
+const ROWS_MAX: usize = 10_000;
+/// The most objects whose permissions are requested.
+const PLACES_MAX: usize = 1_000;
+/// How often a report is started because something changed while it was gathered.
+const TRIES_MAX: usize = 3;
+
+pub(super) async fn run(app: &App, user: &str, as_of: AsOfArgs) -> Outcome {
+    let client = app.client()?;
+    let mut report = gather(app, &client, user, as_of).await?;
+    let mut tries = 1;
+    while report.versions.len() > 1 && tries < TRIES_MAX {
+        report = gather(app, &client, user, as_of).await?;
+        tries += 1;
+    }
+    if let (Some(first), Some(last)) = (report.versions.first(), report.versions.last())
+        && first != last
+    {
+        let why = format!("a single version: access changed between versions {first} and {last}");
+        report.not_shown.insert(why);
+    }
+    print::report(app, &report)?;
+    Ok(Exit::Done)
+}
+
+/// The data of the report.
+#[derive(Debug, Default)]
+struct Report {
+    user: Value,
+    memberships: Vec<Value>,
+    /// Each grant has a member `through`: the slug of the group, or null for a grant of the user's own.
+    grants: Vec<Value>,
+    roles: Vec<Value>,
+    eligibilities: Vec<Value>,
+    /// Each place, with the permissions that are allowed or denied there.
+    places: Vec<Value>,
+    owned: Vec<Value>,
+    tokens: Vec<Value>,
+    /// What is missing from the report, and why.
+    not_shown: BTreeSet<String>,
+    /// The versions at which the permissions were evaluated. If there are several, something changed in the meantime.
+    versions: BTreeSet<u64>,
+    at: Value,
+}
+
+impl Report {
+    /// Returns a part of the report. If the caller lacks a permission for it, the report says so and continues.
+    fn optional_part<T: Default>(&mut self, what: &str, response: Outcome<T>) -> Outcome<T> {
+        match response {
+            Ok(part) => Ok(part),
+            Err(failure) if matches!(failure.status, Some(403 | 404)) => {
+                self.not_shown.insert(format!("{what}: {}", failure.message));
+                Ok(T::default())
+            }
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// Lists silently leave out what the caller may not see. This notes for which lists that may be so.
+    fn note_incomplete_lists(&mut self, me: &Value, is_caller: bool) {
+        let permissions = me.get("permissions").and_then(Value::as_array);
+        let holds = |key: &str| permissions.is_some_and(|keys| keys.iter().any(|held| held == key));
+        if !holds("core.grant.read") {
+            self.note_missing("grants that you can't see: this needs core.grant.read, platform-wide");
+        }
+        if !is_caller && !holds("core.escalation.read") && !holds("core.escalation.configure") {
+            self.note_missing(
+                "eligibilities that you can't see: this needs core.escalation.read, platform-wide",
+            );
+        }
+        if me.get("administrator") != Some(&Value::Bool(true)) {
+            self.note_missing("owned objects that you can't see");
+        }
+    }
+
+    fn note_missing(&mut self, what: &str) {
+        self.not_shown.insert(what.to_owned());
+    }
+
+    /// Reads the rows of a list, and notes if there are more.
+    async fn rows(
+        &mut self,
+        client: &Client,
+        what: &str,
+        path: &str,
+        query: &[(&str, String)],
+    ) -> Outcome<Vec<Value>> {
+        let listed = client.list(path, query, ROWS_MAX).await.map(|found| (found.rows, found.has_more));
+        let (rows, more) = self.optional_part(what, listed)?;
+        if more {
+            self.not_shown.insert(format!("{what}: all after the first {ROWS_MAX}"));
+        }
+        Ok(rows)
+    }
+}
+
+async fn gather(app: &App, client: &Client, user: &str, as_of: AsOfArgs) -> Outcome<Report> {
+    let mut report = Report::default();
+    let (is_caller, name) = find_user(client, &mut report, user, as_of).await?;
+    grants(client, &mut report, &name, as_of).await?;
+    let of_user = [as_of.query(), vec![("user", name.clone())]].concat();
+    report.eligibilities = report.rows(client, "eligibilities", "/eligibilities", &of_user).await?;
+    roles(client, &mut report, as_of).await?;
+    if as_of.is_now() {
+        let query = [("owner", name.clone())];
+        report.owned = report.rows(client, "owned objects", "/objects", &query).await?;
+    } else {
+        report.not_shown.insert("owned objects: they are only known for the current version".to_owned());
+    }
+    places(app, client, &mut report, (!is_caller).then_some(name.as_str()), as_of).await?;
+    if !is_caller {
+        report.not_shown.insert("API tokens: users only see their own".to_owned());
+    } else if as_of.is_now() {
+        let tokens = client.list_unpaged("/user/me/tokens").await;
+        report.tokens = report.optional_part("API tokens", tokens)?;
+    } else {
+        report.not_shown.insert("API tokens: they are only known for the current version".to_owned());
+    }
+    Ok(report)
+}
+
+/// Finds the user. Returns whether the user is the caller, and the name to request their data by.
+async fn find_user(
+    client: &Client,
+    report: &mut Report,
+    user: &str,
+    as_of: AsOfArgs,
+) -> Outcome<(bool, String)> {
+    let me = client.get("/user/me", &[]).await?.body;
+    let my = |member: &str| me.pointer(&format!("/user/{member}")).and_then(Value::as_str);
+    let requested = if user == "me" { my("id").unwrap_or(user) } else { without_user_prefix(user) };
+    let is_me = |name: &str| my("id") == Some(name) || my("username") == Some(name);
+    let shown = client.get(&route(&["users", requested])?, &as_of.query()).await;
+    match shown {
+        Ok(shown) => {
+            report.user = shown.body;
+            match report.user.get("groups").and_then(Value::as_array).cloned() {
+                Some(groups) => report.memberships = groups,
+                None => report.note_missing("groups, and grants through them: this needs core.group.read"),
+            }
+        }
+        Err(failure) if failure.status == Some(403) => {
+            report.optional_part::<()>("account and groups", Err(failure))?;
+            report.user = if is_me(requested) {
+                me.get("user").cloned().unwrap_or_default()
+            } else {
+                json!({"username": requested})
+            };
+        }
+        Err(failure) => return Err(failure),
+    }
+    let id = report.user.get("id").and_then(Value::as_str).unwrap_or(requested).to_owned();
+    report.note_incomplete_lists(&me, is_me(&id));
+    Ok((is_me(&id), id))
+}
+
+/// Adds the user's own grants, then those of their groups.
+async fn grants(client: &Client, report: &mut Report, name: &str, as_of: AsOfArgs) -> Outcome<()> {
+    let slugs = report.memberships.iter().filter_map(|group| group.get("slug").and_then(Value::as_str));
+    let slugs: Vec<String> = slugs.map(str::to_owned).collect();
+    let subjects = std::iter::once((format!("user:{name}"), Value::Null))
+        .chain(slugs.into_iter().map(|slug| (format!("group:{slug}"), Value::from(slug))));
+    for (subject, through) in subjects {
+        let mut query = as_of.query();
+        query.push(("subject", subject));
+        for mut grant in report.rows(client, "grants", "/grants", &query).await? {
+            if let Some(members) = grant.as_object_mut() {
+                members.insert("through".to_owned(), through.clone());
+            }
+            report.grants.push(grant);
+        }
+    }
+    Ok(())
+}
+
+/// Adds the roles that these grants give, with their permissions.
+async fn roles(client: &Client, report: &mut Report, as_of: AsOfArgs) -> Outcome<()> {
+    let slugs = report.grants.iter().filter_map(|grant| grant.pointer("/role/slug").and_then(Value::as_str));
+    let slugs: BTreeSet<String> = slugs.map(str::to_owned).collect();
+    for slug in slugs {
+        let role = client.get(&route(&["roles", &slug])?, &as_of.query()).await.map(|answer| answer.body);
+        let role = report.optional_part("permissions of roles", role)?;
+        if !role.is_null() {
+            report.roles.push(role);
+        }
+    }
+    Ok(())
+}
+
+/// Adds the user's permissions platform-wide, on every object with a grant of theirs, and on the objects they own.
+async fn places(
+    app: &App,
+    client: &Client,
+    report: &mut Report,
+    user: Option<&str>,
+    as_of: AsOfArgs,
+) -> Outcome<()> {
+    let scopes = report.grants.iter().filter_map(|grant| grant.pointer("/scope/object"));
+    let objects: BTreeSet<String> =
+        scopes.chain(&report.owned).map(|object| table_layouts::OBJECT_REF.name_of(object)).collect();
+    if objects.len() > PLACES_MAX {
+        report.not_shown.insert(format!("permissions: on all objects after the first {PLACES_MAX}"));
+    }
+    let bar = app.out.progress("checking", Some(objects.len().min(PLACES_MAX) as u64));
+    let objects = std::iter::once(None).chain(objects.into_iter().take(PLACES_MAX).map(Some));
+    for (done, object) in (0..).zip(objects) {
+        let place = object.clone().unwrap_or_else(|| "global".to_owned());
+        let request = EffectiveRequest { user: user.map(str::to_owned), object };
+        let answer =
+            client.post_query("/effective", &as_of.query(), &request).await.map(|answer| answer.body);
+        let answer = report.optional_part(&format!("permissions on {place}"), answer)?;
+        bar.set_position(done);
+        let Some(permissions) = answer.get("permissions").and_then(Value::as_array) else { continue };
+        report.versions.extend(answer.get("policy_version").and_then(Value::as_u64));
+        report.at = answer.get("at").cloned().unwrap_or_default();
+        let is_set = |row: &&Value| {
+            row.get("state").and_then(Value::as_str) != Some("not_set")
+                && row.get("does_not_apply").and_then(Value::as_bool) != Some(true)
+        };
+        let permissions: Vec<Value> = permissions.iter().filter(is_set).cloned().collect();
+        report.places.push(json!({"place": place, "permissions": permissions}));
+    }
+    bar.finish();
+    if report.places.is_empty() {
+        return Err(Failure::new(Exit::Denied, "you can't see the access of this user")
+            .hint("it needs core.decision.read, which the role viewer has"));
+    }
+    Ok(())
+}
+
+impl Report {
+    /// Returns the report as one document.
+    fn document(&self) -> Value {
+        let mut members = Map::new();
+        members.insert("user".to_owned(), self.user.clone());
+        members.insert("policy_version".to_owned(), self.versions.last().copied().into());
+        members.insert("at".to_owned(), self.at.clone());
+        for (name, rows) in [
+            ("memberships", &self.memberships),
+            ("grants", &self.grants),
+            ("eligibilities", &self.eligibilities),
+            ("roles", &self.roles),
+            ("places", &self.places),
+            ("owned", &self.owned),
+            ("tokens", &self.tokens),
+        ] {
+            members.insert(name.to_owned(), rows.clone().into());
+        }
+        members.insert("not_shown".to_owned(), self.not_shown.iter().cloned().collect());
+        Value::Object(members)
+    }
+}

@@ -1,0 +1,94 @@
+//! `charter audit`: prints the audit history: who changed what, when and why.
+
+use crate::{
+    app::App,
+    client::Client,
+    cmd::shared::{
+        common::{LimitArgs, list, parse_first_version, parse_last_version, user_name},
+        object_names::resolve_optional,
+        table_layouts::AUDIT,
+    },
+    exit::{Exit, Outcome},
+    help::example,
+};
+use charter_store::AsOf;
+
+/// Which entries.
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&[
+    "charter audit --subject alice --from 30d",
+    "charter audit --object server:survival --type grant",
+]))]
+pub(crate) struct Args {
+    /// Only changes made by a user, `module:NAME` or `system`
+    #[arg(long, value_name = "ACTOR")]
+    actor: Option<String>,
+    /// Only changes about this user or `group:NAME`
+    #[arg(long, value_name = "SUBJECT")]
+    subject: Option<String>,
+    /// Only changes of this object (`type:id`) and of its grants
+    #[arg(long, value_name = "OBJECT")]
+    object: Option<String>,
+    /// Also the changes on the object's folders, groups and roles that reached it
+    #[arg(long, requires = "object")]
+    inherited: bool,
+    /// Only changes of this type, such as `grant.issued`, or of an area, such as `grant`
+    #[arg(long = "type", value_name = "TYPE")]
+    kind: Option<String>,
+    /// Start at an offset, a date, a time, or some time ago, such as `12h` or `30d`
+    #[arg(long, value_parser = parse_first_version, value_name = "OFFSET|TIME")]
+    from: Option<AsOf>,
+    /// End at an offset, a date (its end in UTC), a time, or some time ago
+    #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
+    to: Option<AsOf>,
+    /// Only changes with this text in their type, reason, permissions, or the names of users, roles, groups and objects
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+    /// How much of the list
+    #[command(flatten)]
+    limit: LimitArgs,
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    let client = app.client()?;
+    let subject = match args.subject {
+        Some(text) if text.starts_with("group:") => Some(group_subject(&client, text).await?),
+        Some(text) if text.contains(':') => Some(text),
+        Some(text) => Some(format!("user:{}", user_name(&client, &text).await?)),
+        None => None,
+    };
+    let actor = match args.actor {
+        Some(text) => Some(user_name(&client, &text).await?),
+        None => None,
+    };
+    let all = [
+        ("actor", actor),
+        ("subject", subject),
+        ("object", resolve_optional(&client, args.object).await?),
+        ("inherited", args.inherited.then(|| "true".to_owned())),
+        ("type", args.kind),
+        ("from", args.from.map(|from| from.to_string())),
+        ("to", args.to.map(|to| to.to_string())),
+        ("q", args.search),
+    ];
+    let query: Vec<_> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+    list(app, &client, "/audit", &query, (args.limit, &AUDIT)).await?;
+    Ok(Exit::Done)
+}
+
+/// The API names a deleted group by its id. This finds the one that was deleted last with a slug.
+async fn group_subject(client: &Client, subject: String) -> Outcome<String> {
+    let slug = subject.trim_start_matches("group:");
+    let probe = client.get("/audit", &[("subject", subject.clone()), ("limit", "1".to_owned())]).await;
+    if !probe.is_err_and(|failure| failure.status == Some(404)) {
+        return Ok(subject);
+    }
+    let deletions = client
+        .list("/audit", &[("type", "group.deleted".to_owned()), ("q", slug.to_owned())], usize::MAX)
+        .await?
+        .rows;
+    let deleted = deletions.iter().find(|entry| entry.pointer("/old/slug").is_some_and(|old| old == slug));
+    Ok(deleted
+        .and_then(|entry| entry.pointer("/group/id")?.as_str())
+        .map_or(subject, |id| format!("group:{id}")))
+}

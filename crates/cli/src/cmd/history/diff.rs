@@ -1,0 +1,215 @@
+//! `charter diff`, and the output of previews: which users gain and lose which permissions.
+
+use crate::{
+    app::App,
+    client::Client,
+    cmd::shared::{
+        common::{counted, parse_first_version, parse_last_version, user_name},
+        eligible_access,
+        object_names::resolve_optional,
+        summary_text,
+        table_layouts::CHANGE,
+    },
+    exit::{Exit, Failure, Outcome, ResultExt},
+    help::example,
+    output::Format,
+};
+use charter_api_types::{
+    AccessChange, AccessSummary, Change, ChangeScope, DiffResponse, PreviewResponse, SummaryLineKind,
+};
+use charter_events::PermissionKey;
+use charter_store::AsOf;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+/// The most lines that the server sends at once.
+pub(crate) const LINES_OF_PAGE: u32 = 500;
+const ROWS_DEFAULT: usize = 1_000;
+
+/// What to compare.
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&["charter diff --from 20 --user alice"]))]
+pub(crate) struct Args {
+    /// First version: an offset, a date, a time such as 2026-03-01T12:00:00Z, or how long ago, such as `12h` or `30d`
+    #[arg(long, value_parser = parse_first_version, value_name = "OFFSET|TIME")]
+    from: AsOf,
+    /// Second version; a date is its end in UTC [default: now]
+    #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
+    to: Option<AsOf>,
+    /// Only changes for this user
+    #[arg(long)]
+    user: Option<String>,
+    /// Only changes on this object, as `type:id` such as server:s1, or `global` for platform-wide ones
+    #[arg(long)]
+    object: Option<String>,
+    /// Only changes of this permission
+    #[arg(long)]
+    permission: Option<PermissionKey>,
+    /// List a change for an administrator on each object instead of once
+    #[arg(long)]
+    every_place: bool,
+    /// Fail if there are more single changes than this. Only JSON and YAML list them, so the default does not
+    /// limit text. 0 leaves them out
+    #[arg(long, default_value_t = ROWS_DEFAULT, value_name = "ROWS")]
+    rows: usize,
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    let is_text = matches!(app.out.format(), Format::Table | Format::Name);
+    let mut query = vec![("from", args.from.to_string()), ("lines", LINES_OF_PAGE.to_string())];
+    let client = app.client()?;
+    if let Some(user) = args.user {
+        query.push(("user", user_name(&client, &user).await?));
+    }
+    query.extend(resolve_optional(&client, args.object).await?.map(|object| ("object", object)));
+    query.extend(args.permission.map(|key| ("permission", key.to_string())));
+    query.extend(args.every_place.then(|| ("every_place", "true".to_owned())));
+    let mut first_query = query.clone();
+    first_query.extend(args.to.map(|to| ("to", to.to_string())));
+    let rows = if is_text && args.rows == ROWS_DEFAULT { 0 } else { args.rows };
+    first_query.push(("rows", rows.to_string()));
+    let answer = client.get("/history/diff", &first_query).await?;
+    if !is_text {
+        app.out.value(&answer.body, String::new)?;
+        return Ok(Exit::Done);
+    }
+    let DiffResponse { from, to, summary, .. } = answer.parse()?;
+    let mut summary = required(summary)?;
+    // The present moves on between the pages.
+    query.push(("to", args.to.map_or_else(|| to.at.to_string(), |to| to.to_string())));
+    query.push(("rows", "0".to_owned()));
+    while let Some(next) = summary.next {
+        let query = [query.clone(), vec![("lines_from", next.to_string())]].concat();
+        let page = required(client.get("/history/diff", &query).await?.parse::<DiffResponse>()?.summary)?;
+        summary.lines.extend(page.lines);
+        summary.next = page.next;
+    }
+    app.out.line(&summary_text::whole(&summary).join("\n"))?;
+    app.out.note(&format!(
+        "Compared version {} ({}) with version {} ({}).",
+        from.policy_version, from.at, to.policy_version, to.at
+    ));
+    Ok(Exit::Done)
+}
+
+/// Returns the summary of a response. A server of an earlier release sends none.
+pub(crate) fn required(summary: Option<AccessSummary>) -> Outcome<AccessSummary> {
+    summary.ok_or_else(|| {
+        Failure::error("the server is too old to say who gains and loses").hint("upgrade it first")
+    })
+}
+
+/// Prints what a change would do.
+pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
+    if !matches!(app.out.format(), Format::Table | Format::Name) {
+        app.out.value(preview, String::new)?;
+        return Ok(Exit::Done);
+    }
+    let preview: PreviewResponse =
+        serde_json::from_value(preview.clone()).context("understand the server's response")?;
+    if preview.others_hidden {
+        app.out.warn("Other users are not named: to see the members of a group, you need `core.group.read`.");
+    }
+    if (preview.events.len() as u64) < preview.event_count {
+        app.out.warn(&format!("Only the first {} events are listed.", preview.events.len()));
+    }
+    for event in &preview.events {
+        app.out.line(&format!("{} {}", event.type_name, event.payload))?;
+    }
+    if preview.event_count > 0 {
+        app.out.line(&format!("\n{}", access_text(&preview)))?;
+    }
+    if let Some(changes) = &preview.eligibilities {
+        eligible_access::print_changes(app, changes)?;
+    }
+    for warning in &preview.warnings {
+        app.out.warn(&format!("warning: {warning}"));
+    }
+    app.out.note(&match preview.event_count {
+        0 => "This would change nothing.".to_owned(),
+        count => format!("This would append {}.", counted(count, "event")),
+    });
+    app.out.warn(&format!("Nothing was changed: this is a preview at version {}.", preview.policy_version));
+    Ok(Exit::Done)
+}
+
+/// Says who would gain and lose by a previewed change.
+pub(crate) fn access_text(preview: &PreviewResponse) -> String {
+    match &preview.summary {
+        Some(summary) => summary_text::whole(summary).join("\n"),
+        None => {
+            "The server is too old to say who gains and loses. `-o json` has the single changes.".to_owned()
+        }
+    }
+}
+
+/// Prints changes of access. Permissions with the same user, scope and reason share one row.
+pub(crate) fn show(app: &App, changes: &[AccessChange]) -> Outcome<()> {
+    let rows: Vec<Value> = lines(changes);
+    app.out.rows(&CHANGE, &rows)
+}
+
+fn lines(changes: &[AccessChange]) -> Vec<Value> {
+    let mut lines: Vec<(Value, Vec<PermissionKey>)> = Vec::new();
+    for change in changes {
+        let decision = match change.change {
+            Change::Gained => &change.after,
+            Change::Lost => &change.before,
+        };
+        let place = match &change.scope {
+            ChangeScope::Everywhere => "everywhere".to_owned(),
+            ChangeScope::Global => "platform-wide".to_owned(),
+            ChangeScope::Object { object } => format!("{}:{}", object.object_type, object.external_id),
+        };
+        let line = json!({
+            "user": change.user.username.clone().unwrap_or_else(|| change.user.id.to_string()),
+            "change": change.change,
+            "place": place,
+            "because": decision.reason_code,
+        });
+        match lines.iter_mut().find(|(seen, _)| *seen == line) {
+            Some((_, keys)) => keys.push(change.permission.clone()),
+            None => lines.push((line, vec![change.permission.clone()])),
+        }
+    }
+    let rows = lines.into_iter().map(|(mut line, keys)| {
+        if let Some(members) = line.as_object_mut() {
+            members.insert("permissions".to_owned(), summary_text::permissions(&keys).into());
+        }
+        line
+    });
+    rows.collect()
+}
+
+/// Says who gains access by a deletion, because a deny ends with it.
+pub(crate) async fn warn_of_gains(app: &App, client: &Client, path: &str) -> Outcome<()> {
+    if client.is_preview() {
+        return Ok(());
+    }
+    let preview = match client.preview(Method::DELETE, path, None, None).await {
+        Ok(preview) => preview,
+        // A busy server must not keep a revocation from being tried.
+        Err(failure) if failure.status == Some(503) => {
+            app.out.warn(&format!("warning: it is not known whether a deny ends: {}", failure.message));
+            return Ok(());
+        }
+        Err(failure) => return Err(failure),
+    };
+    let Some(summary) = preview.parse::<PreviewResponse>()?.summary else {
+        app.out.warn("warning: it is not known whether a deny ends: the server is too old to say");
+        return Ok(());
+    };
+    if !summary.exact {
+        app.out.warn("warning: not everything was compared, so users may gain access because a deny ends");
+    }
+    if summary.gaining > 0 {
+        let users = counted(summary.gaining, "user");
+        let access = summary.lines.iter().filter(|line| line.kind == SummaryLineKind::Access);
+        let gains = access.filter(|line| line.change == Change::Gained).flat_map(summary_text::line);
+        let text: Vec<String> = std::iter::once(format!("warning: a deny ends, which gives {users} access"))
+            .chain(gains)
+            .collect();
+        app.out.warn(&text.join("\n"));
+    }
+    Ok(())
+}

@@ -1,0 +1,8 @@
+//! The verbs under "See and undo changes" in `charter --help`.
+
+pub(crate) mod audit;
+pub(crate) mod diff;
+pub(crate) mod events;
+pub(crate) mod follow;
+pub(crate) mod log;
+pub(crate) mod undo;

@@ -1,0 +1,8 @@
+//! The verbs under "Run a server" in `charter --help`.
+
+pub(crate) mod backup;
+pub(crate) mod clock;
+pub(crate) mod config;
+pub(crate) mod projections;
+pub(crate) mod serve;
+pub(crate) mod servers;

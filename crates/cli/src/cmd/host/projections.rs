@@ -1,0 +1,306 @@
+//! `charter projections`: shows the state of projections, and rebuilds them while the server runs.
+
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::shared::common::ConfirmArgs,
+    exit::{Exit, Failure, Outcome},
+    help::example,
+    output::{Progress, TableLayout, as_sent, column},
+};
+use charter_api_types::{Operation, Projection, RebuildRequest, SkipRequest};
+use reqwest::Method;
+use serde_json::{Value, json};
+use std::{borrow::Cow, time::Duration};
+
+/// How often the progress of an operation is read.
+const POLL_EVERY: Duration = Duration::from_millis(250);
+/// How many requests in a row may fail: the server may be restarting.
+const UNANSWERED_MAX: u32 = 120;
+
+const PROJECTION: TableLayout = TableLayout {
+    columns: &[
+        column("PROJECTION", "/name"),
+        column("STATUS", "/status"),
+        column("BEHIND", "/behind"),
+        column("VERSION", "/version"),
+        column("ACTIVE", "/read").csv("read"),
+        column("KEPT", "/kept"),
+        column("NEW", "/new"),
+        column("STOPPED AT", "/stopped"),
+        column("OPERATION", "/operation"),
+    ],
+    name: "/name",
+    view: with_generations,
+};
+
+const OPERATION: TableLayout = TableLayout {
+    columns: &[
+        column("OPERATION", "/id"),
+        column("KIND", "/kind"),
+        column("TARGET", "/target"),
+        column("STATE", "/state"),
+        column("DONE", "/done"),
+        column("OF", "/total"),
+        column("DETAIL", "/detail"),
+    ],
+    name: "/id",
+    view: as_sent,
+};
+
+/// Summarizes the generations for a table: the active one, those that are kept, the progress of new ones, and why one
+/// stopped.
+fn with_generations(row: &Value) -> Cow<'_, Value> {
+    let generations = row.get("generations").and_then(Value::as_array);
+    let all: Vec<&Value> = generations.into_iter().flatten().collect();
+    let is_read = |one: &&&Value| one.get("active") == Some(&Value::Bool(true));
+    let number = |one: &&Value| one.get("number").cloned().unwrap_or_default();
+    let read = all.iter().find(is_read).map(number);
+    let is_new = |one: &&&Value| one.get("new") == Some(&Value::Bool(true));
+    let kept: Vec<Value> = all.iter().filter(|one| !is_read(one) && !is_new(one)).map(number).collect();
+    let new: Vec<String> = all
+        .iter()
+        .filter(is_new)
+        .map(|one| format!("{} at {}", number(one), one.get("offset").cloned().unwrap_or_default()))
+        .collect();
+    let stopped = all.iter().find_map(|one| {
+        let fault = one.get("fault")?;
+        let why = fault.get("why").and_then(Value::as_str).unwrap_or_default();
+        Some(format!("{}: {why}", fault.get("offset")?))
+    });
+    let mut shown = row.clone();
+    if let Some(members) = shown.as_object_mut() {
+        members.insert("read".to_owned(), json!(read));
+        members.insert("kept".to_owned(), json!(kept));
+        members.insert("new".to_owned(), json!(new));
+        members.insert("stopped".to_owned(), json!(stopped));
+    }
+    Cow::Owned(shown)
+}
+
+/// Whether to stay until it is done.
+#[derive(Debug, Clone, Copy, clap::Args)]
+pub(crate) struct WaitArgs {
+    /// Start the operation and print it, without waiting for its end
+    #[arg(long)]
+    no_wait: bool,
+}
+
+/// What to do with projections.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List projections, their state and their generations
+    #[command(alias = "list")]
+    Ls,
+    /// List running and past operations, newest first
+    Operations,
+    /// Build a new generation beside the active one, compare both, and activate the new one
+    Rebuild {
+        /// Name of the projection
+        name: String,
+        /// Don't activate the new generation. `switch` does it later
+        #[arg(long)]
+        hold: bool,
+        /// Activate the new generation even if it differs from the active one
+        #[arg(long, conflicts_with = "hold")]
+        accept_difference: bool,
+        /// Whether to wait
+        #[command(flatten)]
+        wait: WaitArgs,
+    },
+    /// Cancel the running operation of a projection. The active generation stays
+    Cancel {
+        /// Name of the projection
+        name: String,
+    },
+    /// Continue the last operation of a projection that was stopped
+    Resume {
+        /// Name of the projection
+        name: String,
+        /// Whether to wait
+        #[command(flatten)]
+        wait: WaitArgs,
+    },
+    /// Activate the generation that was built with `--hold`
+    Switch {
+        /// Name of the projection
+        name: String,
+        /// Whether to wait
+        #[command(flatten)]
+        wait: WaitArgs,
+    },
+    /// Activate the previous generation again
+    Rollback {
+        /// Name of the projection
+        name: String,
+        /// Whether to wait
+        #[command(flatten)]
+        wait: WaitArgs,
+    },
+    /// Skip the event that a projection stopped at. Needs `--reason`, which is recorded
+    #[command(after_help = example(&["charter projections skip directory 4711 --reason 'row too large' --yes"]))]
+    Skip {
+        /// Name of the projection
+        name: String,
+        /// Offset of the event
+        offset: u64,
+        /// Whether to ask
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let client = app.client()?;
+    match verb {
+        Verb::Ls => app.out.rows(&PROJECTION, &client.list_unpaged("/projections").await?)?,
+        Verb::Operations => app.out.rows(&OPERATION, &client.list_unpaged("/operations").await?)?,
+        Verb::Rebuild { name, hold, accept_difference, wait } => {
+            let body = RebuildRequest { switch: !hold, accept_difference };
+            let started = client.post(&route(&["projections", &name, "rebuild"])?, &body).await?;
+            return wait_until_ended(app, &client, started.parse()?, wait).await;
+        }
+        Verb::Switch { name, wait } => return start_operation(app, &client, &name, "switch", wait).await,
+        Verb::Rollback { name, wait } => return start_operation(app, &client, &name, "rollback", wait).await,
+        Verb::Cancel { name } => {
+            let id = running_operation(&client, &name).await?;
+            client.send(Method::POST, &route(&["operations", &id, "cancel"])?).await?;
+            app.out.note(&format!("Cancelled. `charter projections resume {name}` continues it."));
+        }
+        Verb::Resume { name, wait } => {
+            let id = last_operation(&client, &name).await?;
+            let resumed = client.send(Method::POST, &route(&["operations", &id, "resume"])?).await?;
+            return wait_until_ended(app, &client, resumed.parse()?, wait).await;
+        }
+        Verb::Skip { name, offset, confirm } => skip(app, &client, &name, offset, confirm).await?,
+    }
+    Ok(Exit::Done)
+}
+
+async fn start_operation(app: &App, client: &Client, name: &str, what: &str, wait: WaitArgs) -> Outcome {
+    let started = client.send(Method::POST, &route(&["projections", name, what])?).await?;
+    wait_until_ended(app, client, started.parse()?, wait).await
+}
+
+async fn skip(app: &App, client: &Client, name: &str, offset: u64, confirm: ConfirmArgs) -> Outcome<()> {
+    if app.reason().is_none_or(|reason| reason.trim().is_empty()) {
+        return Err(Failure::usage("`--reason` is missing").hint("it is recorded with the skipped event"));
+    }
+    app.confirm(confirm.yes, &format!("skip the event at offset {offset} in {name} permanently"), name)?;
+    let body = SkipRequest { offset };
+    let response = client.post(&route(&["projections", name, "skip"])?, &body).await?;
+    app.report_change(
+        "Projection",
+        &format!("continues without the event at offset {offset}"),
+        &PROJECTION,
+        &response.body,
+    )
+}
+
+/// Returns the running operation of a projection.
+async fn running_operation(client: &Client, name: &str) -> Outcome<String> {
+    let all: Vec<Projection> = parse_rows(client.list_unpaged("/projections").await?)?;
+    let found = all.into_iter().find(|projection| projection.name == name);
+    let found = found.ok_or_else(|| Failure::error(format!("there is no projection `{name}`")))?;
+    let id = found.operation.map(|id| id.to_string());
+    id.ok_or_else(|| Failure::new(Exit::Conflict, format!("`{name}` has no running operation")))
+}
+
+/// Returns the latest operation of a projection.
+async fn last_operation(client: &Client, name: &str) -> Outcome<String> {
+    let all: Vec<Operation> = parse_rows(client.list_unpaged("/operations").await?)?;
+    let on_it = |operation: &&Operation| {
+        operation.kind.starts_with("projection.")
+            && operation.target.rsplit_once('/').is_some_and(|(projection, _)| projection == name)
+    };
+    let last = all.iter().find(on_it).map(|operation| operation.id.to_string());
+    last.ok_or_else(|| Failure::error(format!("`{name}` has had no operation yet")))
+}
+
+fn parse_rows<T: serde::de::DeserializeOwned>(rows: Vec<Value>) -> Outcome<Vec<T>> {
+    Ok(serde_json::from_value(Value::Array(rows))?)
+}
+
+/// Waits until an operation has ended. Interrupting the wait does not stop the operation.
+async fn wait_until_ended(app: &App, client: &Client, started: Operation, wait: WaitArgs) -> Outcome {
+    let id = started.id.to_string();
+    if wait.no_wait {
+        app.out.one(&OPERATION, &serde_json::to_value(&started)?)?;
+        return Ok(Exit::Done);
+    }
+    let at = route(&["operations", &id])?;
+    let mut bar: Option<Progress> = None;
+    let mut unanswered = 0;
+    let ended = loop {
+        let operation: Operation = tokio::select! {
+            _ = tokio::signal::ctrl_c() => {
+                app.out.note(&format!("Operation {id} continues at the server."));
+                return Ok(Exit::Error);
+            }
+            polled = poll_operation(client, &at, &mut unanswered) => match polled? {
+                Some(operation) => operation,
+                None => continue,
+            },
+        };
+        if operation.state != "running" {
+            break operation;
+        }
+        if operation.total > 0 {
+            let what = format!("{}: {}", operation.target, operation.kind);
+            bar.get_or_insert_with(|| app.out.progress(&what, Some(operation.total)))
+                .set_position(operation.done);
+        }
+    };
+    if let Some(bar) = bar {
+        bar.finish();
+    }
+    outcome(app, &ended)
+}
+
+fn outcome(app: &App, ended: &Operation) -> Outcome {
+    let Operation { target, detail, .. } = ended;
+    match ended.state.as_str() {
+        "done" => {
+            app.out.one(&OPERATION, &serde_json::to_value(ended)?)?;
+            Ok(Exit::Done)
+        }
+        "cancelled" => Err(Failure::new(Exit::Conflict, format!("`{target}` was stopped: {detail}"))
+            .hint("`charter projections resume` continues; `skip` skips an event that can't be applied")),
+        _ => Err(Failure::error(format!("`{target}`: {detail}"))),
+    }
+}
+
+/// Reads the state of an operation, after a short delay. Returns `None` if the server does not respond, which is no
+/// error for a while.
+async fn poll_operation(client: &Client, at: &str, unanswered: &mut u32) -> Outcome<Option<Operation>> {
+    tokio::time::sleep(POLL_EVERY).await;
+    match client.get(at, &[]).await {
+        Ok(answer) => {
+            *unanswered = 0;
+            answer.parse().map(Some)
+        }
+        Err(failure) if failure.exit == Exit::Error && *unanswered < UNANSWERED_MAX => {
+            *unanswered += 1;
+            Ok(None)
+        }
+        Err(failure) => Err(failure),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn projection_table_summarizes_generations() {
+        let row = json!({"name": "directory", "status": "stopped", "behind": 3, "version": 1, "generations": [
+            {"number": 1, "active": false},
+            {"number": 2, "active": true, "fault": {"offset": 7, "why": "no such row"}},
+            {"number": 3, "active": false, "new": true, "offset": 1200},
+        ]});
+        assert_eq!(
+            PROJECTION.cells(&row),
+            ["directory", "stopped", "3", "1", "2", "1", "3 at 1200", "7: no such row", "-"]
+        );
+    }
+}

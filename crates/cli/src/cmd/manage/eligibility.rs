@@ -1,0 +1,177 @@
+//! `charter eligibility`: who may escalate to which role.
+
+use super::grant::subject_name;
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::shared::{
+        common::{ConfirmArgs, LimitArgs, counted, list},
+        object_names::resolve_optional,
+    },
+    exit::{Exit, Outcome},
+    help::example,
+    output::{TableLayout, column, text_of},
+};
+use charter_api_types::{Eligibility, EligibilityCreate, EscalationRules};
+use charter_events::duration_text;
+use charter_server::input::parse_seconds;
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::borrow::Cow;
+
+pub(super) const ELIGIBILITY: TableLayout = TableLayout {
+    columns: &[
+        column("ELIGIBILITY", "/id"),
+        column("WHO", "/who"),
+        column("ROLE", "/role"),
+        column("ON", "/scope"),
+        column("RULES", "/rules"),
+    ],
+    name: "/id",
+    view: in_words,
+};
+pub(super) const TARGET: TableLayout = TableLayout {
+    columns: &[column("ROLE", "/role"), column("ON", "/scope"), column("RULES", "/rules")],
+    name: "/role",
+    view: in_words,
+};
+
+fn in_words(row: &Value) -> Cow<'_, Value> {
+    let Ok(Eligibility { id, subject, role, scope, rules, ended_for, .. }) = Eligibility::deserialize(row)
+    else {
+        return Cow::Borrowed(row);
+    };
+    let user =
+        subject.user.map(|user| format!("user:{}", user.username.unwrap_or_else(|| user.id.to_string())));
+    let who = subject.group.map(|group| format!("group:{}", group.slug)).or(user);
+    let mut rules = rules_text(&rules);
+    if let Some(giver) = ended_for {
+        let name = giver.username.unwrap_or_else(|| giver.id.to_string());
+        rules.push_str(&format!("; not for {name}, who gave it and lost the role"));
+    }
+    Cow::Owned(json!({"id": id, "who": who, "role": role, "scope": scope, "rules": rules}))
+}
+
+pub(super) fn rules_text(rules: &EscalationRules) -> String {
+    let set = |number: u32| Some(number).filter(|number| *number > 0);
+    let approvals = rules.approvals.unwrap_or_default();
+    let parts = [
+        rules.break_glass.then(|| "break-glass".to_owned()),
+        rules.max_seconds.map(|seconds| format!("up to {}", duration_text(seconds))),
+        rules.approvers.as_ref().map(|group| match approvals {
+            0 => format!("overseen by {group}"),
+            count => format!("{} from {group}", counted(count, "approval")),
+        }),
+        rules.denials.filter(|count| *count > 1).map(|count| format!("{count} denials end it")),
+        set(rules.activation_seconds).map(|seconds| format!("activation within {}", duration_text(seconds))),
+        rules.ticket_required.then(|| "a ticket".to_owned()),
+        rules.reason_pattern.as_ref().map(|pattern| format!("a reason with `{pattern}`")),
+        set(rules.cooldown_seconds).map(|seconds| format!("cool-down {}", duration_text(seconds))),
+        set(rules.extensions).map(|count| counted(count, "extension")),
+    ];
+    text_of(&parts.into_iter().flatten().collect::<Vec<_>>().join(", ").into())
+}
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List eligibilities
+    Ls(LimitArgs),
+    /// Let a user or a group escalate to a role; if they may already, replace all rules
+    #[command(after_help = example(&["charter eligibility give alice --role viewer --max 4h --require-ticket"]))]
+    Give(GiveArgs),
+    /// Withdraw an eligibility, and end its escalations
+    Withdraw {
+        /// The eligibility
+        id: String,
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct GiveArgs {
+    /// A user, or `group:NAME`
+    subject: String,
+    /// The role
+    #[arg(long)]
+    role: String,
+    /// The object; by default the whole platform
+    #[arg(long, value_name = "OBJECT")]
+    on: Option<String>,
+    /// The longest time of one escalation; by default 1h
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
+    max: Option<u32>,
+    /// A regular expression that has to be found in the reason
+    #[arg(long, value_name = "REGEX")]
+    reason_pattern: Option<String>,
+    /// A request has to name a ticket
+    #[arg(long)]
+    require_ticket: bool,
+    /// The group whose members approve, deny, end and review
+    #[arg(long, value_name = "GROUP")]
+    approvers: Option<String>,
+    /// How many approvals a request needs; by default 1 if there are approvers
+    #[arg(long, value_name = "COUNT")]
+    approvals: Option<u32>,
+    /// How many denials end a request; by default 1
+    #[arg(long, value_name = "COUNT")]
+    denials: Option<u32>,
+    /// How long a request waits for its approvals; by default 1h
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
+    approve_within: Option<u32>,
+    /// The requester activates an approved request within this time; by default the last approval does
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
+    activate_within: Option<u32>,
+    /// How long a user has to wait after an escalation
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
+    cooldown: Option<u32>,
+    /// How often an escalation can be extended
+    #[arg(long, value_name = "COUNT", default_value_t = 0)]
+    extensions: u32,
+    /// For emergencies: no approval, a longer reason, an alarm, and a review afterwards
+    #[arg(long)]
+    break_glass: bool,
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let client = &app.client()?;
+    match verb {
+        Verb::Ls(limit) => list(app, client, "/eligibilities", &[], (limit, &ELIGIBILITY)).await?,
+        Verb::Give(args) => give(app, client, args).await?,
+        Verb::Withdraw { id, confirm } => {
+            app.confirm(confirm.yes, &format!("withdraw eligibility {id} and end its escalations"), &id)?;
+            client.send(Method::DELETE, &route(&["eligibilities", &id])?).await?;
+            app.out.note(&format!("Eligibility {id} withdrawn."));
+        }
+    }
+    Ok(Exit::Done)
+}
+
+async fn give(app: &App, client: &Client, args: GiveArgs) -> Outcome<()> {
+    let body = EligibilityCreate {
+        subject: subject_name(client, &args.subject).await?,
+        role: args.role,
+        scope: resolve_optional(client, args.on).await?.unwrap_or_else(|| "global".to_owned()),
+        rules: EscalationRules {
+            max_seconds: args.max,
+            reason_pattern: args.reason_pattern,
+            ticket_required: args.require_ticket,
+            approvers: args.approvers,
+            approvals: args.approvals,
+            denials: args.denials,
+            pending_seconds: args.approve_within,
+            activation_seconds: args.activate_within.unwrap_or(0),
+            cooldown_seconds: args.cooldown.unwrap_or(0),
+            extensions: args.extensions,
+            break_glass: args.break_glass,
+        },
+    };
+    let response = client.post("/eligibilities", &body).await?;
+    let Eligibility { role, scope, rules, .. } = response.parse()?;
+    app.report(
+        &format!("{} may escalate to {role} on {scope}: {}.", args.subject, rules_text(&rules)),
+        &ELIGIBILITY,
+        &response.body,
+    )
+}

@@ -1,0 +1,94 @@
+//! `charter folder`: shortcuts for objects of type `folder`. `charter object … folder:NAME` can do the same and more.
+
+use super::object;
+use crate::{
+    app::App,
+    cmd::shared::common::{AsOfArgs, LimitArgs},
+    exit::{Exit, Outcome},
+    help::example,
+};
+use charter_events::DisplayName;
+
+/// What to do with folders.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List the folders that you can read
+    Ls {
+        /// Only folders directly in this one
+        #[arg(long = "in", value_name = "FOLDER")]
+        parent: Option<String>,
+        /// What else
+        #[command(flatten)]
+        filter: object::ObjectFilterArgs,
+        /// How much of the list
+        #[command(flatten)]
+        limit: LimitArgs,
+    },
+    /// Show a folder
+    Get {
+        /// External id or id of the folder
+        folder: String,
+    },
+    /// Create a folder; you become its owner
+    #[command(after_help = example(&["charter folder create asia --name Asia"]))]
+    Create {
+        /// External id of the folder, by which other commands name it
+        folder: String,
+        /// Display name [default: the external id]
+        #[arg(long)]
+        name: Option<DisplayName>,
+        /// Folder to create it in [default: the top]
+        #[arg(long = "in", value_name = "FOLDER")]
+        parent: Option<String>,
+    },
+    /// Move a folder into another one, or to the top
+    #[command(after_help = example(&["charter folder mv guild us", "charter folder mv guild --top"]))]
+    Mv {
+        /// External id or id of the folder
+        folder: String,
+        /// Folder to move it into
+        #[arg(required_unless_present_any = ["top", "parent"], conflicts_with = "top", value_name = "INTO|--top")]
+        into: Option<String>,
+        /// The same as the folder without `--in`
+        #[arg(long = "in", value_name = "FOLDER", conflicts_with_all = ["top", "into"])]
+        parent: Option<String>,
+        /// Move it to the top
+        #[arg(long)]
+        top: bool,
+    },
+    /// Delete an empty folder and its grants
+    Rm {
+        /// External id or id of the folder
+        folder: String,
+        /// Whether to ask
+        #[command(flatten)]
+        confirm: crate::cmd::shared::common::ConfirmArgs,
+    },
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    match verb {
+        Verb::Ls { parent, filter, limit } => {
+            object::ls(app, &app.client()?, (Some("folder".to_owned()), parent, filter), limit).await?;
+            Ok(Exit::Done)
+        }
+        Verb::Get { folder } => {
+            object::run(app, object::Verb::Get { object: object::folder_ref(&folder), as_of: AsOfArgs::NOW })
+                .await
+        }
+        Verb::Create { folder, name, parent } => {
+            object::create(app, &app.client()?, &object::folder_ref(&folder), name, parent).await?;
+            Ok(Exit::Done)
+        }
+        Verb::Mv { folder, into, parent, top } => {
+            object::run(
+                app,
+                object::Verb::Mv { object: object::folder_ref(&folder), folder: into, parent, top },
+            )
+            .await
+        }
+        Verb::Rm { folder, confirm } => {
+            object::run(app, object::Verb::Rm { object: object::folder_ref(&folder), confirm }).await
+        }
+    }
+}

@@ -1,0 +1,305 @@
+//! `charter grant`: manages what is granted to whom, on which scope and until when.
+
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::{
+        history::diff::warn_of_gains,
+        shared::{
+            common::{
+                AsOfArgs, ConfirmArgs, LimitArgs, is_true, list, parse_end, parse_permission, parse_start,
+                user_name, without_user_prefix,
+            },
+            object_names::resolve_optional,
+            table_layouts::{GRANT, grant_in_words},
+        },
+    },
+    exit::{Exit, Failure, Outcome},
+    help::example,
+    output::{Format, text_of},
+};
+use charter_api_types::GrantCreate;
+use charter_events::{Affects, ChildTypes, Effect, PermissionKey, Timestamp};
+use reqwest::Method;
+use serde_json::Value;
+
+/// What to do with grants.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List the grants that you can see
+    Ls {
+        /// Only grants to this user or `group:NAME`
+        #[arg(long, value_name = "SUBJECT")]
+        to: Option<String>,
+        /// Only grants on this object (`type:id`), or `global` for platform-wide ones
+        #[arg(long, value_name = "OBJECT")]
+        on: Option<String>,
+        /// Only grants of this role
+        #[arg(long)]
+        role: Option<String>,
+        /// How much of the list
+        #[command(flatten)]
+        limit: LimitArgs,
+        /// When
+        #[command(flatten)]
+        as_of: AsOfArgs,
+    },
+    /// Show a grant
+    Get {
+        /// Id of the grant
+        grant: String,
+        /// When
+        #[command(flatten)]
+        as_of: AsOfArgs,
+    },
+    /// Allow a role or permissions
+    #[command(group = clap::ArgGroup::new("content").required(true))]
+    #[command(after_help = example(&[
+        "charter grant allow group:support --role game-operator --on folder:eu",
+        "charter grant allow alice -p minecraft.server.stop --on server:lobby --until 2030-12-31",
+    ]))]
+    Allow {
+        /// User, or `group:NAME`
+        subject: String,
+        /// Grant this role. Later changes to the role apply too
+        #[arg(long, group = "content")]
+        role: Option<String>,
+        /// Grant this permission. Can be repeated
+        #[arg(short, long = "permission", value_name = "KEY", group = "content")]
+        #[arg(value_parser = parse_permission::<PermissionKey>)]
+        permissions: Vec<PermissionKey>,
+        /// Where and for how long
+        #[command(flatten)]
+        conditions: ConditionArgs,
+    },
+    /// Deny permissions. On the same object, a deny beats an allow to the same user or group
+    #[command(after_help = example(&["charter grant deny jun -p factorio.save.download --on factory:megabase"]))]
+    Deny {
+        /// User, or `group:NAME`
+        subject: String,
+        /// Deny this permission. Can be repeated
+        #[arg(short, long = "permission", value_name = "KEY", required = true)]
+        #[arg(value_parser = parse_permission::<PermissionKey>)]
+        permissions: Vec<PermissionKey>,
+        /// Refused, with the reason
+        #[arg(long, hide = true, value_parser = refuse_role)]
+        role: Option<String>,
+        /// Where and for how long
+        #[command(flatten)]
+        conditions: ConditionArgs,
+    },
+    /// Revoke a grant
+    Revoke {
+        /// Id of the grant
+        grant: String,
+        /// Whether to ask
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+}
+
+/// On which scope a grant is, how far it reaches, and for how long.
+#[derive(Debug, clap::Args)]
+pub(crate) struct ConditionArgs {
+    /// Object as `type:id`, such as server:s1 [default: platform-wide]
+    #[arg(long, value_name = "OBJECT")]
+    on: Option<String>,
+    /// When it starts: a date (its start in UTC), a time, or a duration from now, such as `90m` or `30d`
+    #[arg(long, value_parser = parse_start, value_name = "TIME")]
+    from: Option<Timestamp>,
+    /// When it ends: a date (its end in UTC), a time, or a duration from now, such as `90m` or `30d`
+    #[arg(long, value_parser = parse_end, value_name = "TIME")]
+    until: Option<Timestamp>,
+    /// How far it applies below a folder
+    #[arg(long, value_enum, value_name = "REACH")]
+    affects: Option<AffectsArg>,
+    /// To which objects below a folder it applies
+    #[arg(long, value_enum, value_name = "OBJECTS")]
+    child_types: Option<ChildTypesArg>,
+}
+
+/// How far below a folder.
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+pub(crate) enum AffectsArg {
+    /// The folder and everything below it
+    All,
+    /// Only the folder
+    SelfOnly,
+    /// Everything below the folder, but not the folder
+    ChildrenOnly,
+    /// The folder and the objects directly in it
+    SelfAndDirectChildren,
+    /// Only the objects directly in the folder
+    DirectChildrenOnly,
+}
+
+/// Which objects.
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+pub(crate) enum ChildTypesArg {
+    /// All objects, including folders
+    All,
+    /// All objects except folders
+    Objects,
+    /// Only folders
+    Containers,
+}
+
+impl From<AffectsArg> for Affects {
+    fn from(affects: AffectsArg) -> Self {
+        match affects {
+            AffectsArg::All => Self::All,
+            AffectsArg::SelfOnly => Self::SelfOnly,
+            AffectsArg::ChildrenOnly => Self::ChildrenOnly,
+            AffectsArg::SelfAndDirectChildren => Self::SelfAndDirectChildren,
+            AffectsArg::DirectChildrenOnly => Self::DirectChildrenOnly,
+        }
+    }
+}
+
+impl From<ChildTypesArg> for ChildTypes {
+    fn from(child_types: ChildTypesArg) -> Self {
+        match child_types {
+            ChildTypesArg::All => Self::All,
+            ChildTypesArg::Objects => Self::Objects,
+            ChildTypesArg::Containers => Self::Containers,
+        }
+    }
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let client = app.client()?;
+    match verb {
+        Verb::Ls { to, on, role, limit, as_of } => {
+            let mut query = as_of.query();
+            if let Some(subject) = to {
+                query.push(("subject", subject_name(&client, &subject).await?));
+            }
+            query.extend(resolve_optional(&client, on).await?.map(|s| ("scope", s)));
+            query.extend(role.map(|r| ("role", r)));
+            list(app, &client, "/grants", &query, (limit, &GRANT)).await?;
+            if as_of.is_now() {
+                note_hidden_grants(app, &client).await?;
+            }
+        }
+        Verb::Get { grant, as_of } => {
+            let mut grant = client.get(&route(&["grants", &grant])?, &as_of.query()).await?.body;
+            if app.out.format() == Format::Table {
+                name_issuer(&client, &mut grant).await?;
+            }
+            app.out.one(&GRANT, &grant)?;
+        }
+        Verb::Allow { subject, role, permissions, conditions } => {
+            issue(app, &client, &subject, (role, permissions), (Effect::Allow, conditions)).await?;
+        }
+        Verb::Deny { subject, permissions, role: _, conditions } => {
+            issue(app, &client, &subject, (None, permissions), (Effect::Deny, conditions)).await?;
+        }
+        Verb::Revoke { grant, confirm } => {
+            warn_of_gains(app, &client, &route(&["grants", &grant])?).await?;
+            app.confirm(confirm.yes, &format!("revoke grant {grant}"), &grant)?;
+            client.send(Method::DELETE, &route(&["grants", &grant])?).await?;
+            app.out.note(&format!("Grant {grant} revoked."));
+        }
+    }
+    Ok(Exit::Done)
+}
+
+async fn issue(
+    app: &App,
+    client: &Client,
+    subject: &str,
+    (role, permissions): (Option<String>, Vec<PermissionKey>),
+    (effect, conditions): (Effect, ConditionArgs),
+) -> Outcome<()> {
+    let body = GrantCreate {
+        subject: subject_name(client, subject).await?,
+        role,
+        permissions: (!permissions.is_empty()).then_some(permissions),
+        scope: resolve_optional(client, conditions.on).await?.unwrap_or_else(|| "global".to_owned()),
+        effect: Some(effect),
+        not_before: conditions.from,
+        expires_at: conditions.until,
+        affects: conditions.affects.map(Into::into),
+        child_types: conditions.child_types.map(Into::into),
+    };
+    match client.post("/grants", &body).await {
+        Ok(issued) => app.report(&issued_text(&issued.body), &GRANT, &issued.body),
+        Err(failure) => Err(with_group_hint(client, subject, failure).await),
+    }
+}
+
+/// Says what a new grant does, so that a forgotten `--on` is noticed.
+fn issued_text(grant: &Value) -> String {
+    let words = grant_in_words(grant);
+    let text = |member: &str| words.get(member).filter(|value| !value.is_null()).map(text_of);
+    let word = |member: &str| text(member).unwrap_or_default();
+    let verb = if word("effect") == "deny" { "denies" } else { "allows" };
+    let scope = match word("on").as_str() {
+        "global" => "platform-wide".to_owned(),
+        object => format!("on {object}"),
+    };
+    let from = text("not_before").map(|time| format!(", from {time}")).unwrap_or_default();
+    let until = text("expires_at").map(|time| format!(", until {time}")).unwrap_or_default();
+    let display_name = ["/subject/group/name", "/subject/user/display_name"]
+        .iter()
+        .find_map(|at| grant.pointer(at)?.as_str());
+    let name = display_name
+        .filter(|name| word("to").split_once(':').is_none_or(|(_, slug)| slug != *name))
+        .map(|name| format!(" ({})", text_of(&name.into())))
+        .unwrap_or_default();
+    format!("Grant {} {verb} {}{name} {} {scope}{from}{until}.", word("id"), word("to"), word("what"))
+}
+
+/// Adds a hint if a subject without a prefix, which names a user, is the name of a group.
+async fn with_group_hint(client: &Client, subject: &str, failure: Failure) -> Failure {
+    if failure.status != Some(404) || subject.contains(':') {
+        return failure;
+    }
+    let Ok(path) = route(&["groups", subject]) else { return failure };
+    match client.get(&path, &[]).await {
+        Ok(_) => failure.hint(format!("`{subject}` is a group: write `group:{subject}`")),
+        Err(_) => failure,
+    }
+}
+
+/// Returns a subject as the API names it: `user:NAME` or `group:NAME`. `me` is the caller.
+pub(super) async fn subject_name(client: &Client, text: &str) -> Outcome<String> {
+    match text {
+        "me" => Ok(subject_ref(&user_name(client, text).await?)),
+        other => Ok(subject_ref(other)),
+    }
+}
+
+/// Returns a subject as the API names it. A name without a prefix is a user's.
+pub(super) fn subject_ref(text: &str) -> String {
+    if text.starts_with("group:") { text.to_owned() } else { format!("user:{}", without_user_prefix(text)) }
+}
+
+/// Says that a list of grants is partial, unless the caller may read all grants.
+pub(crate) async fn note_hidden_grants(app: &App, client: &Client) -> Outcome<()> {
+    let decision =
+        client.post_query("/check", &[], &serde_json::json!({"permission": "core.grant.read"})).await?;
+    if !is_true(&decision.body, "allowed") {
+        app.out.warn("Only your own grants are listed, and those on objects whose grants you may read.");
+    }
+    Ok(())
+}
+
+fn refuse_role(_: &str) -> Result<String, &'static str> {
+    Err("a deny names permissions with `-p`, never a role")
+}
+
+/// Replaces the id of the user who issued a grant by their username, if the caller may read it.
+async fn name_issuer(client: &Client, grant: &mut Value) -> Outcome<()> {
+    let Some(Value::String(issuer)) = grant.pointer_mut("/issued_by/id") else { return Ok(()) };
+    match client.get(&route(&["users", issuer])?, &[]).await {
+        Ok(user) => {
+            if let Some(name) = user.body.get("username").and_then(Value::as_str) {
+                name.clone_into(issuer);
+            }
+        }
+        Err(failure) if failure.exit == Exit::Denied || failure.code.as_deref() == Some("not_found") => {}
+        Err(failure) => return Err(failure),
+    }
+    Ok(())
+}

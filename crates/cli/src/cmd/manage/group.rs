@@ -1,0 +1,188 @@
+//! `charter group`: manages groups and their members.
+
+use super::sharing::SharingArgs;
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::{
+        history::diff::warn_of_gains,
+        shared::{
+            common::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, list, user_name},
+            table_layouts::{GROUP, USER_REF},
+        },
+    },
+    exit::{Exit, Failure, Outcome},
+    help::example,
+};
+use charter_api_types::{GroupCreate, GroupPatch};
+use charter_events::{DisplayName, Slug};
+use reqwest::Method;
+use serde_json::Value;
+
+/// What to do with groups.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List groups
+    Ls {
+        /// For sharing
+        #[command(flatten)]
+        sharing: SharingArgs,
+        /// What
+        #[command(flatten)]
+        search: SearchArgs,
+        /// How much of the list
+        #[command(flatten)]
+        limit: LimitArgs,
+    },
+    /// Show a group
+    Get {
+        /// Slug or id of the group
+        group: String,
+        /// When
+        #[command(flatten)]
+        as_of: AsOfArgs,
+    },
+    /// List the members of a group
+    Members {
+        /// Slug or id of the group
+        group: String,
+        /// How much of the list
+        #[command(flatten)]
+        limit: LimitArgs,
+        /// When
+        #[command(flatten)]
+        as_of: AsOfArgs,
+    },
+    /// Create a group
+    Create {
+        /// Slug of the group, by which other commands name it
+        slug: Slug,
+        /// Display name [default: the slug]
+        #[arg(long)]
+        name: Option<DisplayName>,
+    },
+    /// Rename a group
+    #[command(after_help = example(&["charter group edit ops --name Crew"]))]
+    Edit {
+        /// Slug or id of the group
+        group: String,
+        /// New display name
+        #[arg(long, required_unless_present = "slug")]
+        name: Option<DisplayName>,
+        /// New slug. Only administrators can change it
+        #[arg(long)]
+        slug: Option<Slug>,
+    },
+    /// Add users to a group
+    #[command(after_help = example(&["charter group add ops emeka farah"]))]
+    Add {
+        /// Slug or id of the group
+        group: String,
+        /// Users to add
+        #[arg(required = true, value_parser = member)]
+        users: Vec<String>,
+    },
+    /// Remove users from a group
+    #[command(after_help = example(&["charter group remove contractors kofi"]))]
+    Remove {
+        /// Slug or id of the group
+        group: String,
+        /// Users to remove
+        #[arg(required = true)]
+        users: Vec<String>,
+    },
+    /// Delete a group, its memberships and its grants
+    Rm {
+        /// Slug or id of the group
+        group: String,
+        /// Whether to ask
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let client = app.client()?;
+    match verb {
+        Verb::Ls { sharing, search, limit } => {
+            sharing.list(app, &client, "/groups", &search.query(), (limit, &GROUP)).await?;
+        }
+        Verb::Get { group, as_of } => {
+            app.out.one(&GROUP, &client.get(&route(&["groups", &group])?, &as_of.query()).await?.body)?
+        }
+        Verb::Members { group, limit, as_of } => {
+            let at = route(&["groups", &group, "members"])?;
+            list(app, &client, &at, &as_of.query(), (limit, &USER_REF)).await?;
+        }
+        Verb::Create { slug, name } => {
+            let response = client.post("/groups", &GroupCreate { slug, name }).await?;
+            app.report_change("Group", "created", &GROUP, &response.body)?;
+        }
+        Verb::Edit { group, name, slug } => {
+            let at = route(&["groups", &group])?;
+            let current = client.get(&at, &[]).await?;
+            let response = client.patch(&at, &current, &GroupPatch { name, slug }).await?;
+            app.report_change("Group", "changed", &GROUP, &response.body)?;
+        }
+        Verb::Add { group, users } => {
+            for (at, user) in users.iter().enumerate() {
+                let done = add(&client, &group, user).await;
+                done.map_err(|failure| stopped_at(failure, &users, at, "added"))?;
+                app.out.note(&format!("{user} is in {group}."));
+            }
+        }
+        Verb::Remove { group, users } => {
+            for (at, user) in users.iter().enumerate() {
+                let was_member = remove(app, &client, &group, user).await;
+                let was_member = was_member.map_err(|failure| stopped_at(failure, &users, at, "removed"))?;
+                app.out.note(&if was_member {
+                    format!("{user} is no longer in {group}.")
+                } else {
+                    format!("{user} was not in {group}.")
+                });
+            }
+        }
+        Verb::Rm { group, confirm } => {
+            warn_of_gains(app, &client, &route(&["groups", &group])?).await?;
+            app.confirm(confirm.yes, &format!("delete group {group} and end its grants"), &group)?;
+            let at = route(&["groups", &group])?;
+            client.send_if_unchanged(Method::DELETE, &at, &client.get(&at, &[]).await?).await?;
+            app.out.note(&format!("Group {group} deleted."));
+        }
+    }
+    Ok(Exit::Done)
+}
+
+async fn add(client: &Client, group: &str, user: &str) -> Outcome<()> {
+    let user = user_name(client, user).await?;
+    client.send(Method::PUT, &route(&["groups", group, "members", &user])?).await.map(drop)
+}
+
+/// Removes a member. Returns false if the user was not one, which the server does not report.
+async fn remove(app: &App, client: &Client, group: &str, user: &str) -> Outcome<bool> {
+    let at = route(&["groups", group, "members", &user_name(client, user).await?])?;
+    warn_of_gains(app, client, &at).await?;
+    let preview =
+        if client.is_preview() { None } else { client.preview(Method::DELETE, &at, None, None).await.ok() };
+    client.send(Method::DELETE, &at).await?;
+    Ok(preview.is_none_or(|preview| preview.body.get("event_count").and_then(Value::as_u64) != Some(0)))
+}
+
+/// Adds to an error which user it is about, and what was not done for the others.
+fn stopped_at(failure: Failure, users: &[String], at: usize, done: &str) -> Failure {
+    let rest = users.get(at + 1..).unwrap_or_default().join(", ");
+    let message = match users.get(at) {
+        Some(user) if !failure.message.contains(user.as_str()) => format!("`{user}`: {}", failure.message),
+        _ => failure.message.clone(),
+    };
+    let failure = Failure { message, ..failure };
+    if rest.is_empty() { failure } else { failure.hint(format!("not {done} either: {rest}")) }
+}
+
+fn member(text: &str) -> Result<String, &'static str> {
+    if text.starts_with("group:") {
+        Err("a group contains only users, and no other groups")
+    } else {
+        Ok(text.to_owned())
+    }
+}

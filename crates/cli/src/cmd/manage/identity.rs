@@ -1,0 +1,97 @@
+//! `charter user identity`: manages the link between a user and their identity at an identity provider.
+
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::shared::{
+        common::{ConfirmArgs, user_name, without_user_prefix},
+        table_layouts::{IDENTITY, USER},
+    },
+    exit::Outcome,
+    help::example,
+};
+use charter_events::{IssuedSubject, Issuer};
+use charter_http::dto;
+use reqwest::Method;
+
+/// What to do with a user's identity at a provider.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// Show the identity that a user is linked to
+    Show {
+        /// Username, external id or id
+        user: String,
+    },
+    /// Link a user to an identity, which can then sign in as them. Replaces an earlier one, and ends their sessions
+    #[command(after_help = example(&[
+        "charter user identity set alice --issuer https://id.example.org --subject 248289761001",
+    ]))]
+    Set {
+        /// Username, external id or id
+        user: String,
+        /// Issuer URL of the provider, exactly as it states it
+        #[arg(long, value_name = "URL")]
+        issuer: Issuer,
+        /// The provider's id for the user, exactly as in `sub` of its ID tokens. Never an e-mail address
+        #[arg(long, value_name = "TEXT")]
+        subject: IssuedSubject,
+    },
+    /// Confirm an identity that another user set, so that its user can become an administrator. For yours you need a
+    /// password that you chose; for another user's you must be an administrator
+    Confirm {
+        /// Username, external id or id [default: you]
+        user: Option<String>,
+    },
+    /// Unlink a user from their identity. Their sessions end, and they need a password to sign in again
+    Remove {
+        /// Username, external id or id
+        user: String,
+        /// Whether to ask
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+}
+
+pub(super) async fn run(app: &App, client: &Client, verb: Verb) -> Outcome<()> {
+    match verb {
+        Verb::Show { user } => {
+            let found = client.get(&route(&["users", &user_name(client, &user).await?])?, &[]).await?.body;
+            match found.get("identity") {
+                Some(identity) => app.out.one(&IDENTITY, identity),
+                None => {
+                    app.out.note(&format!("{user} is not linked to an identity."));
+                    Ok(())
+                }
+            }
+        }
+        Verb::Set { user, issuer, subject } => {
+            let body = dto::Identity { issuer, subject };
+            let name = user_name(client, &user).await?;
+            let response = client.put(&route(&["users", &name, "identity"])?, &body).await?;
+            app.report(
+                &format!("{user} is linked to the identity. Their sessions ended."),
+                &USER,
+                &response.body,
+            )
+        }
+        Verb::Confirm { user } => {
+            let user = user.filter(|user| user != "me");
+            let of = user.as_deref().map(without_user_prefix);
+            let of = of.map_or_else(|| vec!["user", "me"], |user| vec!["users", user]);
+            client.send(Method::POST, &route(&[&of[..], &["identity", "confirm"]].concat())?).await?;
+            app.out.note(&match user {
+                Some(user) => format!("The identity of {user} is confirmed."),
+                None => "Your identity is confirmed.".to_owned(),
+            });
+            Ok(())
+        }
+        Verb::Remove { user, confirm } => {
+            let what = format!("unlink {user}, who then can't sign in at the identity provider");
+            app.confirm(confirm.yes, &what, &user)?;
+            let name = user_name(client, &user).await?;
+            client.send(Method::DELETE, &route(&["users", &name, "identity"])?).await?;
+            app.out.note(&format!("{user} is no longer linked to an identity. Their sessions ended."));
+            Ok(())
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! `charter export`: prints all users, groups or grants in the form that `charter import` takes.
+
+use super::listed;
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::{
+        manage::grant::note_hidden_grants,
+        shared::{common::is_true, table_layouts::USER_REF},
+    },
+    exit::{Exit, Failure, Outcome},
+    help::example,
+    output::{Format, Out, TableLayout, as_sent, column},
+};
+use serde_json::{Map, Value};
+
+/// How many members one line of a group has, so that a spreadsheet can hold its cell.
+const MEMBERS_PER_LINE_MAX: usize = 200;
+
+const USERS: TableLayout = TableLayout {
+    columns: &[
+        column("USERNAME", "/username"),
+        column("KIND", "/kind"),
+        column("DISPLAY_NAME", "/display_name"),
+        column("EMAIL", "/email"),
+        column("LOGIN_NAME", "/login_name"),
+        column("EXTERNAL_ID", "/external_id"),
+        column("STATUS", "/status"),
+    ],
+    name: "/username",
+    view: as_sent,
+};
+
+const GROUPS: TableLayout = TableLayout {
+    columns: &[column("SLUG", "/slug"), column("NAME", "/name"), column("MEMBERS", "/members")],
+    name: "/slug",
+    view: as_sent,
+};
+
+const GRANTS: TableLayout = TableLayout {
+    columns: &[
+        column("SUBJECT", "/subject"),
+        column("ROLE", "/role"),
+        column("PERMISSIONS", "/permissions"),
+        column("SCOPE", "/scope"),
+        column("EFFECT", "/effect"),
+        column("NOT_BEFORE", "/not_before"),
+        column("EXPIRES_AT", "/expires_at"),
+        column("AFFECTS", "/affects"),
+        column("CHILD_TYPES", "/child_types"),
+    ],
+    name: "/subject",
+    view: as_sent,
+};
+
+/// What to export.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = example(&["charter export users", "charter export grants -o json"]))]
+pub(crate) enum Verb {
+    /// Export the users that are not deleted, without passwords, identities and tokens
+    Users,
+    /// Export the groups with their members
+    Groups,
+    /// Export the grants, except those of owners
+    Grants,
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let client = app.client()?;
+    let (layout, rows) = match verb {
+        Verb::Users => (USERS, lines(&client, "/users", listed::user).await?),
+        Verb::Groups => (GROUPS, groups(&client).await?),
+        Verb::Grants => {
+            note_hidden_grants(app, &client).await?;
+            (GRANTS, lines(&client, "/grants", listed::grant).await?)
+        }
+    };
+    let out = if app.out.format() == Format::Table { Out::new(Format::Csv, true) } else { app.out };
+    out.rows(&layout, &rows.into_iter().map(Value::Object).collect::<Vec<_>>())?;
+    Ok(Exit::Done)
+}
+
+type Members = Map<String, Value>;
+
+async fn lines(
+    client: &Client,
+    path: &str,
+    convert: fn(&mut Members) -> Result<(), String>,
+) -> Outcome<Vec<Members>> {
+    let mut lines = Vec::new();
+    for row in client.list(path, &[], usize::MAX).await?.rows {
+        let is_deleted =
+            matches!(row.get("status").and_then(Value::as_str), Some("erased" | "awaiting_deletion"));
+        if !is_deleted
+            && !is_true(&row, "owner_grant")
+            && let Value::Object(mut line) = row
+        {
+            convert(&mut line).map_err(Failure::error)?;
+            line.retain(|_, value| !value.is_null());
+            lines.push(line);
+        }
+    }
+    Ok(lines)
+}
+
+async fn groups(client: &Client) -> Outcome<Vec<Members>> {
+    let mut all = Vec::new();
+    for mut group in lines(client, "/groups", listed::group).await? {
+        let slug = group.get("slug").and_then(Value::as_str).unwrap_or_default();
+        let members = client.list(&route(&["groups", slug, "members"])?, &[], usize::MAX).await?.rows;
+        for part in members.chunks(MEMBERS_PER_LINE_MAX) {
+            group.insert("members".to_owned(), part.iter().map(|user| USER_REF.name_of(user)).collect());
+            all.push(group.clone());
+        }
+        if members.is_empty() {
+            all.push(group);
+        }
+    }
+    Ok(all)
+}

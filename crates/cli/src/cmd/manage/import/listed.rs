@@ -1,0 +1,136 @@
+//! Converts users, groups and grants as lists show them, in JSON or CSV, to lines of an import. Only members that are
+//! known to be derived are dropped: an unknown one may be a mistyped `expires_at`.
+
+use crate::cmd::shared::table_layouts::grant_in_words;
+use charter_import_files::list_items;
+use serde_json::{Map, Value};
+
+type Members = Map<String, Value>;
+
+pub(super) fn user(user: &mut Members) -> Result<(), String> {
+    rename(user, "name", "display_name")?;
+    // An erased user has no name. Their line is passed over.
+    if user.get("status").is_some_and(|status| status == "erased")
+        && let Some(id) = user.remove("id")
+    {
+        user.insert("username".to_owned(), id);
+    }
+    if user.contains_key("changed_at") {
+        remove(
+            user,
+            &["id", "changed_at", "created_at", "erase_at", "has_password", "identity", "groups", "set_by"],
+        );
+    }
+    if user.contains_key("status") {
+        remove(user, &["administrator"]);
+    }
+    keywords(user, &["kind", "status"]);
+    Ok(())
+}
+
+pub(super) fn group(group: &mut Members) -> Result<(), String> {
+    // A list has the number of members, not their names.
+    let is_count = |members: &Value| {
+        members.get(1).is_none()
+            && members.get(0).and_then(Value::as_str).is_some_and(|text| text.parse::<u64>().is_ok())
+    };
+    if group.contains_key("group") && group.get("members").is_some_and(is_count) {
+        remove(group, &["members"]);
+    }
+    if group.get("members").is_some_and(Value::is_number) {
+        remove(group, &["members", "id", "external_id", "changed_at"]);
+    }
+    rename(group, "group", "slug")
+}
+
+pub(super) fn grant(grant: &mut Members) -> Result<(), String> {
+    if grant.get("subject").is_some_and(Value::is_object) {
+        grant_from_json(grant);
+    } else {
+        grant_from_csv(grant)?;
+    }
+    if grant.get("scope").is_some_and(|scope| scope.is_null() || scope == "") {
+        return Err("scope: it is empty; write `global` for the whole platform".to_owned());
+    }
+    // A merged cell in a list of denies is empty from its second line on.
+    if grant.get("effect").is_some_and(|effect| effect.is_null() || effect == "") {
+        return Err("effect: it is empty; write `allow` or `deny`".to_owned());
+    }
+    keywords(grant, &["effect", "affects", "child_types"]);
+    for member in ["not_before", "expires_at"] {
+        if let Some(Value::String(time)) = grant.get_mut(member) {
+            *time = rfc_3339(time);
+        }
+    }
+    Ok(())
+}
+
+fn grant_from_json(grant: &mut Members) {
+    let listed = Value::Object(grant.clone());
+    let words = grant_in_words(&listed);
+    for (member, value) in
+        [("subject", words.get("to")), ("scope", words.get("on")), ("role", listed.pointer("/role/slug"))]
+    {
+        grant.insert(member.to_owned(), value.cloned().unwrap_or_default());
+    }
+    remove(grant, &["id", "live", "active", "owner_grant", "issued_at", "issued_by", "changed_at"]);
+}
+
+fn grant_from_csv(grant: &mut Members) -> Result<(), String> {
+    // The list has no column for the start, so such a grant would begin at once.
+    if grant.remove("live").is_some_and(|live| live != "yes") {
+        return Err(
+            "the grant is not active, and the list lacks its start: use `charter export grants`".to_owned()
+        );
+    }
+    remove(grant, &["grant"]);
+    if let Some(Value::String(what)) = grant.remove("what") {
+        match what.strip_prefix("role ") {
+            Some(role) => insert(grant, "role", role.into())?,
+            None => insert(grant, "permissions", list_items(&what))?,
+        }
+    }
+    if let Some(Value::String(reach)) = grant.remove("reach") {
+        for (member, value) in ["affects", "child_types"].into_iter().zip(reach.splitn(2, ", ")) {
+            insert(grant, member, value.into())?;
+        }
+    }
+    [("to", "subject"), ("on", "scope"), ("until", "expires_at")]
+        .into_iter()
+        .try_for_each(|(listed, member)| rename(grant, listed, member))
+}
+
+/// Accepts a space for `T`, and an offset without its colon. A time without a zone stays invalid.
+fn rfc_3339(time: &str) -> String {
+    let mut text = time.to_owned();
+    if text.get(10..11) == Some(" ") {
+        text.replace_range(10..11, "T");
+    }
+    if let [.., b'+' | b'-', b'0'..=b'9', b'0'..=b'9', b'0'..=b'9', b'0'..=b'9'] = text.as_bytes()
+        && text.contains('T')
+    {
+        text.insert(text.len() - 2, ':');
+    }
+    text
+}
+
+/// Spreadsheets capitalise words by themselves.
+fn keywords(members: &mut Members, names: &[&str]) {
+    for name in names {
+        if let Some(Value::String(word)) = members.get_mut(*name) {
+            *word = word.to_ascii_lowercase().replace(['-', ' '], "_");
+        }
+    }
+}
+
+fn rename(members: &mut Members, from: &str, to: &str) -> Result<(), String> {
+    members.remove(from).map_or(Ok(()), |value| insert(members, to, value))
+}
+
+fn insert(members: &mut Members, name: &str, value: Value) -> Result<(), String> {
+    members.insert(name.to_owned(), value).map_or(Ok(()), |_| Err(format!("`{name}` is given twice")))
+}
+
+fn remove(members: &mut Members, names: &[&str]) {
+    members.retain(|name, _| !names.contains(&name.as_str()));
+}

@@ -1,0 +1,262 @@
+//! `charter invitation`, `forgot-password`, `reset-password`: invited users, and one-time links.
+
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::shared::common::{ConfirmArgs, LimitArgs, list, parse_username, user_name, without_user_prefix},
+    exit::{Exit, Failure, Outcome},
+    help::example,
+    output::{TableLayout, as_sent, column},
+};
+use charter_api_types::{
+    ForgotPasswordRequest, Invitation, InvitationAccept, InvitationCreate, ResetLink, ResetRequest, Secret,
+};
+use charter_events::{DisplayName, ExternalId, Slug, Timestamp};
+use reqwest::Method;
+use serde_json::Value;
+
+/// One-time links that were sent: invitations and password resets.
+const LINK: TableLayout = TableLayout {
+    columns: &[
+        column("USERNAME", "/user/username /user/id"),
+        column("UNTIL", "/expires_at"),
+        column("LINK", "/delivery"),
+    ],
+    name: "/user/username /user/id",
+    view: as_sent,
+};
+
+/// Accounts whose invitation was not accepted yet.
+const PENDING: TableLayout = TableLayout {
+    columns: &[
+        column("USERNAME", "/user/username /user/id"),
+        column("UNTIL", "/expires_at"),
+        column("EMAIL", "/letter").csv("letter"),
+    ],
+    name: "/user/username /user/id",
+    view: as_sent,
+};
+
+/// What to do with invitations.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List invited users, and whether the e-mail was sent. `charter user invite` invites one
+    Ls {
+        /// How much of the list
+        #[command(flatten)]
+        limit: LimitArgs,
+    },
+    /// Accept an invitation with its link, and choose a password
+    Accept {
+        /// Your display name [default: the one in the invitation]
+        #[arg(long, value_name = "TEXT")]
+        name: Option<DisplayName>,
+        /// The link and the password
+        #[command(flatten)]
+        link: LinkArgs,
+    },
+    /// Send an invitation again with a new link. The old link stops working
+    Resend {
+        /// Username, external id or id
+        user: String,
+    },
+    /// Withdraw an invitation: delete the account and free its names
+    Withdraw {
+        /// Username, external id or id
+        user: String,
+        /// Whether to ask
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+}
+
+/// Whom to invite.
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&["charter user invite grace --email grace@example.org --name 'Grace Hopper'"]))]
+pub(crate) struct Invite {
+    /// Username: lowercase letters, digits, `.`, `_` and `-`
+    #[arg(value_parser = parse_username)]
+    username: Slug,
+    /// E-mail address to send the invitation to. Without it, the link is printed once
+    #[arg(long)]
+    email: Option<String>,
+    /// Display name [default: the username]
+    #[arg(long, value_name = "TEXT")]
+    name: Option<DisplayName>,
+    /// Another name that the user can sign in with
+    #[arg(long, value_name = "NAME")]
+    login_name: Option<String>,
+    /// Id of the user in another system
+    #[arg(long, value_name = "ID")]
+    external_id: Option<ExternalId>,
+}
+
+/// A link, and a password. Never as an argument: other users of the machine would see it.
+#[derive(Debug, Clone, Copy, clap::Args)]
+pub(crate) struct LinkArgs {
+    /// Read the link and the new password from stdin, one on each line
+    #[arg(long)]
+    stdin: bool,
+}
+
+/// Whose password is forgotten.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Forgot {
+    /// Your username or login name [default: a prompt]
+    username: Option<String>,
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    match verb {
+        Verb::Ls { limit } => list(app, &app.client()?, "/invitations", &[], (limit, &PENDING)).await?,
+        Verb::Accept { name, link } => accept(app, name, link).await?,
+        Verb::Resend { user } => {
+            let client = app.client()?;
+            let user = without_user_prefix(&user);
+            let response = client.send(Method::POST, &route(&["invitations", user, "resend"])?).await?;
+            print_invitation(app, &response.parse()?, &response.body)?;
+        }
+        Verb::Withdraw { user, confirm } => {
+            let what = format!("withdraw the invitation of {user} and delete the account");
+            app.confirm(confirm.yes, &what, &user)?;
+            let path = route(&["invitations", without_user_prefix(&user)])?;
+            app.client()?.send(Method::DELETE, &path).await?;
+            app.out.note(&format!("The invitation of {user} is withdrawn. The account is deleted."));
+        }
+    }
+    Ok(Exit::Done)
+}
+
+/// Runs `charter user invite`.
+pub(super) async fn invite(app: &App, client: &Client, args: Invite) -> Outcome<()> {
+    let body = InvitationCreate {
+        username: args.username,
+        email: args.email,
+        display_name: args.name,
+        login_name: args.login_name,
+        external_id: args.external_id,
+    };
+    let response = client.post("/invitations", &body).await?;
+    print_invitation(app, &response.parse()?, &response.body)
+}
+
+/// Runs `charter user reset-link`.
+pub(super) async fn reset_link(app: &App, client: &Client, user: &str) -> Outcome<()> {
+    let user = user_name(client, user).await?;
+    let response = client.send(Method::POST, &route(&["users", &user, "reset-link"])?).await?;
+    let ResetLink { link, secret, expires_at, .. } = response.parse()?;
+    match (link, secret) {
+        (None, None) => {
+            let text = format!("Sent {} a link to choose a new password.", LINK.name_of(&response.body));
+            app.report(&text, &LINK, &response.body)
+        }
+        (link, secret) => print_link(
+            app,
+            &response.body,
+            (link, secret),
+            expires_at,
+            ("reset-password", "charter reset-password"),
+        ),
+    }
+}
+
+/// Prints the link if the caller has to hand it over. Otherwise it was sent by e-mail.
+fn print_invitation(app: &App, invitation: &Invitation, body: &Value) -> Outcome<()> {
+    match (invitation.link.clone(), invitation.secret.clone()) {
+        (None, None) => app.report(&format!("Sent {} an invitation.", LINK.name_of(body)), &LINK, body),
+        secrets => {
+            print_link(app, body, secrets, invitation.expires_at, ("invitation", "charter invitation accept"))
+        }
+    }
+}
+
+/// Prints a link for the caller to hand over. Without a public URL, there is only the code in it.
+fn print_link(
+    app: &App,
+    body: &Value,
+    (link, code): (Option<Secret>, Option<Secret>),
+    until: Timestamp,
+    (page, command): (&str, &str),
+) -> Outcome<()> {
+    let (what, in_browser) = match link {
+        Some(_) => ("link", "open it in a browser".to_owned()),
+        None => ("code", format!("paste it at {}/{page}", app.target()?.server)),
+    };
+    app.out.value(body, || link.or(code).map(|secret| secret.expose().to_owned()).unwrap_or_default())?;
+    let name = LINK.name_of(body);
+    app.out.note(&format!("Send {name} this {what}. It is shown once, and works once until {until}."));
+    app.out.note(&format!("They can {in_browser}, or run `{command}`."));
+    Ok(())
+}
+
+async fn accept(app: &App, name: Option<DisplayName>, link: LinkArgs) -> Outcome<()> {
+    let (secret, password) = link.read(app)?;
+    let body = InvitationAccept { secret, password, display_name: name };
+    let done = anonymous_client(app)?.post("/invitations/accept", &body).await?;
+    let user: charter_api_types::UserRef = done.parse()?;
+    let username = user.username.unwrap_or_default();
+    app.out.note(&format!("Your account is ready. Sign in with `charter login {username}`."));
+    Ok(())
+}
+
+/// Runs `charter forgot-password`.
+pub(crate) async fn forgot(app: &App, args: Forgot) -> Outcome {
+    let username = app.text_or_prompt(args.username, "Username", "USERNAME")?;
+    anonymous_client(app)?.post("/password/forgotten", &ForgotPasswordRequest { username }).await?;
+    app.out.note(
+        "If the account exists and has an e-mail address, a link to choose a new password is on its way.",
+    );
+    app.out.note("Open it in a browser, or run `charter reset-password`.");
+    Ok(Exit::Done)
+}
+
+/// Runs `charter reset-password`.
+pub(crate) async fn reset(app: &App, link: LinkArgs) -> Outcome {
+    let (secret, password) = link.read(app)?;
+    anonymous_client(app)?.post("/password/reset", &ResetRequest { secret, password }).await?;
+    app.out.note("Your password was changed and your sessions ended. Sign in with `charter login`.");
+    Ok(Exit::Done)
+}
+
+/// Creates a client without a credential.
+fn anonymous_client(app: &App) -> Outcome<Client> {
+    Client::new(app.target()?.server, None, None)
+}
+
+impl LinkArgs {
+    fn read(self, app: &App) -> Outcome<(Secret, Secret)> {
+        let given = self.stdin.then(crate::app::line_from_stdin).transpose()?;
+        let link = app.text_or_prompt(given, "The link, or the code after `#` in it", "--stdin")?;
+        let secret = code_in_link(&link);
+        if secret.is_empty() {
+            return Err(Failure::usage("the link has no code").hint("the code is the part after `#`"));
+        }
+        Ok((Secret::new(secret), app.password(self.stdin, true)?))
+    }
+}
+
+/// Returns the code in a link. What mail programs put around a link is removed.
+fn code_in_link(link: &str) -> &str {
+    let is_around = |sign: char| sign.is_whitespace() || "\"'`<>()“”„‘’«»".contains(sign);
+    link.rsplit('#').next().unwrap_or_default().trim_matches(is_around)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pasted_link_may_be_quoted() {
+        let link = "https://charter.example/invitation#chi_x";
+        for text in [
+            link.to_owned(),
+            format!("\"{link}\""),
+            format!(" <{link}> "),
+            format!("“{link}”"),
+            "'chi_x'".into(),
+        ] {
+            assert_eq!(code_in_link(&text), "chi_x", "{text}");
+        }
+        assert_eq!(code_in_link("\"\""), "");
+    }
+}

@@ -1,0 +1,20 @@
+//! The verbs under "Manage access" in `charter --help`.
+
+pub(crate) mod acl;
+pub(crate) mod agent;
+pub(crate) mod catalog;
+pub(crate) mod deploy;
+pub(crate) mod eligibility;
+pub(crate) mod escalate;
+pub(crate) mod folder;
+pub(crate) mod grant;
+pub(crate) mod group;
+mod identity;
+pub(crate) mod import;
+pub(crate) mod invitation;
+pub(crate) mod module;
+pub(crate) mod object;
+pub(crate) mod permission;
+pub(crate) mod role;
+mod sharing;
+pub(crate) mod user;

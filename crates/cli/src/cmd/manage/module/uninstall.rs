@@ -1,0 +1,105 @@
+//! `charter module uninstall`: shows the preview, asks for the name, and waits for the end.
+
+use super::{POLL_EVERY, get};
+use crate::{
+    app::App,
+    client::{ApiResponse, Client, route},
+    cmd::shared::{
+        common::{ConfirmArgs, counted},
+        table_layouts::{GRANT, OBJECT_REF},
+    },
+    exit::{Exit, Failure, Outcome},
+    output::{TableLayout, as_sent, as_table, column},
+};
+use charter_api_types::{Module, ModuleStatus, ModuleUninstall, UninstallPreview};
+use reqwest::Method;
+use serde_json::Value;
+
+const ROLE: TableLayout = TableLayout {
+    columns: &[column("ROLE", "/slug"), column("LOSES", "/removed")],
+    name: "/slug",
+    view: as_sent,
+};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// The module
+    name: String,
+    /// Don't ask the module, and leave its data folder; for a module that no longer starts
+    #[arg(long)]
+    force: bool,
+    /// Give up an unfinished uninstallation; what was deleted stays deleted
+    #[arg(long, conflicts_with = "force")]
+    abandon: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+}
+
+pub(super) async fn run(app: &App, client: &Client, args: Args) -> Outcome<()> {
+    let Args { name, force, abandon, confirm } = args;
+    let path = route(&["modules", &name, "uninstall"])?;
+    if abandon {
+        client.send(Method::DELETE, &path).await?;
+        app.out.note(&format!("Module {name} stays installed."));
+        return Ok(());
+    }
+    let response = client.get(&path, &[]).await?;
+    let preview: UninstallPreview = response.parse()?;
+    app.out.value(&response.body, || preview_text(&preview, &response))?;
+    if app.is_preview() {
+        return Ok(());
+    }
+    app.confirm(
+        confirm.yes,
+        if force { "delete all of this" } else { "delete all of this, and the module's data" },
+        &name,
+    )?;
+    client
+        .post(&path, &ModuleUninstall { name: name.clone(), policy_version: preview.policy_version, force })
+        .await?;
+    wait_for_end(client, &name).await?;
+    app.out.note(&format!("Module {name} uninstalled."));
+    Ok(())
+}
+
+fn preview_text(preview: &UninstallPreview, response: &ApiResponse) -> String {
+    let mut text = format!("At version {}, the uninstallation\n", preview.policy_version);
+    for (verb, count, noun, member, layout) in [
+        ("deletes", preview.object_count, "object", "objects", &OBJECT_REF),
+        ("ends", preview.ended_grant_count, "grant", "ended_grants", &GRANT),
+        ("takes permissions from", preview.reduced_grant_count, "grant", "reduced_grants", &GRANT),
+        ("takes permissions from", preview.role_count, "role", "roles", &ROLE),
+    ] {
+        text += &format!("- {verb} {}\n", counted(count, noun));
+        if let Some(rows) =
+            response.body.get(member).and_then(Value::as_array).filter(|rows| !rows.is_empty())
+        {
+            text.extend(as_table(layout, rows).lines().map(|line| format!("    {line}\n")));
+            text.extend((count > rows.len()).then(|| format!("    … and {} more\n", count - rows.len())));
+        }
+    }
+    text.extend(
+        preview.summary.iter().flat_map(crate::cmd::shared::summary_text::whole).map(|line| line + "\n"),
+    );
+    text
+}
+
+async fn wait_for_end(client: &Client, name: &str) -> Outcome<()> {
+    loop {
+        let module: Module = match get(client, name).await {
+            Err(failure) if failure.status == Some(404) => return Ok(()),
+            response => response?.parse()?,
+        };
+        if module.status != ModuleStatus::Uninstalling {
+            let why = module.objection.as_deref().unwrap_or("the uninstallation was abandoned");
+            return Err(Failure::new(Exit::Conflict, format!("{name} stays installed: {why}")));
+        }
+        if let Some(cause) = module.cause {
+            return Err(Failure::error(format!(
+                "the uninstallation continues once the module runs: {cause}"
+            ))
+            .hint("`--force` continues without the module, and `--abandon` gives up"));
+        }
+        tokio::time::sleep(POLL_EVERY).await;
+    }
+}

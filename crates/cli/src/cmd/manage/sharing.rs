@@ -1,0 +1,59 @@
+//! `ls --on OBJECT`: the roles, permissions, users and groups that a user who shares an object can choose from.
+
+use super::object::object_route;
+use crate::{
+    app::App,
+    client::Client,
+    cmd::shared::{
+        common::{LimitArgs, is_true},
+        table_layouts::{GROUP_REF, PERMISSION, ROLE, USER_REF},
+    },
+    exit::{Failure, Outcome},
+    output::TableLayout,
+};
+use serde_json::Value;
+
+/// For sharing which object.
+#[derive(Debug, clap::Args)]
+pub(crate) struct SharingArgs {
+    /// List what you can choose from when you share this object. Users and groups need `--search`
+    #[arg(long, value_name = "OBJECT")]
+    pub(super) on: Option<String>,
+}
+
+impl SharingArgs {
+    /// Prints the whole list at `path`, or with `--on` its part of the object's sharing options.
+    pub(crate) async fn list(
+        self,
+        app: &App,
+        client: &Client,
+        path: &str,
+        query: &[(&str, String)],
+        shown: (LimitArgs, &TableLayout),
+    ) -> Outcome<()> {
+        let (layout, is_search) = match path {
+            "/users" => (USER_REF, true),
+            "/groups" => (GROUP_REF, true),
+            "/roles" => (ROLE, false),
+            _ => (PERMISSION, false),
+        };
+        let usage = if is_search { "`--on OBJECT --search NAME`" } else { "`--on OBJECT`" };
+        let Some(object) = self.on else {
+            let listed = crate::cmd::shared::common::list(app, client, path, query, shown).await;
+            return listed.map_err(|failure| match failure.code.as_deref() {
+                Some("forbidden") => failure.hint(format!("to share an object of yours, use {usage}")),
+                _ => failure,
+            });
+        };
+        if !query.iter().map(|(name, _)| *name).eq(is_search.then_some("q")) {
+            return Err(Failure::usage(format!("use {usage}, without other filters")));
+        }
+        let options = client.get(&object_route(client, &object, &["sharing"]).await?, query).await?.body;
+        let rows = options.pointer(path).and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
+        app.out.rows(&layout, rows.get(..shown.0.limit).unwrap_or(rows))?;
+        if is_true(&options, "more") || rows.len() > shown.0.limit {
+            app.out.note("There are more matches than are shown.");
+        }
+        Ok(())
+    }
+}

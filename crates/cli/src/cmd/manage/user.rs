@@ -1,0 +1,308 @@
+//! `charter user`: manages users: people and services.
+
+use super::{
+    identity,
+    invitation::{Invite, invite, reset_link},
+    sharing::SharingArgs,
+};
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::shared::{
+        common::{
+            AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, parse_start, parse_username, user_name,
+            without_user_prefix,
+        },
+        table_layouts::{OBJECT_REF, USER},
+    },
+    exit::{Exit, Failure, Outcome},
+    help::example,
+    output::{Format, text_of},
+};
+use charter_api_types::{CredentialResetRequest, ScheduleDeletionRequest, UserCreate, UserPatch};
+use charter_events::{DisplayName, ExternalId, Slug, Timestamp, UserKind};
+use reqwest::Method;
+
+/// Person or service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Kind {
+    /// A person who signs in
+    Person,
+    /// A program that calls the API with a token
+    Service,
+}
+
+impl From<Kind> for UserKind {
+    fn from(kind: Kind) -> Self {
+        match kind {
+            Kind::Person => Self::Person,
+            Kind::Service => Self::Service,
+        }
+    }
+}
+
+/// What to do with users. A user is named by username, external id or id.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List users
+    Ls {
+        /// For sharing
+        #[command(flatten)]
+        sharing: SharingArgs,
+        /// What
+        #[command(flatten)]
+        search: SearchArgs,
+        /// Only users of this kind: `person` or `service`
+        #[arg(long, value_name = "KIND")]
+        kind: Option<String>,
+        /// Only users with this status: `active`, `invited`, `suspended`, `awaiting_deletion` or `erased`
+        #[arg(long, value_name = "STATUS")]
+        status: Option<String>,
+        /// How much of the list
+        #[command(flatten)]
+        limit: LimitArgs,
+    },
+    /// Show a user
+    Get {
+        /// Username, external id or id; `me` is you
+        user: String,
+        /// When
+        #[command(flatten)]
+        as_of: AsOfArgs,
+    },
+    /// Invite a person, who chooses a password with the link that they get
+    Invite(Invite),
+    /// Create a user, active at once (no password yet: see `reset-link`)
+    Create(Create),
+    /// Change the names, the e-mail address or the kind of a user
+    Edit(Edit),
+    /// Suspend a user. They can't sign in, and keep everything that they have
+    Suspend {
+        /// Username, external id or id
+        user: String,
+    },
+    /// Reactivate a suspended user
+    Reactivate {
+        /// Username, external id or id
+        user: String,
+    },
+    /// Set a new password for a user. It works for one sign-in, and their sessions end
+    ResetPassword {
+        /// Username, external id or id
+        user: String,
+        /// Read the password from stdin
+        #[arg(long)]
+        password_stdin: bool,
+    },
+    /// Show or change the identity that a user signs in with at an identity provider
+    Identity {
+        /// What to do with it
+        #[command(subcommand)]
+        verb: identity::Verb,
+    },
+    /// Let a user choose a new password: send a link to their e-mail address, or print it once. Their sessions end.
+    /// Not for administrators
+    ResetLink {
+        /// Username, external id or id
+        user: String,
+    },
+    /// Suspend a user, and delete the account later. `restore` cancels this
+    Rm {
+        /// Username, external id or id
+        user: String,
+        /// When to delete the account, such as `30d` or `2030-12-31` [default: after 30 days]
+        #[arg(long, value_parser = parse_start, value_name = "TIME")]
+        at: Option<Timestamp>,
+        /// Whether to ask
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+    /// Cancel the deletion of a user
+    Restore {
+        /// Username, external id or id
+        user: String,
+    },
+}
+
+/// A new user.
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&[
+    "charter user create nora --name 'Nora Novak' --email nora@example.org",
+    "charter user create deployer --kind service",
+]))]
+pub(crate) struct Create {
+    /// Username: lowercase letters, digits, `.`, `_` and `-`
+    #[arg(value_parser = parse_username)]
+    username: Slug,
+    /// Person or service
+    #[arg(long, value_enum, default_value = "person")]
+    kind: Kind,
+    /// Display name [default: the username]
+    #[arg(long, value_name = "TEXT")]
+    name: Option<DisplayName>,
+    /// E-mail address
+    #[arg(long)]
+    email: Option<String>,
+    /// Another name that the user can sign in with
+    #[arg(long)]
+    login_name: Option<String>,
+    /// Id of the user in another system
+    #[arg(long, value_name = "ID")]
+    external_id: Option<ExternalId>,
+    /// Read the first password from stdin
+    #[arg(long)]
+    password_stdin: bool,
+}
+
+/// Changes of a user. An empty text clears an optional value.
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&["charter user edit jun --name 'Jun J.' --email ''"]))]
+pub(crate) struct Edit {
+    /// Username, external id or id
+    user: String,
+    /// New username: lowercase letters, digits, `.`, `_` and `-`
+    #[arg(long, value_parser = parse_username)]
+    username: Option<Slug>,
+    /// Person or service
+    #[arg(long, value_enum)]
+    kind: Option<Kind>,
+    /// New display name
+    #[arg(long, value_name = "TEXT")]
+    name: Option<String>,
+    /// New e-mail address
+    #[arg(long)]
+    email: Option<String>,
+    /// Another name that the user can sign in with
+    #[arg(long)]
+    login_name: Option<String>,
+    /// Id of the user in another system
+    #[arg(long, value_name = "ID")]
+    external_id: Option<String>,
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let client = app.client()?;
+    match verb {
+        Verb::Ls { sharing, search, kind, status, limit } => {
+            let mut query = search.query();
+            query.extend(kind.map(|kind| ("kind", kind)));
+            query.extend(status.map(|status| ("status", status)));
+            sharing.list(app, &client, "/users", &query, (limit, &USER)).await?;
+        }
+        Verb::Get { user, as_of } => {
+            let path = route(&["users", &user_name(&client, &user).await?])?;
+            app.out.one(&USER, &client.get(&path, &as_of.query()).await?.body)?
+        }
+        Verb::Create(args) => create(app, &client, args).await?,
+        Verb::Invite(args) => invite(app, &client, args).await?,
+        Verb::Edit(args) => edit(app, &client, args).await?,
+        Verb::Suspend { user } => post_action(app, &client, &user, ("suspend", "suspended")).await?,
+        Verb::Reactivate { user } => post_action(app, &client, &user, ("reactivate", "reactivated")).await?,
+        Verb::Restore { user } => post_action(app, &client, &user, ("restore", "restored")).await?,
+        Verb::ResetPassword { user, password_stdin } => {
+            let password = app.password(password_stdin, true)?;
+            let path = route(&["users", &user_name(&client, &user).await?, "credential-reset"])?;
+            client.post(&path, &CredentialResetRequest { password }).await?;
+            app.out.note(&format!("{user} has a new password, which works for one sign-in."));
+            app.out.note("Their sessions ended. Their API tokens still work.");
+        }
+        Verb::Identity { verb } => identity::run(app, &client, verb).await?,
+        Verb::ResetLink { user } => reset_link(app, &client, &user).await?,
+        Verb::Rm { user, at, confirm } => {
+            app.confirm(confirm.yes, &format!("suspend {user} and delete the account later"), &user)?;
+            let path = route(&["users", &user_name(&client, &user).await?, "schedule-deletion"])?;
+            let response = match client.post(&path, &ScheduleDeletionRequest { erase_at: at }).await {
+                Err(failure) if failure.code.as_deref() == Some("owns_objects") => {
+                    return Err(with_owned_objects(&client, &user, failure).await);
+                }
+                response => response?,
+            };
+            let time = response.body.get("erase_at").filter(|time| !time.is_null()).map(text_of);
+            let when = time.map_or_else(|| "later".to_owned(), |time| format!("after {time}"));
+            let text = format!(
+                "{user} is suspended, and will be deleted {when}. `charter user restore {user}` cancels this."
+            );
+            app.report(&text, &USER, &response.body)?;
+        }
+    }
+    Ok(Exit::Done)
+}
+
+async fn create(app: &App, client: &Client, args: Create) -> Outcome<()> {
+    let password = args.password_stdin.then(|| app.password(true, false)).transpose()?;
+    let body = UserCreate {
+        username: args.username,
+        kind: Some(args.kind.into()),
+        display_name: args.name,
+        email: args.email,
+        login_name: args.login_name,
+        external_id: args.external_id,
+        password,
+    };
+    let response = client.post("/users", &body).await?;
+    app.report_change("User", "created", &USER, &response.body)?;
+    if body.password.is_none() && body.kind == Some(UserKind::Person) && app.out.format() == Format::Table {
+        let name = body.username;
+        app.out.note(&format!("To let them choose a password, run `charter user reset-link {name}`."));
+    }
+    Ok(())
+}
+
+async fn edit(app: &App, client: &Client, args: Edit) -> Outcome<()> {
+    let body = UserPatch {
+        username: args.username,
+        kind: args.kind.map(Into::into),
+        display_name: args.name.map(parsed).transpose()?,
+        email: args.email.map(|text| Some(text).filter(|t| !t.is_empty())),
+        login_name: args.login_name.map(|text| Some(text).filter(|t| !t.is_empty())),
+        external_id: args.external_id.map(parsed).transpose()?,
+    };
+    if body == UserPatch::default() {
+        return Err(
+            Failure::usage("nothing to change").hint("`charter user edit --help` lists what can be changed")
+        );
+    }
+    let at = route(&["users", &user_name(client, &args.user).await?])?;
+    let current = client.get(&at, &[]).await?;
+    let response = client.patch(&at, &current, &body).await?;
+    app.report_change("User", "changed", &USER, &response.body)
+}
+
+/// Parses a value. An empty text means none.
+fn parsed<T>(text: String) -> Outcome<Option<T>>
+where
+    T: std::str::FromStr,
+    T::Err: std::fmt::Display,
+{
+    if text.is_empty() {
+        Ok(None)
+    } else {
+        text.parse().map(Some).map_err(|error: T::Err| Failure::usage(error.to_string()))
+    }
+}
+
+async fn post_action(app: &App, client: &Client, user: &str, (action, done): (&str, &str)) -> Outcome<()> {
+    let user = user_name(client, user).await?;
+    let response = client.send(Method::POST, &route(&["users", &user, action])?).await?;
+    app.report_change("User", done, &USER, &response.body)
+}
+
+/// Adds to a refused deletion which objects the user owns.
+async fn with_owned_objects(client: &Client, user: &str, failure: Failure) -> Failure {
+    const LISTED_MAX: usize = 10;
+    let failure =
+        match client.list("/objects", &[("owner", without_user_prefix(user).to_owned())], LISTED_MAX).await {
+            Ok(owned) if !owned.rows.is_empty() => {
+                let names: Vec<_> = owned.rows.iter().map(|row| OBJECT_REF.name_of(row)).collect();
+                failure.hint(format!(
+                    "{user} owns {}{}",
+                    names.join(", "),
+                    if owned.has_more { " and more" } else { "" }
+                ))
+            }
+            Ok(_) | Err(_) => failure,
+        };
+    failure.hint(format!(
+        "`charter object ls --owner {user}` lists them; `charter object transfer` gives one away"
+    ))
+}

@@ -1,0 +1,11 @@
+//! The verbs under "Work without a server" in `charter --help`.
+
+pub(crate) mod accept_loss;
+pub(crate) mod bench;
+pub(crate) mod doctor;
+pub(crate) mod migrate;
+pub(crate) mod recover;
+pub(crate) mod replay;
+pub(crate) mod restore;
+pub(crate) mod test;
+pub(crate) mod verify;

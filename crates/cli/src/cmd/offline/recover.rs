@@ -1,0 +1,119 @@
+//! `charter recover-admin`: makes a user an administrator again, for a caller who controls the host. Opens the store
+//! itself, so no server may run on a data folder. The log records it as an act of the system, made with the command
+//! line.
+
+use crate::{
+    app::App,
+    cmd::shared::common::{now, parse_username},
+    exit::{Exit, Failure, Outcome, error_chain},
+};
+use charter_control::{Config, ControlPlane, IdentityError, RecoveryTarget, RequestMeta, SecretText};
+use charter_events::{DisplayName, Profile, Slug, Via};
+use charter_server::{
+    ErrorKind,
+    loss::require_no_loss,
+    schema::{OwnerArgs, bring_up_to_date},
+    store::{Access, StoreArgs, StoreLocation},
+};
+
+/// Whom to make an administrator again.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Where everything is kept
+    #[command(flatten)]
+    store: StoreArgs,
+    /// Who may change the database's schema
+    #[command(flatten)]
+    owner: OwnerArgs,
+    /// Username. An account that does not exist is created
+    #[arg(long, value_parser = parse_username)]
+    username: Slug,
+    /// Display name of a new account
+    #[arg(long, value_name = "TEXT")]
+    name: Option<DisplayName>,
+    /// Read the password from stdin. Otherwise it is in `CHARTER_PASSWORD`, or you are prompted
+    #[arg(long)]
+    password_stdin: bool,
+    /// Don't change the password of an existing account
+    #[arg(long, conflicts_with = "password_stdin")]
+    keep_password: bool,
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    let location = args.store.location()?;
+    if let StoreLocation::Folder(path) = &location
+        && !path.join("charter.db").is_file()
+    {
+        return Err(Failure::error(format!("there is no installation in `{}`", path.display()))
+            .hint("use `--data FOLDER`, or set `CHARTER_DATA`"));
+    }
+    let password = if args.keep_password { None } else { Some(app.password(args.password_stdin, true)?) };
+    bring_up_to_date(&location, &args.owner, |text| app.out.warn(text)).await?;
+    require_no_loss(&location).await?;
+    let opened = location.open(Access::Server).await.map_err(|failure| {
+        if failure.kind == ErrorKind::StoreInUse {
+            failure.hint("stop the server first, and start it again afterwards")
+        } else {
+            failure
+        }
+    })?;
+    // Only run this command: create no setup code and verify nothing in the background.
+    let config = Config::default().with(|config| {
+        config.create_setup_code = false;
+        config.engine.verify_every = None;
+    });
+    let control = ControlPlane::start(opened.store.clone(), config).await?.control;
+    let password = password.map(|p| SecretText::new(p.into_inner()));
+    let recovered = recover(app, &control, &args, password).await;
+    control.shutdown().await;
+    opened.close().await;
+    let outcome = recovered?;
+    // The server of a data folder had to be stopped.
+    let then = if location.is_shared() { "Sign in with" } else { "Start the server, then sign in with" };
+    app.out.note(&format!("{} {outcome}. {then} `charter login {}`.", args.username, args.username));
+    Ok(Exit::Done)
+}
+
+/// Makes the user an administrator, and returns the result as a text.
+async fn recover(
+    app: &App,
+    control: &ControlPlane,
+    args: &Args,
+    password: Option<SecretText>,
+) -> Outcome<&'static str> {
+    let existing = control.accounts().user_by_username(&control.policy(), args.username.as_str());
+    let was_one = existing.is_some_and(|user| control.policy().is_administrator(user, now()));
+    if let Some(user) = existing {
+        app.out.note(&format!("Found the user {} ({user}).", args.username));
+    }
+    let target = match existing {
+        Some(user) => RecoveryTarget::Existing(user),
+        None if password.is_none() => {
+            return Err(Failure::error(format!("there is no user `{}`", args.username))
+                .hint("a new account needs a password: leave out `--keep-password`"));
+        }
+        None => RecoveryTarget::New(Profile {
+            username: args.username.clone(),
+            display_name: args.name.clone(),
+            email: None,
+            login_name: None,
+            external_id: None,
+            identity: None,
+        }),
+    };
+    let meta = RequestMeta { reason: app.reason(), ..RequestMeta::new(Via::Cli) };
+    control
+        .accounts()
+        .recover_administrator(target, password, meta)
+        .await
+        .map_err(|error| refused(&error))?;
+    Ok(match existing {
+        Some(_) if was_one => "was already an administrator",
+        Some(_) => "is an administrator again",
+        None => "was created as an administrator",
+    })
+}
+
+fn refused(error: &IdentityError) -> Failure {
+    Failure::error(format!("{} ({})", error_chain(error), error.code()))
+}

@@ -1,0 +1,262 @@
+//! `charter replay as-of`: shows what was allowed at an earlier version, from the log alone.
+
+use super::{
+    counted,
+    source::{Log, LogSourceArgs},
+    tool_failure,
+};
+use crate::{
+    app::App,
+    cmd::shared::{
+        common::{now, parse_version, without_user_prefix},
+        table_layouts::EFFECTIVE,
+    },
+    exit::{Exit, Failure, Outcome},
+    output::{Format, TableLayout, as_sent, column},
+};
+use charter_api_types::{ObjectRef, ScopeRef};
+use charter_control::name_tag;
+use charter_events::{PermissionKey, Scope, UserId};
+use charter_policy::{Decision, DecisionReason, EffectiveState, Page, Policy, SubjectKind, Verdict};
+use charter_replay_tools::{
+    Progress,
+    as_of::{HistoricalPolicy, as_of, fold_to},
+};
+use charter_server::store::store_failure;
+use charter_store::AsOf;
+use serde_json::{Value, json};
+
+const ALLOWED_USER: TableLayout = TableLayout {
+    columns: &[column("USER", "/user"), column("BECAUSE", "/because"), column("GRANTS", "/grants")],
+    name: "/user",
+    view: as_sent,
+};
+
+/// Which log, when, and what of it.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Version: an offset, a time such as 2026-03-01T12:00:00Z, or how long ago, such as `12h` or `30d`
+    #[arg(value_parser = parse_version, value_name = "VERSION")]
+    at: AsOf,
+    /// Where it is
+    #[command(flatten)]
+    source: LogSourceArgs,
+    /// List what this user may do. With `--permission`, check that (exit code 0 yes, 3 no). With `--file`, use their id
+    #[arg(long)]
+    user: Option<String>,
+    /// List who has this permission, such as minecraft.server.restart
+    #[arg(long, value_name = "KEY")]
+    permission: Option<PermissionKey>,
+    /// Object as `type:id`, such as server:s1 [default: platform-wide]
+    #[arg(long, value_name = "OBJECT")]
+    object: Option<String>,
+}
+
+pub(super) async fn run(app: &App, args: Args) -> Outcome {
+    if args.object.is_some() && args.user.is_none() && args.permission.is_none() {
+        return Err(Failure::usage("`--object` needs `--user` or `--permission`"));
+    }
+    let log = args.source.open(app).await?;
+    let done = print_answer(app, &args, &log).await;
+    log.close().await;
+    done
+}
+
+async fn print_answer(app: &App, args: &Args, log: &Log) -> Outcome {
+    let bar = app.out.progress("replaying", None);
+    let historical =
+        as_of(log.store(), args.at, now(), |Progress { at, .. }| bar.set_position(at.get())).await;
+    bar.finish();
+    let historical = historical.map_err(|error| tool_failure(&error))?;
+    let head = historical.version.head;
+    if args.user.is_none() && args.permission.is_none() {
+        print_version(app, &historical)?;
+        return Ok(Exit::Done);
+    }
+    app.out.note(&format!("As of version {}, {}.", head.offset, historical.version.now));
+    let policy = &historical.policy;
+    let scope = args.object.as_deref().map_or(Ok(Scope::Global), |text| find_object(policy, text))?;
+    if let Some(key) = &args.permission
+        && policy.permission(key.as_str()).is_none()
+    {
+        return Err(Failure::error(format!("the catalog had no permission `{key}` at this version")));
+    }
+    match (&args.user, &args.permission) {
+        (Some(text), Some(key)) => {
+            let user = find_user(log, policy, text).await?;
+            print_decision(app, &policy.check(user, key, scope, historical.version.now))
+        }
+        (Some(text), None) => print_permissions(app, &historical, find_user(log, policy, text).await?, scope),
+        (None, Some(key)) => print_allowed_users(app, &historical, key, scope),
+        (None, None) => Ok(Exit::Done),
+    }
+}
+
+/// Prints the version, and how much its policy contained.
+fn print_version(app: &App, historical: &HistoricalPolicy) -> Outcome<()> {
+    let head = historical.version.head;
+    let policy = &historical.policy;
+    let digest = hex::encode(policy.digest());
+    let value = json!({
+        "log_id": head.log_id,
+        "version": head.offset,
+        "at": historical.version.now,
+        "recorded_at": head.recorded_at,
+        "hash": head.hash,
+        "state_digest": digest,
+        "users": policy.user_count(),
+        "groups": policy.group_count(),
+        "roles": policy.role_count(),
+        "objects": policy.object_count(),
+        "grants": policy.grant_count(),
+        "permissions": policy.permissions().count(),
+    });
+    app.out.value(&value, || {
+        format!(
+            "version {}  recorded {}  hash {}\nstate {digest}\n{}, {}, {}, {}, {}, {}",
+            head.offset,
+            head.recorded_at,
+            head.hash,
+            counted(policy.user_count(), "user"),
+            counted(policy.group_count(), "group"),
+            counted(policy.role_count(), "role"),
+            counted(policy.object_count(), "object"),
+            counted(policy.grant_count(), "grant"),
+            counted(policy.permissions().count(), "permission"),
+        )
+    })
+}
+
+/// Finds an object by `type:id` or `type:external_id`, as of that version.
+pub(super) fn find_object(policy: &Policy, text: &str) -> Outcome<Scope> {
+    let found = text.split_once(':').and_then(|(object_type, name)| {
+        let by_id = name
+            .parse()
+            .ok()
+            .filter(|id| policy.object(*id).is_some_and(|object| object.object_type.as_str() == object_type));
+        by_id.or_else(|| policy.object_by_external_id(object_type, name))
+    });
+    found
+        .map(Scope::Object)
+        .ok_or_else(|| Failure::error(format!("there was no object `{text}` at this version")))
+}
+
+/// Names a scope, as the first of these policies that contains it calls it.
+pub(super) fn scope_ref(states: &[&Policy], scope: Scope) -> ScopeRef {
+    let Scope::Object(id) = scope else { return ScopeRef::Global };
+    let Some((state, view)) = states.iter().find_map(|state| Some((state, state.object(id)?))) else {
+        return ScopeRef::Hidden;
+    };
+    let folders = state.ancestors(id).filter_map(|folder| state.object(folder));
+    let mut path: Vec<_> = folders.map(|folder| Some(folder.name.to_string())).collect();
+    path.reverse();
+    let object = ObjectRef {
+        id: view.id,
+        object_type: view.object_type.clone(),
+        external_id: view.external_id.map_or_else(|| view.id.to_string(), ToString::to_string),
+        name: view.name.to_string(),
+        path,
+    };
+    ScopeRef::Object { object }
+}
+
+/// Finds a user by id, by their current name, or else by the name they had at that version. Erased users have no name
+/// here either.
+pub(super) async fn find_user(log: &Log, historical: &Policy, text: &str) -> Outcome<UserId> {
+    let text = without_user_prefix(text);
+    let none = || Failure::error(format!("there was no user `{text}` at this version"));
+    if let Ok(id) = text.parse::<UserId>() {
+        return historical.user(id).map(|_| id).ok_or_else(none);
+    }
+    let Some(secrets) = log.secrets() else {
+        return Err(
+            Failure::usage("the names of users are encrypted in a file").hint("use the id of the user")
+        );
+    };
+    let key = secrets.installation_secrets().await.map_err(|error| store_failure(&error))?.tag_key;
+    let tag = name_tag(&key, text);
+    let end = log.store().head().await.map_err(|error| store_failure(&error))?;
+    let now = fold_to(log.store(), &end, |_| ()).await.map_err(|error| tool_failure(&error))?;
+    let called = |policy: &Policy| {
+        let id = policy.user_by_tag(&tag)?;
+        let profile = policy.user(id)?.profile?;
+        (profile.username == tag || profile.external_id == Some(tag)).then_some(id)
+    };
+    let by_present_name = called(&now).filter(|id| historical.user(*id).is_some());
+    let has_a_name = |id: &UserId| now.user(*id).is_some_and(|view| view.profile.is_some());
+    by_present_name.or_else(|| called(historical).filter(has_a_name)).ok_or_else(none)
+}
+
+fn print_decision(app: &App, decision: &Decision) -> Outcome {
+    let allowed = decision.allowed();
+    let value = json!({
+        "allowed": allowed,
+        "verdict": if decision.verdict == Verdict::Allow { "allow" } else { "deny" },
+        "because": reason_code(decision.because),
+        "grants": decision.grants,
+        "policy_version": decision.version,
+        "at": decision.at,
+    });
+    app.out.value(&value, || {
+        let mark = app.out.mark(if allowed { "yes" } else { "no" }, allowed);
+        format!("{mark}: {}, {}", reason_code(decision.because), counted(decision.grants.len(), "grant"))
+    })?;
+    Ok(if allowed { Exit::Done } else { Exit::Denied })
+}
+
+const fn reason_code(why: DecisionReason) -> &'static str {
+    match why {
+        DecisionReason::Administrator => "administrator",
+        DecisionReason::Grant => "grant",
+        DecisionReason::NotSet => "not_set",
+        DecisionReason::InactiveSubject => "inactive_subject",
+        DecisionReason::UnknownPermission => "unknown_permission",
+        DecisionReason::TokenTooNarrow => "token_too_narrow",
+    }
+}
+
+fn print_permissions(app: &App, historical: &HistoricalPolicy, user: UserId, scope: Scope) -> Outcome {
+    let entries = historical.policy.effective(user, scope, historical.version.now);
+    let rows: Vec<Value> = entries
+        .iter()
+        .filter(|entry| app.out.format() != Format::Table || entry.state != EffectiveState::NotSet)
+        .map(|entry| {
+            let state = match entry.state {
+                EffectiveState::Allowed => "allowed",
+                EffectiveState::Denied => "denied",
+                EffectiveState::NotSet => "not_set",
+            };
+            let decision = &entry.decision;
+            let subject = decision.subject.map(|subject| match subject {
+                SubjectKind::User => "user",
+                SubjectKind::Group => "group",
+            });
+            json!({
+                "permission": entry.key,
+                "state": state,
+                "because": reason_code(decision.because),
+                "scope": decision.scope.map(|scope| scope_ref(&[&historical.policy], scope)),
+                "subject": subject,
+                "grants": decision.grants,
+            })
+        })
+        .collect();
+    app.out.rows(&EFFECTIVE, &rows)?;
+    Ok(Exit::Done)
+}
+
+fn print_allowed_users(
+    app: &App,
+    historical: &HistoricalPolicy,
+    key: &PermissionKey,
+    scope: Scope,
+) -> Outcome {
+    let found = historical.policy.who_can(key, scope, historical.version.now, Page::ALL);
+    let row = |holder: &charter_policy::AllowedUser| {
+        let why = reason_code(holder.how.because);
+        let grants = &holder.how.grants;
+        json!({"user": holder.user, "because": why, "grants": grants})
+    };
+    app.out.rows(&ALLOWED_USER, &found.users.iter().map(row).collect::<Vec<_>>())?;
+    Ok(Exit::Done)
+}

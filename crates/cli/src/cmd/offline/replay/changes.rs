@@ -1,0 +1,331 @@
+//! `charter replay diff` and `simulate`: which users gained and lost which permissions, and what commands would do,
+//! from the log alone. Nothing is written, and the names of users stay encrypted.
+
+use super::{
+    as_of::{find_object, find_user, scope_ref},
+    counted, open_reader,
+    source::{Log, LogSourceArgs},
+    tool_failure,
+};
+use crate::{
+    app::App,
+    cmd::{
+        history::diff,
+        shared::common::{now, parse_first_version, parse_last_version, parse_version},
+    },
+    exit::{Exit, Failure, Outcome, ResultExt},
+    output::Format,
+};
+use charter_api_types::{
+    AccessChange, Change, ChangeScope, Decision, DecisionReason, ScopeRef, SubjectKind, UserRef, Verdict,
+};
+use charter_events::{PermissionKey, Scope, UserId};
+use charter_policy::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffScope, Policy};
+use charter_replay_tools::{
+    Progress, ToolError,
+    as_of::{HistoricalPolicy, as_of},
+    diff::{Comparison, diff},
+    simulate::{Simulation, read, simulate},
+};
+use charter_store::AsOf;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+
+/// A comparison on the caller's own machine may take longer than one on a server.
+const STEPS_MAX: u64 = 100_000_000;
+
+/// Which log, and what of it.
+#[derive(Debug, clap::Args)]
+pub(crate) struct DiffArgs {
+    /// Where it is
+    #[command(flatten)]
+    source: LogSourceArgs,
+    /// First version: an offset, a date, a time such as 2026-03-01T12:00:00Z, or how long ago, such as `12h` or `30d`
+    #[arg(long, value_parser = parse_first_version, value_name = "OFFSET|TIME")]
+    from: AsOf,
+    /// Second version; a date is its end in UTC [default: the end of the log]
+    #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
+    to: Option<AsOf>,
+    /// Only changes for this user. With `--file`, use their id
+    #[arg(long)]
+    user: Option<String>,
+    /// Only changes on this object, as `type:id` such as server:s1, or `global` for platform-wide ones
+    #[arg(long)]
+    object: Option<String>,
+    /// Only changes of this permission
+    #[arg(long)]
+    permission: Option<PermissionKey>,
+    /// List a change for an administrator on each object instead of once
+    #[arg(long)]
+    every_place: bool,
+    /// Fail if there are more changes than this
+    #[arg(long, default_value_t = 100_000, value_name = "ROWS")]
+    rows: usize,
+}
+
+/// Which log, when, and what to try.
+#[derive(Debug, clap::Args)]
+pub(crate) struct SimulateArgs {
+    /// Where it is
+    #[command(flatten)]
+    source: LogSourceArgs,
+    /// File with the commands, one JSON object a line, such as {"as": "01a2…", "command": "grant.issue", "subject":
+    /// "group:ops", "role": "operator", "scope": "folder:eu"}; `-` is stdin. `as` is the id of the user who gives the
+    /// command. Without it, permissions are not checked
+    commands: PathBuf,
+    /// Version: an offset, or a time such as 2026-03-01T12:00:00Z [default: the end of the log]
+    #[arg(long, value_parser = parse_version, value_name = "OFFSET|TIME")]
+    at: Option<AsOf>,
+    /// Print at most this many changes
+    #[arg(long, default_value_t = 100_000, value_name = "ROWS")]
+    rows: usize,
+}
+
+pub(super) async fn run_diff(app: &App, args: DiffArgs) -> Outcome {
+    let log = args.source.open(app).await?;
+    let done = compare(app, &args, &log).await;
+    log.close().await;
+    let Comparison { from, to, diff } = done?;
+    if let Some(bound) = diff.ended_by {
+        let what = match bound {
+            DiffBound::Rows => format!("there are more than {} changes", args.rows),
+            DiffBound::Steps => "the versions differ too much to compare them".to_owned(),
+        };
+        return Err(Failure::error(what).hint("select a part with `--user`, `--object` or `--permission`"));
+    }
+    let rows = access_changes(&from.policy, &to.policy, &diff);
+    let end = |historical: &HistoricalPolicy| {
+        let head = historical.version.head;
+        json!({"policy_version": head.offset, "at": historical.version.now, "hash": head.hash})
+    };
+    if is_text_format(app) {
+        changes::show(app, &rows)?;
+        app.out.note(&format!(
+            "{} between version {} ({}) and version {} ({}).",
+            counted(rows.len(), "change"),
+            from.version.head.offset,
+            from.version.now,
+            to.version.head.offset,
+            to.version.now
+        ));
+    } else {
+        app.out.value(&json!({"from": end(&from), "to": end(&to), "changes": rows}), String::new)?;
+    }
+    Ok(Exit::Done)
+}
+
+async fn compare(app: &App, args: &DiffArgs, log: &Log) -> Outcome<Comparison> {
+    let present = now();
+    let ends = (args.from, args.to.unwrap_or(AsOf::Time(present)));
+    // The user may be named as they are called at the head, or as they were in either version.
+    let named = match &args.user {
+        Some(text) => Some(find_user_in_versions(log, ends, text).await?),
+        None => None,
+    };
+    let filter = |from: &HistoricalPolicy, to: &HistoricalPolicy| {
+        let scope = args.object.as_deref().map(|text| {
+            if text == "global" {
+                return Ok(Scope::Global);
+            }
+            find_object(&to.policy, text).or_else(|_| find_object(&from.policy, text))
+        });
+        let key = args.permission.clone();
+        let every_place = args.every_place;
+        Ok(DiffFilter { user: named, scope: scope.transpose()?, key, every_place })
+    };
+    let bounds = DiffBounds { rows_max: args.rows, steps_max: STEPS_MAX };
+    let bar = app.out.progress("replaying", None);
+    let done = diff(log.store(), ends.0, ends.1, present, filter, bounds, |Progress { at, .. }| {
+        bar.set_position(at.get())
+    })
+    .await;
+    bar.finish();
+    done.map_err(DiffError::into_failure)
+}
+
+async fn find_user_in_versions(log: &Log, (from, to): (AsOf, AsOf), text: &str) -> Outcome<UserId> {
+    let later = as_of(log.store(), to, now(), |_| ()).await.map_err(|error| tool_failure(&error))?;
+    match find_user(log, &later.policy, text).await {
+        Ok(id) => Ok(id),
+        Err(failure) => {
+            let earlier =
+                as_of(log.store(), from, now(), |_| ()).await.map_err(|error| tool_failure(&error))?;
+            find_user(log, &earlier.policy, text).await.map_err(|_| failure)
+        }
+    }
+}
+
+/// Why a comparison failed: an error in the log, or a filter that names something unknown.
+enum DiffError {
+    Tool(ToolError),
+    Names(Failure),
+}
+
+impl DiffError {
+    fn into_failure(self) -> Failure {
+        match self {
+            Self::Tool(error) => tool_failure(&error),
+            Self::Names(failure) => failure,
+        }
+    }
+}
+
+impl From<ToolError> for DiffError {
+    fn from(error: ToolError) -> Self {
+        Self::Tool(error)
+    }
+}
+
+impl From<Failure> for DiffError {
+    fn from(failure: Failure) -> Self {
+        Self::Names(failure)
+    }
+}
+
+pub(super) async fn run_simulate(app: &App, args: SimulateArgs) -> Outcome {
+    let commands = read(open_reader(&args.commands)?.as_mut()).map_err(|error| not_commands(&error))?;
+    if commands.iter().any(|(_, line)| line.caller.is_none()) {
+        app.out.warn(
+            "The system gives the commands without `as`, so permissions are not checked. Add `\"as\": \"USER ID\"` to \
+             check them.",
+        );
+    }
+    let log = args.source.open(app).await?;
+    let version = args.at.unwrap_or_else(|| AsOf::Time(now()));
+    let bar = app.out.progress("replaying", None);
+    let historical =
+        as_of(log.store(), version, now(), |Progress { at, .. }| bar.set_position(at.get())).await;
+    bar.finish();
+    log.close().await;
+    let historical = historical.map_err(|error| tool_failure(&error))?;
+    let bounds = DiffBounds { rows_max: args.rows, steps_max: STEPS_MAX };
+    let done = simulate(&historical, &commands, bounds).map_err(|error| not_commands(&error))?;
+    show(app, &historical, &done)
+}
+
+fn not_commands(error: &ToolError) -> Failure {
+    match error {
+        ToolError::Line { line, why } => Failure::usage(format!("line {line} is not a valid command: {why}")),
+        _ => tool_failure(error),
+    }
+}
+
+fn show(app: &App, historical: &HistoricalPolicy, done: &Simulation) -> Outcome {
+    let rows = access_changes(&historical.policy, &done.after, &done.diff);
+    let complete = done.diff.ended_by.is_none();
+    let lines: Vec<Value> = done.lines.iter().map(line_json).collect::<Outcome<_>>()?;
+    if is_text_format(app) {
+        for line in &done.lines {
+            match &line.outcome {
+                Ok(events) if events.is_empty() => {
+                    app.out.line(&format!("{}: {}: changes nothing", line.line, line.command))?
+                }
+                Ok(events) => {
+                    let names: Vec<&str> = events.iter().map(|event| event.type_name()).collect();
+                    app.out.line(&format!("{}: {}: {}", line.line, line.command, names.join(", ")))?;
+                }
+                Err(refusal) => {
+                    let mark = app.out.mark("refused", false);
+                    app.out.line(&format!("{}: {}: {mark}: {refusal}", line.line, line.command))?;
+                }
+            }
+        }
+        if !rows.is_empty() {
+            app.out.line("")?;
+            changes::show(app, &rows)?;
+        }
+        if !complete {
+            app.out.warn("The list is incomplete: there are more changes.");
+        }
+        app.out
+            .note(&format!("Nothing was changed: simulated at version {}.", historical.version.head.offset));
+    } else {
+        let at = json!({"policy_version": historical.version.head.offset, "at": historical.version.now});
+        let value = json!({"at": at, "commands": lines, "changes": rows, "complete": complete});
+        app.out.value(&value, String::new)?;
+    }
+    let refused = done.lines.iter().any(|line| line.outcome.is_err());
+    Ok(if refused { Exit::Denied } else { Exit::Done })
+}
+
+fn line_json(line: &charter_replay_tools::simulate::Simulated) -> Outcome<Value> {
+    let mut value = json!({"line": line.line, "command": line.command});
+    let (name, details) = match &line.outcome {
+        Ok(events) => {
+            let events = events.iter().map(|event| {
+                let payload = event.encode().context("write an event")?;
+                let payload: Value = serde_json::from_slice(&payload).context("write an event")?;
+                Ok(json!({"type": event.type_name(), "payload": payload}))
+            });
+            ("events", Value::from(events.collect::<Outcome<Vec<Value>>>()?))
+        }
+        Err(refusal) => {
+            let code = refusal.code.as_str();
+            let field = &refusal.field;
+            let detail = &refusal.detail;
+            let missing = &refusal.missing;
+            ("refused", json!({"code": code, "field": field, "detail": detail, "missing": missing}))
+        }
+    };
+    if let Some(members) = value.as_object_mut() {
+        members.insert(name.to_owned(), details);
+    }
+    Ok(value)
+}
+
+fn is_text_format(app: &App) -> bool {
+    matches!(app.out.format(), Format::Table | Format::Name)
+}
+
+/// Converts the changes to the API's type, but without the names of users, which the log encrypts.
+fn access_changes(before: &Policy, after: &Policy, diff: &Diff) -> Vec<AccessChange> {
+    let place = |scope| scope_ref(&[after, before], scope);
+    let decision = |made: &charter_policy::Decision| Decision {
+        allowed: made.allowed(),
+        verdict: if made.allowed() { Verdict::Allow } else { Verdict::Deny },
+        reason_code: reason(made.because),
+        scope: made.scope.map(place),
+        subject: made.subject.map(|subject| match subject {
+            charter_policy::SubjectKind::User => SubjectKind::User,
+            charter_policy::SubjectKind::Group => SubjectKind::Group,
+        }),
+        grants: made.grants.to_vec(),
+        policy_version: made.version,
+        at: made.at,
+        does_not_apply: false,
+    };
+    let rows = diff.rows.iter().filter_map(|row| {
+        let scope = match row.scope {
+            DiffScope::Everywhere => ChangeScope::Everywhere,
+            DiffScope::At(scope) => match place(scope) {
+                ScopeRef::Global => ChangeScope::Global,
+                ScopeRef::Object { object } => ChangeScope::Object { object },
+                ScopeRef::Hidden => return None,
+            },
+        };
+        Some(AccessChange {
+            does_not_apply: !row.applies(before, after),
+            user: UserRef { id: row.user, username: None, display_name: None },
+            permission: row.key.clone(),
+            scope,
+            change: match row.change {
+                DiffChange::Gained => Change::Gained,
+                DiffChange::Lost => Change::Lost,
+            },
+            before: decision(&row.before),
+            after: decision(&row.after),
+        })
+    });
+    rows.collect()
+}
+
+const fn reason(why: charter_policy::DecisionReason) -> DecisionReason {
+    match why {
+        charter_policy::DecisionReason::Administrator => DecisionReason::Administrator,
+        charter_policy::DecisionReason::Grant => DecisionReason::Grant,
+        charter_policy::DecisionReason::NotSet => DecisionReason::NotSet,
+        charter_policy::DecisionReason::InactiveSubject => DecisionReason::InactiveSubject,
+        charter_policy::DecisionReason::UnknownPermission => DecisionReason::UnknownPermission,
+        charter_policy::DecisionReason::TokenTooNarrow => DecisionReason::TokenTooNarrow,
+    }
+}

@@ -1,0 +1,74 @@
+//! Prints the eligibilities in a view of who has access.
+
+use crate::{
+    app::App,
+    cmd::manage::eligibility::ELIGIBILITY,
+    exit::{Outcome, ResultExt},
+    output::{Format, as_table},
+};
+use charter_api_types::{Change, EligibilityChanges, EligibleAccess};
+use serde::Deserialize;
+use serde_json::Value;
+
+/// Returns the member `eligibilities` of a response.
+pub(crate) fn of_response(body: &Value) -> Outcome<EligibleAccess> {
+    let member = body.get("eligibilities").map(EligibleAccess::deserialize).transpose();
+    Ok(member.context("understand the server's response")?.unwrap_or_default())
+}
+
+/// Prints the eligibilities below a table of who has access. Beside data for programs, they go to stderr.
+pub(crate) fn print_below(app: &App, access: &EligibleAccess) -> Outcome<()> {
+    warn_of_unlisted(app, access.hidden, access.more);
+    if access.items.is_empty() {
+        return Ok(());
+    }
+    let text = format!("Eligible to escalate:\n{}", as_table(&ELIGIBILITY, &rows(access)?));
+    if app.out.format() == Format::Table {
+        return app.out.text(&text);
+    }
+    app.out.warn(text.trim_end());
+    Ok(())
+}
+
+/// Prints the eligibilities as the command's data.
+pub(crate) fn print_alone(app: &App, access: &EligibleAccess) -> Outcome<()> {
+    warn_of_unlisted(app, access.hidden, access.more);
+    app.out.rows(&ELIGIBILITY, &rows(access)?)
+}
+
+/// Prints what a preview says of eligibilities.
+pub(crate) fn print_changes(app: &App, changes: &EligibilityChanges) -> Outcome<()> {
+    warn_of_unlisted(app, changes.hidden, changes.more);
+    for (change, heading) in
+        [(Change::Gained, "Could get more by escalating:"), (Change::Lost, "Could get less by escalating:")]
+    {
+        let mut rows = Vec::new();
+        for item in changes.items.iter().filter(|item| item.change == change) {
+            let mut eligibility = item.eligibility.clone();
+            if let Some(member) = &item.member {
+                eligibility.subject.group = None;
+                eligibility.subject.user = Some(member.clone());
+            }
+            rows.push(serde_json::to_value(eligibility).context("write JSON")?);
+        }
+        if !rows.is_empty() {
+            app.out.text(&format!("\n{heading}\n{}", as_table(&ELIGIBILITY, &rows)))?;
+        }
+    }
+    Ok(())
+}
+
+fn rows(access: &EligibleAccess) -> Outcome<Vec<Value>> {
+    access.items.iter().map(|item| serde_json::to_value(item).context("write JSON")).collect()
+}
+
+fn warn_of_unlisted(app: &App, hidden: u64, more: u64) {
+    let counted =
+        |count: u64| if count == 1 { "1 eligibility".to_owned() } else { format!("{count} eligibilities") };
+    if hidden > 0 {
+        app.out.warn(&format!("Not shown: {} that you can't see.", counted(hidden)));
+    }
+    if more > 0 {
+        app.out.warn(&format!("Not shown: a further {}. `charter eligibility ls` lists all.", counted(more)));
+    }
+}
