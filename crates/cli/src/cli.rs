@@ -1,10 +1,9 @@
 //! The command line: every verb in one place. Only parses; each verb is implemented in its own file under `cmd`.
 
 use crate::{
-    app::{App, Globals},
+    app::Globals,
     cmd,
-    exit::{Failure, Outcome},
-    help::{ACCOUNT, ASK, HISTORY, MANAGE, OFFLINE, SERVER, SET_UP},
+    verb_groups::{ACCOUNT, ASK, HISTORY, MANAGE, OFFLINE, SERVER, SET_UP},
 };
 use clap::{Parser, Subcommand};
 
@@ -131,10 +130,10 @@ pub(crate) enum Verb {
     Password(cmd::account::login::Password),
     /// Request a link to replace a forgotten password
     #[command(display_order = ACCOUNT)]
-    ForgotPassword(cmd::manage::invitation::Forgot),
+    ForgotPassword(cmd::account::password_reset::Forgot),
     /// Choose a new password with that link
     #[command(display_order = ACCOUNT)]
-    ResetPassword(cmd::manage::invitation::LinkArgs),
+    ResetPassword(cmd::shared::links::LinkArgs),
     /// API tokens, yours or those of a service
     #[command(subcommand, display_order = ACCOUNT)]
     Token(cmd::account::token::Verb),
@@ -207,107 +206,6 @@ pub(crate) enum Verb {
     /// Generate logs for measurements
     #[command(subcommand, display_order = OFFLINE)]
     Bench(cmd::offline::bench::Verb),
-}
-
-impl Verb {
-    /// Whether all changes of this verb are requests to the server, so that they can be previewed.
-    const fn can_be_previewed(&self) -> bool {
-        matches!(
-            self,
-            Self::User(_)
-                | Self::Role(_)
-                | Self::Group(_)
-                | Self::Grant(_)
-                | Self::Object(_)
-                | Self::Folder(_)
-                | Self::Catalog(_)
-                | Self::Module(_)
-                | Self::Escalate(_)
-                | Self::Eligibility(_)
-                | Self::Agent(_)
-                | Self::Deploy(_)
-                | Self::Token(_)
-                | Self::Session(_)
-                | Self::Undo(_)
-                | Self::Password(_)
-                | Self::Invitation(_)
-        )
-    }
-}
-
-/// Runs the verb. With `--preview`, its first change ends it, and the preview is printed.
-pub(crate) async fn run(cli: Cli) -> Outcome {
-    let app = App::new(cli.globals);
-    if app.is_preview() && !cli.verb.can_be_previewed() {
-        return Err(Failure::usage("`--preview` can't show what this command does")
-            .hint("it shows changes at the server, such as those of `charter grant allow`"));
-    }
-    match dispatch(&app, cli.verb).await {
-        Err(Failure { previewed: Some(preview), .. }) => cmd::history::diff::show_preview(&app, &preview),
-        result => result,
-    }
-}
-
-async fn dispatch(app: &App, verb: Verb) -> Outcome {
-    match verb {
-        Verb::Serve(args) => cmd::host::serve::run(app, *args).await,
-        Verb::Config(verb) => cmd::host::config::run(app, verb),
-        Verb::Setup(args) => cmd::set_up::setup::run(app, args).await,
-        Verb::Migrate(args) => cmd::offline::migrate::run(app, args).await,
-        Verb::Clock(args) => cmd::host::clock::run(app, args).await,
-        Verb::Servers => cmd::host::servers::run(app).await,
-        Verb::Projections(verb) => cmd::host::projections::run(app, verb).await,
-        Verb::Replay(verb) => cmd::offline::replay::run(app, verb).await,
-        Verb::RecoverAdmin(args) => cmd::offline::recover::run(app, args).await,
-        Verb::Login(args) => cmd::account::login::login(app, args).await,
-        Verb::Logout => cmd::account::login::logout(app).await,
-        Verb::Whoami => cmd::account::login::whoami(app).await,
-        Verb::Password(args) => cmd::account::login::password(app, args).await,
-        Verb::ForgotPassword(args) => cmd::manage::invitation::forgot(app, args).await,
-        Verb::ResetPassword(args) => cmd::manage::invitation::reset(app, args).await,
-        Verb::Invitation(verb) => cmd::manage::invitation::run(app, verb).await,
-        Verb::Context(verb) => cmd::account::context::run(app, verb),
-        Verb::Check(args) => cmd::ask::decisions::check(app, args).await,
-        Verb::Why(args) => cmd::ask::why::run(app, args).await,
-        Verb::Who(args) => cmd::ask::decisions::who(app, args).await,
-        Verb::What(args) => cmd::ask::decisions::what(app, args).await,
-        Verb::Where(args) => cmd::ask::decisions::where_(app, args).await,
-        Verb::User(verb) => cmd::manage::user::run(app, verb).await,
-        Verb::Role(verb) => cmd::manage::role::run(app, verb).await,
-        Verb::Group(verb) => cmd::manage::group::run(app, verb).await,
-        Verb::Grant(verb) => cmd::manage::grant::run(app, verb).await,
-        Verb::Acl(args) => cmd::manage::acl::run(app, args).await,
-        Verb::Object(verb) => cmd::manage::object::run(app, verb).await,
-        Verb::Folder(verb) => cmd::manage::folder::run(app, verb).await,
-        Verb::Permission(verb) => cmd::manage::permission::run(app, verb).await,
-        Verb::Catalog(verb) => cmd::manage::catalog::run(app, verb).await,
-        Verb::Module(verb) => cmd::manage::module::run(app, verb).await,
-        Verb::Escalate(args) => cmd::manage::escalate::run(app, args).await,
-        Verb::Eligibility(verb) => cmd::manage::eligibility::run(app, verb).await,
-        Verb::Agent(verb) => cmd::manage::agent::run(app, verb).await,
-        Verb::Deploy(args) => cmd::manage::deploy::run(app, args).await,
-        Verb::Token(verb) => cmd::account::token::run(app, verb).await,
-        Verb::Session(verb) => cmd::account::session::run(app, verb).await,
-        Verb::Import(verb) => cmd::manage::import::run(app, verb).await,
-        Verb::Export(verb) => cmd::manage::import::export::run(app, verb).await,
-        Verb::Diff(args) => cmd::history::diff::run(app, args).await,
-        Verb::Undo(args) => cmd::history::undo::run(app, args).await,
-        Verb::Audit(args) => cmd::history::audit::run(app, args).await,
-        Verb::Events(verb) => cmd::history::events::run(app, verb).await,
-        Verb::Log(verb) => cmd::history::log::run(app, verb).await,
-        Verb::Follow(args) => cmd::history::follow::run(app, args).await,
-        Verb::Backup(args) => cmd::host::backup::run(app, args).await,
-        Verb::Restore(args) => cmd::offline::restore::run(app, args).await,
-        Verb::AcceptLoss(args) => cmd::offline::accept_loss::run(app, args).await,
-        Verb::Test(args) => cmd::offline::test::run(app, args),
-        Verb::Demo(args) => cmd::set_up::demo::run(app, args).await,
-        Verb::Bench(verb) => cmd::offline::bench::run(app, verb).await,
-        Verb::Doctor(args) => cmd::offline::doctor::run(app, args).await,
-        Verb::Verify(args) => cmd::offline::verify::run(app, args).await,
-        Verb::Completions(args) => cmd::set_up::completions::run(app, args),
-        Verb::ManPages(args) => cmd::set_up::man_pages::run(&args),
-        Verb::Version => cmd::set_up::version::run(app),
-    }
 }
 
 #[cfg(test)]

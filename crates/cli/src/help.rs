@@ -1,34 +1,16 @@
-//! How the program explains itself: the overview of its verbs, the examples, and what to type instead of a mistake.
-//! Must not know what the verbs do.
+//! How the program explains itself: the overview of its verbs, and what to type instead of a mistake. Must not know
+//! what the verbs do.
 
-use crate::cli::Cli;
+use crate::{
+    cli::Cli,
+    verb_groups::{FIRST, HEADINGS},
+};
 use charter_events::Pattern;
 use clap::{
     Arg, ArgAction, ArgMatches, Command, CommandFactory, Error,
     builder::StyledStr,
     error::{ContextKind, ContextValue, ErrorKind},
 };
-
-/// The first number of a group. Clap numbers the verbs without a group from 0.
-const FIRST: usize = 1_000;
-/// The groups of verbs in the overview, in order. Each verb names its group by `display_order`.
-pub(crate) const ASK: usize = FIRST;
-pub(crate) const MANAGE: usize = FIRST + 1;
-pub(crate) const HISTORY: usize = FIRST + 2;
-pub(crate) const ACCOUNT: usize = FIRST + 3;
-pub(crate) const SET_UP: usize = FIRST + 4;
-pub(crate) const SERVER: usize = FIRST + 5;
-pub(crate) const OFFLINE: usize = FIRST + 6;
-/// The headings of the groups.
-const HEADINGS: [&str; 7] = [
-    "Ask about access",
-    "Manage access",
-    "See and undo changes",
-    "Your account",
-    "Set up",
-    "Run a server",
-    "Work without a server",
-];
 
 /// What other programs call these verbs. The names are accepted where no other verb has them, and not shown.
 const OTHER_NAMES: [(&str, &[&str]); 7] = [
@@ -67,13 +49,6 @@ pub(crate) fn command() -> Command {
         .help_template(overview)
         // Verbs that ask for confirmation show the flag. The others accept it, so that scripts can always add it.
         .arg(yes.global(true).hide(true).help("Don't ask for confirmation"))
-}
-
-/// Formats the examples at the end of a command's help.
-pub(crate) fn example(lines: &[&str]) -> StyledStr {
-    let header = *Command::new("").get_styles().get_header();
-    let heading = if lines.len() == 1 { "Example" } else { "Examples" };
-    format!("{header}{heading}:{header:#}\n  {}", lines.join("\n  ")).into()
 }
 
 /// Lists the verbs by group.

@@ -9,10 +9,13 @@ mod command_line;
 #[cfg(test)]
 mod compat;
 mod contexts;
+mod dispatch;
+mod example;
 mod exit;
 mod help;
 mod output;
 mod variables;
+mod verb_groups;
 
 use exit::{Cause, Failure};
 use std::{process::ExitCode, time::Duration};
@@ -36,7 +39,7 @@ fn main() -> ExitCode {
         Ok(runtime) => runtime,
         Err(error) => return report(&Failure::error(format!("can't start: {error}"))),
     };
-    let result = runtime.block_on(cli::run(cli));
+    let result = runtime.block_on(dispatch::run(cli));
     // Everything that matters is done. What is left may be the lookup of a host name, which can't be cancelled.
     runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
     match result {

@@ -7,4 +7,4 @@ pub(crate) mod host;
 pub(crate) mod manage;
 pub(crate) mod offline;
 pub(crate) mod set_up;
-mod shared;
+pub(crate) mod shared;

@@ -3,8 +3,8 @@
 use crate::{
     app::App,
     contexts::{self, Context, ContextFile, Contexts},
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
     output::{TableLayout, as_sent, column},
 };
 use serde_json::{Value, json};

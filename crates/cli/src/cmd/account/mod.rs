@@ -3,5 +3,6 @@
 pub(crate) mod context;
 mod device;
 pub(crate) mod login;
+pub(crate) mod password_reset;
 pub(crate) mod session;
 pub(crate) mod token;

@@ -2,7 +2,7 @@
 
 use crate::{
     app::App,
-    cmd::shared::{common::ConfirmArgs, table_layouts::SESSION},
+    cmd::shared::{args::ConfirmArgs, table_layouts::SESSION},
     exit::{Exit, Outcome},
 };
 use reqwest::Method;

@@ -4,11 +4,11 @@ use crate::{
     app::App,
     client::{ApiResponse, route},
     cmd::shared::{
-        common::{ConfirmArgs, is_true, parse_end, without_user_prefix},
-        table_layouts::TOKEN,
+        args::ConfirmArgs, names::without_user_prefix, table_layouts::TOKEN, times::parse_end,
+        values::is_true,
     },
+    example::example,
     exit::{Exit, Outcome},
-    help::example,
 };
 use charter_api_types::{TokenIssued, TokenRequest};
 use charter_events::{DisplayName, Pattern, Timestamp};

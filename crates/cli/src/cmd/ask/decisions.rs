@@ -5,13 +5,16 @@ use crate::{
     app::App,
     client::{ApiResponse, Client},
     cmd::shared::{
-        common::{AsOfArgs, LimitArgs, counted, is_true, note_more, parse_permission, without_user_prefix},
+        args::{AsOfArgs, LimitArgs},
         eligible_access,
+        lists::note_more,
+        names::{parse_permission, without_user_prefix},
         object_names::resolve_optional,
         table_layouts::{ALLOWED_USER, EFFECTIVE, GRANT, OBJECT_REF},
+        values::{counted, is_true},
     },
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
     output::Format,
 };
 use charter_api_types::{

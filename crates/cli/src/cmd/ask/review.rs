@@ -7,10 +7,7 @@ mod print;
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::{
-        common::{AsOfArgs, without_user_prefix},
-        table_layouts,
-    },
+    cmd::shared::{args::AsOfArgs, names::without_user_prefix, table_layouts},
     exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::EffectiveRequest;

@@ -4,9 +4,12 @@ use super::decisions::{Check, explain};
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::common::{AsOfArgs, parse_permission, without_user_prefix},
+    cmd::shared::{
+        args::AsOfArgs,
+        names::{parse_permission, without_user_prefix},
+    },
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
     output::Format,
 };
 use charter_api_types::{GatewayRoute, ObjectRow, User, UserStatus};

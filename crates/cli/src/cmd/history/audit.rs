@@ -4,12 +4,15 @@ use crate::{
     app::App,
     client::Client,
     cmd::shared::{
-        common::{LimitArgs, list, parse_first_version, parse_last_version, user_name},
+        args::LimitArgs,
+        lists::list,
+        names::user_name,
         object_names::resolve_optional,
         table_layouts::AUDIT,
+        times::{parse_first_version, parse_last_version},
     },
+    example::example,
     exit::{Exit, Outcome},
-    help::example,
 };
 use charter_store::AsOf;
 

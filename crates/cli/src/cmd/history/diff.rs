@@ -1,25 +1,21 @@
-//! `charter diff`, and the output of previews: which users gain and lose which permissions.
+//! `charter diff`: which users gain and lose which permissions.
 
 use crate::{
     app::App,
-    client::Client,
     cmd::shared::{
-        common::{counted, parse_first_version, parse_last_version, user_name},
-        eligible_access,
+        names::user_name,
         object_names::resolve_optional,
         summary_text,
         table_layouts::CHANGE,
+        times::{parse_first_version, parse_last_version},
     },
-    exit::{Exit, Failure, Outcome, ResultExt},
-    help::example,
+    example::example,
+    exit::{Exit, Failure, Outcome},
     output::Format,
 };
-use charter_api_types::{
-    AccessChange, AccessSummary, Change, ChangeScope, DiffResponse, PreviewResponse, SummaryLineKind,
-};
+use charter_api_types::{AccessChange, AccessSummary, Change, ChangeScope, DiffResponse};
 use charter_events::PermissionKey;
 use charter_store::AsOf;
-use reqwest::Method;
 use serde_json::{Value, json};
 
 /// The most lines that the server sends at once.
@@ -99,50 +95,6 @@ pub(crate) fn required(summary: Option<AccessSummary>) -> Outcome<AccessSummary>
     })
 }
 
-/// Prints what a change would do.
-pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
-    if !matches!(app.out.format(), Format::Table | Format::Name) {
-        app.out.value(preview, String::new)?;
-        return Ok(Exit::Done);
-    }
-    let preview: PreviewResponse =
-        serde_json::from_value(preview.clone()).context("understand the server's response")?;
-    if preview.others_hidden {
-        app.out.warn("Other users are not named: to see the members of a group, you need `core.group.read`.");
-    }
-    if (preview.events.len() as u64) < preview.event_count {
-        app.out.warn(&format!("Only the first {} events are listed.", preview.events.len()));
-    }
-    for event in &preview.events {
-        app.out.line(&format!("{} {}", event.type_name, event.payload))?;
-    }
-    if preview.event_count > 0 {
-        app.out.line(&format!("\n{}", access_text(&preview)))?;
-    }
-    if let Some(changes) = &preview.eligibilities {
-        eligible_access::print_changes(app, changes)?;
-    }
-    for warning in &preview.warnings {
-        app.out.warn(&format!("warning: {warning}"));
-    }
-    app.out.note(&match preview.event_count {
-        0 => "This would change nothing.".to_owned(),
-        count => format!("This would append {}.", counted(count, "event")),
-    });
-    app.out.warn(&format!("Nothing was changed: this is a preview at version {}.", preview.policy_version));
-    Ok(Exit::Done)
-}
-
-/// Says who would gain and lose by a previewed change.
-pub(crate) fn access_text(preview: &PreviewResponse) -> String {
-    match &preview.summary {
-        Some(summary) => summary_text::whole(summary).join("\n"),
-        None => {
-            "The server is too old to say who gains and loses. `-o json` has the single changes.".to_owned()
-        }
-    }
-}
-
 /// Prints changes of access. Permissions with the same user, scope and reason share one row.
 pub(crate) fn show(app: &App, changes: &[AccessChange]) -> Outcome<()> {
     let rows: Vec<Value> = lines(changes);
@@ -179,37 +131,4 @@ fn lines(changes: &[AccessChange]) -> Vec<Value> {
         line
     });
     rows.collect()
-}
-
-/// Says who gains access by a deletion, because a deny ends with it.
-pub(crate) async fn warn_of_gains(app: &App, client: &Client, path: &str) -> Outcome<()> {
-    if client.is_preview() {
-        return Ok(());
-    }
-    let preview = match client.preview(Method::DELETE, path, None, None).await {
-        Ok(preview) => preview,
-        // A busy server must not keep a revocation from being tried.
-        Err(failure) if failure.status == Some(503) => {
-            app.out.warn(&format!("warning: it is not known whether a deny ends: {}", failure.message));
-            return Ok(());
-        }
-        Err(failure) => return Err(failure),
-    };
-    let Some(summary) = preview.parse::<PreviewResponse>()?.summary else {
-        app.out.warn("warning: it is not known whether a deny ends: the server is too old to say");
-        return Ok(());
-    };
-    if !summary.exact {
-        app.out.warn("warning: not everything was compared, so users may gain access because a deny ends");
-    }
-    if summary.gaining > 0 {
-        let users = counted(summary.gaining, "user");
-        let access = summary.lines.iter().filter(|line| line.kind == SummaryLineKind::Access);
-        let gains = access.filter(|line| line.change == Change::Gained).flat_map(summary_text::line);
-        let text: Vec<String> = std::iter::once(format!("warning: a deny ends, which gives {users} access"))
-            .chain(gains)
-            .collect();
-        app.out.warn(&text.join("\n"));
-    }
-    Ok(())
 }

@@ -3,7 +3,7 @@
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::{common::without_user_prefix, table_layouts::EVENT},
+    cmd::shared::{names::without_user_prefix, table_layouts::EVENT},
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
     output::Format,
 };

@@ -1,19 +1,14 @@
 //! `charter undo`: reverses a command by the commands that lead back, after showing what that would do.
 
-use super::diff::access_text;
 use crate::{
     app::App,
-    cmd::shared::common::ConfirmArgs,
+    cmd::shared::{args::ConfirmArgs, previews::preview_text},
     exit::{Exit, Outcome, ResultExt},
 };
-use charter_api_types::{PreviewResponse, UndoRequest, UndoResponse};
+use charter_api_types::{UndoRequest, UndoResponse};
 use charter_events::Offset;
 use reqwest::Method;
 use serde_json::to_value;
-use std::fmt::Write;
-
-/// The most lines of a kind that a preview shows.
-const LINES_MAX: usize = 20;
 
 /// Which command to take back.
 #[derive(Debug, clap::Args)]
@@ -57,63 +52,9 @@ fn range(first: Offset, last: Offset) -> String {
     if first == last { format!("event {first}") } else { format!("events {first} to {last}") }
 }
 
-/// Describes what a change would do.
-pub(crate) fn preview_text(preview: &PreviewResponse) -> String {
-    let mut text = String::from("This would append:\n");
-    let mut kinds: Vec<(&str, usize)> = Vec::new();
-    for event in &preview.events {
-        match kinds.last_mut() {
-            Some((kind, count)) if *kind == event.type_name => *count += 1,
-            _ => kinds.push((&event.type_name, 1)),
-        }
-    }
-    let lines = kinds.iter().map(|(kind, count)| match count {
-        1 => format!("  {kind}"),
-        more => format!("  {kind}, {more} times"),
-    });
-    append_lines(&mut text, lines);
-    let unlisted = preview.event_count.saturating_sub(preview.events.len() as u64);
-    text.extend((unlisted > 0).then(|| format!("  … and {unlisted} more events\n")));
-    text + &access_text(preview)
-}
-
-/// Appends the first lines, and how many are left out.
-fn append_lines(text: &mut String, lines: impl ExactSizeIterator<Item = String>) {
-    let left_out = lines.len().saturating_sub(LINES_MAX);
-    for line in lines.take(LINES_MAX) {
-        text.push_str(&line);
-        text.push('\n');
-    }
-    if left_out > 0 {
-        // Writing to a string never fails.
-        let _ = writeln!(text, "  … and {left_out} more");
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
-
-    fn preview(events: &[&str], event_count: usize) -> PreviewResponse {
-        let event = |name: &&str| json!({"type": name, "schema": 1, "payload": {}});
-        serde_json::from_value(json!({
-            "policy_version": 9, "at": "2026-03-01T12:00:00Z", "complete": true, "event_count": event_count,
-            "events": events.iter().map(event).collect::<Vec<_>>(), "changes": [],
-            "summary": charter_api_types::AccessSummary::default(),
-        }))
-        .unwrap()
-    }
-
-    #[test]
-    fn preview_counts_repeated_events_and_limits_lines() {
-        let text = preview_text(&preview(&["group.created", "group.member_added", "group.member_added"], 3));
-        let expected = "This would append:\n  group.created\n  group.member_added, 2 times\n\
-                        No user gains or loses access.";
-        assert_eq!(text, expected);
-        let text = preview_text(&preview(&["grant.issued", "grant.revoked"].repeat(30), 65));
-        assert!(text.contains("… and 40 more\n  … and 5 more events"), "{text}");
-    }
 
     #[test]
     fn offset_must_be_a_whole_number() {

@@ -2,7 +2,7 @@
 
 use crate::{
     app::App,
-    cmd::{history::undo::preview_text, shared::common::ConfirmArgs},
+    cmd::shared::{args::ConfirmArgs, previews::preview_text},
     exit::{Exit, Outcome},
 };
 use charter_api_types::{ClockState, PreviewResponse};

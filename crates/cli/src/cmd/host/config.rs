@@ -3,7 +3,7 @@
 
 use crate::{
     app::App,
-    cmd::shared::common::counted,
+    cmd::shared::values::counted,
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
 };

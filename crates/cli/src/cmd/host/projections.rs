@@ -3,9 +3,9 @@
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::common::ConfirmArgs,
+    cmd::shared::args::ConfirmArgs,
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
     output::{Progress, TableLayout, as_sent, column},
 };
 use charter_api_types::{Operation, Projection, RebuildRequest, SkipRequest};

@@ -3,9 +3,9 @@
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::common::{ConfirmArgs, parse_end},
+    cmd::shared::{args::ConfirmArgs, times::parse_end},
+    example::example,
     exit::{Exit, Outcome},
-    help::example,
     output::{TableLayout, column},
 };
 use charter_api_types::{Agent, AgentEnrollment, AgentStatus, BootstrapTokenIssued};

@@ -3,7 +3,7 @@
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::common::{counted, read_document},
+    cmd::shared::{args::ConfirmArgs, documents::read_document, values::counted},
     exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::{CatalogApplied, CatalogDocument};
@@ -26,7 +26,7 @@ pub(crate) enum Verb {
         /// The namespace
         namespace: String,
         #[command(flatten)]
-        confirm: crate::cmd::shared::common::ConfirmArgs,
+        confirm: ConfirmArgs,
     },
 }
 

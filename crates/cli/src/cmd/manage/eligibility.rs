@@ -5,73 +5,17 @@ use crate::{
     app::App,
     client::{Client, route},
     cmd::shared::{
-        common::{ConfirmArgs, LimitArgs, counted, list},
+        args::{ConfirmArgs, LimitArgs},
+        eligibility_layouts::{ELIGIBILITY, rules_text},
+        lists::list,
         object_names::resolve_optional,
     },
+    example::example,
     exit::{Exit, Outcome},
-    help::example,
-    output::{TableLayout, column, text_of},
 };
 use charter_api_types::{Eligibility, EligibilityCreate, EscalationRules};
-use charter_events::duration_text;
 use charter_server::input::parse_seconds;
 use reqwest::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
-use std::borrow::Cow;
-
-pub(super) const ELIGIBILITY: TableLayout = TableLayout {
-    columns: &[
-        column("ELIGIBILITY", "/id"),
-        column("WHO", "/who"),
-        column("ROLE", "/role"),
-        column("ON", "/scope"),
-        column("RULES", "/rules"),
-    ],
-    name: "/id",
-    view: in_words,
-};
-pub(super) const TARGET: TableLayout = TableLayout {
-    columns: &[column("ROLE", "/role"), column("ON", "/scope"), column("RULES", "/rules")],
-    name: "/role",
-    view: in_words,
-};
-
-fn in_words(row: &Value) -> Cow<'_, Value> {
-    let Ok(Eligibility { id, subject, role, scope, rules, ended_for, .. }) = Eligibility::deserialize(row)
-    else {
-        return Cow::Borrowed(row);
-    };
-    let user =
-        subject.user.map(|user| format!("user:{}", user.username.unwrap_or_else(|| user.id.to_string())));
-    let who = subject.group.map(|group| format!("group:{}", group.slug)).or(user);
-    let mut rules = rules_text(&rules);
-    if let Some(giver) = ended_for {
-        let name = giver.username.unwrap_or_else(|| giver.id.to_string());
-        rules.push_str(&format!("; not for {name}, who gave it and lost the role"));
-    }
-    Cow::Owned(json!({"id": id, "who": who, "role": role, "scope": scope, "rules": rules}))
-}
-
-pub(super) fn rules_text(rules: &EscalationRules) -> String {
-    let set = |number: u32| Some(number).filter(|number| *number > 0);
-    let approvals = rules.approvals.unwrap_or_default();
-    let parts = [
-        rules.break_glass.then(|| "break-glass".to_owned()),
-        rules.max_seconds.map(|seconds| format!("up to {}", duration_text(seconds))),
-        rules.approvers.as_ref().map(|group| match approvals {
-            0 => format!("overseen by {group}"),
-            count => format!("{} from {group}", counted(count, "approval")),
-        }),
-        rules.denials.filter(|count| *count > 1).map(|count| format!("{count} denials end it")),
-        set(rules.activation_seconds).map(|seconds| format!("activation within {}", duration_text(seconds))),
-        rules.ticket_required.then(|| "a ticket".to_owned()),
-        rules.reason_pattern.as_ref().map(|pattern| format!("a reason with `{pattern}`")),
-        set(rules.cooldown_seconds).map(|seconds| format!("cool-down {}", duration_text(seconds))),
-        set(rules.extensions).map(|count| counted(count, "extension")),
-    ];
-    text_of(&parts.into_iter().flatten().collect::<Vec<_>>().join(", ").into())
-}
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {

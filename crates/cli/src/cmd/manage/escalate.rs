@@ -1,12 +1,16 @@
 //! `charter escalate`: takes a role for a time, and acts on escalations.
 
-use super::eligibility::{TARGET, rules_text};
 use crate::{
     app::App,
     client::{ApiResponse, Client, route},
-    cmd::shared::common::{LimitArgs, list, user_name},
+    cmd::shared::{
+        args::LimitArgs,
+        eligibility_layouts::{TARGET, rules_text},
+        lists::list,
+        names::user_name,
+    },
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
     output::{TableLayout, column, text_of},
 };
 use charter_api_types::{

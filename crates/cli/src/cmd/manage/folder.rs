@@ -3,9 +3,9 @@
 use super::object;
 use crate::{
     app::App,
-    cmd::shared::common::{AsOfArgs, LimitArgs},
+    cmd::shared::args::{AsOfArgs, ConfirmArgs, LimitArgs},
+    example::example,
     exit::{Exit, Outcome},
-    help::example,
 };
 use charter_events::DisplayName;
 
@@ -62,7 +62,7 @@ pub(crate) enum Verb {
         folder: String,
         /// Whether to ask
         #[command(flatten)]
-        confirm: crate::cmd::shared::common::ConfirmArgs,
+        confirm: ConfirmArgs,
     },
 }
 

@@ -3,19 +3,18 @@
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::{
-        history::diff::warn_of_gains,
-        shared::{
-            common::{
-                AsOfArgs, ConfirmArgs, LimitArgs, is_true, list, parse_end, parse_permission, parse_start,
-                user_name, without_user_prefix,
-            },
-            object_names::resolve_optional,
-            table_layouts::{GRANT, grant_in_words},
-        },
+    cmd::shared::{
+        args::{AsOfArgs, ConfirmArgs, LimitArgs},
+        lists::list,
+        names::{parse_permission, user_name, without_user_prefix},
+        object_names::resolve_optional,
+        previews::warn_of_gains,
+        table_layouts::{GRANT, grant_in_words},
+        times::{parse_end, parse_start},
+        values::is_true,
     },
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
     output::{Format, text_of},
 };
 use charter_api_types::GrantCreate;

@@ -4,15 +4,15 @@ use super::sharing::SharingArgs;
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::{
-        history::diff::warn_of_gains,
-        shared::{
-            common::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, list, user_name},
-            table_layouts::{GROUP, USER_REF},
-        },
+    cmd::shared::{
+        args::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs},
+        lists::list,
+        names::user_name,
+        previews::warn_of_gains,
+        table_layouts::{GROUP, USER_REF},
     },
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
 };
 use charter_api_types::{GroupCreate, GroupPatch};
 use charter_events::{DisplayName, Slug};

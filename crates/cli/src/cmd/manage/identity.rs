@@ -4,11 +4,12 @@ use crate::{
     app::App,
     client::{Client, route},
     cmd::shared::{
-        common::{ConfirmArgs, user_name, without_user_prefix},
+        args::ConfirmArgs,
+        names::{user_name, without_user_prefix},
         table_layouts::{IDENTITY, USER},
     },
+    example::example,
     exit::Outcome,
-    help::example,
 };
 use charter_events::{IssuedSubject, Issuer};
 use charter_http::dto;

@@ -1,16 +1,19 @@
-//! `charter invitation`, `forgot-password`, `reset-password`: invited users, and one-time links.
+//! `charter invitation`: invited users, and the one-time links that administrators issue.
 
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::common::{ConfirmArgs, LimitArgs, list, parse_username, user_name, without_user_prefix},
-    exit::{Exit, Failure, Outcome},
-    help::example,
+    cmd::shared::{
+        args::{ConfirmArgs, LimitArgs},
+        links::{LinkArgs, anonymous_client},
+        lists::list,
+        names::{parse_username, user_name, without_user_prefix},
+    },
+    example::example,
+    exit::{Exit, Outcome},
     output::{TableLayout, as_sent, column},
 };
-use charter_api_types::{
-    ForgotPasswordRequest, Invitation, InvitationAccept, InvitationCreate, ResetLink, ResetRequest, Secret,
-};
+use charter_api_types::{Invitation, InvitationAccept, InvitationCreate, ResetLink, Secret};
 use charter_events::{DisplayName, ExternalId, Slug, Timestamp};
 use reqwest::Method;
 use serde_json::Value;
@@ -89,21 +92,6 @@ pub(crate) struct Invite {
     /// Id of the user in another system
     #[arg(long, value_name = "ID")]
     external_id: Option<ExternalId>,
-}
-
-/// A link, and a password. Never as an argument: other users of the machine would see it.
-#[derive(Debug, Clone, Copy, clap::Args)]
-pub(crate) struct LinkArgs {
-    /// Read the link and the new password from stdin, one on each line
-    #[arg(long)]
-    stdin: bool,
-}
-
-/// Whose password is forgotten.
-#[derive(Debug, clap::Args)]
-pub(crate) struct Forgot {
-    /// Your username or login name [default: a prompt]
-    username: Option<String>,
 }
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
@@ -197,66 +185,4 @@ async fn accept(app: &App, name: Option<DisplayName>, link: LinkArgs) -> Outcome
     let username = user.username.unwrap_or_default();
     app.out.note(&format!("Your account is ready. Sign in with `charter login {username}`."));
     Ok(())
-}
-
-/// Runs `charter forgot-password`.
-pub(crate) async fn forgot(app: &App, args: Forgot) -> Outcome {
-    let username = app.text_or_prompt(args.username, "Username", "USERNAME")?;
-    anonymous_client(app)?.post("/password/forgotten", &ForgotPasswordRequest { username }).await?;
-    app.out.note(
-        "If the account exists and has an e-mail address, a link to choose a new password is on its way.",
-    );
-    app.out.note("Open it in a browser, or run `charter reset-password`.");
-    Ok(Exit::Done)
-}
-
-/// Runs `charter reset-password`.
-pub(crate) async fn reset(app: &App, link: LinkArgs) -> Outcome {
-    let (secret, password) = link.read(app)?;
-    anonymous_client(app)?.post("/password/reset", &ResetRequest { secret, password }).await?;
-    app.out.note("Your password was changed and your sessions ended. Sign in with `charter login`.");
-    Ok(Exit::Done)
-}
-
-/// Creates a client without a credential.
-fn anonymous_client(app: &App) -> Outcome<Client> {
-    Client::new(app.target()?.server, None, None)
-}
-
-impl LinkArgs {
-    fn read(self, app: &App) -> Outcome<(Secret, Secret)> {
-        let given = self.stdin.then(crate::app::line_from_stdin).transpose()?;
-        let link = app.text_or_prompt(given, "The link, or the code after `#` in it", "--stdin")?;
-        let secret = code_in_link(&link);
-        if secret.is_empty() {
-            return Err(Failure::usage("the link has no code").hint("the code is the part after `#`"));
-        }
-        Ok((Secret::new(secret), app.password(self.stdin, true)?))
-    }
-}
-
-/// Returns the code in a link. What mail programs put around a link is removed.
-fn code_in_link(link: &str) -> &str {
-    let is_around = |sign: char| sign.is_whitespace() || "\"'`<>()“”„‘’«»".contains(sign);
-    link.rsplit('#').next().unwrap_or_default().trim_matches(is_around)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn pasted_link_may_be_quoted() {
-        let link = "https://charter.example/invitation#chi_x";
-        for text in [
-            link.to_owned(),
-            format!("\"{link}\""),
-            format!(" <{link}> "),
-            format!("“{link}”"),
-            "'chi_x'".into(),
-        ] {
-            assert_eq!(code_in_link(&text), "chi_x", "{text}");
-        }
-        assert_eq!(code_in_link("\"\""), "");
-    }
 }

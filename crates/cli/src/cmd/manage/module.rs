@@ -6,9 +6,9 @@ mod uninstall;
 use crate::{
     app::App,
     client::{ApiResponse, Client, route},
-    cmd::{history::undo::preview_text, shared::common::ConfirmArgs},
+    cmd::shared::{args::ConfirmArgs, previews::preview_text},
+    example::example,
     exit::{Exit, Failure, Outcome, ResultExt},
-    help::example,
     output::{TableLayout, as_sent, column},
 };
 use charter_api_types::{Module, ModuleStatus, PreviewResponse};

@@ -4,12 +4,16 @@ use crate::{
     app::App,
     client::{Client, route},
     cmd::shared::{
-        common::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, counted, is_true, list, user_name},
+        args::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs},
+        eligible_access,
+        lists::list,
+        names::user_name,
         object_names::{named_in, resolve, resolve_optional},
         table_layouts::{GRANT, OBJECT},
+        values::{counted, is_true},
     },
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
 };
 use charter_api_types::{InheritanceRequest, MoveRequest, ObjectCreate, ObjectPatch, TransferRequest};
 use charter_events::{DisplayName, ExternalId, ObjectType};
@@ -290,7 +294,7 @@ async fn access(app: &App, client: &Client, object: &str, as_of: AsOfArgs) -> Ou
     if app.out.format() != crate::output::Format::Table {
         return app.out.value(&body, String::new);
     }
-    let eligibilities = crate::cmd::shared::eligible_access::of_response(&body)?;
+    let eligibilities = eligible_access::of_response(&body)?;
     let mut lists =
         [("Grants on the object", "own", Vec::new()), ("Grants from above", "inherited", Vec::new())];
     loop {
@@ -304,7 +308,7 @@ async fn access(app: &App, client: &Client, object: &str, as_of: AsOfArgs) -> Ou
         app.out.line(&format!("{heading}:"))?;
         app.out.rows(&GRANT, grants)?;
     }
-    crate::cmd::shared::eligible_access::print_below(app, &eligibilities)?;
+    eligible_access::print_below(app, &eligibilities)?;
     match body.get("hidden_grants").and_then(Value::as_u64) {
         Some(hidden @ 1..) => {
             app.out.line(&format!("From above: {} you can't see.", counted(hidden, "grant")))

@@ -5,7 +5,7 @@ use crate::{
     app::App,
     client::Client,
     cmd::shared::{
-        common::LimitArgs,
+        args::LimitArgs,
         table_layouts::{OBJECT_TYPE, PERMISSION},
     },
     exit::{Exit, Failure, Outcome},

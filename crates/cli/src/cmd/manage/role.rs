@@ -5,11 +5,12 @@ use crate::{
     app::App,
     client::route,
     cmd::shared::{
-        common::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, parse_permission},
+        args::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs},
+        names::parse_permission,
         table_layouts::ROLE,
     },
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
 };
 use charter_api_types::{Role, RoleCreate, RolePatch};
 use charter_events::{DisplayName, Pattern, RoleScope, Slug};

@@ -5,8 +5,10 @@ use crate::{
     app::App,
     client::Client,
     cmd::shared::{
-        common::{LimitArgs, is_true},
+        args::LimitArgs,
+        lists,
         table_layouts::{GROUP_REF, PERMISSION, ROLE, USER_REF},
+        values::is_true,
     },
     exit::{Failure, Outcome},
     output::TableLayout,
@@ -39,7 +41,7 @@ impl SharingArgs {
         };
         let usage = if is_search { "`--on OBJECT --search NAME`" } else { "`--on OBJECT`" };
         let Some(object) = self.on else {
-            let listed = crate::cmd::shared::common::list(app, client, path, query, shown).await;
+            let listed = lists::list(app, client, path, query, shown).await;
             return listed.map_err(|failure| match failure.code.as_deref() {
                 Some("forbidden") => failure.hint(format!("to share an object of yours, use {usage}")),
                 _ => failure,

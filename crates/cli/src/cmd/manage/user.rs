@@ -9,14 +9,13 @@ use crate::{
     app::App,
     client::{Client, route},
     cmd::shared::{
-        common::{
-            AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs, parse_start, parse_username, user_name,
-            without_user_prefix,
-        },
+        args::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs},
+        names::{parse_username, user_name, without_user_prefix},
         table_layouts::{OBJECT_REF, USER},
+        times::parse_start,
     },
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
     output::{Format, text_of},
 };
 use charter_api_types::{CredentialResetRequest, ScheduleDeletionRequest, UserCreate, UserPatch};

@@ -3,8 +3,8 @@
 
 use crate::{
     app::App,
+    example::example,
     exit::{Exit, Failure, Outcome, ResultExt},
-    help::example,
     output::Progress,
 };
 use charter_events::{Actor, CommandId, CommandMeta, Event, EventMeta, Offset, Via};

@@ -4,7 +4,7 @@
 
 use crate::{
     app::App,
-    cmd::shared::common::now,
+    cmd::shared::times::now,
     exit::{Exit, Failure, Outcome, error_chain},
     output::{TableLayout, as_sent, column},
 };

@@ -4,7 +4,7 @@
 
 use crate::{
     app::App,
-    cmd::shared::common::{now, parse_username},
+    cmd::shared::{names::parse_username, times::now},
     exit::{Exit, Failure, Outcome, error_chain},
 };
 use charter_control::{Config, ControlPlane, IdentityError, RecoveryTarget, RequestMeta, SecretText};

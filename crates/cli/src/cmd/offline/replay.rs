@@ -13,9 +13,9 @@ mod verify;
 
 use crate::{
     app::App,
-    cmd::shared::common::{counted, now},
+    cmd::shared::{times::now, values::counted},
+    example::example,
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
-    help::example,
 };
 use charter_events::Head;
 use charter_replay_tools::{

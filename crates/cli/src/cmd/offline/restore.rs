@@ -5,7 +5,7 @@ use crate::{
     app::App,
     cmd::{
         host::backup::{open_verified, read_keys_file},
-        shared::common::now,
+        shared::times::now,
     },
     exit::{Exit, Failure, Outcome, error_chain},
 };

@@ -3,7 +3,7 @@
 
 use crate::{
     app::App,
-    cmd::shared::common::{counted, read_text},
+    cmd::shared::{documents::read_text, values::counted},
     exit::{Exit, Failure, Outcome},
     output::Format as Output,
 };

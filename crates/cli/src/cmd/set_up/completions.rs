@@ -2,10 +2,9 @@
 
 use crate::{
     app::App,
-    cli::Cli,
     exit::{Exit, Outcome},
 };
-use clap::CommandFactory;
+use clap::Command;
 
 /// Which shell.
 #[derive(Debug, clap::Args)]
@@ -14,9 +13,9 @@ pub(crate) struct Args {
     shell: clap_complete::Shell,
 }
 
-pub(crate) fn run(app: &App, args: Args) -> Outcome {
+pub(crate) fn run(app: &App, args: Args, mut command: Command) -> Outcome {
     let mut script = Vec::new();
-    clap_complete::generate(args.shell, &mut Cli::command(), "charter", &mut script);
+    clap_complete::generate(args.shell, &mut command, "charter", &mut script);
     app.out.text(&String::from_utf8_lossy(&script))?;
     Ok(Exit::Done)
 }

@@ -5,7 +5,7 @@ use super::demo_company;
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::{manage::catalog, shared::common::parse_end},
+    cmd::{manage::catalog, shared::times::parse_end},
     exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::{

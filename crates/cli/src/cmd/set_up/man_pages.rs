@@ -1,6 +1,7 @@
 //! `charter man-pages`: writes a manual page for each command, for packages.
 
 use crate::exit::{Exit, Outcome, ResultExt};
+use clap::Command;
 use std::path::PathBuf;
 
 /// Where to write.
@@ -10,9 +11,9 @@ pub(crate) struct Args {
     folder: PathBuf,
 }
 
-pub(crate) fn run(args: &Args) -> Outcome {
+pub(crate) fn run(args: &Args, command: Command) -> Outcome {
     std::fs::create_dir_all(&args.folder)
-        .and_then(|()| clap_mangen::generate_to(crate::help::command(), &args.folder))
+        .and_then(|()| clap_mangen::generate_to(command, &args.folder))
         .context(format_args!("write to `{}`", args.folder.display()))?;
     Ok(Exit::Done)
 }

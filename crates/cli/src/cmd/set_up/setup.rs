@@ -3,7 +3,7 @@
 use crate::{
     app::App,
     client::Client,
-    cmd::{account::login::sign_in, shared::common::parse_username},
+    cmd::{account::login::sign_in, shared::names::parse_username},
     exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::{Secret, SetupRequest, SetupState};

@@ -1,8 +1,8 @@
 //! Prints the eligibilities in a view of who has access.
 
+use super::eligibility_layouts::ELIGIBILITY;
 use crate::{
     app::App,
-    cmd::manage::eligibility::ELIGIBILITY,
     exit::{Outcome, ResultExt},
     output::{Format, as_table},
 };

@@ -1,6 +1,6 @@
 //! Says the summary of a difference in words: who gains and loses what, where, when, and through which grants.
 
-use super::common::counted;
+use super::values::counted;
 use charter_api_types::{
     AccessSummary, Change, CountedUsers, Grant, ScopeRef, SummaryCause, SummaryCauseKind, SummaryException,
     SummaryExtent, SummaryLine, SummaryLineKind, SummaryPlace, UserRef,

@@ -1,6 +1,6 @@
 //! How each kind of resource is shown in tables, and by which name other commands take it.
 
-use super::common::is_true;
+use super::values::is_true;
 use crate::output::{TableLayout, as_sent, column, text_of};
 use serde_json::{Value, json};
 use std::borrow::Cow;

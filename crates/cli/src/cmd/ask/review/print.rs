@@ -3,9 +3,9 @@
 use super::Report;
 use crate::{
     app::App,
-    cmd::{
-        manage::eligibility::ELIGIBILITY,
-        shared::table_layouts::{self, effective_in_words, grant_in_words},
+    cmd::shared::{
+        eligibility_layouts::ELIGIBILITY,
+        table_layouts::{self, effective_in_words, grant_in_words},
     },
     exit::Outcome,
     output::{Format, TableLayout, as_sent, as_table, column, text_of},

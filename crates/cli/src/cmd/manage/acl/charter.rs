@@ -2,7 +2,7 @@
 
 use crate::{
     client::Client,
-    cmd::shared::{common::read_text, summary_text},
+    cmd::shared::{documents::read_text, summary_text},
     exit::{Failure, Outcome},
 };
 use charter_acl_charter::{CharterTarget, Mapping, Narrator};

@@ -3,7 +3,7 @@
 use super::to_failure;
 use crate::{
     app::App,
-    cmd::shared::common::read_text,
+    cmd::shared::documents::read_text,
     exit::{Exit, Failure, Outcome, ResultExt},
 };
 use charter_acl::{FILE_BYTES_MAX, Plan, Set};

@@ -8,8 +8,8 @@ mod windows;
 
 use crate::{
     app::App,
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
 };
 use charter_acl::{Error, Notation, Plan, Pulled, Set, Target, some_of};
 use std::path::PathBuf;

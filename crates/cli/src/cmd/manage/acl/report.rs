@@ -3,7 +3,7 @@
 use super::charter;
 use crate::{
     app::App,
-    cmd::shared::common::counted,
+    cmd::shared::values::counted,
     exit::{Outcome, ResultExt},
     output::{Format, TableLayout, as_sent, column},
 };

@@ -7,8 +7,8 @@ mod wait;
 use crate::{
     app::App,
     client::{ApiResponse, Client},
+    example::example,
     exit::{Exit, Failure, Outcome, ResultExt},
-    help::example,
 };
 use charter_api_types::{DeployRequest, DeployResult, RollbackRequest};
 use charter_deploy_bucket::AppName;

@@ -3,7 +3,7 @@
 use crate::{
     app::App,
     client::Client,
-    cmd::shared::common::{LimitArgs, list},
+    cmd::shared::{args::LimitArgs, lists::list},
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, as_table, column, text_of},
 };

@@ -6,10 +6,10 @@ use crate::{
     client::{Client, route},
     cmd::{
         manage::grant::note_hidden_grants,
-        shared::{common::is_true, table_layouts::USER_REF},
+        shared::{table_layouts::USER_REF, values::is_true},
     },
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
     output::{Format, Out, TableLayout, as_sent, column},
 };
 use serde_json::{Map, Value};

@@ -3,7 +3,7 @@
 
 use super::ImportKind;
 use crate::{
-    cmd::shared::common::read_document,
+    cmd::shared::documents::read_document,
     exit::{Failure, Outcome},
 };
 use charter_import_files::{InvalidFile, LINES_MAX, RawLine, read_csv, read_json};

@@ -13,8 +13,8 @@ mod users;
 use crate::{
     app::App,
     client::{ApiResponse, Client},
+    example::example,
     exit::{Exit, Failure, Outcome},
-    help::example,
 };
 use charter_import_files::Columns;
 use file::{FileFormat, Line};

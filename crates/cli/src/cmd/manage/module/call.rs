@@ -2,7 +2,7 @@
 
 use crate::{
     client::{Client, route},
-    cmd::shared::common::read_document,
+    cmd::shared::documents::read_document,
     exit::{Failure, Outcome},
 };
 use reqwest::header::CONTENT_TYPE;

@@ -5,8 +5,9 @@ use crate::{
     app::App,
     client::{ApiResponse, Client, route},
     cmd::shared::{
-        common::{ConfirmArgs, counted},
+        args::ConfirmArgs,
         table_layouts::{GRANT, OBJECT_REF},
+        values::counted,
     },
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, as_table, column},

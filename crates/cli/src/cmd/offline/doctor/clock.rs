@@ -1,6 +1,6 @@
 //! Compares the clocks with each other and with the log.
 
-use crate::{cmd::shared::common::now, exit::error_chain};
+use crate::{cmd::shared::times::now, exit::error_chain};
 use charter_control::{CLOCK_TOLERANCE_MICROS, JUMP_MICROS_MAX, erasures};
 use charter_events::Timestamp;
 use charter_policy::Policy;

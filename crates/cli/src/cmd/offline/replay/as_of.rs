@@ -8,8 +8,9 @@ use super::{
 use crate::{
     app::App,
     cmd::shared::{
-        common::{now, parse_version, without_user_prefix},
+        names::without_user_prefix,
         table_layouts::EFFECTIVE,
+        times::{now, parse_version},
     },
     exit::{Exit, Failure, Outcome},
     output::{Format, TableLayout, as_sent, column},

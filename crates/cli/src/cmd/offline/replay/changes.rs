@@ -11,7 +11,7 @@ use crate::{
     app::App,
     cmd::{
         history::diff,
-        shared::common::{now, parse_first_version, parse_last_version, parse_version},
+        shared::times::{now, parse_first_version, parse_last_version, parse_version},
     },
     exit::{Exit, Failure, Outcome, ResultExt},
     output::Format,

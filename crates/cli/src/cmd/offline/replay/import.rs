@@ -4,7 +4,7 @@
 use super::{open_reader, tool_failure, verify};
 use crate::{
     app::App,
-    cmd::shared::common::now,
+    cmd::shared::times::now,
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
 };
 use charter_replay_tools::{

@@ -4,7 +4,7 @@
 use super::tool_failure;
 use crate::{
     app::App,
-    cmd::shared::common::now,
+    cmd::shared::times::now,
     exit::{Exit, Failure, Outcome, ResultExt},
 };
 use charter_replay_tools::{

@@ -1,0 +1,30 @@
+//! Prints the lists of the API.
+
+use super::args::LimitArgs;
+use crate::{
+    app::App,
+    client::{Client, Rows},
+    exit::Outcome,
+    output::TableLayout,
+};
+
+/// Reads a list and prints it.
+pub(crate) async fn list(
+    app: &App,
+    client: &Client,
+    path: &str,
+    query: &[(&str, String)],
+    (limit, shape): (LimitArgs, &TableLayout),
+) -> Outcome<()> {
+    let Rows { rows, has_more } = client.list(path, query, limit.limit).await?;
+    app.out.rows(shape, &rows)?;
+    if has_more {
+        note_more(app, limit.limit);
+    }
+    Ok(())
+}
+
+/// Notes that a list has more rows than were printed.
+pub(crate) fn note_more(app: &App, limit: usize) {
+    app.out.note(&format!("Only the first {limit} are shown. `--limit` shows more."));
+}

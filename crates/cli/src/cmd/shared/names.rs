@@ -1,0 +1,58 @@
+//! Users and permissions, as people type them.
+
+use crate::{
+    client::Client,
+    exit::{Failure, Outcome},
+};
+use charter_events::{InvalidName, Pattern, Slug};
+use serde_json::Value;
+use std::str::FromStr;
+
+/// Returns the name of a user, who may also be written like a subject, as `user:alice`.
+pub(crate) fn without_user_prefix(text: &str) -> &str {
+    text.strip_prefix("user:").unwrap_or(text)
+}
+
+/// Returns a user as the API names them. `me` is the caller, and `user:me` a user with that name.
+pub(crate) async fn user_name(client: &Client, text: &str) -> Outcome<String> {
+    if text != "me" {
+        return Ok(without_user_prefix(text).to_owned());
+    }
+    let me = client.get("/user/me", &[]).await?.body;
+    let id = me.pointer("/user/id").and_then(Value::as_str).map(str::to_owned);
+    id.ok_or_else(|| Failure::error("the server's response does not name you"))
+}
+
+/// Parses the name of a new user. `me` would be ambiguous.
+pub(crate) fn parse_username(text: &str) -> Result<Slug, String> {
+    if text == "me" {
+        return Err("choose another name: commands use `me` for the user who is signed in".to_owned());
+    }
+    text.parse().map_err(|error: InvalidName| error.to_string())
+}
+
+/// Parses a permission. If it is another argument or several permissions, the error says how to write them.
+pub(crate) fn parse_permission<T: FromStr<Err = InvalidName>>(text: &str) -> Result<T, String> {
+    text.parse().map_err(|error: InvalidName| match text {
+        _ if text.contains(',') => "repeat `-p` for each permission".to_owned(),
+        _ if text.contains(':') => {
+            "this looks like an object; the order is USER PERMISSION OBJECT".to_owned()
+        }
+        _ if text.parse::<Pattern>().is_ok() => {
+            "wildcards go into roles: create one with `charter role create`, and grant it with `--role`"
+                .to_owned()
+        }
+        _ => error.to_string(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn user_may_be_written_like_a_subject() {
+        assert_eq!(["alice", "user:alice", "user:me"].map(without_user_prefix), ["alice", "alice", "me"]);
+        assert!(parse_username("me").is_err() && parse_username("mei").is_ok());
+    }
+}
