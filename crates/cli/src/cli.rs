@@ -18,10 +18,8 @@ Exit codes: 0 yes or done, 1 error, 2 usage, 3 denied, 4 not signed in, 5 confli
 #[derive(Debug, Parser)]
 #[command(name = "charter", version, propagate_version = true, max_term_width = 110, after_help = AFTER_HELP)]
 pub(crate) struct Cli {
-    /// What every command takes.
     #[command(flatten)]
     pub(crate) globals: Globals,
-    /// What to do.
     #[command(subcommand)]
     pub(crate) verb: Verb,
 }

@@ -53,7 +53,6 @@ pub(crate) struct Failure {
 pub(crate) enum Cause {
     /// The reader of a stream of data has closed stdout. The program ends without a word.
     ReaderLeft,
-    /// Any other.
     Other,
 }
 
@@ -94,7 +93,6 @@ impl Failure {
         Self::new(Exit::Usage, message)
     }
 
-    /// Adds a hint.
     pub(crate) fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hints.push(hint.into());
         self

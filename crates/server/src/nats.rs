@@ -11,7 +11,6 @@ use std::{path::PathBuf, time::Duration};
 /// How long a start waits for NATS before it continues without it, in seconds.
 const FIRST_TRY_SECONDS_MAX: u64 = 3;
 
-/// Which bus.
 #[derive(Debug, Clone, clap::Args)]
 pub struct NatsArgs {
     /// Publish the log on NATS JetStream: nats://USER:PASSWORD@HOST:PORT, servers of one cluster separated by commas.

@@ -10,7 +10,6 @@ use charter_store::StoreError;
 use charter_store_postgres::{self as postgres, SecretUrl};
 use charter_store_sqlite as sqlite;
 
-/// Who may change a database's schema.
 #[derive(Debug, Clone, clap::Args)]
 pub struct OwnerArgs {
     /// Database URL with the role that owns the schema, to update it. Without it, the server's role must be the owner

@@ -17,7 +17,6 @@ use std::{
     sync::Arc,
 };
 
-/// Which store.
 #[derive(Debug, Clone, clap::Args)]
 pub struct StoreArgs {
     /// Data folder; by default `charter` in your data folder (XDG_DATA_HOME)
@@ -52,7 +51,6 @@ pub enum Access {
     ReadOnly,
 }
 
-/// An open store.
 pub struct OpenStore {
     /// The store, whichever database it uses.
     pub store: Arc<dyn Store>,

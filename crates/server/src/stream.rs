@@ -32,7 +32,6 @@ pub(crate) struct BusConnection {
     data_folder: PathBuf,
 }
 
-/// The running publisher.
 pub(crate) struct RunningPublisher {
     bus: Bus,
     log_id: LogId,

@@ -15,7 +15,6 @@ use lettre::{
 use std::{net::IpAddr, sync::Arc};
 use uuid::Uuid;
 
-/// Which mail server, and where links lead.
 #[derive(Debug, clap::Args)]
 pub(crate) struct MailArgs {
     /// Mail server: smtps://USER:PASSWORD@HOST, or smtp://USER:PASSWORD@HOST?tls=required for STARTTLS. `none` turns

@@ -24,7 +24,6 @@ use std::{
 };
 use tokio::runtime::Handle;
 
-/// Where backups go.
 #[derive(Debug, Clone, clap::Args)]
 pub struct FolderArgs {
     /// Folder for backups; by default `backups` in the data folder, and none with a database. `none` turns backups off

@@ -11,7 +11,6 @@ pub struct ServerOption {
 /// Where a value comes from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Source {
-    /// A flag.
     Flag,
     /// A variable, with its name.
     Variable(String),

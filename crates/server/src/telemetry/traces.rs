@@ -29,7 +29,6 @@ const REMOTE_TRACES_PER_SECOND: NonZeroU32 = NonZeroU32::new(100).unwrap();
 /// How many bits of a trace's id decide whether it is sampled.
 const SAMPLING_BITS: u32 = 62;
 
-/// Where traces go.
 #[derive(Debug, clap::Args)]
 pub(crate) struct TracesArgs {
     /// OpenTelemetry collector for traces, such as http://127.0.0.1:4318, which gets them by OTLP over HTTP. `none`

@@ -9,7 +9,6 @@ use crate::{
 };
 use serde_json::{Value, json};
 
-/// What to do with contexts.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List contexts

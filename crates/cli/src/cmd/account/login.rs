@@ -27,7 +27,6 @@ pub(crate) struct Args {
     oidc: bool,
 }
 
-/// A new password of one's own.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Password {
     /// Read the current and the new password from stdin, one on each line

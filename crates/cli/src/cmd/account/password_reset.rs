@@ -7,7 +7,6 @@ use crate::{
 };
 use charter_api_types::{ForgotPasswordRequest, ResetRequest};
 
-/// Whose password is forgotten.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Forgot {
     /// Your username or login name [default: a prompt]

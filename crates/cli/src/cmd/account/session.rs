@@ -7,14 +7,12 @@ use crate::{
 };
 use reqwest::Method;
 
-/// What to do with sessions.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List your sessions
     Ls,
     /// End all your sessions, including this one
     EndAll {
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },

@@ -14,12 +14,10 @@ use charter_api_types::{TokenIssued, TokenRequest};
 use charter_events::{DisplayName, Pattern, Timestamp};
 use reqwest::Method;
 
-/// What to do with tokens.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List tokens
     Ls {
-        /// Whose
         #[command(flatten)]
         owner: TokenOwnerArgs,
     },
@@ -28,7 +26,6 @@ pub(crate) enum Verb {
         "charter token create nightly --for backup-bot --until 30d --only 'minecraft.world.*'",
     ]))]
     Create {
-        /// Whose
         #[command(flatten)]
         owner: TokenOwnerArgs,
         /// Name of the token, for you
@@ -45,18 +42,15 @@ pub(crate) enum Verb {
     Renew,
     /// Revoke a token
     Revoke {
-        /// Whose
         #[command(flatten)]
         owner: TokenOwnerArgs,
         /// Id of the token
         token: String,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
 }
 
-/// Whose tokens.
 #[derive(Debug, clap::Args)]
 pub(crate) struct TokenOwnerArgs {
     /// Use the tokens of this user, such as a service, instead of yours

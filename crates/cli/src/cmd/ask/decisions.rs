@@ -29,7 +29,6 @@ use serde_json::Value;
 const PAGE_ROWS: u16 = 500;
 const DOES_NOT_APPLY: &str = "the permission is not one for this type of object";
 
-/// Whether a user may do something.
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&["charter check alice minecraft.server.restart server:survival"]))]
 pub(crate) struct Check {
@@ -40,12 +39,10 @@ pub(crate) struct Check {
     pub(super) permission: PermissionKey,
     /// Object as `type:id`, such as server:s1 [default: platform-wide]
     pub(super) object: Option<String>,
-    /// When
     #[command(flatten)]
     pub(super) as_of: AsOfArgs,
 }
 
-/// Which users may do something.
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&["charter who minecraft.server.restart server:survival"]))]
 pub(crate) struct Who {
@@ -57,15 +54,12 @@ pub(crate) struct Who {
     /// List only who may escalate to a role with the permission
     #[arg(long)]
     eligible: bool,
-    /// How much of the list
     #[command(flatten)]
     limit: LimitArgs,
-    /// When
     #[command(flatten)]
     as_of: AsOfArgs,
 }
 
-/// What a user may do.
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&["charter what alice server:survival", "charter what alice --all"]))]
 pub(crate) struct What {
@@ -79,7 +73,6 @@ pub(crate) struct What {
     /// Also list permissions that are not set
     #[arg(long)]
     unset: bool,
-    /// When
     #[command(flatten)]
     as_of: AsOfArgs,
 }
@@ -95,10 +88,8 @@ pub(crate) struct Where {
     permission: PermissionKey,
     /// Type of the objects, such as server
     object_type: String,
-    /// How much of the list
     #[command(flatten)]
     limit: LimitArgs,
-    /// When
     #[command(flatten)]
     as_of: AsOfArgs,
 }

@@ -32,7 +32,6 @@ pub(crate) struct Args {
     /// Explain what a gateway does with this request: a method, and a path or URL
     #[arg(long, value_name = "REQUEST", conflicts_with_all = ["permission", "object"])]
     request: Option<String>,
-    /// When
     #[command(flatten)]
     as_of: AsOfArgs,
 }

@@ -16,7 +16,6 @@ use crate::{
 };
 use charter_store::AsOf;
 
-/// Which entries.
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&[
     "charter audit --subject alice --from 30d",
@@ -47,7 +46,6 @@ pub(crate) struct Args {
     /// Only changes with this text in their type, reason, permissions, or the names of users, roles, groups and objects
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
-    /// How much of the list
     #[command(flatten)]
     limit: LimitArgs,
 }
@@ -75,7 +73,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         ("q", args.search),
     ];
     let query: Vec<_> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-    list(app, &client, "/audit", &query, (args.limit, &AUDIT)).await?;
+    list(app, &client, "/audit", &query, args.limit, &AUDIT).await?;
     Ok(Exit::Done)
 }
 

@@ -22,7 +22,6 @@ use serde_json::{Value, json};
 pub(crate) const LINES_OF_PAGE: u32 = 500;
 const ROWS_DEFAULT: usize = 1_000;
 
-/// What to compare.
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&["charter diff --from 20 --user alice"]))]
 pub(crate) struct Args {

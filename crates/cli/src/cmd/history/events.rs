@@ -15,7 +15,6 @@ const PAGE_EVENTS: usize = 500;
 /// How often `tail` requests new events, in milliseconds.
 const TAIL_EVERY_MS: u64 = 500;
 
-/// What to do with events.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List events, oldest first

@@ -24,7 +24,6 @@ const STATUS_CHECK_EVERY: Duration = Duration::from_secs(1);
 /// The shortest time between two reports of the status if only the version has changed.
 const STATUS_PRINT_EVERY: Duration = Duration::from_secs(10);
 
-/// What to follow, and what to show of it.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Print this decision whenever it changes, instead of events. It is `unknown` while the server can't confirm it

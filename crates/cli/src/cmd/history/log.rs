@@ -7,7 +7,6 @@ use crate::{
 use charter_api_types::LogInfo;
 use serde_json::json;
 
-/// What to ask of the log.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Show the log's id, its head, and the key that signs its checkpoints

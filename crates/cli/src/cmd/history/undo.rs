@@ -10,13 +10,11 @@ use charter_events::Offset;
 use reqwest::Method;
 use serde_json::to_value;
 
-/// Which command to take back.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Offset of any event of the change, as shown by `charter audit`
     #[arg(value_name = "OFFSET", value_parser = offset)]
     offset: Offset,
-    /// Whether to ask
     #[command(flatten)]
     confirm: ConfirmArgs,
 }

@@ -36,19 +36,16 @@ pub(crate) struct Args {
     /// What to do with a backup
     #[command(subcommand)]
     verb: Option<Verb>,
-    /// How to take one
     #[command(flatten)]
     take: Take,
 }
 
-/// What to do with a backup.
 #[derive(Debug, clap::Subcommand)]
 enum Verb {
     /// Check that a backup is complete and unchanged, and that this build can restore it
     Verify(Verify),
 }
 
-/// How to take a backup.
 #[derive(Debug, clap::Args)]
 struct Take {
     /// Take the backup here instead of at the server, from the store of `--data` or `--database-url`. A data folder
@@ -58,15 +55,12 @@ struct Take {
     /// Don't wait until the server has taken the backup
     #[arg(long, conflicts_with = "offline")]
     no_wait: bool,
-    /// Which store, with `--offline`
     #[command(flatten)]
     store: StoreArgs,
-    /// Where to, with `--offline`
     #[command(flatten)]
     folder: FolderArgs,
 }
 
-/// Which backup.
 #[derive(Debug, clap::Args)]
 struct Verify {
     /// The backup file

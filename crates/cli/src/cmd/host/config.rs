@@ -15,7 +15,6 @@ use clap::FromArgMatches;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
-/// What to do with the configuration.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Check a configuration file, without starting a server
@@ -24,7 +23,6 @@ pub(crate) enum Verb {
     Show(Args),
 }
 
-/// Which file.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// The file [default: that of `--config`]

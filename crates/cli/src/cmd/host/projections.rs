@@ -78,7 +78,6 @@ fn with_generations(row: &Value) -> Cow<'_, Value> {
     Cow::Owned(shown)
 }
 
-/// Whether to stay until it is done.
 #[derive(Debug, Clone, Copy, clap::Args)]
 pub(crate) struct WaitArgs {
     /// Start the operation and print it, without waiting for its end
@@ -86,7 +85,6 @@ pub(crate) struct WaitArgs {
     no_wait: bool,
 }
 
-/// What to do with projections.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List projections, their state and their generations
@@ -104,7 +102,6 @@ pub(crate) enum Verb {
         /// Activate the new generation even if it differs from the active one
         #[arg(long, conflicts_with = "hold")]
         accept_difference: bool,
-        /// Whether to wait
         #[command(flatten)]
         wait: WaitArgs,
     },
@@ -117,7 +114,6 @@ pub(crate) enum Verb {
     Resume {
         /// Name of the projection
         name: String,
-        /// Whether to wait
         #[command(flatten)]
         wait: WaitArgs,
     },
@@ -125,7 +121,6 @@ pub(crate) enum Verb {
     Switch {
         /// Name of the projection
         name: String,
-        /// Whether to wait
         #[command(flatten)]
         wait: WaitArgs,
     },
@@ -133,7 +128,6 @@ pub(crate) enum Verb {
     Rollback {
         /// Name of the projection
         name: String,
-        /// Whether to wait
         #[command(flatten)]
         wait: WaitArgs,
     },
@@ -144,7 +138,6 @@ pub(crate) enum Verb {
         name: String,
         /// Offset of the event
         offset: u64,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },

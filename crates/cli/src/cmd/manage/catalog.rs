@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 /// The most permissions of a namespace that are compared with a new document.
 const PERMISSIONS_MAX: usize = 10_000;
 
-/// What to do with catalogs.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Register all permissions and object types of a namespace. Permissions missing in the file become deprecated

@@ -81,7 +81,7 @@ pub(crate) struct GiveArgs {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = &app.client()?;
     match verb {
-        Verb::Ls(limit) => list(app, client, "/eligibilities", &[], (limit, &ELIGIBILITY)).await?,
+        Verb::Ls(limit) => list(app, client, "/eligibilities", &[], limit, &ELIGIBILITY).await?,
         Verb::Give(args) => give(app, client, args).await?,
         Verb::Withdraw { id, confirm } => {
             app.confirm(confirm.yes, &format!("withdraw eligibility {id} and end its escalations"), &id)?;

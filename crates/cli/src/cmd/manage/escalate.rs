@@ -182,7 +182,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         return Err(Failure::usage("the options of a request can't stand before another command"));
     }
     match verb {
-        Verb::Targets(limit) => list(app, client, "/user/me/eligibilities", &[], (limit, &TARGET)).await?,
+        Verb::Targets(limit) => list(app, client, "/user/me/eligibilities", &[], limit, &TARGET).await?,
         Verb::Status(args) => {
             show_list(app, client, ListArgs { state: args.state.or(Some("open".to_owned())), ..args }).await?
         }
@@ -235,7 +235,7 @@ impl OwnArg {
             .rows
             .iter()
             .flat_map(Escalation::deserialize)
-            .filter(|it| states.contains(&it.state.as_str()))
+            .filter(|escalation| states.contains(&escalation.state.as_str()))
             .collect();
         match found.as_slice() {
             [only] => Ok(only.id),
@@ -251,7 +251,7 @@ async fn show_list(app: &App, client: &Client, args: ListArgs) -> Outcome<()> {
     if let Some(user) = args.user {
         query.push(("user", user_name(client, &user).await?));
     }
-    list(app, client, "/escalations", &query, (args.limit, &ESCALATION)).await
+    list(app, client, "/escalations", &query, args.limit, &ESCALATION).await
 }
 
 async fn request(app: &App, client: &Client, target: EscalationCreate, args: RequestArgs) -> Outcome {

@@ -9,7 +9,6 @@ use crate::{
 };
 use charter_events::DisplayName;
 
-/// What to do with folders.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List the folders that you can read
@@ -17,10 +16,8 @@ pub(crate) enum Verb {
         /// Only folders directly in this one
         #[arg(long = "in", value_name = "FOLDER")]
         parent: Option<String>,
-        /// What else
         #[command(flatten)]
         filter: object::ObjectFilterArgs,
-        /// How much of the list
         #[command(flatten)]
         limit: LimitArgs,
     },
@@ -60,7 +57,6 @@ pub(crate) enum Verb {
     Rm {
         /// External id or id of the folder
         folder: String,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
@@ -69,7 +65,7 @@ pub(crate) enum Verb {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     match verb {
         Verb::Ls { parent, filter, limit } => {
-            object::ls(app, &app.client()?, (Some("folder".to_owned()), parent, filter), limit).await?;
+            object::ls(app, &app.client()?, Some("folder".to_owned()), parent, filter, limit).await?;
             Ok(Exit::Done)
         }
         Verb::Get { folder } => {

@@ -22,7 +22,6 @@ use charter_events::{Affects, ChildTypes, Effect, PermissionKey, Timestamp};
 use reqwest::Method;
 use serde_json::Value;
 
-/// What to do with grants.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List the grants that you can see
@@ -36,10 +35,8 @@ pub(crate) enum Verb {
         /// Only grants of this role
         #[arg(long)]
         role: Option<String>,
-        /// How much of the list
         #[command(flatten)]
         limit: LimitArgs,
-        /// When
         #[command(flatten)]
         as_of: AsOfArgs,
     },
@@ -47,7 +44,6 @@ pub(crate) enum Verb {
     Get {
         /// Id of the grant
         grant: String,
-        /// When
         #[command(flatten)]
         as_of: AsOfArgs,
     },
@@ -67,7 +63,6 @@ pub(crate) enum Verb {
         #[arg(short, long = "permission", value_name = "KEY", group = "content")]
         #[arg(value_parser = parse_permission::<PermissionKey>)]
         permissions: Vec<PermissionKey>,
-        /// Where and for how long
         #[command(flatten)]
         conditions: ConditionArgs,
     },
@@ -83,7 +78,6 @@ pub(crate) enum Verb {
         /// Refused, with the reason
         #[arg(long, hide = true, value_parser = refuse_role)]
         role: Option<String>,
-        /// Where and for how long
         #[command(flatten)]
         conditions: ConditionArgs,
     },
@@ -91,7 +85,6 @@ pub(crate) enum Verb {
     Revoke {
         /// Id of the grant
         grant: String,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
@@ -175,7 +168,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             }
             query.extend(resolve_optional(&client, on).await?.map(|s| ("scope", s)));
             query.extend(role.map(|r| ("role", r)));
-            list(app, &client, "/grants", &query, (limit, &GRANT)).await?;
+            list(app, &client, "/grants", &query, limit, &GRANT).await?;
             if as_of.is_now() {
                 note_hidden_grants(app, &client).await?;
             }
@@ -188,10 +181,10 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             app.out.one(&GRANT, &grant)?;
         }
         Verb::Allow { subject, role, permissions, conditions } => {
-            issue(app, &client, &subject, (role, permissions), (Effect::Allow, conditions)).await?;
+            issue(app, &client, &subject, role, permissions, Effect::Allow, conditions).await?;
         }
         Verb::Deny { subject, permissions, role: _, conditions } => {
-            issue(app, &client, &subject, (None, permissions), (Effect::Deny, conditions)).await?;
+            issue(app, &client, &subject, None, permissions, Effect::Deny, conditions).await?;
         }
         Verb::Revoke { grant, confirm } => {
             warn_of_gains(app, &client, &route(&["grants", &grant])?).await?;
@@ -207,8 +200,10 @@ async fn issue(
     app: &App,
     client: &Client,
     subject: &str,
-    (role, permissions): (Option<String>, Vec<PermissionKey>),
-    (effect, conditions): (Effect, ConditionArgs),
+    role: Option<String>,
+    permissions: Vec<PermissionKey>,
+    effect: Effect,
+    conditions: ConditionArgs,
 ) -> Outcome<()> {
     let body = GrantCreate {
         subject: subject_name(client, subject).await?,

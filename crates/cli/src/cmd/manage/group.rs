@@ -19,18 +19,14 @@ use charter_events::{DisplayName, Slug};
 use reqwest::Method;
 use serde_json::Value;
 
-/// What to do with groups.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List groups
     Ls {
-        /// For sharing
         #[command(flatten)]
         sharing: SharingArgs,
-        /// What
         #[command(flatten)]
         search: SearchArgs,
-        /// How much of the list
         #[command(flatten)]
         limit: LimitArgs,
     },
@@ -38,7 +34,6 @@ pub(crate) enum Verb {
     Get {
         /// Slug or id of the group
         group: String,
-        /// When
         #[command(flatten)]
         as_of: AsOfArgs,
     },
@@ -46,10 +41,8 @@ pub(crate) enum Verb {
     Members {
         /// Slug or id of the group
         group: String,
-        /// How much of the list
         #[command(flatten)]
         limit: LimitArgs,
-        /// When
         #[command(flatten)]
         as_of: AsOfArgs,
     },
@@ -95,7 +88,6 @@ pub(crate) enum Verb {
     Rm {
         /// Slug or id of the group
         group: String,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
@@ -105,14 +97,14 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
         Verb::Ls { sharing, search, limit } => {
-            sharing.list(app, &client, "/groups", &search.query(), (limit, &GROUP)).await?;
+            sharing.list(app, &client, "/groups", &search.query(), limit, &GROUP).await?;
         }
         Verb::Get { group, as_of } => {
             app.out.one(&GROUP, &client.get(&route(&["groups", &group])?, &as_of.query()).await?.body)?
         }
         Verb::Members { group, limit, as_of } => {
             let at = route(&["groups", &group, "members"])?;
-            list(app, &client, &at, &as_of.query(), (limit, &USER_REF)).await?;
+            list(app, &client, &at, &as_of.query(), limit, &USER_REF).await?;
         }
         Verb::Create { slug, name } => {
             let response = client.post("/groups", &GroupCreate { slug, name }).await?;

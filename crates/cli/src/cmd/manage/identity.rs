@@ -15,7 +15,6 @@ use charter_events::{IssuedSubject, Issuer};
 use charter_http::dto;
 use reqwest::Method;
 
-/// What to do with a user's identity at a provider.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Show the identity that a user is linked to
@@ -47,7 +46,6 @@ pub(crate) enum Verb {
     Remove {
         /// Username, external id or id
         user: String,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },

@@ -40,12 +40,10 @@ const PENDING: TableLayout = TableLayout {
     view: as_sent,
 };
 
-/// What to do with invitations.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List invited users, and whether the e-mail was sent. `charter user invite` invites one
     Ls {
-        /// How much of the list
         #[command(flatten)]
         limit: LimitArgs,
     },
@@ -54,7 +52,6 @@ pub(crate) enum Verb {
         /// Your display name [default: the one in the invitation]
         #[arg(long, value_name = "TEXT")]
         name: Option<DisplayName>,
-        /// The link and the password
         #[command(flatten)]
         link: LinkArgs,
     },
@@ -67,13 +64,11 @@ pub(crate) enum Verb {
     Withdraw {
         /// Username, external id or id
         user: String,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
 }
 
-/// Whom to invite.
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&["charter user invite grace --email grace@example.org --name 'Grace Hopper'"]))]
 pub(crate) struct Invite {
@@ -96,7 +91,7 @@ pub(crate) struct Invite {
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     match verb {
-        Verb::Ls { limit } => list(app, &app.client()?, "/invitations", &[], (limit, &PENDING)).await?,
+        Verb::Ls { limit } => list(app, &app.client()?, "/invitations", &[], limit, &PENDING).await?,
         Verb::Accept { name, link } => accept(app, name, link).await?,
         Verb::Resend { user } => {
             let client = app.client()?;
@@ -141,9 +136,11 @@ pub(super) async fn reset_link(app: &App, client: &Client, user: &str) -> Outcom
         (link, secret) => print_link(
             app,
             &response.body,
-            (link, secret),
+            link,
+            secret,
             expires_at,
-            ("reset-password", "charter reset-password"),
+            "reset-password",
+            "charter reset-password",
         ),
     }
 }
@@ -152,9 +149,15 @@ pub(super) async fn reset_link(app: &App, client: &Client, user: &str) -> Outcom
 fn print_invitation(app: &App, invitation: &Invitation, body: &Value) -> Outcome<()> {
     match (invitation.link.clone(), invitation.secret.clone()) {
         (None, None) => app.report(&format!("Sent {} an invitation.", LINK.name_of(body)), &LINK, body),
-        secrets => {
-            print_link(app, body, secrets, invitation.expires_at, ("invitation", "charter invitation accept"))
-        }
+        (link, secret) => print_link(
+            app,
+            body,
+            link,
+            secret,
+            invitation.expires_at,
+            "invitation",
+            "charter invitation accept",
+        ),
     }
 }
 
@@ -162,9 +165,11 @@ fn print_invitation(app: &App, invitation: &Invitation, body: &Value) -> Outcome
 fn print_link(
     app: &App,
     body: &Value,
-    (link, code): (Option<Secret>, Option<Secret>),
+    link: Option<Secret>,
+    code: Option<Secret>,
     until: Timestamp,
-    (page, command): (&str, &str),
+    page: &str,
+    command: &str,
 ) -> Outcome<()> {
     let (what, in_browser) = match link {
         Some(_) => ("link", "open it in a browser".to_owned()),

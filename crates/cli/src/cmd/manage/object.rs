@@ -21,18 +21,15 @@ use reqwest::Method;
 use serde::Serialize;
 use serde_json::Value;
 
-/// Whose objects, which of them, and in which order.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct ObjectFilterArgs {
     /// Only those that this user owns
     #[arg(long, value_name = "USER")]
     owner: Option<String>,
-    /// What of them
     #[command(flatten)]
     search: SearchArgs,
 }
 
-/// What to do with objects.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List the objects that you can read
@@ -43,10 +40,8 @@ pub(crate) enum Verb {
         /// Only objects directly in this folder
         #[arg(long = "in", value_name = "FOLDER")]
         parent: Option<String>,
-        /// What else
         #[command(flatten)]
         filter: ObjectFilterArgs,
-        /// How much of the list
         #[command(flatten)]
         limit: LimitArgs,
     },
@@ -54,7 +49,6 @@ pub(crate) enum Verb {
     Get {
         /// Object as `type:id`, such as server:s1
         object: String,
-        /// When
         #[command(flatten)]
         as_of: AsOfArgs,
     },
@@ -62,7 +56,6 @@ pub(crate) enum Verb {
     Access {
         /// Object as `type:id`, such as server:s1
         object: String,
-        /// When
         #[command(flatten)]
         as_of: AsOfArgs,
     },
@@ -125,7 +118,6 @@ pub(crate) enum Verb {
     Rm {
         /// Object as `type:id`, such as server:s1
         object: String,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
@@ -144,7 +136,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
         Verb::Ls { object_type, parent, filter, limit } => {
-            ls(app, &client, (object_type, parent, filter), limit).await?;
+            ls(app, &client, object_type, parent, filter, limit).await?;
         }
         Verb::Get { object, as_of } => app.out.one(
             &OBJECT,
@@ -158,7 +150,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             let target = parent.clone().unwrap_or_else(|| "the top".to_owned());
             let parent = resolve_optional(&client, parent).await?;
             let done = format!("Moved {object} to {target}.");
-            post_action(app, &client, &object, ("move", &done), &MoveRequest { parent }).await?;
+            post_action(app, &client, &object, "move", &done, &MoveRequest { parent }).await?;
         }
         Verb::Transfer { object, user } => {
             let body = TransferRequest { owner: user_name(&client, &user).await? };
@@ -166,12 +158,12 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                 "me" => format!("You now own {object}."),
                 user => format!("{user} now owns {object}."),
             };
-            post_action(app, &client, &object, ("transfer", &done), &body).await?;
+            post_action(app, &client, &object, "transfer", &done, &body).await?;
         }
         Verb::Inherit { object, state } => {
             let body = InheritanceRequest { inherits: state == Switch::On };
             let done = format!("Inheritance is {} for {object}.", if body.inherits { "on" } else { "off" });
-            post_action(app, &client, &object, ("inheritance", &done), &body).await?;
+            post_action(app, &client, &object, "inheritance", &done, &body).await?;
         }
         Verb::Rm { object, confirm } => {
             app.confirm(confirm.yes, &format!("delete {object} and end its grants"), &object)?;
@@ -187,7 +179,9 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
 pub(super) async fn ls(
     app: &App,
     client: &Client,
-    (object_type, parent, filter): (Option<String>, Option<String>, ObjectFilterArgs),
+    object_type: Option<String>,
+    parent: Option<String>,
+    filter: ObjectFilterArgs,
     limit: LimitArgs,
 ) -> Outcome<()> {
     let mut query = filter.search.query();
@@ -196,7 +190,7 @@ pub(super) async fn ls(
     }
     query.extend(object_type.map(|t| ("type", t)));
     query.extend(resolve_optional(client, parent.map(|p| folder_ref(&p))).await?.map(|p| ("parent", p)));
-    list(app, client, "/objects", &query, (limit, &OBJECT)).await
+    list(app, client, "/objects", &query, limit, &OBJECT).await
 }
 
 /// Creates an object that is named `type:external_id`, or by its type alone.
@@ -281,7 +275,8 @@ async fn post_action(
     app: &App,
     client: &Client,
     object: &str,
-    (action, done): (&str, &str),
+    action: &str,
+    done: &str,
     body: &impl Serialize,
 ) -> Outcome<()> {
     let response = client.post(&object_route(client, object, &[action]).await?, body).await?;

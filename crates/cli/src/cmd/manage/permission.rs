@@ -12,12 +12,10 @@ use crate::{
 };
 use serde_json::Value;
 
-/// What to do with permissions.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List permissions
     Ls {
-        /// For sharing
         #[command(flatten)]
         sharing: SharingArgs,
         /// Only permissions of this namespace
@@ -29,7 +27,6 @@ pub(crate) enum Verb {
         /// Print a tree of namespaces and resources
         #[arg(long)]
         tree: bool,
-        /// How much of the list
         #[command(flatten)]
         limit: LimitArgs,
     },
@@ -52,7 +49,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                 let body = client.get("/permissions", &query).await?.body;
                 app.out.value(body.get("tree").unwrap_or(&Value::Null), || tree_text(&body))?;
             } else {
-                sharing.list(app, &client, "/permissions", &query, (limit, &PERMISSION)).await?;
+                sharing.list(app, &client, "/permissions", &query, limit, &PERMISSION).await?;
             }
         }
         Verb::Types => {

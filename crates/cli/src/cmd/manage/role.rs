@@ -37,24 +37,19 @@ impl From<Scope> for RoleScope {
     }
 }
 
-/// What to do with roles.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List roles
     Ls {
-        /// For sharing
         #[command(flatten)]
         sharing: SharingArgs,
         /// Only roles that can be granted there
         #[arg(long, value_parser = ["global", "object"])]
         scope: Option<String>,
-        /// What
         #[command(flatten)]
         search: SearchArgs,
-        /// How much of the list
         #[command(flatten)]
         limit: LimitArgs,
-        /// When
         #[command(flatten)]
         as_of: AsOfArgs,
     },
@@ -62,7 +57,6 @@ pub(crate) enum Verb {
     Get {
         /// Slug or id of the role
         role: String,
-        /// When
         #[command(flatten)]
         as_of: AsOfArgs,
     },
@@ -102,7 +96,6 @@ pub(crate) enum Verb {
     Rm {
         /// Slug or id of the role
         role: String,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
@@ -114,7 +107,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Ls { sharing, scope, search, limit, as_of } => {
             let mut query = [search.query(), as_of.query()].concat();
             query.extend(scope.map(|scope| ("scope", scope)));
-            sharing.list(app, &client, "/roles", &query, (limit, &ROLE)).await?;
+            sharing.list(app, &client, "/roles", &query, limit, &ROLE).await?;
         }
         Verb::Get { role, as_of } => {
             app.out.one(&ROLE, &client.get(&route(&["roles", &role])?, &as_of.query()).await?.body)?

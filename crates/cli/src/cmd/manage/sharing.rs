@@ -31,7 +31,8 @@ impl SharingArgs {
         client: &Client,
         path: &str,
         query: &[(&str, String)],
-        shown: (LimitArgs, &TableLayout),
+        limit: LimitArgs,
+        shape: &TableLayout,
     ) -> Outcome<()> {
         let (layout, is_search) = match path {
             "/users" => (USER_REF, true),
@@ -41,7 +42,7 @@ impl SharingArgs {
         };
         let usage = if is_search { "`--on OBJECT --search NAME`" } else { "`--on OBJECT`" };
         let Some(object) = self.on else {
-            let listed = lists::list(app, client, path, query, shown).await;
+            let listed = lists::list(app, client, path, query, limit, shape).await;
             return listed.map_err(|failure| match failure.code.as_deref() {
                 Some("forbidden") => failure.hint(format!("to share an object of yours, use {usage}")),
                 _ => failure,
@@ -52,8 +53,8 @@ impl SharingArgs {
         }
         let options = client.get(&object_route(client, &object, &["sharing"]).await?, query).await?.body;
         let rows = options.pointer(path).and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
-        app.out.rows(&layout, rows.get(..shown.0.limit).unwrap_or(rows))?;
-        if is_true(&options, "more") || rows.len() > shown.0.limit {
+        app.out.rows(&layout, rows.get(..limit.limit).unwrap_or(rows))?;
+        if is_true(&options, "more") || rows.len() > limit.limit {
             app.out.note("There are more matches than are shown.");
         }
         Ok(())

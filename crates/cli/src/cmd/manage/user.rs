@@ -45,10 +45,8 @@ impl From<Kind> for UserKind {
 pub(crate) enum Verb {
     /// List users
     Ls {
-        /// For sharing
         #[command(flatten)]
         sharing: SharingArgs,
-        /// What
         #[command(flatten)]
         search: SearchArgs,
         /// Only users of this kind: `person` or `service`
@@ -57,7 +55,6 @@ pub(crate) enum Verb {
         /// Only users with this status: `active`, `invited`, `suspended`, `awaiting_deletion` or `erased`
         #[arg(long, value_name = "STATUS")]
         status: Option<String>,
-        /// How much of the list
         #[command(flatten)]
         limit: LimitArgs,
     },
@@ -65,7 +62,6 @@ pub(crate) enum Verb {
     Get {
         /// Username, external id or id; `me` is you
         user: String,
-        /// When
         #[command(flatten)]
         as_of: AsOfArgs,
     },
@@ -112,7 +108,6 @@ pub(crate) enum Verb {
         /// When to delete the account, such as `30d` or `2030-12-31` [default: after 30 days]
         #[arg(long, value_parser = parse_start, value_name = "TIME")]
         at: Option<Timestamp>,
-        /// Whether to ask
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
@@ -123,7 +118,6 @@ pub(crate) enum Verb {
     },
 }
 
-/// A new user.
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&[
     "charter user create nora --name 'Nora Novak' --email nora@example.org",
@@ -186,7 +180,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             let mut query = search.query();
             query.extend(kind.map(|kind| ("kind", kind)));
             query.extend(status.map(|status| ("status", status)));
-            sharing.list(app, &client, "/users", &query, (limit, &USER)).await?;
+            sharing.list(app, &client, "/users", &query, limit, &USER).await?;
         }
         Verb::Get { user, as_of } => {
             let path = route(&["users", &user_name(&client, &user).await?])?;
@@ -195,9 +189,9 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Create(args) => create(app, &client, args).await?,
         Verb::Invite(args) => invite(app, &client, args).await?,
         Verb::Edit(args) => edit(app, &client, args).await?,
-        Verb::Suspend { user } => post_action(app, &client, &user, ("suspend", "suspended")).await?,
-        Verb::Reactivate { user } => post_action(app, &client, &user, ("reactivate", "reactivated")).await?,
-        Verb::Restore { user } => post_action(app, &client, &user, ("restore", "restored")).await?,
+        Verb::Suspend { user } => post_action(app, &client, &user, "suspend", "suspended").await?,
+        Verb::Reactivate { user } => post_action(app, &client, &user, "reactivate", "reactivated").await?,
+        Verb::Restore { user } => post_action(app, &client, &user, "restore", "restored").await?,
         Verb::ResetPassword { user, password_stdin } => {
             let password = app.password(password_stdin, true)?;
             let path = route(&["users", &user_name(&client, &user).await?, "credential-reset"])?;
@@ -280,7 +274,7 @@ where
     }
 }
 
-async fn post_action(app: &App, client: &Client, user: &str, (action, done): (&str, &str)) -> Outcome<()> {
+async fn post_action(app: &App, client: &Client, user: &str, action: &str, done: &str) -> Outcome<()> {
     let user = user_name(client, user).await?;
     let response = client.send(Method::POST, &route(&["users", &user, action])?).await?;
     app.report_change("User", done, &USER, &response.body)

@@ -12,17 +12,14 @@ use charter_server::{
 use serde_json::json;
 use std::path::Path;
 
-/// Which loss, and of which store.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// The lost events that you agree to go on without, such as 491-588. Without it they are only shown, with exit code
     /// 3 if there are any
     #[arg(value_name = "FIRST-LAST")]
     events: Option<String>,
-    /// Where everything is kept
     #[command(flatten)]
     store: StoreArgs,
-    /// Where the log is published
     #[command(flatten)]
     nats: NatsArgs,
 }

@@ -21,7 +21,6 @@ use uuid::Uuid;
 /// The number of events in one transaction.
 const BATCH_EVENTS: usize = 2_000;
 
-/// What to do.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Write a generated log into a new data folder
@@ -29,7 +28,6 @@ pub(crate) enum Verb {
     Gen(Gen),
 }
 
-/// Which log, and where to.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Gen {
     /// Size of the log

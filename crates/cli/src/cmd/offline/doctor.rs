@@ -27,13 +27,10 @@ mod stream;
 /// The number of events before the head that are verified.
 const TAIL_EVENTS: u64 = 10_000;
 
-/// What to examine.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Where everything is kept
     #[command(flatten)]
     store: StoreArgs,
-    /// Where the log is published
     #[command(flatten)]
     nats: NatsArgs,
     /// Don't compute the policy from the log, which is faster

@@ -11,13 +11,10 @@ use charter_server::{
 use charter_store_postgres::{self as postgres, Migrated, SecretUrl};
 use serde_json::json;
 
-/// Which store, and who migrates it.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Which store
     #[command(flatten)]
     store: StoreArgs,
-    /// Its owner
     #[command(flatten)]
     owner: OwnerArgs,
     /// Database role of the servers, which gets the rights they need [default: that of `--database-url`]

@@ -16,13 +16,10 @@ use charter_server::{
     store::{Access, StoreArgs, StoreLocation},
 };
 
-/// Whom to make an administrator again.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Where everything is kept
     #[command(flatten)]
     store: StoreArgs,
-    /// Who may change the database's schema
     #[command(flatten)]
     owner: OwnerArgs,
     /// Username. An account that does not exist is created

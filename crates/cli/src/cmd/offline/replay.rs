@@ -30,7 +30,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// What to do with a log.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Export a log as lines of JSON, also as CloudEvents or OCSF
@@ -56,10 +55,8 @@ pub(crate) enum Verb {
     Rebuild(rebuild::Rebuild),
 }
 
-/// Which log, and where to.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Export {
-    /// Where it is kept
     #[command(flatten)]
     store: StoreArgs,
     /// File to create; `-` is stdout

@@ -25,7 +25,6 @@ use std::{fs::File, path::PathBuf};
 /// How many users without a key a warning names.
 const NAMED_USERS_MAX: usize = 5;
 
-/// Which backup, and where to.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// The backup file
@@ -39,24 +38,23 @@ pub(crate) struct Args {
     /// Where it is to be kept: a store with nothing in it
     #[command(flatten)]
     store: StoreArgs,
-    /// Who may make a schema there
     #[command(flatten)]
     owner: OwnerArgs,
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let location = args.store.location()?;
-    let file = open_verified(app, &args.file)?;
+    let (file, verified) = open_verified(app, &args.file)?;
     let keys = args.keys.as_deref().map(read_keys_file).transpose()?;
     let options = Options { keys, keep_passwords: args.keep_passwords, reason: app.reason() };
-    if let Some(keys) = options.keys.as_ref().filter(|keys| keys.log_id != file.1.contents.head.log_id) {
-        let backup = file.1.contents.head.log_id;
+    if let Some(keys) = options.keys.as_ref().filter(|keys| keys.log_id != verified.contents.head.log_id) {
+        let backup = verified.contents.head.log_id;
         return Err(backup_failure(&BackupError::OtherKeys { keys: keys.log_id, backup }));
     }
     require_empty_store(app, &location, &args.owner).await?;
-    require_no_other_log(&location, file.1.contents.head.log_id).await?;
+    require_no_other_log(&location, verified.contents.head.log_id).await?;
     let opened = location.open(Access::Server).await?;
-    let done = restore_into(app, &opened, file, &options).await;
+    let done = restore_into(app, &opened, file, verified, &options).await;
     opened.close().await;
     let restored = done?;
     let exit = print_restored(app, &restored)?;
@@ -106,7 +104,8 @@ async fn require_empty_store(app: &App, location: &StoreLocation, owner: &OwnerA
 async fn restore_into(
     app: &App,
     opened: &OpenStore,
-    (mut file, verified): (File, Verified),
+    mut file: File,
+    verified: Verified,
     options: &Options,
 ) -> Outcome<Restored> {
     opened.require_no_servers(now()).await?;

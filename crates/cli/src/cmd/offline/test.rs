@@ -13,7 +13,6 @@ use charter_scenarios::{
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
-/// Which files.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Scenario files: .yaml, .yml, .json, or .jsonl with one scenario on each line

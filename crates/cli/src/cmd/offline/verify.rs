@@ -9,10 +9,8 @@ use charter_server::store::{Access, StoreArgs, store_failure};
 use charter_store::verify::{Progress, scan};
 use serde_json::json;
 
-/// Which log.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Where it is kept
     #[command(flatten)]
     store: StoreArgs,
 }

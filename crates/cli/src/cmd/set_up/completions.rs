@@ -6,7 +6,6 @@ use crate::{
 };
 use clap::Command;
 
-/// Which shell.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Shell to print the script for

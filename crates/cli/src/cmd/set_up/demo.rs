@@ -25,7 +25,6 @@ const CATALOGS: [(&str, &str); 2] = [
 ];
 const DEMO: &str = include_str!("../../../examples/demo.yaml");
 
-/// Which example to create.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Create a made-up company instead: 300 people, 25 groups and 2,000 objects

@@ -4,7 +4,6 @@ use crate::exit::{Exit, Outcome, ResultExt};
 use clap::Command;
 use std::path::PathBuf;
 
-/// Where to write.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Folder for the pages, such as /usr/local/share/man/man1

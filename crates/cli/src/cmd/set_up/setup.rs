@@ -9,7 +9,6 @@ use crate::{
 use charter_api_types::{Secret, SetupRequest, SetupState};
 use charter_events::{DisplayName, Slug};
 
-/// Who shall be the first administrator.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// One-time setup code that the server printed when it started [default: a prompt]

@@ -3,7 +3,6 @@
 use super::times::parse_version;
 use charter_store::AsOf;
 
-/// How much of a list.
 #[derive(Debug, Clone, Copy, clap::Args)]
 pub(crate) struct LimitArgs {
     /// Print at most this many rows
@@ -11,7 +10,6 @@ pub(crate) struct LimitArgs {
     pub(crate) limit: usize,
 }
 
-/// Which earlier version, if any.
 #[derive(Debug, Clone, Copy, clap::Args)]
 pub(crate) struct AsOfArgs {
     /// Use an earlier version: an offset, a time such as 2026-03-01T12:00:00Z, or how long ago, such as `90m` or `30d`.
@@ -35,7 +33,6 @@ impl AsOfArgs {
     }
 }
 
-/// What of a list, and in which order.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct SearchArgs {
     /// Only those with this text in a name; case and accents don't matter

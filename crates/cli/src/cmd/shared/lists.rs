@@ -14,7 +14,8 @@ pub(crate) async fn list(
     client: &Client,
     path: &str,
     query: &[(&str, String)],
-    (limit, shape): (LimitArgs, &TableLayout),
+    limit: LimitArgs,
+    shape: &TableLayout,
 ) -> Outcome<()> {
     let Rows { rows, has_more } = client.list(path, query, limit.limit).await?;
     app.out.rows(shape, &rows)?;

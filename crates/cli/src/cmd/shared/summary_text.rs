@@ -69,7 +69,7 @@ pub(crate) fn line(line: &SummaryLine) -> Vec<String> {
         Some(role) => format!("the role {}", role.slug),
         None => permissions(&line.permissions),
     };
-    let places = line.places.iter().map(|it| place(it, line.extent));
+    let places = line.places.iter().map(|summary_place| place(summary_place, line.extent));
     let places = listed(places, line.place_count, NAMED_MAX, ", ");
     let mut sentence = format!("{sign} {} {verb} {what} {}", who(line), on(&places));
     sentence.extend(line.from.map(|time| format!(" from {time}")));
@@ -87,7 +87,9 @@ pub(crate) fn line(line: &SummaryLine) -> Vec<String> {
         ));
     }
     text.extend(
-        line.invited.iter().map(|it| format!("    also {}, once they accept their invitation", users(it))),
+        line.invited
+            .iter()
+            .map(|invited| format!("    also {}, once they accept their invitation", users(invited))),
     );
     let exception_count = line.places.iter().map(|place| place.exception_count).sum();
     if exception_count > 0 {

@@ -171,7 +171,8 @@ impl Collector {
         self.lost = self.lost.saturating_add(spans);
         if self.last_warning.is_none_or(|last_warning| last_warning.elapsed() >= WARNING_EVERY) {
             tracing::warn!(spans = self.lost, why, "traces are lost: the collector does not accept them");
-            (self.last_warning, self.lost) = (Some(Instant::now()), 0);
+            self.last_warning = Some(Instant::now());
+            self.lost = 0;
         }
     }
 }

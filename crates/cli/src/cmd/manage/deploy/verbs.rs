@@ -117,16 +117,16 @@ fn parse_age(text: &str) -> Result<u32, &'static str> {
 pub(super) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = &app.client()?;
     match verb {
-        Verb::Ls { app: None, limit } => list(app, client, "/apps", &[], (limit, &APP)).await?,
+        Verb::Ls { app: None, limit } => list(app, client, "/apps", &[], limit, &APP).await?,
         Verb::Ls { app: Some(name), limit } => {
-            list(app, client, &format!("/apps/{name}/history"), &[], (limit, &SWITCH)).await?;
+            list(app, client, &format!("/apps/{name}/history"), &[], limit, &SWITCH).await?;
         }
         Verb::Show { app: name, id: None } => show(app, client, &name).await?,
         Verb::Show { app: name, id: Some(id) } => {
             let body = client.get(&format!("/apps/{name}/versions/{id}"), &[]).await?.body;
             app.out.value(&body, || table(&CLASS, &body, "/classes"))?;
         }
-        Verb::Diff { app: name, from, to } => diff(app, client, &name, (from, to)).await?,
+        Verb::Diff { app: name, from, to } => diff(app, client, &name, from, to).await?,
         Verb::Collect { app: name, keep, older_than, dry_run } => {
             let dry_run = dry_run || app.is_preview();
             collect(app, client, &name, &CollectRequest { keep, older_than_seconds: older_than, dry_run })
@@ -160,7 +160,8 @@ async fn diff(
     app: &App,
     client: &Client,
     name: &AppName,
-    (from, to): (Option<VersionId>, Option<VersionId>),
+    from: Option<VersionId>,
+    to: Option<VersionId>,
 ) -> Outcome<()> {
     let to: AppVersion = match to {
         Some(id) => client.get(&format!("/apps/{name}/versions/{id}"), &[]).await?.parse()?,

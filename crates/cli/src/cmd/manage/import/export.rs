@@ -53,7 +53,6 @@ const GRANTS: TableLayout = TableLayout {
     view: as_sent,
 };
 
-/// What to export.
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = example(&["charter export users", "charter export grants -o json"]))]
 pub(crate) enum Verb {

@@ -39,7 +39,6 @@ pub(crate) enum Verb {
     Grants(Args),
 }
 
-/// Which file, and how.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// File to import; `-` is stdin, and needs `--format`

@@ -6,6 +6,7 @@ use crate::{
     client::{ApiResponse, Client, route},
     cmd::shared::{
         args::ConfirmArgs,
+        summary_text,
         table_layouts::{GRANT, OBJECT_REF},
         values::counted,
     },
@@ -79,9 +80,7 @@ fn preview_text(preview: &UninstallPreview, response: &ApiResponse) -> String {
             text.extend((count > rows.len()).then(|| format!("    … and {} more\n", count - rows.len())));
         }
     }
-    text.extend(
-        preview.summary.iter().flat_map(crate::cmd::shared::summary_text::whole).map(|line| line + "\n"),
-    );
+    text.extend(preview.summary.iter().flat_map(summary_text::whole).map(|line| line + "\n"));
     text
 }
 

@@ -33,13 +33,11 @@ const ALLOWED_USER: TableLayout = TableLayout {
     view: as_sent,
 };
 
-/// Which log, when, and what of it.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Version: an offset, a time such as 2026-03-01T12:00:00Z, or how long ago, such as `12h` or `30d`
     #[arg(value_parser = parse_version, value_name = "VERSION")]
     at: AsOf,
-    /// Where it is
     #[command(flatten)]
     source: LogSourceArgs,
     /// List what this user may do. With `--permission`, check that (exit code 0 yes, 3 no). With `--file`, use their id

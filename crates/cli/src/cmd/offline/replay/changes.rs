@@ -34,10 +34,8 @@ use std::path::PathBuf;
 /// A comparison on the caller's own machine may take longer than one on a server.
 const STEPS_MAX: u64 = 100_000_000;
 
-/// Which log, and what of it.
 #[derive(Debug, clap::Args)]
 pub(crate) struct DiffArgs {
-    /// Where it is
     #[command(flatten)]
     source: LogSourceArgs,
     /// First version: an offset, a date, a time such as 2026-03-01T12:00:00Z, or how long ago, such as `12h` or `30d`
@@ -63,10 +61,8 @@ pub(crate) struct DiffArgs {
     rows: usize,
 }
 
-/// Which log, when, and what to try.
 #[derive(Debug, clap::Args)]
 pub(crate) struct SimulateArgs {
-    /// Where it is
     #[command(flatten)]
     source: LogSourceArgs,
     /// File with the commands, one JSON object a line, such as {"as": "01a2…", "command": "grant.issue", "subject":
@@ -116,10 +112,10 @@ pub(super) async fn run_diff(app: &App, args: DiffArgs) -> Outcome {
 
 async fn compare(app: &App, args: &DiffArgs, log: &Log) -> Outcome<Comparison> {
     let present = now();
-    let ends = (args.from, args.to.unwrap_or(AsOf::Time(present)));
+    let last = args.to.unwrap_or(AsOf::Time(present));
     // The user may be named as they are called at the head, or as they were in either version.
     let named = match &args.user {
-        Some(text) => Some(find_user_in_versions(log, ends, text).await?),
+        Some(text) => Some(find_user_in_versions(log, args.from, last, text).await?),
         None => None,
     };
     let filter = |from: &HistoricalPolicy, to: &HistoricalPolicy| {
@@ -135,7 +131,7 @@ async fn compare(app: &App, args: &DiffArgs, log: &Log) -> Outcome<Comparison> {
     };
     let bounds = DiffBounds { rows_max: args.rows, steps_max: STEPS_MAX };
     let bar = app.out.progress("replaying", None);
-    let done = diff(log.store(), ends.0, ends.1, present, filter, bounds, |Progress { at, .. }| {
+    let done = diff(log.store(), args.from, last, present, filter, bounds, |Progress { at, .. }| {
         bar.set_position(at.get())
     })
     .await;
@@ -143,7 +139,7 @@ async fn compare(app: &App, args: &DiffArgs, log: &Log) -> Outcome<Comparison> {
     done.map_err(DiffError::into_failure)
 }
 
-async fn find_user_in_versions(log: &Log, (from, to): (AsOf, AsOf), text: &str) -> Outcome<UserId> {
+async fn find_user_in_versions(log: &Log, from: AsOf, to: AsOf, text: &str) -> Outcome<UserId> {
     let later = as_of(log.store(), to, now(), |_| ()).await.map_err(|error| tool_failure(&error))?;
     match find_user(log, &later.policy, text).await {
         Ok(id) => Ok(id),

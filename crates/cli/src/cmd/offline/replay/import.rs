@@ -27,13 +27,11 @@ use zeroize::Zeroizing;
 /// Secrets from a pipe are kept in memory, never in a temporary file. They may have this many bytes.
 const PIPED_SECRETS_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
-/// Which log, and where from.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Import {
     /// Where it is to be kept. Start no server there before the import has come to its end
     #[command(flatten)]
     store: StoreArgs,
-    /// Who may make a schema there
     #[command(flatten)]
     owner: OwnerArgs,
     /// Exported log; `-` is stdin. Input that can't be read twice is first copied to a temporary file

@@ -26,10 +26,8 @@ const KIND: TableLayout = TableLayout {
     view: as_sent,
 };
 
-/// Which log.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Where it is
     #[command(flatten)]
     source: LogSourceArgs,
 }

@@ -20,10 +20,8 @@ use charter_transparency::{InclusionProof, PROOF_BYTES_MAX, VerifierKey, origin}
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
-/// Which event of which log.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Prove {
-    /// Where it is kept
     #[command(flatten)]
     store: StoreArgs,
     /// Offset of the event
@@ -35,7 +33,6 @@ pub(crate) struct Prove {
     checkpoint: Option<PathBuf>,
 }
 
-/// Which proof, and by what to check it.
 #[derive(Debug, clap::Args)]
 pub(crate) struct CheckProof {
     /// File with the proof, from `charter replay prove` or `charter log prove`

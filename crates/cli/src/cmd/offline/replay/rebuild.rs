@@ -17,10 +17,8 @@ use charter_tables::{PROJECTIONS, Projection, projection};
 use serde_json::{Value, json};
 use std::{fmt::Write, path::PathBuf};
 
-/// Which tables of which log.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Rebuild {
-    /// Where it is kept
     #[command(flatten)]
     store: StoreArgs,
     /// Projections to rebuild [default: all]

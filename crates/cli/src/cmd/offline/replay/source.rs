@@ -8,10 +8,8 @@ use charter_server::store::{Access, OpenStore, StoreArgs, store_failure};
 use charter_store::{LogStore, MemoryStore, SecretStore};
 use std::path::{Path, PathBuf};
 
-/// Which log.
 #[derive(Debug, clap::Args)]
 pub(crate) struct LogSourceArgs {
-    /// Where it is kept
     #[command(flatten)]
     store: StoreArgs,
     /// Read an exported log instead of a store; `-` is stdin. It is loaded into memory
@@ -19,7 +17,6 @@ pub(crate) struct LogSourceArgs {
     file: Option<PathBuf>,
 }
 
-/// An open log.
 pub(crate) enum Log {
     /// A log in a store.
     InStore(OpenStore),

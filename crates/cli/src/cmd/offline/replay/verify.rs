@@ -17,10 +17,8 @@ use charter_transparency::{Checkpoint, NoteError, Signer, VerifierKey, origin};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
-/// Which log, and what to compare it with.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Verify {
-    /// Where it is kept
     #[command(flatten)]
     store: StoreArgs,
     /// Verify an exported log instead of a store; `-` is stdin
