@@ -63,7 +63,7 @@ pub(crate) async fn login(app: &App, args: Args) -> Outcome {
 }
 
 /// Signs in and writes the session into the context.
-pub(super) async fn sign_in(app: &App, target: &Target, username: String, password: Secret) -> Outcome<()> {
+pub(crate) async fn sign_in(app: &App, target: &Target, username: String, password: Secret) -> Outcome<()> {
     let client = Client::new(target.server.clone(), None, None)?;
     let answer = client
         .post("/session", &SignInRequest { username: username.clone(), password, cookie: false })

@@ -6,20 +6,18 @@ use crate::{
         names::user_name,
         object_names::resolve_optional,
         summary_text,
-        table_layouts::CHANGE,
         times::{parse_first_version, parse_last_version},
     },
     example::example,
     exit::{Exit, Failure, Outcome},
     output::Format,
 };
-use charter_api_types::{AccessChange, AccessSummary, Change, ChangeScope, DiffResponse};
+use charter_api_types::{AccessSummary, DiffResponse};
 use charter_events::PermissionKey;
 use charter_store::AsOf;
-use serde_json::{Value, json};
 
 /// The most lines that the server sends at once.
-pub(crate) const LINES_OF_PAGE: u32 = 500;
+const LINES_OF_PAGE: u32 = 500;
 const ROWS_DEFAULT: usize = 1_000;
 
 #[derive(Debug, clap::Args)]
@@ -88,46 +86,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
 }
 
 /// Returns the summary of a response. A server of an earlier release sends none.
-pub(crate) fn required(summary: Option<AccessSummary>) -> Outcome<AccessSummary> {
+fn required(summary: Option<AccessSummary>) -> Outcome<AccessSummary> {
     summary.ok_or_else(|| {
         Failure::error("the server is too old to say who gains and loses").hint("upgrade it first")
     })
-}
-
-/// Prints changes of access. Permissions with the same user, scope and reason share one row.
-pub(crate) fn show(app: &App, changes: &[AccessChange]) -> Outcome<()> {
-    let rows: Vec<Value> = lines(changes);
-    app.out.rows(&CHANGE, &rows)
-}
-
-fn lines(changes: &[AccessChange]) -> Vec<Value> {
-    let mut lines: Vec<(Value, Vec<PermissionKey>)> = Vec::new();
-    for change in changes {
-        let decision = match change.change {
-            Change::Gained => &change.after,
-            Change::Lost => &change.before,
-        };
-        let place = match &change.scope {
-            ChangeScope::Everywhere => "everywhere".to_owned(),
-            ChangeScope::Global => "platform-wide".to_owned(),
-            ChangeScope::Object { object } => format!("{}:{}", object.object_type, object.external_id),
-        };
-        let line = json!({
-            "user": change.user.username.clone().unwrap_or_else(|| change.user.id.to_string()),
-            "change": change.change,
-            "place": place,
-            "because": decision.reason_code,
-        });
-        match lines.iter_mut().find(|(seen, _)| *seen == line) {
-            Some((_, keys)) => keys.push(change.permission.clone()),
-            None => lines.push((line, vec![change.permission.clone()])),
-        }
-    }
-    let rows = lines.into_iter().map(|(mut line, keys)| {
-        if let Some(members) = line.as_object_mut() {
-            members.insert("permissions".to_owned(), summary_text::permissions(&keys).into());
-        }
-        line
-    });
-    rows.collect()
 }

@@ -66,7 +66,7 @@ async fn dropped_permissions(client: &Client, document: &CatalogDocument) -> Vec
 }
 
 /// Parses a document in YAML or JSON.
-pub(super) fn parse(file: &Path, text: &str) -> Outcome<CatalogDocument> {
+pub(crate) fn parse(file: &Path, text: &str) -> Outcome<CatalogDocument> {
     // JSON is tried first, because the YAML parser refuses its escapes of emoji.
     let document: CatalogDocument = serde_json::from_str(text)
         .or_else(|_| serde_norway::from_str(text))
@@ -78,7 +78,7 @@ pub(super) fn parse(file: &Path, text: &str) -> Outcome<CatalogDocument> {
 }
 
 /// Registers the catalog at the server.
-pub(super) async fn apply(client: &Client, document: &CatalogDocument) -> Outcome<(CatalogApplied, Value)> {
+pub(crate) async fn apply(client: &Client, document: &CatalogDocument) -> Outcome<(CatalogApplied, Value)> {
     let namespace = document.namespace.as_ref().map_or("", |n| n.as_str());
     let answer = client.put(&route(&["catalog", namespace])?, document).await?;
     Ok((answer.parse()?, answer.body))

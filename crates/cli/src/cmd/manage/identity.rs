@@ -11,8 +11,8 @@ use crate::{
     example::example,
     exit::Outcome,
 };
+use charter_api_types as dto;
 use charter_events::{IssuedSubject, Issuer};
-use charter_http::dto;
 use reqwest::Method;
 
 #[derive(Debug, clap::Subcommand)]

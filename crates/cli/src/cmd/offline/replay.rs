@@ -2,6 +2,7 @@
 //! another store together with its secrets.
 
 mod as_of;
+mod change_rows;
 mod changes;
 mod checkpoint_files;
 mod import;

@@ -3,16 +3,14 @@
 
 use super::{
     as_of::{find_object, find_user, scope_ref},
+    change_rows::print_changes,
     counted, open_reader,
     source::{Log, LogSourceArgs},
     tool_failure,
 };
 use crate::{
     app::App,
-    cmd::{
-        history::diff,
-        shared::times::{now, parse_first_version, parse_last_version, parse_version},
-    },
+    cmd::shared::times::{now, parse_first_version, parse_last_version, parse_version},
     exit::{Exit, Failure, Outcome, ResultExt},
     output::Format,
 };
@@ -95,7 +93,7 @@ pub(super) async fn run_diff(app: &App, args: DiffArgs) -> Outcome {
         json!({"policy_version": head.offset, "at": historical.version.now, "hash": head.hash})
     };
     if is_text_format(app) {
-        changes::show(app, &rows)?;
+        print_changes(app, &rows)?;
         app.out.note(&format!(
             "{} between version {} ({}) and version {} ({}).",
             counted(rows.len(), "change"),
@@ -228,7 +226,7 @@ fn show(app: &App, historical: &HistoricalPolicy, done: &Simulation) -> Outcome 
         }
         if !rows.is_empty() {
             app.out.line("")?;
-            changes::show(app, &rows)?;
+            print_changes(app, &rows)?;
         }
         if !complete {
             app.out.warn("The list is incomplete: there are more changes.");
