@@ -1,6 +1,9 @@
 //! A store with faults: a changed event, no snapshots, another log, a separate clock, calls that fail or hang.
 
-use super::fixture::ManualClock;
+use super::{
+    fixture::ManualClock,
+    tampering::{TamperedAppend, tamper},
+};
 use crate::Clock;
 use async_trait::async_trait;
 use charter_events::{Head, Offset, StoredEvent, Timestamp, UserId};
@@ -165,14 +168,18 @@ impl LogStore for FaultyStore {
             }
         }
         let mut events = self.log().read(after, limit).await?;
-        for event in events.iter_mut().filter(|event| Some(event.offset.get()) == self.tampered) {
-            event.payload.push(b' ');
+        if let Some(offset) = self.tampered {
+            tamper(&mut events, offset);
         }
         Ok(events)
     }
 
     async fn append(&self) -> Result<Box<dyn Append>, StoreError> {
-        self.log().append().await
+        let append = self.log().append().await?;
+        Ok(match self.tampered {
+            Some(offset) => Box::new(TamperedAppend { append, offset }),
+            None => append,
+        })
     }
 
     async fn idempotency_record(
