@@ -192,7 +192,8 @@ fn review_lists_everything_a_user_has() {
     assert_eq!(at("server:s2", "game.server.manage").as_deref(), Some("allowed"));
     assert_eq!(at("global", "game.server.read"), None);
     assert_eq!(review["owned"][0]["external_id"], "s2");
-    assert_eq!(review["not_shown"], json!(["API tokens: users only see their own"]));
+    assert_eq!(review["not_shown"], json!([]));
+    assert_eq!(review["incomplete"], json!([]));
 
     let paper = ada.run("what bob --all").done().stdout;
     for line in [
@@ -228,7 +229,7 @@ fn review_hides_what_caller_may_not_see_and_says_so() {
     let missing = own["not_shown"].to_string();
     assert!(missing.contains("core.user.read"), "{missing}");
     // Bob's lists are incomplete, and the report says so.
-    for what in ["core.grant.read, platform-wide", "owned objects that you can't see"] {
+    for what in ["where you lack core.grant.read", "owned objects that you can't see"] {
         assert!(missing.contains(what), "{what}: {missing}");
     }
     ada.run("user create carol").done();
@@ -239,4 +240,112 @@ fn review_hides_what_caller_may_not_see_and_says_so() {
     ada.run("what bob server:s1 --all").fails(2, "cannot be used with");
     let past = ada.run("what bob --all --as-of 3 -o json");
     assert_ne!(past.code, 0, "bob did not exist yet: {past:?}");
+}
+
+/// Creates the user `vera` with a platform-wide grant, and signs them in.
+fn reviewer(server: &Server, ada: &Home, granted: &str) -> Home {
+    ada.run("user create vera").done();
+    ada.run(&format!("grant allow vera {granted}")).done();
+    ada.run_with(&["user", "reset-password", "vera", "--password-stdin"], crate::support::PASSWORD).done();
+    let vera = Home::at(server);
+    vera.run_with(&["login", "vera", "--password-stdin"], crate::support::PASSWORD).done();
+    vera
+}
+
+/// Returns the text of a report, without the line that has its version and time.
+fn review_text(home: &Home, arguments: &str) -> Vec<String> {
+    let text = home.run(&format!("what {arguments} --all")).done().stdout;
+    text.lines().filter(|line| !line.starts_with("At version")).map(str::to_owned).collect()
+}
+
+fn assert_has_lines(text: &[String], lines: &[&str]) {
+    for line in lines {
+        assert!(text.iter().any(|found| found == line), "{line}: {text:#?}");
+    }
+}
+
+#[test]
+fn viewers_review_says_first_what_may_be_missing_and_reveals_none_of_it() {
+    let data = tempfile::tempdir().unwrap();
+    let server = Server::start(data.path());
+    let ada = set_up_with_catalog(&server);
+    let vera = reviewer(&server, &ada, "--role viewer");
+    ada.run("user create bob").done();
+    let without_access = review_text(&vera, "bob");
+    for command in [
+        "folder create vault",
+        "grant allow bob -p core.folder.read --on folder:vault",
+        "object inherit folder:vault off",
+    ] {
+        ada.run(command).done();
+    }
+    assert_has_lines(&review_text(&ada, "bob"), &["Grants: 1"]);
+
+    let text = review_text(&vera, "bob");
+    assert_eq!(text, without_access, "the hidden grant shows");
+    assert_eq!(text[2], "Not in this report", "{text:#?}");
+    let headings = [
+        "Groups: 0",
+        "Grants: unknown",
+        "Roles in these grants: unknown",
+        "Resulting permissions: may be incomplete",
+        "Eligibilities: unknown",
+        "Owned objects: unknown",
+        "API tokens: unknown",
+    ];
+    assert_has_lines(&text, &headings);
+
+    let json = vera.run("what bob --all -o json").done();
+    let incomplete = json!(["grants", "roles", "places", "eligibilities", "owned", "tokens"]);
+    assert_eq!(json.json()["incomplete"], incomplete);
+    assert!(json.stderr.contains("may be incomplete: grants, roles"), "{json:?}");
+    let sheet = vera.run("what bob --all -o csv").done().stdout;
+    let after_user = sheet.lines().skip(2).take_while(|row| row.starts_with("not shown,"));
+    let sections: Vec<&str> = after_user.map(|row| row.rsplit(',').next().unwrap()).collect();
+    assert_eq!(sections, ["grant", "role", "permission", "eligibility", "owned", "token"], "{sheet}");
+
+    ada.run("grant allow bob -p core.folder.read --on folder:eu").done();
+    assert_has_lines(&review_text(&vera, "bob"), &["Grants: may be incomplete, 1 shown"]);
+    let historical = review_text(&vera, &format!("bob --as-of {}", offset(&ada)));
+    assert_has_lines(&historical, &["Grants: 2", "Eligibilities: 0", "API tokens: unknown"]);
+}
+
+#[test]
+fn review_without_the_groups_marks_all_that_comes_through_them() {
+    let data = tempfile::tempdir().unwrap();
+    let server = Server::start(data.path());
+    let ada = with_bob(&server);
+    let vera = reviewer(&server, &ada, "-p core.audit.read");
+    let bob = ada.run("user get bob -o json").json()["id"].as_str().unwrap().to_owned();
+    let review = vera.run(&format!("what {bob} --all --as-of {} -o json", offset(&ada))).done().json();
+    assert_eq!(
+        review["incomplete"],
+        json!(["user", "memberships", "grants", "roles", "places", "owned", "tokens"])
+    );
+}
+
+#[test]
+fn review_lists_tokens_for_a_caller_who_may_list_them() {
+    let data = tempfile::tempdir().unwrap();
+    let server = Server::start(data.path());
+    let ada = server.set_up();
+    let vera = reviewer(&server, &ada, "--role viewer");
+    vera.run("token create laptop --until 7d -q").done();
+    let text = review_text(&ada, "vera");
+    assert_has_lines(&text, &["API tokens: 1"]);
+    assert!(!text.iter().any(|line| line == "Not in this report"), "{text:#?}");
+    assert_eq!(ada.run("what vera --all -o json").done().json()["tokens"][0]["name"], "laptop");
+    let sheet = ada.run("what vera --all -o csv").done().stdout;
+    assert!(sheet.contains("\ntoken,,laptop,"), "{sheet}");
+}
+
+#[test]
+fn own_review_says_that_a_limited_token_hides_permissions() {
+    let data = tempfile::tempdir().unwrap();
+    let server = Server::start(data.path());
+    let ada = set_up_with_catalog(&server);
+    let secret = ada.run("token create narrow --only core.* -q").done().stdout;
+    let text = ada.run_in(&[("CHARTER_TOKEN", secret.trim())], "what me --all").done().stdout;
+    assert!(text.contains("\npermissions that your token does not allow\n"), "{text}");
+    assert!(text.contains("\nResulting permissions: may be incomplete\n"), "{text}");
 }

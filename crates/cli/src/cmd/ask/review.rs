@@ -2,8 +2,10 @@
 //! requests that the caller may also send one by one, so it shows no more than the caller may see, and it says what is
 //! missing.
 
+mod gaps;
 mod print;
 
+use self::gaps::{Gaps, Section};
 use crate::{
     app::App,
     client::{Client, route},
@@ -33,7 +35,9 @@ pub(super) async fn run(app: &App, user: &str, as_of: AsOfArgs) -> Outcome {
         && first != last
     {
         let why = format!("a single version: access changed between versions {first} and {last}");
-        report.not_shown.insert(why);
+        for section in Section::ALL {
+            report.gaps.note(section, &why);
+        }
     }
     print::report(app, &report)?;
     Ok(Exit::Done)
@@ -52,8 +56,7 @@ struct Report {
     places: Vec<Value>,
     owned: Vec<Value>,
     tokens: Vec<Value>,
-    /// What is missing from the report, and why.
-    not_shown: BTreeSet<String>,
+    gaps: Gaps,
     /// The versions at which the permissions were evaluated. If there are several, something changed in the meantime.
     versions: BTreeSet<u64>,
     at: Value,
@@ -61,50 +64,35 @@ struct Report {
 
 impl Report {
     /// Returns a part of the report. If the caller lacks a permission for it, the report says so and continues.
-    fn optional_part<T: Default>(&mut self, what: &str, response: Outcome<T>) -> Outcome<T> {
+    fn optional_part<T: Default>(
+        &mut self,
+        section: Section,
+        what: &str,
+        response: Outcome<T>,
+    ) -> Outcome<T> {
         match response {
             Ok(part) => Ok(part),
             Err(failure) if matches!(failure.status, Some(403 | 404)) => {
-                self.not_shown.insert(format!("{what}: {}", failure.message));
+                self.gaps.note(section, &format!("{what}: {}", failure.message));
                 Ok(T::default())
             }
             Err(failure) => Err(failure),
         }
     }
 
-    /// Lists silently leave out what the caller may not see. This notes for which lists that may be so.
-    fn note_incomplete_lists(&mut self, me: &Value, is_caller: bool) {
-        let permissions = me.get("permissions").and_then(Value::as_array);
-        let holds = |key: &str| permissions.is_some_and(|keys| keys.iter().any(|held| held == key));
-        if !holds("core.grant.read") {
-            self.note_missing("grants that you can't see: this needs core.grant.read, platform-wide");
-        }
-        if !is_caller && !holds("core.escalation.read") && !holds("core.escalation.configure") {
-            self.note_missing(
-                "eligibilities that you can't see: this needs core.escalation.read, platform-wide",
-            );
-        }
-        if me.get("administrator") != Some(&Value::Bool(true)) {
-            self.note_missing("owned objects that you can't see");
-        }
-    }
-
-    fn note_missing(&mut self, what: &str) {
-        self.not_shown.insert(what.to_owned());
-    }
-
     /// Reads the rows of a list, and notes if there are more.
     async fn rows(
         &mut self,
         client: &Client,
+        section: Section,
         what: &str,
         path: &str,
         query: &[(&str, String)],
     ) -> Outcome<Vec<Value>> {
         let listed = client.list(path, query, ROWS_MAX).await.map(|found| (found.rows, found.has_more));
-        let (rows, more) = self.optional_part(what, listed)?;
+        let (rows, more) = self.optional_part(section, what, listed)?;
         if more {
-            self.not_shown.insert(format!("{what}: all after the first {ROWS_MAX}"));
+            self.gaps.note(section, &format!("{what}: all after the first {ROWS_MAX}"));
         }
         Ok(rows)
     }
@@ -115,22 +103,22 @@ async fn gather(app: &App, client: &Client, user: &str, as_of: AsOfArgs) -> Outc
     let (is_caller, name) = find_user(client, &mut report, user, as_of).await?;
     grants(client, &mut report, &name, as_of).await?;
     let of_user = [as_of.query(), vec![("user", name.clone())]].concat();
-    report.eligibilities = report.rows(client, "eligibilities", "/eligibilities", &of_user).await?;
+    report.eligibilities =
+        report.rows(client, Section::Eligibilities, "eligibilities", "/eligibilities", &of_user).await?;
     roles(client, &mut report, as_of).await?;
     if as_of.is_now() {
         let query = [("owner", name.clone())];
-        report.owned = report.rows(client, "owned objects", "/objects", &query).await?;
+        report.owned = report.rows(client, Section::Owned, "owned objects", "/objects", &query).await?;
     } else {
-        report.not_shown.insert("owned objects: they are only known for the current version".to_owned());
+        report.gaps.note(Section::Owned, "owned objects: they are only known for the current version");
     }
     places(app, client, &mut report, (!is_caller).then_some(name.as_str()), as_of).await?;
-    if !is_caller {
-        report.not_shown.insert("API tokens: users only see their own".to_owned());
-    } else if as_of.is_now() {
-        let tokens = client.list_unpaged("/user/me/tokens").await;
-        report.tokens = report.optional_part("API tokens", tokens)?;
+    if as_of.is_now() {
+        let path = if is_caller { "/user/me/tokens".to_owned() } else { route(&["users", &name, "tokens"])? };
+        let tokens = client.list_unpaged(&path).await;
+        report.tokens = report.optional_part(Section::Tokens, "API tokens", tokens)?;
     } else {
-        report.not_shown.insert("API tokens: they are only known for the current version".to_owned());
+        report.gaps.note(Section::Tokens, "API tokens: they are only known for the current version");
     }
     Ok(report)
 }
@@ -150,13 +138,20 @@ async fn find_user(
     match shown {
         Ok(shown) => {
             report.user = shown.body;
+            // A historical request is not refused for this: its answer has no profile.
+            if report.user.get("administrator").is_none_or(Value::is_null) {
+                report.gaps.note(Section::Account, "account and groups: this needs core.user.read");
+            }
             match report.user.get("groups").and_then(Value::as_array).cloned() {
                 Some(groups) => report.memberships = groups,
-                None => report.note_missing("groups, and grants through them: this needs core.group.read"),
+                None if report.gaps.affect(Section::Groups) => {}
+                None => report
+                    .gaps
+                    .note(Section::Groups, "groups, and grants through them: this needs core.group.read"),
             }
         }
         Err(failure) if failure.status == Some(403) => {
-            report.optional_part::<()>("account and groups", Err(failure))?;
+            report.optional_part::<()>(Section::Account, "account and groups", Err(failure))?;
             report.user = if is_me(requested) {
                 me.get("user").cloned().unwrap_or_default()
             } else {
@@ -166,8 +161,15 @@ async fn find_user(
         Err(failure) => return Err(failure),
     }
     let id = report.user.get("id").and_then(Value::as_str).unwrap_or(requested).to_owned();
-    report.note_incomplete_lists(&me, is_me(&id));
-    Ok((is_me(&id), id))
+    let is_caller = is_me(&id);
+    // A historical request needs `core.audit.read`, and then hides nothing.
+    if as_of.is_now() {
+        report.gaps.note_filtered_lists(&me, is_caller);
+    }
+    if is_caller {
+        report.gaps.note_limited_token(&me);
+    }
+    Ok((is_caller, id))
 }
 
 /// Adds the user's own grants, then those of their groups.
@@ -179,7 +181,7 @@ async fn grants(client: &Client, report: &mut Report, name: &str, as_of: AsOfArg
     for (subject, through) in subjects {
         let mut query = as_of.query();
         query.push(("subject", subject));
-        for mut grant in report.rows(client, "grants", "/grants", &query).await? {
+        for mut grant in report.rows(client, Section::Grants, "grants", "/grants", &query).await? {
             if let Some(members) = grant.as_object_mut() {
                 members.insert("through".to_owned(), through.clone());
             }
@@ -195,7 +197,7 @@ async fn roles(client: &Client, report: &mut Report, as_of: AsOfArgs) -> Outcome
     let slugs: BTreeSet<String> = slugs.map(str::to_owned).collect();
     for slug in slugs {
         let role = client.get(&route(&["roles", &slug])?, &as_of.query()).await.map(|answer| answer.body);
-        let role = report.optional_part("permissions of roles", role)?;
+        let role = report.optional_part(Section::Roles, "permissions of roles", role)?;
         if !role.is_null() {
             report.roles.push(role);
         }
@@ -215,7 +217,9 @@ async fn places(
     let objects: BTreeSet<String> =
         scopes.chain(&report.owned).map(|object| table_layouts::OBJECT_REF.name_of(object)).collect();
     if objects.len() > PLACES_MAX {
-        report.not_shown.insert(format!("permissions: on all objects after the first {PLACES_MAX}"));
+        report
+            .gaps
+            .note(Section::Permissions, &format!("permissions: on all objects after the first {PLACES_MAX}"));
     }
     let bar = app.out.progress("checking", Some(objects.len().min(PLACES_MAX) as u64));
     let objects = std::iter::once(None).chain(objects.into_iter().take(PLACES_MAX).map(Some));
@@ -224,7 +228,8 @@ async fn places(
         let request = EffectiveRequest { user: user.map(str::to_owned), object };
         let answer =
             client.post_query("/effective", &as_of.query(), &request).await.map(|answer| answer.body);
-        let answer = report.optional_part(&format!("permissions on {place}"), answer)?;
+        let answer =
+            report.optional_part(Section::Permissions, &format!("permissions on {place}"), answer)?;
         bar.set_position(done);
         let Some(permissions) = answer.get("permissions").and_then(Value::as_array) else { continue };
         report.versions.extend(answer.get("policy_version").and_then(Value::as_u64));
@@ -248,21 +253,25 @@ impl Report {
     /// Returns the report as one document.
     fn document(&self) -> Value {
         let mut members = Map::new();
-        members.insert("user".to_owned(), self.user.clone());
+        members.insert(Section::Account.json_member().to_owned(), self.user.clone());
         members.insert("policy_version".to_owned(), self.versions.last().copied().into());
         members.insert("at".to_owned(), self.at.clone());
-        for (name, rows) in [
-            ("memberships", &self.memberships),
-            ("grants", &self.grants),
-            ("eligibilities", &self.eligibilities),
-            ("roles", &self.roles),
-            ("places", &self.places),
-            ("owned", &self.owned),
-            ("tokens", &self.tokens),
+        for (section, rows) in [
+            (Section::Groups, &self.memberships),
+            (Section::Grants, &self.grants),
+            (Section::Eligibilities, &self.eligibilities),
+            (Section::Roles, &self.roles),
+            (Section::Permissions, &self.places),
+            (Section::Owned, &self.owned),
+            (Section::Tokens, &self.tokens),
         ] {
-            members.insert(name.to_owned(), rows.clone().into());
+            members.insert(section.json_member().to_owned(), rows.clone().into());
         }
-        members.insert("not_shown".to_owned(), self.not_shown.iter().cloned().collect());
+        members.insert("not_shown".to_owned(), self.gaps.texts().collect());
+        members.insert(
+            "incomplete".to_owned(),
+            self.gaps.affected_sections().map(Section::json_member).collect(),
+        );
         Value::Object(members)
     }
 }

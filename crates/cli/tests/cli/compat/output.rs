@@ -59,6 +59,8 @@ const SERVER_COMMANDS: &[&str] = &[
     "*who | minecraft.server.restart server:tournament",
     "*what | farah world:overworld",
     "*what --all | farah",
+    // Only a historical report has gaps for an administrator.
+    "what --all | farah --as-of 80",
     "*where | farah minecraft.world.read world",
     "*import users | users.csv",
     "diff | --from 40 --user bob",

@@ -1,6 +1,6 @@
 //! Prints an access review as text, as rows for a spreadsheet, or as one document.
 
-use super::Report;
+use super::{Report, gaps::Section};
 use crate::{
     app::App,
     cmd::shared::{
@@ -14,6 +14,11 @@ use serde_json::{Value, json};
 use std::{borrow::Cow, collections::BTreeMap};
 
 pub(super) fn report(app: &App, report: &Report) -> Outcome<()> {
+    // A filter on stdout may drop what the report says about its gaps.
+    if !matches!(app.out.format(), Format::Table) && !report.gaps.is_empty() {
+        let sections: Vec<&str> = report.gaps.affected_sections().map(Section::json_member).collect();
+        app.out.warn(&format!("warning: these parts may be incomplete: {}", sections.join(", ")));
+    }
     match app.out.format() {
         Format::Table => app.out.text(&report_text(report)),
         Format::Csv | Format::Name => app.out.rows(&ROW, &rows(report)),
@@ -87,9 +92,6 @@ const ROW: TableLayout = TableLayout {
     view: as_sent,
 };
 
-/// The heading of the permissions that result from all grants.
-const RESULT: &str = "Resulting permissions";
-
 fn grant_and_through(row: &Value) -> Cow<'_, Value> {
     let mut view = grant_in_words(row).into_owned();
     let through = match row.get("through").and_then(Value::as_str) {
@@ -118,30 +120,42 @@ fn report_text(report: &Report) -> String {
     if let Some(version) = report.versions.last() {
         paper.push_str(&format!("At version {version}, {}.\n", text_of(&report.at)));
     }
+    if !report.gaps.is_empty() {
+        paper.push_str("\nNot in this report\n");
+        for why in report.gaps.texts() {
+            paper.push_str(&format!("{}\n", text_of(&Value::from(why))));
+        }
+    }
     let grouped_permissions = grouped_permissions(report);
-    let sections: [(&str, &TableLayout, &[Value]); 7] = [
-        ("Groups", &MEMBERSHIP, &report.memberships),
-        ("Grants", &GRANT, &report.grants),
-        ("Roles in these grants", &table_layouts::ROLE, &report.roles),
-        (RESULT, &PERMISSION_GROUP, &grouped_permissions),
-        ("Eligibilities", &ELIGIBILITY, &report.eligibilities),
-        ("Owned objects", &table_layouts::OBJECT, &report.owned),
-        ("API tokens", &TOKEN, &report.tokens),
+    let sections: [(Section, &str, &TableLayout, &[Value]); 7] = [
+        (Section::Groups, "Groups", &MEMBERSHIP, &report.memberships),
+        (Section::Grants, "Grants", &GRANT, &report.grants),
+        (Section::Roles, "Roles in these grants", &table_layouts::ROLE, &report.roles),
+        (Section::Permissions, "Resulting permissions", &PERMISSION_GROUP, &grouped_permissions),
+        (Section::Eligibilities, "Eligibilities", &ELIGIBILITY, &report.eligibilities),
+        (Section::Owned, "Owned objects", &table_layouts::OBJECT, &report.owned),
+        (Section::Tokens, "API tokens", &TOKEN, &report.tokens),
     ];
-    for (heading, shape, rows) in sections {
-        let count = if heading == RESULT { String::new() } else { format!(": {}", rows.len()) };
-        paper.push_str(&format!("\n{heading}{count}\n"));
+    for (section, heading, shape, rows) in sections {
+        paper.push_str(&format!("\n{heading}{}\n", heading_suffix(report, section, rows.len())));
         if !rows.is_empty() {
             paper.push_str(&as_table(shape, rows));
         }
     }
-    if !report.not_shown.is_empty() {
-        paper.push_str("\nNot in this report\n");
-        for why in &report.not_shown {
-            paper.push_str(&format!("{}\n", text_of(&Value::from(why.as_str()))));
-        }
-    }
     paper
+}
+
+/// Says how many rows a section has. A bare number means that there are no others.
+fn heading_suffix(report: &Report, section: Section, rows: usize) -> String {
+    let is_incomplete = report.gaps.affect(section);
+    match section {
+        // Its rows are groups of permissions, so their number says nothing.
+        Section::Permissions if is_incomplete => ": may be incomplete".to_owned(),
+        Section::Permissions => String::new(),
+        _ if is_incomplete && rows == 0 => ": unknown".to_owned(),
+        _ if is_incomplete => format!(": may be incomplete, {rows} shown"),
+        _ => format!(": {rows}"),
+    }
 }
 
 /// Groups the permissions on each scope by state and reason.
@@ -174,17 +188,25 @@ fn permissions(place: &Value) -> &[Value] {
 fn rows(report: &Report) -> Vec<Value> {
     let user = &report.user;
     let mut rows = vec![json!({
-        "section": "user", "what": user.get("username").or_else(|| user.get("id")), "state": user.get("status"),
+        "section": Section::Account.csv_name(),
+        "what": user.get("username").or_else(|| user.get("id")), "state": user.get("status"),
         "begins": user.get("created_at"), "detail": user.get("display_name"),
     })];
+    for section in report.gaps.affected_sections() {
+        let row = |why| json!({"section": "not shown", "what": why, "detail": section.csv_name()});
+        rows.extend(report.gaps.texts_of(section).map(row));
+    }
     for group in &report.memberships {
-        rows.push(json!({"section": "group", "what": group.get("slug"), "detail": group.get("name")}));
+        rows.push(json!({
+            "section": Section::Groups.csv_name(), "what": group.get("slug"), "detail": group.get("name"),
+        }));
     }
     for grant in &report.grants {
         let words = grant_in_words(grant);
         let group = grant.get("through").and_then(Value::as_str).map(|slug| format!("group:{slug}"));
         rows.push(json!({
-            "section": "grant", "place": words.get("on"), "what": words.get("what"), "state": words.get("effect"),
+            "section": Section::Grants.csv_name(),
+            "place": words.get("on"), "what": words.get("what"), "state": words.get("effect"),
             "through": group.as_deref().unwrap_or(OWN_GRANT_IN_CSV), "begins": words.get("not_before"),
             "ends": words.get("expires_at"), "detail": words.get("reach"),
         }));
@@ -192,34 +214,38 @@ fn rows(report: &Report) -> Vec<Value> {
     for eligibility in &report.eligibilities {
         let words = (ELIGIBILITY.view)(eligibility);
         rows.push(json!({
-            "section": "eligibility", "place": words.get("scope"), "what": words.get("role"),
+            "section": Section::Eligibilities.csv_name(), "place": words.get("scope"), "what": words.get("role"),
             "through": words.get("who"), "detail": words.get("rules"),
         }));
     }
     for role in &report.roles {
-        rows.push(json!({"section": "role", "what": role.get("slug"), "detail": role.get("permissions")}));
+        rows.push(json!({
+            "section": Section::Roles.csv_name(), "what": role.get("slug"), "detail": role.get("permissions"),
+        }));
     }
     for place in &report.places {
         for permission in permissions(place) {
             let words = effective_in_words(permission);
             rows.push(json!({
-                "section": "permission", "place": place.get("place"), "what": words.get("permission"),
+                "section": Section::Permissions.csv_name(),
+                "place": place.get("place"), "what": words.get("permission"),
                 "state": words.get("state"), "through": words.get("from"),
             }));
         }
     }
     for object in &report.owned {
         let name = table_layouts::OBJECT_REF.name_of(object);
-        rows.push(json!({"section": "owned", "place": name, "what": name, "detail": object.get("name")}));
+        rows.push(json!({
+            "section": Section::Owned.csv_name(), "place": name, "what": name, "detail": object.get("name"),
+        }));
     }
     for token in &report.tokens {
         let used = token.get("last_used").filter(|used| !used.is_null()).map(text_of);
         rows.push(json!({
-            "section": "token", "what": token.get("name"), "begins": token.get("issued_at"),
+            "section": Section::Tokens.csv_name(), "what": token.get("name"), "begins": token.get("issued_at"),
             "ends": token.get("expires_at"), "detail": token.get("mask"),
             "state": used.map(|used| format!("last used {used}")),
         }));
     }
-    rows.extend(report.not_shown.iter().map(|why| json!({"section": "not shown", "what": why})));
     rows
 }

@@ -1,0 +1,129 @@
+//! What an access review may lack, and in which of its sections.
+
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Section {
+    Account,
+    Groups,
+    Grants,
+    Roles,
+    Permissions,
+    Eligibilities,
+    Owned,
+    Tokens,
+}
+
+impl Section {
+    pub(super) const ALL: [Self; 8] = [
+        Self::Account,
+        Self::Groups,
+        Self::Grants,
+        Self::Roles,
+        Self::Permissions,
+        Self::Eligibilities,
+        Self::Owned,
+        Self::Tokens,
+    ];
+
+    pub(super) const fn json_member(self) -> &'static str {
+        match self {
+            Self::Account => "user",
+            Self::Groups => "memberships",
+            Self::Grants => "grants",
+            Self::Roles => "roles",
+            Self::Permissions => "places",
+            Self::Eligibilities => "eligibilities",
+            Self::Owned => "owned",
+            Self::Tokens => "tokens",
+        }
+    }
+
+    /// Returns what its rows have in the column `section`.
+    pub(super) const fn csv_name(self) -> &'static str {
+        match self {
+            Self::Account => "user",
+            Self::Groups => "group",
+            Self::Grants => "grant",
+            Self::Roles => "role",
+            Self::Permissions => "permission",
+            Self::Eligibilities => "eligibility",
+            Self::Owned => "owned",
+            Self::Tokens => "token",
+        }
+    }
+
+    /// Returns the sections that are gathered from this one's rows, directly or not, and so share its gaps.
+    const fn dependents(self) -> &'static [Self] {
+        match self {
+            Self::Account => &[Self::Groups, Self::Grants, Self::Roles, Self::Permissions],
+            Self::Groups => &[Self::Grants, Self::Roles, Self::Permissions],
+            Self::Grants => &[Self::Roles, Self::Permissions],
+            Self::Roles | Self::Permissions | Self::Eligibilities | Self::Owned | Self::Tokens => &[],
+        }
+    }
+}
+
+/// Each text says what may be missing and why, and has the sections that this affects.
+#[derive(Debug, Default)]
+pub(super) struct Gaps(BTreeMap<String, BTreeSet<Section>>);
+
+impl Gaps {
+    pub(super) fn note(&mut self, section: Section, text: &str) {
+        let sections = self.0.entry(text.to_owned()).or_default();
+        sections.insert(section);
+        sections.extend(section.dependents());
+    }
+
+    /// Lists silently leave out what the caller may not see, so this notes for which of them that may be so. It goes by
+    /// the caller (`me`) alone, and so does not reveal whether anything is hidden.
+    ///
+    /// A platform-wide permission does not prove that a list is complete: it does not count where inheritance is off or
+    /// a nearer grant denies it. Only an administrator is known to see everything.
+    pub(super) fn note_filtered_lists(&mut self, me: &Value, is_caller: bool) {
+        if me.get("administrator") == Some(&Value::Bool(true)) {
+            return;
+        }
+        self.note(Section::Grants, "grants on scopes where you lack core.grant.read, and what they give");
+        if !is_caller {
+            self.note(Section::Eligibilities, "eligibilities on scopes where you lack core.escalation.read");
+            if !has_item(me, "permissions", "core.group.read") {
+                self.note(Section::Eligibilities, "eligibilities through groups: this needs core.group.read");
+            }
+        }
+        self.note(Section::Owned, "owned objects that you can't see");
+    }
+
+    /// Callers who ask about themselves only get the permissions that their token allows.
+    pub(super) fn note_limited_token(&mut self, me: &Value) {
+        let is_limited = me.get("token_permissions").is_some_and(Value::is_array);
+        if is_limited && !has_item(me, "token_permissions", "*") {
+            self.note(Section::Permissions, "permissions that your token does not allow");
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(super) fn affect(&self, section: Section) -> bool {
+        self.0.values().any(|sections| sections.contains(&section))
+    }
+
+    pub(super) fn affected_sections(&self) -> impl Iterator<Item = Section> {
+        Section::ALL.into_iter().filter(|section| self.affect(*section))
+    }
+
+    pub(super) fn texts(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
+    pub(super) fn texts_of(&self, section: Section) -> impl Iterator<Item = &str> {
+        self.0.iter().filter(move |(_, sections)| sections.contains(&section)).map(|(text, _)| text.as_str())
+    }
+}
+
+fn has_item(me: &Value, list: &str, item: &str) -> bool {
+    me.get(list).and_then(Value::as_array).is_some_and(|items| items.iter().any(|found| found == item))
+}
