@@ -1,6 +1,7 @@
 //! Rules for the request body of every route that takes one.
 use crate::{
     all_bad_input::{grant, prepared},
+    protocol_bodies::documented_body,
     support::{access_table, catalog},
 };
 use charter_http::{BODY_BYTES_MAX, Gate};
@@ -8,6 +9,13 @@ use serde_json::{Value, json};
 
 /// Returns each route that takes a body, with a well-formed one.
 fn bodies() -> Vec<(&'static str, &'static str, Value)> {
+    let documented = access_table()
+        .iter()
+        .filter_map(|row| Some((row.method, row.path.strip_prefix("/api/v1")?, documented_body(row)?)));
+    undocumented_bodies().into_iter().chain(documented).collect()
+}
+
+fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
     vec![
         ("POST", "/setup", json!({"code": "x", "username": "x", "password": "x"})),
         ("POST", "/session", json!({"username": "x", "password": "x"})),
