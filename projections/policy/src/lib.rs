@@ -29,6 +29,7 @@ mod fold;
 mod held_permissions;
 mod index;
 mod intern;
+mod list_filter;
 mod persistent_set;
 mod persistent_vec;
 mod queries;
@@ -49,6 +50,7 @@ pub use error::{FoldError, SnapshotError};
 pub use features::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
 pub use features::apps::{AppDeploys, LastSwitch, StartedDeploy};
 pub use features::modules::{InstalledModule, ModuleConnection, UninstallStage};
+pub use list_filter::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
 pub use queries::escalations::{escalation_grant, potential_grants};
 pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,

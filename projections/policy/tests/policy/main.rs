@@ -3,6 +3,7 @@
 mod agreement;
 mod cost;
 mod held_permissions;
+mod list_filter;
 mod rules;
 mod snapshot;
 mod state;

@@ -8,12 +8,14 @@ mod delegation;
 mod diff;
 mod evaluator;
 mod fold;
+mod list_filter;
 mod mutation;
 
 pub use answer_matrix::{AnswerMatrix, Columns, KeySet};
 pub use delegation::{Coverage, Missing};
 pub use diff::Difference;
 pub use evaluator::{Answer, Reason, State, Target};
+pub use list_filter::{Filter, ListQuestion};
 pub use mutation::Mutation;
 
 use charter_events::{

@@ -8,7 +8,7 @@ use crate::{
     Rng,
     clock::plus_micros,
     history::parsed,
-    model::{Coverage, World},
+    model::{Coverage, ListQuestion, World},
 };
 use charter_events::{Event, ObjectId, Pattern, PermissionKey, Scope, Timestamp, UserId};
 
@@ -60,6 +60,23 @@ impl History {
                 key: key(&mut rng, world),
                 scope: scope(&mut rng, &objects),
             })
+            .collect()
+    }
+
+    /// Generates questions about the objects of a type. A third of them are about one folder.
+    pub fn list_questions(&self, world: &World, count: usize) -> Vec<ListQuestion> {
+        let mut rng = Rng::part(self.seed, 24, 0);
+        let users = self.users();
+        let folders = world.objects.iter().filter(|object| object.object_type.is_folder());
+        let folders: Vec<ObjectId> = folders.map(|folder| folder.id).collect();
+        (0..count)
+            .map(|_| ListQuestion {
+                user: user(&mut rng, &users),
+                key: key(&mut rng, world),
+                object_type: rng.any(&["folder", "server", "world"]).unwrap_or_default(),
+                within: rng.any(&folders).filter(|_| rng.percent(33)),
+            })
+            .filter(|question| world.keys.contains(&question.key))
             .collect()
     }
 

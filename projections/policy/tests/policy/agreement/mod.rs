@@ -10,5 +10,7 @@ mod compare;
 mod cost;
 mod diff;
 mod fixture;
+mod list_filter;
+mod list_filter_readers;
 mod model;
 mod summary;

@@ -1,0 +1,48 @@
+//! One permission of one user, asked of the evaluator for objects and for what a folder says about its contents.
+
+use crate::{
+    Policy,
+    evaluator::{Evaluator, Principal, RequestedPermission, Target},
+    index::ObjectIx,
+};
+use charter_events::{Effect, Timestamp};
+use std::collections::BTreeSet;
+
+/// A registered permission of an active user, at one time.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Access<'p> {
+    pub(super) policy: &'p Policy,
+    pub(super) principal: Principal<'p>,
+    pub(super) requested: RequestedPermission<'p>,
+    pub(super) now: Timestamp,
+}
+
+impl Access<'_> {
+    /// Whether the user has the permission everywhere, whatever denies it.
+    pub(super) fn is_administrator(&self) -> bool {
+        Evaluator::new(self.policy, self.now).is_administrator(self.principal, self.requested)
+    }
+
+    /// Whether the user has the permission on a target.
+    pub(super) fn allows(&self, target: Target) -> bool {
+        Evaluator::new(self.policy, self.now).evaluate(self.principal, self.requested, target).allowed()
+    }
+
+    /// Whether the user has the permission on an object.
+    pub(super) fn allows_object(&self, object: ObjectIx) -> bool {
+        self.policy.target_of_object(object).is_some_and(|target| self.allows(target))
+    }
+
+    /// Returns the objects with a grant of the permission to the user or a group of theirs, active or not. These are
+    /// candidates: only the evaluator says whether such a grant counts.
+    pub(super) fn objects_with(&self, effect: Effect) -> BTreeSet<ObjectIx> {
+        let evaluator = Evaluator::new(self.policy, self.now);
+        self.policy
+            .grants_of_principal(self.principal)
+            .map(|(_, grant)| grant)
+            .filter(|grant| grant.flags.effect() == effect)
+            .filter(|grant| evaluator.content_includes(grant.content, self.requested))
+            .filter_map(|grant| grant.scope.to_option())
+            .collect()
+    }
+}

@@ -1,0 +1,89 @@
+//! The objects of a type on which a user has a permission, as a condition for a database.
+//!
+//! An object that inherits and has no grant to the user gets what its folder says about its children, and that is the
+//! same for all of them. So a filter has the size of the folders and the exceptions, not of the objects.
+
+mod access;
+mod types;
+mod visibility;
+mod walk;
+
+pub use types::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
+
+use crate::{Policy, ancestry::Ancestry, index::ObjectIx, state::objects::Node};
+use access::Access;
+use charter_events::{ObjectId, Timestamp, names::FOLDER};
+use std::collections::BTreeSet;
+use visibility::Visibility;
+use walk::Domain;
+
+impl Policy {
+    /// Returns a filter that selects the same objects as [`Policy::allowed_objects`], as far as the reader may know
+    /// them. For callers who ask about themselves with a token that lacks the permission, it selects nothing.
+    ///
+    /// # Errors
+    /// [`FilterError`] for an invalid query, or a filter with too many ids.
+    pub fn list_filter(
+        &self,
+        query: &FilterQuery<'_>,
+        reader: FilterReader<'_>,
+        now: Timestamp,
+    ) -> Result<ListFilter, FilterError> {
+        let requested = self
+            .registered_permission(query.permission)
+            .ok_or_else(|| FilterError::UnknownPermission(query.permission.clone()))?;
+        let domain = self.filter_domain(query)?;
+        let empty = ListFilter::empty(self.version(), now);
+        let Some(principal) = self.active_principal(query.user) else { return Ok(empty) };
+        if let FilterReader::Caller(caller) = reader
+            && caller.user() == Some(query.user)
+            && !caller.token_allows(query.permission)
+        {
+            return Ok(empty);
+        }
+        let access = Access { policy: self, principal, requested, now };
+        let boundaries = self.grant_boundaries_after(principal, now, |scope| self.can_reach(scope, domain));
+        let valid_until = boundaries.first().copied();
+        if query.within.is_none() && access.is_administrator() {
+            return Ok(ListFilter { all: true, valid_until, ..empty });
+        }
+        let selection = walk::select(access, &Visibility::of(self, reader, query, now), domain)?;
+        let ids = |objects: BTreeSet<ObjectIx>| objects.into_iter().map(|ix| self.object_id(ix)).collect();
+        Ok(ListFilter {
+            complete: !selection.has_omissions,
+            top: selection.top,
+            parents: ids(selection.parents),
+            allow: ids(selection.allow),
+            deny: ids(selection.deny),
+            valid_until,
+            ..empty
+        })
+    }
+
+    /// Returns a filter of this policy with external ids. An object that was given none keeps its id.
+    pub fn with_external_ids(&self, filter: ListFilter) -> ListFilter<String> {
+        filter.map_ids(|id: ObjectId| {
+            let external_id = self.object(id).and_then(|object| object.external_id);
+            external_id.map_or_else(|| id.to_string(), ToString::to_string)
+        })
+    }
+
+    fn filter_domain(&self, query: &FilterQuery<'_>) -> Result<Domain, FilterError> {
+        let registered = self.object_type(query.object_type).and(self.catalog.type_ix(query.object_type));
+        let object_type = registered.ok_or(FilterError::UnknownObjectType)?;
+        let is_folder = |object: &ObjectIx| self.objects.node(*object).is_some_and(Node::is_folder);
+        let root = match query.within {
+            None => ObjectIx::NONE,
+            Some(folder) => self.objects.find(folder).filter(is_folder).ok_or(FilterError::NotAFolder)?,
+        };
+        Ok(Domain { object_type, is_folder_type: query.object_type == FOLDER, root })
+    }
+
+    /// Whether a grant at a scope can matter for a domain. The times of other grants are not the reader's concern.
+    fn can_reach(&self, scope: ObjectIx, domain: Domain) -> bool {
+        scope == ObjectIx::NONE
+            || scope == domain.root
+            || domain.contains(&self.objects, scope)
+            || self.objects.is_below(domain.root, scope)
+    }
+}

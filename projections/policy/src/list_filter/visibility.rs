@@ -1,0 +1,83 @@
+//! What the reader of a filter may learn from it. The rules are those of single checks: the reader sees an object if
+//! they have its type's read key or read decisions on it, and needs the second to ask about another user there.
+
+use super::{
+    access::Access,
+    types::{FilterQuery, FilterReader},
+};
+use crate::{Policy, evaluator::Target, index::ObjectIx};
+use charter_events::{Effect, PermissionKey, Timestamp, names::FOLDER};
+use std::collections::BTreeSet;
+
+const READ_DECISIONS: &str = "core.decision.read";
+
+/// The permissions of a reader. Each is `None` if they have it nowhere, or their token does not include it.
+#[derive(Debug, Default)]
+pub(super) struct Visibility<'p> {
+    sees_all: bool,
+    is_own_access: bool,
+    read_decisions: Option<Access<'p>>,
+    read_folders: Option<Access<'p>>,
+    read_objects: Option<Access<'p>>,
+}
+
+impl<'p> Visibility<'p> {
+    pub(super) fn of(
+        policy: &'p Policy,
+        reader: FilterReader<'_>,
+        query: &FilterQuery<'_>,
+        now: Timestamp,
+    ) -> Self {
+        let everything = Self { sees_all: true, ..Self::default() };
+        let FilterReader::Caller(caller) = reader else { return everything };
+        let Some(user) = caller.user() else { return everything };
+        let access_to = |key: &PermissionKey| {
+            let principal = policy.active_principal(user)?;
+            let requested = policy.registered_permission(key)?;
+            caller.token_allows(key).then_some(Access { policy, principal, requested, now })
+        };
+        let read_access_to = |object_type: &str| access_to(&policy.object_type(object_type)?.definition.read);
+        let read_decisions = policy.permission(READ_DECISIONS).and_then(|known| access_to(known.key));
+        Self {
+            sees_all: read_decisions.is_some_and(|access| access.is_administrator()),
+            is_own_access: user == query.user,
+            read_decisions,
+            read_folders: read_access_to(FOLDER),
+            read_objects: read_access_to(query.object_type),
+        }
+    }
+
+    /// Whether the reader may know that a folder exists.
+    pub(super) fn sees_folder(&self, folder: ObjectIx) -> bool {
+        self.sees_all || allows(self.read_folders, folder) || allows(self.read_decisions, folder)
+    }
+
+    /// Whether the reader may know that an object of the filter's type exists.
+    pub(super) fn sees_object(&self, object: ObjectIx) -> bool {
+        self.sees_all || allows(self.read_objects, object) || allows(self.read_decisions, object)
+    }
+
+    /// Whether the reader may know the user's decision on an object.
+    pub(super) fn sees_decision_on(&self, object: ObjectIx) -> bool {
+        self.sees_every_decision() || allows(self.read_decisions, object)
+    }
+
+    /// Whether the reader may know the user's decision on a child that inherits and has no grants.
+    pub(super) fn sees_decision_on_child(&self, child: Target) -> bool {
+        self.sees_every_decision() || self.read_decisions.is_some_and(|access| access.allows(child))
+    }
+
+    /// Returns the objects on which a deny may hide a decision that their folder shows.
+    pub(super) fn objects_with_deny(&self) -> BTreeSet<ObjectIx> {
+        let needed = self.read_decisions.filter(|_| !self.sees_every_decision());
+        needed.map(|access| access.objects_with(Effect::Deny)).unwrap_or_default()
+    }
+
+    const fn sees_every_decision(&self) -> bool {
+        self.sees_all || self.is_own_access
+    }
+}
+
+fn allows(access: Option<Access<'_>>, object: ObjectIx) -> bool {
+    access.is_some_and(|access| access.allows_object(object))
+}

@@ -1,0 +1,193 @@
+//! Finds the folders and the exceptions of a filter. It begins at the user's grants, and descends only while a folder
+//! allows what lies deeper. Of a folder's objects it evaluates only those that may differ from what the folder says.
+
+use super::{
+    access::Access,
+    types::{FILTER_IDS_MAX, FilterError},
+    visibility::Visibility,
+};
+use crate::{
+    ancestry::Ancestry,
+    evaluator::Target,
+    index::{ObjectIx, TypeIx},
+    state::objects::{Node, Objects},
+};
+use charter_events::Effect;
+use std::collections::BTreeSet;
+
+/// The objects that a filter is about.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Domain {
+    pub(super) object_type: TypeIx,
+    pub(super) is_folder_type: bool,
+    /// The folder that they lie below; [`ObjectIx::NONE`] is the top level.
+    pub(super) root: ObjectIx,
+}
+
+impl Domain {
+    /// Whether an object lies below the root.
+    pub(super) fn contains(self, objects: &Objects, object: ObjectIx) -> bool {
+        self.root == ObjectIx::NONE || objects.is_below(object, self.root)
+    }
+
+    /// Returns an imaginary object of the type below a folder, which inherits and has no grants.
+    const fn below(self, folder: ObjectIx, levels_below: usize) -> Target {
+        Target { object: folder, levels_below, is_folder: self.is_folder_type }
+    }
+}
+
+/// A filter in dense indexes.
+#[derive(Debug, Default)]
+pub(super) struct Selection {
+    pub(super) top: bool,
+    pub(super) parents: BTreeSet<ObjectIx>,
+    pub(super) allow: BTreeSet<ObjectIx>,
+    pub(super) deny: BTreeSet<ObjectIx>,
+    /// Whether an allowed object was left out, because the reader may not know that.
+    pub(super) has_omissions: bool,
+}
+
+impl Selection {
+    fn has_parent(&self, folder: ObjectIx) -> bool {
+        if folder == ObjectIx::NONE { self.top } else { self.parents.contains(&folder) }
+    }
+
+    fn require_within_limit(&self) -> Result<(), FilterError> {
+        let ids = self.parents.len() + self.allow.len() + self.deny.len();
+        if ids > FILTER_IDS_MAX { Err(FilterError::TooLarge) } else { Ok(()) }
+    }
+}
+
+/// Returns the selection of the objects of a domain on which a user has a permission.
+pub(super) fn select(
+    access: Access<'_>,
+    visibility: &Visibility<'_>,
+    domain: Domain,
+) -> Result<Selection, FilterError> {
+    let objects = &access.policy.objects;
+    let mut with_allow = access.objects_with(Effect::Allow);
+    with_allow.retain(|object| domain.contains(objects, *object));
+    let mut with_deny = access.objects_with(Effect::Deny);
+    with_deny.extend(visibility.objects_with_deny());
+
+    let mut walk = Walk { objects, access, visibility, domain, with_deny, selection: Selection::default() };
+    let is_folder = |object: &ObjectIx| objects.node(*object).is_some_and(Node::is_folder);
+    let mut pending: Vec<ObjectIx> =
+        with_allow.iter().copied().filter(is_folder).chain([domain.root]).collect();
+    let mut visited = BTreeSet::new();
+    while let Some(folder) = pending.pop() {
+        if visited.insert(folder) {
+            pending.extend(walk.visit(folder)?);
+        }
+    }
+    for object in with_allow {
+        walk.add_if_only_its_grants_allow(object)?;
+    }
+    Ok(walk.selection)
+}
+
+struct Walk<'a> {
+    objects: &'a Objects,
+    access: Access<'a>,
+    visibility: &'a Visibility<'a>,
+    domain: Domain,
+    /// The objects with a deny to the user or the reader.
+    with_deny: BTreeSet<ObjectIx>,
+    selection: Selection,
+}
+
+/// The children of a folder that need a look of their own.
+#[derive(Default)]
+struct NotableChildren {
+    folders: Vec<ObjectIx>,
+    /// The objects of the type that may lack what the folder allows: their inheritance is off, or they have a deny.
+    exceptions: Vec<ObjectIx>,
+}
+
+impl Walk<'_> {
+    /// Adds what a folder allows. Returns the folders in it, if it also allows what lies in them.
+    fn visit(&mut self, folder: ObjectIx) -> Result<Vec<ObjectIx>, FilterError> {
+        let allows_children = self.access.allows(self.domain.below(folder, 1));
+        // No reach tells two levels from more.
+        let allows_deeper = self.access.allows(self.domain.below(folder, 2));
+        if !allows_children && !allows_deeper {
+            return Ok(Vec::new());
+        }
+        let children = self.notable_children(folder);
+        if allows_children {
+            self.add_children(folder, &children.exceptions)?;
+        }
+        Ok(if allows_deeper { children.folders } else { Vec::new() })
+    }
+
+    fn notable_children(&self, folder: ObjectIx) -> NotableChildren {
+        let mut children = NotableChildren::default();
+        for child in self.objects.contents(folder) {
+            let Some(node) = self.objects.node(child) else { continue };
+            if node.is_folder() {
+                children.folders.push(child);
+            }
+            if self.is_of_type(node) && (!node.inherits || self.with_deny.contains(&child)) {
+                children.exceptions.push(child);
+            }
+        }
+        children
+    }
+
+    /// Adds a folder that allows its children. If that would show the reader too much, it adds them one by one: an
+    /// exception that is merely left out would be selected.
+    fn add_children(&mut self, folder: ObjectIx, exceptions: &[ObjectIx]) -> Result<(), FilterError> {
+        let is_denied = |object: &ObjectIx| !self.access.allows_object(*object);
+        let denied: BTreeSet<ObjectIx> = exceptions.iter().copied().filter(is_denied).collect();
+        let is_top = folder == ObjectIx::NONE;
+        let visibility = self.visibility;
+        let may_show = (is_top || visibility.sees_folder(folder))
+            && visibility.sees_decision_on_child(self.domain.below(folder, 1))
+            && exceptions.iter().all(|object| visibility.sees_decision_on(*object))
+            && denied.iter().all(|object| visibility.sees_object(*object));
+        if !may_show {
+            return self.add_each_child(folder, &denied);
+        }
+        if is_top {
+            self.selection.top = true;
+        } else {
+            self.selection.parents.insert(folder);
+        }
+        self.selection.deny.extend(denied);
+        self.selection.require_within_limit()
+    }
+
+    fn add_each_child(&mut self, folder: ObjectIx, denied: &BTreeSet<ObjectIx>) -> Result<(), FilterError> {
+        let objects = self.objects;
+        for child in objects.contents(folder) {
+            if objects.node(child).is_some_and(|node| self.is_of_type(node)) && !denied.contains(&child) {
+                self.add_allowed(child)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn add_if_only_its_grants_allow(&mut self, object: ObjectIx) -> Result<(), FilterError> {
+        let Some(node) = self.objects.node(object) else { return Ok(()) };
+        if self.is_of_type(node)
+            && !self.selection.has_parent(node.parent)
+            && self.access.allows_object(object)
+        {
+            self.add_allowed(object)?;
+        }
+        Ok(())
+    }
+
+    fn add_allowed(&mut self, object: ObjectIx) -> Result<(), FilterError> {
+        if self.visibility.sees_decision_on(object) {
+            self.selection.allow.insert(object);
+        } else {
+            self.selection.has_omissions = true;
+        }
+        self.selection.require_within_limit()
+    }
+
+    fn is_of_type(&self, node: &Node) -> bool {
+        node.object_type() == self.domain.object_type
+    }
+}
