@@ -23,12 +23,14 @@ pub(crate) fn for_role(request: &AuthenticatedRequest, items: &[Pattern]) -> Vec
     let is_empty = |item: &&Pattern| {
         item.is_wildcard() && !request.policy.permissions().any(|known| item.matches(known.key))
     };
-    items
-        .iter()
-        .filter(is_empty)
-        .take(LISTED_MAX)
-        .map(|item| format!("`{item}` matches no permission in the catalog"))
-        .collect()
+    let empty: Vec<&Pattern> = items.iter().filter(is_empty).collect();
+    let listed = empty.iter().take(LISTED_MAX);
+    let mut warnings: Vec<_> =
+        listed.map(|item| format!("`{item}` matches no permission in the catalog")).collect();
+    if empty.len() > LISTED_MAX {
+        warnings.push(format!("in all, {} wildcards match no permission", empty.len()));
+    }
+    warnings
 }
 
 /// Warns about a grant that was just issued. `subject` is the text by which the caller named its subject.
@@ -164,6 +166,13 @@ async fn deny_without_effect(
         .collect();
     if found.len() > listed {
         warnings.push(format!("the deny has no effect on {} of the group's members", found.len()));
+    }
+    if matches!(deny.subject, Subject::Group(group) if policy.members(group).nth(MEMBERS_CHECKED_MAX).is_some())
+    {
+        warnings.insert(
+            0,
+            format!("the deny's effect was checked only for the first {MEMBERS_CHECKED_MAX} members"),
+        );
     }
     warnings
 }
