@@ -14,6 +14,7 @@ mod changes;
 mod common;
 mod demo;
 mod escalations;
+mod filter;
 mod gateway;
 mod grants;
 mod groups;
@@ -59,6 +60,7 @@ pub use escalations::{
     EscalationDryRun, EscalationNote, EscalationReason, EscalationRules, RequestedAccess,
     RequestedPermission,
 };
+pub use filter::{FilterRequest, FilterResponse};
 pub use gateway::{GatewayRedirect, GatewayRoute, GatewaySignIn};
 pub use grants::{
     Grant, GrantBatch, GrantBatchResponse, GrantCreate, InheritanceChange, ObjectVersion, OwnerChange,

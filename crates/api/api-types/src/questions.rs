@@ -278,6 +278,10 @@ pub struct AllowedObjectsRequest {
 /// One page of the objects on which a user has a permission.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AllowedObjectsResponse {
+    /// `false` if objects were left out of this page, because the caller may not read decisions on them. The list is
+    /// complete if each of its pages is. Earlier releases don't send it.
+    #[serde(default)]
+    pub complete: bool,
     /// Whether the user has the permission on every object of the type, also on later ones.
     pub all: bool,
     /// The objects on this page. For another user, only objects on which the caller may read decisions. Empty if

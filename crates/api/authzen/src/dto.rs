@@ -299,6 +299,18 @@ pub struct SearchResults<T> {
     pub(crate) page: ResponsePage,
     /// The results on this page.
     pub(crate) results: Vec<T>,
+    /// Present if results were left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub(crate) context: Option<SearchContext>,
+}
+
+/// What a page of results leaves out.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = AuthzenSearchContext)]
+pub struct SearchContext {
+    /// `false`: resources were left out, because the caller may not read the access of others there.
+    pub(crate) complete: bool,
 }
 
 /// The position of the next page of results.

@@ -4,8 +4,8 @@
 
 use crate::{
     dto::{
-        ActionSearch, FoundAction, FoundEntity, RequestedPage, ResourceSearch, ResponsePage, SearchResults,
-        SubjectSearch,
+        ActionSearch, FoundAction, FoundEntity, RequestedPage, ResourceSearch, ResponsePage, SearchContext,
+        SearchResults, SubjectSearch,
     },
     names,
 };
@@ -48,15 +48,16 @@ impl SearchPage {
             return SearchResults {
                 page: ResponsePage { next_token: self.page.current_cursor() },
                 results: Vec::new(),
+                context: None,
             };
         }
-        SearchResults { page: ResponsePage { next_token: next.unwrap_or_default() }, results }
+        SearchResults { page: ResponsePage { next_token: next.unwrap_or_default() }, results, context: None }
     }
 }
 
 /// Returns an empty last page.
 fn no_results<T>() -> SearchResults<T> {
-    SearchResults { page: ResponsePage::default(), results: Vec::new() }
+    SearchResults { page: ResponsePage::default(), results: Vec::new(), context: None }
 }
 
 /// Returns whether a problem means that nothing matches. Other problems are returned to the client.
@@ -142,11 +143,14 @@ fn allowed_resources(
         key.filter(|_| names::is_user(&request.app.config, &subject.kind)).ok_or_else(Problem::not_found)?;
     views::require_in_catalog(request, &key, "action")?;
     request.policy.object_type(&resource.kind).ok_or_else(Problem::not_found)?;
-    let (_, views, next) =
-        views::allowed_objects(request, &question_subject, &key, &resource.kind, &search_page.page);
+    let found = views::allowed_objects(request, &question_subject, &key, &resource.kind, &search_page.page);
     let entity =
         |view: &ObjectView<'_>| FoundEntity { kind: resource.kind.clone(), id: views::external_id(view) };
-    Ok(search_page.results(views.iter().map(entity).collect(), next))
+    let context = (!found.complete).then_some(SearchContext { complete: false });
+    Ok(SearchResults {
+        context,
+        ..search_page.results(found.objects.iter().map(entity).collect(), found.next)
+    })
 }
 
 /// Returns the actions that a user may perform on a resource.

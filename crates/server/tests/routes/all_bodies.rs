@@ -67,6 +67,7 @@ fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/explain", json!({"permission": "a.b.c"})),
         ("POST", "/effective", json!({})),
         ("POST", "/allowed-objects", json!({"permission": "a.b.c", "type": "server"})),
+        ("POST", "/filter", json!({"permission": "a.b.c", "type": "server"})),
         ("POST", "/who-can", json!({"permission": "a.b.c"})),
         ("POST", "/gateway/sign-in", json!({"request": "x"})),
         ("POST", "/commands/preview", json!({"method": "POST", "path": "/api/v1/groups"})),

@@ -36,6 +36,7 @@ mod escalations;
 mod event_stream;
 mod event_stream_end;
 mod events;
+mod filter;
 mod grant_batches;
 mod grants;
 mod groups;

@@ -541,7 +541,9 @@ impl RouteFixture {
             ("POST", "/check" | "/explain" | "/who-can") => check,
             ("POST", "/check/batch") => json!({"checks": [check]}),
             ("POST", "/effective") => json!({"object": object}),
-            ("POST", "/allowed-objects") => json!({"permission": "minecraft.server.read", "type": "server"}),
+            ("POST", "/allowed-objects" | "/filter") => {
+                json!({"permission": "minecraft.server.read", "type": "server"})
+            }
             ("POST", "/commands/preview") => {
                 json!({"method": "POST", "path": "/api/v1/groups", "body": {"slug": format!("new{n}")}})
             }

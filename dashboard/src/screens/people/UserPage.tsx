@@ -146,6 +146,9 @@ function AllowedObjects({ user, permission, type }: { user: User; permission: st
     <Loaded query={query}>
       {({ pages }) => (
         <>
+          {pages.some((page) => page.complete === false) && (
+            <Note icon="warn">{t("Objects on which you may not check the access of others are missing.")}</Note>
+          )}
           <Table
             label={type}
             rows={pages.flatMap((page) => page.objects)}

@@ -10,7 +10,7 @@ use crate::{
     request_context::{AuthenticatedRequest, READ_DECISIONS, core_key},
 };
 use charter_api_types as dto;
-use charter_events::{ObjectId, PermissionKey, Scope, UserId};
+use charter_events::{InvalidName, ObjectId, ObjectType, PermissionKey, Scope, UserId};
 use charter_policy::{AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Verdict};
 use smallvec::SmallVec;
 
@@ -50,6 +50,23 @@ pub fn require_in_catalog(
         Some(_) => Ok(()),
         None => Err(Problem::from(AccessError::UnknownPermission(key.clone())).with_field(field)),
     }
+}
+
+/// Resolves the object type that a question names in its member `type`.
+///
+/// # Errors
+/// 422 for an invalid name, or a type that is not in the catalog.
+pub fn question_type(request: &AuthenticatedRequest, text: &str) -> Result<ObjectType, Problem> {
+    let invalid = |error: InvalidName| Problem::invalid_member("invalid_value", "type", error.to_string());
+    let object_type: ObjectType = text.parse().map_err(invalid)?;
+    if request.policy.object_type(object_type.as_str()).is_none() {
+        return Err(Problem::invalid_member(
+            "unknown_object_type",
+            "type",
+            "the catalog has no such object type",
+        ));
+    }
+    Ok(object_type)
 }
 
 /// Resolves the object that a question names, whether or not the caller may know it.

@@ -44,18 +44,31 @@ pub fn objects<'a>(
     page.take_page(rows.into_iter(), |row| row.position)
 }
 
-/// Returns whether the user has the permission on all objects of a type, and a page of the objects on which they have
-/// it. For another user, only objects are listed on which the caller may read decisions. For the caller themselves, the
-/// list is empty if their token doesn't allow the key.
+/// One page of the objects on which a user has a permission.
+pub struct AllowedObjectsPage<'a> {
+    /// Whether no object was left out because the caller may not read decisions on it.
+    pub complete: bool,
+    /// Whether the user has the permission on all objects of the type.
+    pub all: bool,
+    pub objects: Vec<ObjectView<'a>>,
+    /// The cursor of the next page.
+    pub next: Option<String>,
+}
+
+/// Returns a page of the objects of a type on which a user has a permission. For another user, only objects are listed
+/// on which the caller may read decisions. For the caller themselves, the list is empty if their token doesn't allow
+/// the key.
 pub fn allowed_objects<'a>(
     request: &'a AuthenticatedRequest,
     subject: &QuestionSubject,
     key: &PermissionKey,
     of: &str,
     page: &PageRequest,
-) -> (bool, Vec<ObjectView<'a>>, Option<String>) {
+) -> AllowedObjectsPage<'a> {
     let token_allows = !subject.is_caller || request.caller.token_allows(key);
-    let Some(user) = subject.user.filter(|_| token_allows) else { return (false, Vec::new(), None) };
+    let Some(user) = subject.user.filter(|_| token_allows) else {
+        return AllowedObjectsPage { complete: true, all: false, objects: Vec::new(), next: None };
+    };
     let fetch = |after| {
         let request_page = Page { after, limit: page.limit.saturating_add(1) };
         request.policy.allowed_objects(user, key, of, request.now, request_page)
@@ -73,11 +86,15 @@ pub fn allowed_objects<'a>(
         Some(now.objects)
     });
     let views = rows.flatten().filter_map(|id| request.policy.object(id));
+    let mut complete = true;
     let may_read_decisions = |view: &ObjectView<'a>| {
-        subject.is_caller || request.has_core_permission("core.decision.read", Scope::Object(view.id))
+        let may_read =
+            subject.is_caller || request.has_core_permission("core.decision.read", Scope::Object(view.id));
+        complete &= may_read;
+        may_read
     };
-    let (views, next) = scan(page, views, |view| view.position, may_read_decisions);
-    (all, views, next)
+    let (objects, next) = scan(page, views, |view| view.position, may_read_decisions);
+    AllowedObjectsPage { complete, all, objects, next }
 }
 
 /// Returns the objects in a folder, or at the top level (`none`), that the caller may read.

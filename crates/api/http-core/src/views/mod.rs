@@ -11,9 +11,11 @@ pub use decisions::{
 };
 pub use evaluate::{
     QuestionSubject, Questions, decision_without_token, effective, question_object, question_subject,
-    require_in_catalog,
+    question_type, require_in_catalog,
 };
-pub use lists::{GrantFilter, allowed_objects, grants as list_grants, objects, objects_in};
+pub use lists::{
+    AllowedObjectsPage, GrantFilter, allowed_objects, grants as list_grants, objects, objects_in,
+};
 pub use object_search::{FoundObjects, ObjectSearch};
 pub use resources::{
     UserNames, as_user, can_see_grant, denies, external_id, grant, grants, group, group_ref, object,

@@ -4,7 +4,7 @@ use crate::views::{
     self, Questions, UserNames, eligible_access, question_details, subject_access, who_can_details,
 };
 use charter_api_types as dto;
-use charter_events::{ObjectType, Scope, Subject};
+use charter_events::{Scope, Subject};
 use charter_http_core::{
     body::Body,
     problem::Problem,
@@ -177,7 +177,8 @@ pub(crate) async fn effective(
 
 /// Searches for the objects of a type on which a user has a permission.
 ///
-/// For another user, only objects are returned on which the caller may read decisions.
+/// For another user, only objects are returned on which the caller may read decisions. `complete` says whether
+/// that leaves any out.
 #[utoipa::path(post, path = "/api/v1/allowed-objects", operation_id = "allowed_objects", tag = "questions",
     request_body = dto::AllowedObjectsRequest,
     responses((status = 200, description = "One page of objects", body = dto::AllowedObjectsResponse)))]
@@ -187,29 +188,20 @@ pub(crate) async fn allowed_objects(
 ) -> ApiResult<dto::AllowedObjectsResponse> {
     let question = body.value;
     views::require_in_catalog(&request, &question.permission, "permission")?;
-    let of: ObjectType = question.object_type.parse().map_err(|error: charter_events::InvalidName| {
-        Problem::invalid_member("invalid_value", "type", error.to_string())
-    })?;
-    if request.policy.object_type(of.as_str()).is_none() {
-        return Err(Problem::invalid_member(
-            "unknown_object_type",
-            "type",
-            "the catalog has no such object type",
-        ));
-    }
+    let of = views::question_type(&request, &question.object_type)?;
     let subject = views::question_subject(&request, question.user.as_deref(), Scope::Global)?;
     let filter = [&format!("{:?}", subject.user), question.permission.as_str(), of.as_str()];
     let page = request.page_from_body(&filter, question.limit, question.cursor.as_deref())?;
-    let (all, views, next) =
-        views::allowed_objects(&request, &subject, &question.permission, of.as_str(), &page);
+    let found = views::allowed_objects(&request, &subject, &question.permission, of.as_str(), &page);
     let answer = dto::AllowedObjectsResponse {
         does_not_apply: request
             .policy
             .permission(question.permission.as_str())
             .is_some_and(|known| !known.applies_to_type(&of)),
-        all,
-        objects: views.iter().map(|view| views::object_ref(&request, view)).collect(),
-        next,
+        complete: found.complete,
+        all: found.all,
+        objects: found.objects.iter().map(|view| views::object_ref(&request, view)).collect(),
+        next: found.next,
         policy_version: request.policy.version(),
     };
     Ok(ApiResponse::ok(request.policy.version(), answer))

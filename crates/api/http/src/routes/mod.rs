@@ -7,6 +7,7 @@ mod clock;
 mod decisions;
 mod demo;
 mod diff;
+mod filter;
 mod grants;
 mod groups;
 mod health;
@@ -154,6 +155,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/explain", SignedIn, ["details", "as_of"], decisions::explain;
     read   POST   "/api/v1/effective", SignedIn, ["details", "as_of"], decisions::effective;
     read   POST   "/api/v1/allowed-objects", SignedIn, ["as_of"], decisions::allowed_objects;
+    read   POST   "/api/v1/filter", SignedIn, ["as_of"], filter::filter;
     read   POST   "/api/v1/who-can", Key("core.decision.read"), ["details", "as_of"], decisions::who_can;
 
     read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview;

@@ -1,0 +1,91 @@
+//! The list filter: what a user may list, as a condition for an application's own database.
+
+use crate::views;
+use charter_api_types as dto;
+use charter_events::{ObjectId, Scope, UserId};
+use charter_http_core::{
+    body::Body,
+    problem::Problem,
+    request_context::{AuthenticatedRequest, RequiredPermission},
+    response::{ApiResponse, ApiResult},
+};
+use charter_policy::{FilterError, FilterQuery, FilterReader};
+
+/// Returns a condition that selects the objects of a type on which a user has a permission.
+///
+/// An application adds it to its own query, which sorts, counts and pages. The filter is of one policy version. It is
+/// never cut: one with more than 100,000 ids is refused.
+///
+/// For another user, the caller needs `core.decision.read` on `within`, or platform-wide. The filter selects only
+/// objects on which they have it, and `complete` says whether that leaves any out.
+#[utoipa::path(post, path = "/api/v1/filter", operation_id = "filter", tag = "questions",
+    request_body = dto::FilterRequest,
+    responses((status = 200, description = "The filter", body = dto::FilterResponse)))]
+pub(crate) async fn filter(
+    request: AuthenticatedRequest,
+    body: Body<dto::FilterRequest>,
+) -> ApiResult<dto::FilterResponse> {
+    let question = body.value;
+    views::require_in_catalog(&request, &question.permission, "permission")?;
+    let object_type = views::question_type(&request, &question.object_type)?;
+    let find_folder = |text| request.object_ref(text, "within", &RequiredPermission::None);
+    let within = question.within.as_deref().map(find_folder).transpose()?;
+    let scope = within.map_or(Scope::Global, Scope::Object);
+    let subject = views::question_subject(&request, question.user.as_deref(), scope)?;
+    let user = subject.user.unwrap_or(UserId::UNKNOWN);
+    let permission = request.policy.permission(question.permission.as_str());
+    let does_not_apply = permission.is_some_and(|known| !known.applies_to_type(&object_type));
+
+    // This runs on a blocking thread, because it iterates over the contents of all folders that the user may list.
+    let work = move || evaluate(&request, &question, user, within);
+    let answer = tokio::task::spawn_blocking(work).await.map_err(|error| {
+        tracing::error!(%error, "a filter can't be evaluated");
+        Problem::internal()
+    })??;
+    Ok(ApiResponse::ok(answer.policy_version, dto::FilterResponse { does_not_apply, ..answer }))
+}
+
+fn evaluate(
+    request: &AuthenticatedRequest,
+    question: &dto::FilterRequest,
+    user: UserId,
+    within: Option<ObjectId>,
+) -> Result<dto::FilterResponse, Problem> {
+    let query =
+        FilterQuery { user, permission: &question.permission, object_type: &question.object_type, within };
+    let filter =
+        request.policy.list_filter(&query, reader_of(request, &query), request.now).map_err(problem_of)?;
+    let filter = request.policy.with_external_ids(filter);
+    Ok(dto::FilterResponse {
+        complete: filter.complete,
+        all: filter.all,
+        top: filter.top,
+        parents: filter.parents,
+        allow: filter.allow,
+        deny: filter.deny,
+        policy_version: filter.version,
+        valid_until: filter.valid_until,
+        does_not_apply: false,
+    })
+}
+
+/// Nothing in a historical state is hidden from a caller who may read the log. Their token still limits their own
+/// access.
+fn reader_of<'a>(request: &'a AuthenticatedRequest, query: &FilterQuery<'_>) -> FilterReader<'a> {
+    let is_limited_by_token = query.user == request.user && !request.caller.token_allows(query.permission);
+    if request.as_of.is_some() && !is_limited_by_token {
+        FilterReader::Unrestricted
+    } else {
+        FilterReader::Caller(&request.caller)
+    }
+}
+
+fn problem_of(error: FilterError) -> Problem {
+    let member = match error {
+        FilterError::UnknownPermission(_) => "permission",
+        FilterError::UnknownObjectType => "type",
+        FilterError::NotAFolder | FilterError::TooLarge => "within",
+        FilterError::Unavailable(_) => return Problem::unavailable(),
+    };
+    Problem::invalid_member(error.code(), member, error.to_string())
+}
