@@ -3,7 +3,7 @@
 use crate::{client::Client, error::Error, request::route};
 use charter_api_types::{
     ActorCheck, ActorCheckRequest, CheckBatchRequest, CheckBatchResponse, CheckRequest, CurrentUser,
-    Decision, User,
+    Decision, FilterRequest, FilterResponse, User,
 };
 
 impl Client {
@@ -15,6 +15,11 @@ impl Client {
     /// Makes several checks for one user, all at the same policy version.
     pub async fn check_batch(&self, request: &CheckBatchRequest) -> Result<CheckBatchResponse, Error> {
         self.ask("/check/batch", request).await
+    }
+
+    /// Returns the condition that selects the objects on which a user has a permission, for your own database.
+    pub async fn filter(&self, request: &FilterRequest) -> Result<FilterResponse, Error> {
+        self.ask("/filter", request).await
     }
 
     /// Checks whether the caller has the permission that the rule of an actor names.

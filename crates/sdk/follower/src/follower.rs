@@ -11,7 +11,8 @@ use crate::{
 };
 use charter_events::{Offset, PermissionKey, Scope, StoredEvent, Timestamp, UserId};
 use charter_policy::{
-    AccessControl, AccessError, AllowedObjects, Caller, Decision, EffectiveEntry, Page, Policy,
+    AccessControl, AccessError, AllowedObjects, Caller, Decision, EffectiveEntry, FilterError, FilterQuery,
+    FilterReader, ListFilter, Page, Policy,
 };
 use charter_store::chain;
 use std::{
@@ -147,6 +148,17 @@ impl Follower {
         now: Timestamp,
     ) -> Result<Decision, StaleError> {
         self.fresh_policy().map(|policy| policy.check(user, permission, scope, now))
+    }
+
+    /// Returns the condition that selects the objects on which a user has a permission, for your own database. It has
+    /// external ids, and is of the current version.
+    ///
+    /// # Errors
+    /// [`FilterError`], also if the policy is too old: show no rows then.
+    pub fn filter(&self, query: &FilterQuery<'_>, now: Timestamp) -> Result<ListFilter<String>, FilterError> {
+        let policy = self.fresh_policy().map_err(|error| FilterError::Unavailable(error.to_string()))?;
+        let filter = policy.list_filter(query, FilterReader::Unrestricted, now)?;
+        Ok(policy.with_external_ids(filter))
     }
 
     /// Returns the time for evaluations: the system time, but never before the last event, so that a clock that is set

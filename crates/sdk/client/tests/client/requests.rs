@@ -3,7 +3,7 @@
 use crate::server::{SOON, Server};
 use charter_client::{
     Client, Error, Method, Request, Response, StatusCode, route,
-    types::{CheckBatchRequest, CheckItem, CheckRequest, CurrentUser, Group},
+    types::{CheckBatchRequest, CheckItem, CheckRequest, CurrentUser, FilterRequest, Group},
 };
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
@@ -24,6 +24,26 @@ async fn checks_follow_a_grant() {
     let batch = CheckBatchRequest { user, checks: vec![item("core.group.read"), item("core.user.read")] };
     let results = server.admin.check_batch(&batch).await.unwrap().results;
     assert_eq!(results.iter().map(|decision| decision.allowed).collect::<Vec<_>>(), [false, true]);
+}
+
+#[tokio::test]
+async fn filter_follows_a_grant() {
+    let server = Server::start().await;
+    server.create("/users", json!({"username": "bob", "kind": "service"})).await;
+    server.create("/objects", json!({"type": "folder", "name": "Europe", "external_id": "eu"})).await;
+    let grant = json!({"subject": "user:bob", "permissions": ["core.folder.read"], "scope": "folder:eu"});
+    server.create("/grants", grant).await;
+    let request = FilterRequest {
+        user: Some("bob".to_owned()),
+        permission: "core.folder.read".parse().unwrap(),
+        object_type: "folder".to_owned(),
+        within: None,
+    };
+
+    let filter = server.admin.filter(&request).await.unwrap();
+
+    assert!(filter.complete && !filter.all && !filter.top);
+    assert_eq!([filter.parents, filter.allow], [["eu"], ["eu"]]);
 }
 
 #[tokio::test]

@@ -5,7 +5,7 @@ use crate::{
     wait::{LONG, SOON, until},
 };
 use charter_events::{LogId, Scope};
-use charter_follower::{Follower, Source, VersionWaitError};
+use charter_follower::{FilterQuery, Follower, Source, VersionWaitError};
 use charter_policy::AccessControl;
 use charter_store::MemoryStore;
 use charter_testkit::rng::Rng;
@@ -70,6 +70,29 @@ async fn check_returns_the_decision_of_the_server() {
     let caller = charter_policy::Caller::of(bob);
     follower.require(&caller, &key, Scope::Global).unwrap();
     assert!(follower.require(&caller, &"core.user.create".parse().unwrap(), Scope::Global).is_err());
+}
+
+#[tokio::test]
+async fn filter_has_external_ids_and_follows_the_log() {
+    let server = Server::new().await;
+    let bob = server.user("bob").await;
+    let follower = server.start_follower().await;
+    let key = "core.folder.read".parse().unwrap();
+    let query = FilterQuery { user: bob, permission: &key, object_type: "folder", within: None };
+    assert!(follower.filter(&query, follower.now()).unwrap().parents.is_empty());
+    assert_eq!(
+        server.post("/objects", json!({"type": "folder", "name": "Team", "external_id": "team"})).await,
+        201
+    );
+    let grant = json!({"subject": "user:bob", "permissions": [key], "scope": "folder:team"});
+    assert_eq!(server.post("/grants", grant).await, 201);
+    let version = server.control.head().offset;
+    follower.wait_for_version(version, LONG).await.unwrap();
+
+    let filter = follower.filter(&query, follower.now()).unwrap();
+
+    assert!(filter.version >= version);
+    assert_eq!([filter.parents, filter.allow], [["team"], ["team"]]);
 }
 
 #[tokio::test]

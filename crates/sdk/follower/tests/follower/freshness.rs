@@ -7,7 +7,7 @@ use crate::{
     wait::{SOON, until},
 };
 use charter_events::{Scope, UserId};
-use charter_follower::{Follower, FollowerConfig, StaleError, StoppedError};
+use charter_follower::{FilterError, FilterQuery, Follower, FollowerConfig, StaleError, StoppedError};
 use charter_policy::{AccessControl, AccessError, Caller, Page};
 use charter_store::MemoryStore;
 use charter_testkit::ids::user;
@@ -96,6 +96,8 @@ async fn checks_fail_after_a_long_outage_of_the_server() {
         follower.allowed_objects(&caller, &key(), "folder", Page::first(10)).unwrap_err(),
     ];
     assert!(refusals.iter().all(|error| matches!(error, AccessError::Unavailable(_))), "{refusals:?}");
+    let query = FilterQuery { user: ada, permission: &key(), object_type: "folder", within: None };
+    assert!(matches!(follower.filter(&query, follower.now()), Err(FilterError::Unavailable(_))));
     // The policy is still available for display.
     assert_eq!(follower.policy().version(), follower.version());
     let server = Server::on(&store, at, Some(token)).await;
