@@ -2,9 +2,9 @@
 
 use crate::error::{Error, Result};
 use charter_module_protocol::{
-    AllowedObjects, CallNode, CheckBatch, CreateObject, DeleteObject, Effective, Empty, GLOBAL, HostCall,
-    HostReply, Job, ListJobs, MoveObject, Node, Object, QueueJob, RecordAction, Require, Task,
-    TransferObject,
+    AllowedObjects, CallNode, CheckBatch, CreateObject, DeleteObject, Effective, Empty, Filter, GLOBAL,
+    HostCall, HostReply, Job, ListFilter, ListJobs, MoveObject, Node, Object, QueueJob, RecordAction,
+    Require, Task, TransferObject,
     host_call::{Actor, Call},
 };
 use std::collections::HashMap;
@@ -112,6 +112,16 @@ impl Host {
             }
             after = page.next;
         }
+    }
+
+    /// Returns the same objects as a condition on their `id` and `parent`, for the module's own database. Users can
+    /// move objects without the module, so confirm the selected rows with [`Host::check_batch`].
+    pub async fn filter(&self, permission: &str, object_type: &str) -> Result<ListFilter> {
+        let call = Filter { permission: permission.into(), object_type: object_type.into() };
+        self.call(Call::Filter(call))
+            .await?
+            .filter
+            .ok_or_else(|| Error::invalid("the server returned no filter"))
     }
 
     /// Creates an object in a folder, or at the top with [`GLOBAL`]. The user becomes its owner. To choose an external

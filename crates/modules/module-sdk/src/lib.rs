@@ -10,8 +10,8 @@ mod runtime;
 mod serve;
 
 pub use charter_module_protocol::{
-    Caller, Capabilities, Description, GLOBAL, HttpResponse as Response, Job, Node, Object, ObjectType,
-    Permission, Problem, QueueJob, Task,
+    Caller, Capabilities, Description, GLOBAL, HttpResponse as Response, Job, ListFilter, Node, Object,
+    ObjectType, Permission, Problem, QueueJob, Task,
 };
 pub use error::{Error, Result, log_error, log_info};
 pub use host::Host;

@@ -59,6 +59,7 @@ async fn every_call_is_limited_by_both_the_user_and_the_module() {
         ),
         ("effective", json!({"scope": object}), 200, key),
         ("allowed_objects", json!({"permission": key, "object_type": "echo-server"}), 200, "survival"),
+        ("filter", json!({"permission": key, "object_type": "echo-server"}), 200, r#""all":true"#),
         (
             "create_object",
             json!({"object_type": "echo-server", "name": "new", "parent": "global"}),
@@ -105,6 +106,7 @@ async fn assert_other_namespaces_are_refused(fixture: &Fixture) {
     for (name, call) in [
         ("require", json!({"permission": "core.user.read", "scope": "global"})),
         ("allowed_objects", json!({"permission": "echo.server.start", "object_type": "folder"})),
+        ("filter", json!({"permission": "echo.server.start", "object_type": "folder"})),
         ("create_object", json!({"object_type": "folder", "name": "new", "parent": "global"})),
         ("delete_object", json!({"object": "folder:eu"})),
     ] {

@@ -1,6 +1,7 @@
 //! Answers one call of a module. Two limits apply together: the module reaches only its own keys and objects, and for a
 //! user it gets no more than that user would.
 
+mod filter;
 mod nodes;
 
 use crate::modules::error::ModuleError;
@@ -53,6 +54,7 @@ impl CallContext<'_> {
                 reply.objects = found.objects.into_iter().filter_map(|id| self.describe(id)).collect();
                 reply.next = found.next.map(|next| next.get().to_string()).unwrap_or_default();
             }
+            Call::Filter(call) => reply.filter = Some(self.filter(&call)?),
             Call::CreateObject(call) => reply.objects.push(self.create(call).await?),
             Call::MoveObject(call) => {
                 self.require_user()?;
@@ -134,9 +136,10 @@ impl CallContext<'_> {
             name: parse(&name)?,
             parent: self.parent(&parent)?,
         };
+        let parent = command.parent.map(|folder| folder.to_string()).unwrap_or_default();
         let id = self.submit(command).await?.created.ok_or_else(ModuleError::no_answer)?.to_string();
         let external_id = if external_id.is_empty() { id.clone() } else { external_id };
-        Ok(wire::Object { id, object_type, external_id, name })
+        Ok(wire::Object { id, object_type, external_id, name, parent })
     }
 
     async fn submit(&self, command: impl Into<Command>) -> Result<Receipt> {
@@ -201,6 +204,7 @@ pub(crate) fn describe_object(policy: &Policy, id: ObjectId) -> Option<wire::Obj
         object_type: object.object_type.to_string(),
         external_id: object.external_id.map_or_else(|| id.to_string(), ToString::to_string),
         name: object.name.to_string(),
+        parent: object.parent.map(|folder| folder.to_string()).unwrap_or_default(),
     })
 }
 
