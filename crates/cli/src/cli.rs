@@ -42,6 +42,9 @@ pub(crate) enum Verb {
     /// List the objects on which a user may do something
     #[command(display_order = ASK)]
     Where(cmd::ask::decisions::Where),
+    /// Print those objects as a condition for a database
+    #[command(display_order = ASK)]
+    Filter(cmd::ask::filter::Args),
 
     /// Users: people and services
     #[command(subcommand, display_order = MANAGE)]

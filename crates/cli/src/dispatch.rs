@@ -72,6 +72,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Who(args) => ask::decisions::who(app, args).await,
         Verb::What(args) => ask::decisions::what(app, args).await,
         Verb::Where(args) => ask::decisions::where_(app, args).await,
+        Verb::Filter(args) => ask::filter::run(app, args).await,
         Verb::User(verb) => manage::user::run(app, verb).await,
         Verb::Role(verb) => manage::role::run(app, verb).await,
         Verb::Group(verb) => manage::group::run(app, verb).await,

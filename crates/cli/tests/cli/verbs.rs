@@ -285,6 +285,10 @@ fn check_exits_with_its_decision() {
     ada.run("what bob server:s1 -q -o name").is(0, "minecraft.server.restart\n", "");
     ada.run("what bob server:s1 -o name").fails(0, " other permissions. `--unset` lists them.");
     ada.run("where bob minecraft.server.restart server -o name").is(0, "server:s1\n", "");
+    ada.run("filter bob minecraft.server.restart server -o name").is(0, "parents:eu\n", "");
+    let filter = ada.run("filter me minecraft.server.restart server --within eu -o json").json();
+    assert!(filter["all"] == false && filter["parents"][0] == "eu", "{filter}");
+    ada.run("filter bob minecraft.server.restart server --within server:s1").fails(1, "not_a_folder");
     let why = ada.run("why bob minecraft.server.restart server:s1 -o json").json();
     assert_eq!(why["decision"]["because"], "grant");
     assert_eq!(ada.run("why bob minecraft.server.stop server:s1").code, 3);

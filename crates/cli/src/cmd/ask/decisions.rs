@@ -95,7 +95,7 @@ pub(crate) struct Where {
 }
 
 /// Returns the user for the API, which takes no user at all for the caller.
-fn user_unless_me(user: &str) -> Option<String> {
+pub(super) fn user_unless_me(user: &str) -> Option<String> {
     (user != "me").then(|| without_user_prefix(user).to_owned())
 }
 
@@ -192,6 +192,9 @@ pub(crate) async fn where_(app: &App, args: Where) -> Outcome {
     let query = PagedQuery { path: "/allowed-objects", member: "objects", query: args.as_of.query() };
     let page = |cursor| AllowedObjectsRequest { cursor, ..request.clone() };
     let found = fetch_rows(&app.client()?, &query, args.limit.limit, page).await?;
+    if found.has_omissions {
+        note_incomplete(app);
+    }
     app.out.rows(&OBJECT_REF, &found.rows)?;
     if found.has_more {
         note_more(app, args.limit.limit);
@@ -221,6 +224,20 @@ pub(crate) async fn what(app: &App, args: What) -> Outcome {
     Ok(Exit::Done)
 }
 
+/// Fails if a response says that the permission is not one for the type of its objects.
+pub(super) fn refuse_if_not_applicable(response: &Value) -> Outcome<()> {
+    if is_true(response, "does_not_apply") {
+        return Err(Failure::new(Exit::Denied, format!("does not apply: {DOES_NOT_APPLY}"))
+            .hint("`charter permission ls --type TYPE` lists those that are"));
+    }
+    Ok(())
+}
+
+/// Says that objects are missing from a list, also with `--quiet`.
+pub(super) fn note_incomplete(app: &App) {
+    app.out.warn("incomplete: objects on which you lack `core.decision.read` are left out");
+}
+
 /// A paged query: its route, the member that holds the rows, and its parameters.
 struct PagedQuery {
     path: &'static str,
@@ -232,6 +249,8 @@ struct PagedQuery {
 struct FoundRows {
     rows: Vec<Value>,
     has_more: bool,
+    /// Whether the server left out rows that the caller may not know.
+    has_omissions: bool,
     eligibilities: EligibleAccess,
 }
 
@@ -244,6 +263,7 @@ async fn fetch_rows<R: Serialize>(
 ) -> Outcome<FoundRows> {
     let mut rows = Vec::new();
     let mut cursor: Option<String> = None;
+    let mut has_omissions = false;
     let mut eligibilities = EligibleAccess::default();
     loop {
         let is_first = cursor.is_none();
@@ -251,10 +271,8 @@ async fn fetch_rows<R: Serialize>(
         if is_first {
             eligibilities = eligible_access::of_response(&page)?;
         }
-        if is_true(&page, "does_not_apply") {
-            return Err(Failure::new(Exit::Denied, format!("does not apply: {DOES_NOT_APPLY}"))
-                .hint("`charter permission ls --type TYPE` lists those that are"));
-        }
+        refuse_if_not_applicable(&page)?;
+        has_omissions |= page.get("complete") == Some(&Value::Bool(false));
         if let Some(Value::Array(items)) = page.get_mut(query.member).map(Value::take) {
             rows.extend(items);
         }
@@ -262,7 +280,7 @@ async fn fetch_rows<R: Serialize>(
         if cursor.is_none() || rows.len() >= rows_max {
             let has_more = cursor.is_some() || rows.len() > rows_max;
             rows.truncate(rows_max);
-            return Ok(FoundRows { rows, has_more, eligibilities });
+            return Ok(FoundRows { rows, has_more, has_omissions, eligibilities });
         }
     }
 }

@@ -1,5 +1,6 @@
 //! The verbs under "Ask about access" in `charter --help`.
 
 pub(crate) mod decisions;
+pub(crate) mod filter;
 mod review;
 pub(crate) mod why;

@@ -1,0 +1,78 @@
+//! `charter filter`: the objects on which a user may do something, as a condition for a database.
+
+use super::decisions::{note_incomplete, refuse_if_not_applicable, user_unless_me};
+use crate::{
+    app::App,
+    cmd::shared::{args::AsOfArgs, names::parse_permission, object_names::resolve_optional},
+    example::example,
+    exit::{Exit, Outcome},
+    output::{Format, TableLayout, as_sent, column},
+};
+use charter_api_types::{FilterRequest, FilterResponse};
+use charter_events::PermissionKey;
+use serde_json::{Value, json};
+
+const PART: TableLayout = TableLayout {
+    columns: &[column("PART", "/part"), column("ID", "/id")],
+    name: "/part+/id",
+    view: as_sent,
+};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&[
+    "charter filter alice minecraft.server.read server",
+    "charter filter alice minecraft.server.read server --within folder:eu -o json",
+]))]
+pub(crate) struct Args {
+    /// Username, external id or id; `me` is you
+    user: String,
+    /// Permission, such as minecraft.server.read
+    #[arg(value_parser = parse_permission::<PermissionKey>)]
+    permission: PermissionKey,
+    /// Type of the objects, such as server
+    object_type: String,
+    /// Select only what lies below this folder, such as folder:eu
+    #[arg(long, value_name = "FOLDER")]
+    within: Option<String>,
+    #[command(flatten)]
+    as_of: AsOfArgs,
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    let client = app.client()?;
+    let folder = args.within.map(|text| if text.contains(':') { text } else { format!("folder:{text}") });
+    let request = FilterRequest {
+        user: user_unless_me(&args.user),
+        permission: args.permission,
+        object_type: args.object_type,
+        within: resolve_optional(&client, folder).await?,
+    };
+    let answer = client.post_query("/filter", &args.as_of.query(), &request).await?;
+    refuse_if_not_applicable(&answer.body)?;
+    let filter: FilterResponse = answer.parse()?;
+    if !filter.complete {
+        note_incomplete(app);
+    }
+    match app.out.format() {
+        Format::Table | Format::Name | Format::Csv => app.out.rows(&PART, &rows_of(&filter))?,
+        Format::Json | Format::Jsonl | Format::Yaml => app.out.one(&PART, &answer.body)?,
+    }
+    if let Some(time) = filter.valid_until.filter(|_| app.out.format() == Format::Table) {
+        app.out.note(&format!("Valid until {time}, or the next change."));
+    }
+    Ok(Exit::Done)
+}
+
+/// Returns a row for each id, after one for `all` or `top` if it is set.
+fn rows_of(filter: &FilterResponse) -> Vec<Value> {
+    let flags = [("all", filter.all), ("top", filter.top)];
+    let mut rows: Vec<Value> = flags
+        .iter()
+        .filter(|(_, is_set)| *is_set)
+        .map(|(part, _)| json!({"part": part, "id": "*"}))
+        .collect();
+    for (part, ids) in [("parents", &filter.parents), ("allow", &filter.allow), ("deny", &filter.deny)] {
+        rows.extend(ids.iter().map(|id| json!({"part": part, "id": id})));
+    }
+    rows
+}
