@@ -20,6 +20,8 @@ mod gateways;
 #[cfg(test)]
 mod kubernetes;
 mod links_page;
+#[cfg(test)]
+mod list_filter;
 mod lost_events;
 #[cfg(test)]
 mod modules;

@@ -23,6 +23,7 @@ mod history;
 mod invitations;
 mod kubernetes;
 mod manual;
+mod manual_sql;
 mod migrate_store;
 mod offline;
 mod open_files;

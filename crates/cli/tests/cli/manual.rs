@@ -7,9 +7,13 @@ const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
 /// Runs a page on a new installation, in a folder with the page's files. Returns the page.
 fn run_page(name: &str) -> String {
+    run_page_in(&Terminal::new(), name)
+}
+
+/// Does the same in a terminal that was prepared for the page.
+pub(crate) fn run_page_in(terminal: &Terminal, name: &str) -> String {
     charter_test_services::Tool::UTILITIES.require().unwrap();
     let page = Path::new(DOCS).join(name);
-    let terminal = Terminal::new();
     let folder = terminal.folder();
     save_files(&fs::read_to_string(&page).unwrap(), folder);
     terminal
@@ -19,10 +23,11 @@ fn run_page(name: &str) -> String {
     printed
 }
 
-/// Saves each YAML or TOML block whose first line is a comment with the name of a file.
+/// Saves each YAML, TOML or SQL block whose first line is a comment with the name of a file.
 fn save_files(page: &str, folder: &Path) {
     let blocks = page.split("```");
-    let files = blocks.filter_map(|block| block.strip_prefix("yaml\n# ").or(block.strip_prefix("toml\n# ")));
+    let openings = ["yaml\n# ", "toml\n# ", "sql\n-- "];
+    let files = blocks.filter_map(|block| openings.iter().find_map(|opening| block.strip_prefix(opening)));
     for block in files {
         let (name, text) = block.split_once('\n').unwrap();
         fs::write(folder.join(name), text).unwrap();

@@ -14,7 +14,10 @@ const POSTGRES_PROGRAMS: &[&str] = &["initdb", "postgres", "psql"];
 
 /// Returns the folder of PostgreSQL's programs: `CHARTER_PG_BIN`, or the one that `pg_config` reports, or the newest of
 /// Debian's packages, or one on the path.
-pub(crate) fn postgres_bin() -> anyhow::Result<PathBuf> {
+///
+/// # Errors
+/// Fails if PostgreSQL is not installed.
+pub fn postgres_bin() -> anyhow::Result<PathBuf> {
     if let Some(folder) = std::env::var_os("CHARTER_PG_BIN").map(PathBuf::from) {
         let missing = POSTGRES_PROGRAMS.iter().find(|name| !folder.join(name).is_file());
         ensure!(

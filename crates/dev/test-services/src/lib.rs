@@ -21,6 +21,7 @@ mod tool;
 
 pub use command::{Arguments, run};
 pub use database::Database;
+pub use find::postgres_bin;
 pub use kubernetes::Kubernetes;
 pub use nats::{Nats, NatsSettings};
 pub use pgbouncer::PgBouncer;
