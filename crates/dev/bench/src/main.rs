@@ -79,6 +79,8 @@ enum Part {
     Start,
     /// Who gains and loses by a change, at each size and in the company of the demo
     Summaries,
+    /// A sorted page of 100,000 documents in each database, with its filter; at the first size only
+    Lists,
     /// Checks, lists and commands in one process, beside Cedar and Casbin
     Process,
     /// Appends to each database, beside plain inserts; at the first size only
@@ -150,7 +152,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
         let is_first = index == 0;
         world.clear()?;
         for part in cli.parts(world.size) {
-            if matches!(part, Part::Appends | Part::Stream) && !is_first {
+            if matches!(part, Part::Lists | Part::Appends | Part::Stream) && !is_first {
                 continue;
             }
             println!("{:.0} s: {part:?} at {}", started.elapsed().as_secs_f64(), world.name);
@@ -161,6 +163,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Tables => tables::run(&mut report, world)?,
                 Part::Start => served::start::run(&mut report, world)?,
                 Part::Summaries => served::summaries::run(&mut report, world)?,
+                Part::Lists => served::lists::run(&mut report, world)?,
                 Part::Appends => appends::run(&mut report, world)?,
                 Part::Stream => stream::run(&mut report, options)?,
                 Part::Process => {

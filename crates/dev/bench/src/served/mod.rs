@@ -5,6 +5,7 @@ pub(crate) mod bare_commands;
 pub(crate) mod cerbos;
 pub(crate) mod checks;
 pub(crate) mod commands;
+pub(crate) mod lists;
 pub(crate) mod load;
 pub(crate) mod start;
 pub(crate) mod summaries;

@@ -9,6 +9,7 @@ use crate::{
     world::{World, copy_folder},
 };
 use anyhow::{Context, ensure};
+use charter_events::{Event, EventMeta};
 use charter_testkit::workload::{OBJECT_TYPE, RbacW};
 use serde_json::Value;
 use std::{
@@ -40,6 +41,17 @@ impl Server {
             install(folder, &[])
         };
         Self::on(world.copy_of(&world.once("installation", with_log)?)?, options)
+    }
+
+    /// Starts a server on a log of these events.
+    pub(super) fn with_events(
+        world: &World<'_>,
+        events: impl Iterator<Item = (EventMeta, Event)>,
+    ) -> anyhow::Result<Self> {
+        let data = world.private_folder()?;
+        logs::generate(data.path(), events)?;
+        install(data.path(), &[])?;
+        Self::on(data, &[])
     }
 
     /// Starts a server with the company of `charter demo --company`.
