@@ -126,10 +126,11 @@ pub(crate) fn require_administrator(
     })
 }
 
-/// Returns every grant of a user and their groups.
+/// Returns every grant of a user and the groups that they were added to. Those of a built-in group don't count: a user
+/// who creates an account reaches them anyway, and sharing with all people must not stop a help desk.
 pub(crate) fn effective_grants(policy: &Policy, user: UserId) -> impl Iterator<Item = GrantView<'_>> {
     let own = policy.grants_of(Subject::User(user));
-    own.chain(policy.groups_of(user).flat_map(|group| policy.grants_of(Subject::Group(group))))
+    own.chain(policy.joined_groups_of(user).flat_map(|group| policy.grants_of(Subject::Group(group))))
 }
 
 /// Returns the grants of a subject, and those that it can get or approve by escalation.

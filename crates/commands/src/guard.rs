@@ -31,6 +31,10 @@ guards! {
     HoldToIssue,
     /// Only an administrator denies access to the owner of the object itself.
     OwnerDenied,
+    /// A built-in group takes only allows on objects.
+    BuiltInGroupTakesAllows,
+    /// To share with all people, the caller holds `core.grant.manage` platform-wide.
+    ShareWithAllPeople,
     /// The role `owner` is assigned only by creation and transfer.
     OwnerRoleNotGiven,
     /// An identical grant is not issued twice.

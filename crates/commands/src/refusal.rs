@@ -109,6 +109,8 @@ codes! {
     AlreadyInstalled "already_installed" Conflict;
     /// The role is protected and can't be edited or deleted.
     ProtectedRole "protected_role" Conflict;
+    /// A built-in group can't be changed, is never eligible or an approver, and takes only allows on objects.
+    BuiltInGroup "built_in_group" Conflict;
     /// The status of the target does not allow this.
     InvalidState "invalid_state" Conflict;
     /// Another resource depends on the target.

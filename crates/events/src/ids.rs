@@ -89,3 +89,9 @@ ids! {
     /// An escalation.
     EscalationId,
 }
+
+impl GroupId {
+    /// The built-in group of all active people. Its id is the same in every installation, and is no UUIDv7, so that no
+    /// other group gets it.
+    pub const ALL_PEOPLE: Self = Self::from_u128(0x0000_0000_0000_8000_8000_0000_0000_0001);
+}

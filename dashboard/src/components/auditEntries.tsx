@@ -44,6 +44,7 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "group.member_added": "{actor} added {user} to {group}",
   "group.member_removed": "{actor} removed {user} from {group}",
   "group.renamed": "{actor} renamed {group}",
+  "group.built_in_created": "{actor} first shared something with {group}",
   "group.slug_changed": "{actor} renamed {group}",
   "installation.created": "{actor} created the installation",
   "object.created": "{actor} created {scope}",

@@ -14,6 +14,7 @@ mod administrators;
 mod allowed_objects;
 mod ancestry;
 mod applicability;
+mod built_in_groups;
 mod caller;
 mod check;
 mod clock_corrections;
@@ -42,6 +43,7 @@ mod views;
 mod who_can;
 
 pub use access_control::{AccessControl, AccessError, At};
+pub use built_in_groups::BuiltInGroup;
 pub use caller::Caller;
 pub use clock_corrections::ClockCorrection;
 pub use credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker};

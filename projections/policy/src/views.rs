@@ -45,8 +45,12 @@ impl UserView<'_> {
 pub struct GroupView<'a> {
     /// The group's id.
     pub id: GroupId,
-    /// The unique name for look-ups.
+    /// The unique name for look-ups. For a built-in group it is the id.
     pub slug: &'a Slug,
+    /// How users name the group: by its slug, or a built-in group by a name such as `@people`.
+    pub reference: &'a str,
+    /// Whether the members follow from the accounts.
+    pub is_built_in: bool,
     /// The display name.
     pub name: &'a DisplayName,
     /// The group's id in an external system, if it has one.

@@ -145,6 +145,10 @@ fn groups(before: &Policy, event: GroupEvent<'_>) -> ClassifiedEvent {
     };
     match event {
         GroupEvent::Created(e) => of_group(activity(6, "Create"), json!({"uid": e.group, "name": e.slug})),
+        GroupEvent::BuiltInCreated(e) => {
+            let name = before.built_in_group(e.group).map(|group| group.reference);
+            of_group(activity(6, "Create"), json!({"uid": e.group, "name": name}))
+        }
         GroupEvent::Deleted(e) => of_group(activity(5, "Delete"), group(before, e.group)),
         GroupEvent::MemberAdded(e) => member(activity(3, "Add User"), e.group, e.user),
         GroupEvent::MemberRemoved(e) => member(activity(4, "Remove User"), e.group, e.user),

@@ -27,7 +27,7 @@ pub(super) fn new_user(id: UserId, kind: UserKind) -> Value {
 /// Converts a group.
 pub(super) fn group(policy: &Policy, id: GroupId) -> Value {
     match policy.group(id) {
-        Some(view) => json!({"uid": id, "name": view.slug}),
+        Some(view) => json!({"uid": id, "name": view.reference}),
         None => json!({"uid": id}),
     }
 }

@@ -13,6 +13,9 @@ pub struct Group {
     pub id: GroupId,
     /// The unique name of the group.
     pub slug: String,
+    /// Present for a built-in group, such as `@people`. Its members follow from the accounts, and it can't be changed.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub built_in: bool,
     /// The display name.
     pub name: String,
     /// The id of the group in another system, if an identity provider set one.

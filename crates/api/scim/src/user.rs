@@ -49,7 +49,7 @@ impl<'a> UserResource<'a> {
         groups: bool,
     ) -> Self {
         let groups = if groups {
-            policy.groups_of(view.id).filter_map(|group: GroupId| policy.group(group)).collect()
+            policy.joined_groups_of(view.id).filter_map(|group: GroupId| policy.group(group)).collect()
         } else {
             Vec::new()
         };

@@ -10,6 +10,7 @@ use crate::{
     authorize::{core_key, object_with_permission, require_global},
     command::Decide,
     delegation::require_held,
+    groups::built_in::require_not_built_in,
     users::find_existing_user,
 };
 use charter_events::{
@@ -58,6 +59,12 @@ impl Decide for GiveEligibility {
             require_held(policy, ctx, &[core_key(CONFIGURE)?.into()], scope, Reach::ALL, PERMANENT)?;
             require_role_held(policy, ctx, role, scope, PERMANENT)
         })?;
+        if let Subject::Group(group) = subject {
+            require_not_built_in(policy, group, "subject", "can't be eligible")?;
+        }
+        if let Some(group) = rules.approvers {
+            require_not_built_in(policy, group, "approvers", "can't approve")?;
+        }
         let exists = match subject {
             Subject::User(user) => find_existing_user(policy, user).is_ok(),
             Subject::Group(group) => policy.group(group).is_some(),

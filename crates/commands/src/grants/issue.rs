@@ -5,7 +5,8 @@
 //! see, `forbidden` without `core.grant.manage` over the reach; `not_found` or `role_scope` for the role, `owner_grant`
 //! for the role `owner`; `unknown_permission`, `deprecated_permission` and `type_mismatch` for keys; `not_held` or
 //! `outlives_holder` for content that the caller does not hold over the reach until the grant expires; `owner_denied`;
-//! `not_found` or `invalid_state` for the subject; `already_granted`; `limit_exceeded`.
+//! `not_found` or `invalid_state` for the subject; `already_granted`; `limit_exceeded`. For a built-in group:
+//! `built_in_group`, and `not_held` or `outlives_holder` without `core.grant.manage` platform-wide.
 
 use super::require_manage_over;
 use crate::{
@@ -14,6 +15,7 @@ use crate::{
     command::Decide,
     delegation::{items, require_administrator, require_held},
     escalations::require_few_derived,
+    groups::built_in::{built_in_subject, prepare_grant},
     refusal::{Code, Refusal},
 };
 use charter_events::{
@@ -73,7 +75,12 @@ impl Decide for IssueGrant {
             affects: self.affects,
             child_types: self.child_types,
         };
-        Ok(CommandEvents::created(grant.as_uuid(), vec![issued.into()]))
+        let mut events = Vec::new();
+        if let Some(group) = built_in_subject(policy, self.subject) {
+            events.extend(prepare_grant(policy, ctx, &issued, &group)?);
+        }
+        events.push(issued.into());
+        Ok(CommandEvents::created(grant.as_uuid(), events))
     }
 }
 
@@ -202,6 +209,7 @@ impl IssueGrant {
     /// This check comes last, so that callers who may not issue the grant learn nothing about users and groups.
     fn require_subject(&self, policy: &Policy) -> Result<(), Refusal> {
         match self.subject {
+            Subject::Group(group) if policy.built_in_group(group).is_some() => Ok(()),
             Subject::Group(group) => {
                 policy.group(group).map(|_| ()).ok_or_else(|| Refusal::not_found("subject"))
             }

@@ -1,6 +1,7 @@
 //! Groups and their members. Each command has its own file.
 
 mod add_member;
+pub(crate) mod built_in;
 mod change_slug;
 mod create;
 mod delete;
@@ -24,7 +25,14 @@ use crate::{
 use charter_events::{GroupId, Slug};
 use charter_policy::{GroupView, Policy};
 
+/// Returns a group that is to be changed.
 fn find_group(policy: &Policy, group: GroupId) -> Result<GroupView<'_>, Refusal> {
+    built_in::require_not_built_in(
+        policy,
+        group,
+        "group",
+        "can't be changed, and no user joins or leaves it",
+    )?;
     policy.group(group).ok_or_else(|| Refusal::not_found("group"))
 }
 

@@ -288,6 +288,8 @@ fn group_undoability(
 ) -> Option<Undoability> {
     Some(match event {
         GroupEvent::Created(created) => Undoability::Undo(Inverse::GroupCreated { group: created.group }),
+        // Without its grant, the group gives nothing.
+        GroupEvent::BuiltInCreated(_) => Undoability::WithAnother,
         GroupEvent::SlugChanged(changed) => {
             let slug =
                 Change { before: before.group(changed.group)?.slug.clone(), after: changed.slug.clone() };

@@ -81,7 +81,7 @@ impl UndoTarget {
             Area::Installation(_)
             | Area::Catalog(_)
             | Area::Role(RoleEvent::Deleted(_))
-            | Area::Group(GroupEvent::Deleted(_))
+            | Area::Group(GroupEvent::Deleted(_) | GroupEvent::BuiltInCreated(_))
             | Area::Grant(
                 GrantEvent::Revoked(_)
                 | GrantEvent::Ended(_)

@@ -3,6 +3,7 @@
 
 use crate::{
     delegation::{content, grants_and_eligibilities, items, uses_of_role},
+    groups::built_in::built_in_subject,
     objects::{InheritedGrants, widening_grants},
 };
 use charter_events::{
@@ -76,6 +77,7 @@ pub(crate) const fn may_widen_access(event: &Event) -> bool {
         | Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_) | RoleEvent::Deleted(_))
         | Area::Group(
             GroupEvent::Created(_)
+            | GroupEvent::BuiltInCreated(_)
             | GroupEvent::Renamed(_)
             | GroupEvent::SlugChanged(_)
             | GroupEvent::ExternalIdChanged(_)
@@ -151,6 +153,8 @@ pub(super) fn gains(policy: &Policy, events: &[Event], now: Timestamp) -> Vec<Ga
             _ => {}
         }
     }
+    // What all people get ends no credential: a user who creates an account reaches it anyway.
+    gains.retain(|gain| built_in_subject(policy, gain.to).is_none());
     gains
 }
 

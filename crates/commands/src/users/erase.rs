@@ -39,7 +39,7 @@ impl Decide for EraseUser {
         }
         ctx.guard(Guard::OwnsNoObjects, || require_owns_nothing(policy, ctx, user.id))?;
         let subject = Subject::User(user.id);
-        let groups = policy.groups_of(user.id).count();
+        let groups = policy.joined_groups_of(user.id).count();
         let tokens = policy.tokens_of(user.id).count();
         let consequences = policy.grant_count_of(subject).saturating_add(groups).saturating_add(tokens);
         require_event_limit(ctx, consequences.saturating_add(1))?;
@@ -49,7 +49,9 @@ impl Decide for EraseUser {
             .map(|grant| GrantEnded { grant: grant.id, by: by.clone() }.into())
             .collect();
         events.extend(
-            policy.groups_of(user.id).map(|group| Event::from(GroupMemberRemoved { group, user: user.id })),
+            policy
+                .joined_groups_of(user.id)
+                .map(|group| Event::from(GroupMemberRemoved { group, user: user.id })),
         );
         events.extend(
             policy.tokens_of(user.id).map(|token| Event::from(CredentialTokenRevoked { token: token.id })),

@@ -9,6 +9,7 @@ mod cases;
 
 mod accounts;
 mod agents;
+mod all_people;
 mod apps;
 mod batch;
 mod catalog;
@@ -45,6 +46,7 @@ mod visibility;
 fn all_cases() -> Vec<(&'static str, fn())> {
     [
         accounts::CASES,
+        all_people::CASES,
         catalog::CASES,
         expiry::CASES,
         grants::CASES,

@@ -29,10 +29,11 @@ fn every_disabled_guard_fails_a_case() {
 
 /// The guards that prevent permission gains. The random commands must find a violation for each of them. The guard of
 /// the command permissions is not among them, because holding is checked separately.
-const ESCALATION_GUARDS: [Guard; 25] = [
+const ESCALATION_GUARDS: [Guard; 26] = [
     Guard::ActiveCaller,
     Guard::SystemOnly,
     Guard::HoldToIssue,
+    Guard::ShareWithAllPeople,
     Guard::HoldToRevoke,
     Guard::HoldPermanentlyToLiftDeny,
     Guard::HoldRoleAtGrants,

@@ -18,7 +18,7 @@ impl ControlPlane {
     /// Finds a group by id or slug.
     pub fn resolve_group(&self, policy: &Policy, text: &str) -> Option<GroupId> {
         match parse_id(text).map(GroupId::new) {
-            Some(id) => policy.group(id).map(|_| id),
+            Some(id) => (policy.group(id).is_some() || policy.built_in_group(id).is_some()).then_some(id),
             None => policy.group_by_slug(text),
         }
     }

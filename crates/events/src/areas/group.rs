@@ -76,3 +76,14 @@ payload! {
         slug: Slug,
     }
 }
+
+payload! {
+    /// A built-in group got its first grant, which follows in the same command. Its members are all active people, now
+    /// and later, without an event for any of them.
+    GroupBuiltInCreated {
+        /// The id.
+        group: GroupId,
+        /// The display name.
+        name: DisplayName,
+    }
+}

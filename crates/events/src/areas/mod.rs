@@ -59,6 +59,7 @@ areas! {
             MemberAdded = "group.member_added" v 1 GroupMemberAdded;
             MemberRemoved = "group.member_removed" v 1 GroupMemberRemoved;
             Deleted = "group.deleted" v 1 GroupDeleted;
+            BuiltInCreated = "group.built_in_created" v 1 GroupBuiltInCreated;
         }
         Grant(GrantEvent) in grant {
             Issued = "grant.issued" v 1 GrantIssued;

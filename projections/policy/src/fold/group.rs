@@ -25,6 +25,7 @@ impl Fold<'_> {
             slug: e.slug.clone(),
             name: e.name.clone(),
             external_id: None,
+            built_in: None,
             changed_at: self.meta.offset,
         }));
         Ok(())
@@ -97,7 +98,7 @@ impl Fold<'_> {
         Ok(())
     }
 
-    fn touch_group(&mut self, ix: GroupIx) {
+    pub(super) fn touch_group(&mut self, ix: GroupIx) {
         if let Some(Some(facts)) = self.policy.groups.facts.get_mut(ix.as_usize()) {
             facts.changed_at = self.meta.offset;
         }

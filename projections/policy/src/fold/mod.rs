@@ -3,6 +3,7 @@
 //!
 //! An event that does not fit the state is an error, never skipped: a skipped revocation grants access.
 
+mod built_in_group;
 mod catalog;
 mod credential;
 mod escalation;
@@ -73,6 +74,7 @@ impl Fold<'_> {
             Area::Group(GroupEvent::MemberAdded(e)) => self.group_member_added(e),
             Area::Group(GroupEvent::MemberRemoved(e)) => self.group_member_removed(e),
             Area::Group(GroupEvent::Deleted(e)) => self.group_deleted(e),
+            Area::Group(GroupEvent::BuiltInCreated(e)) => self.built_in_group_created(e),
             Area::Grant(GrantEvent::Issued(e)) => self.grant_issued(e),
             Area::Grant(GrantEvent::Revoked(e)) => self.grant_removed(e.grant),
             Area::Grant(GrantEvent::Ended(e)) => self.grant_removed(e.grant),

@@ -155,6 +155,7 @@ impl Fold<'_> {
             facts.kind = kind;
             facts.profile = Some(profile.clone());
         });
+        self.update_built_in_membership(ix);
         Ok(())
     }
 
@@ -172,6 +173,7 @@ impl Fold<'_> {
         if let Some(node) = self.policy.users.nodes.get_mut(ix.as_usize()) {
             node.active = to == UserStatus::Active;
         }
+        self.update_built_in_membership(ix);
         Ok(ix)
     }
 }

@@ -68,9 +68,10 @@ impl Policy {
         self.group_view(self.group_ix(id)?)
     }
 
-    /// Returns the group with a slug.
+    /// Returns the group with a slug, or the built-in group with a name such as `@people`.
     pub fn group_by_slug(&self, slug: &str) -> Option<GroupId> {
-        self.groups.slugs.get(slug).map(|ix| self.group_id(*ix))
+        let by_slug = self.groups.slugs.get(slug).map(|ix| self.group_id(*ix));
+        by_slug.or_else(|| self.built_in_group_named(slug))
     }
 
     /// Returns how many groups were ever created.
@@ -93,6 +94,8 @@ impl Policy {
         Some(GroupView {
             id: self.group_id(ix),
             slug: &facts.slug,
+            reference: facts.built_in.as_deref().unwrap_or(facts.slug.as_str()),
+            is_built_in: facts.built_in.is_some(),
             name: &facts.name,
             external_id: facts.external_id.as_ref(),
             changed_at: facts.changed_at,

@@ -143,9 +143,11 @@ fn groups(policy: &mut Policy, records: Vec<(u128, Option<GroupRecord>)>) -> Rea
             policy.groups.push(None);
             continue;
         };
-        policy.groups.slugs.insert(record.slug.clone(), ix);
-        let GroupRecord { slug, name, external_id, changed_at, members } = record;
-        let facts = GroupFacts { slug, name, external_id, changed_at };
+        if record.built_in.is_none() {
+            policy.groups.slugs.insert(record.slug.clone(), ix);
+        }
+        let GroupRecord { slug, name, external_id, built_in, changed_at, members } = record;
+        let facts = GroupFacts { slug, name, external_id, built_in, changed_at };
         policy.groups.push(Some(facts));
         for user in members {
             if policy.users.get(user).is_none() || !policy.set_membership(ix, user, true) {

@@ -137,6 +137,7 @@ pub(super) struct GroupRecord {
     pub(super) slug: Slug,
     pub(super) name: DisplayName,
     pub(super) external_id: Option<ExternalId>,
+    pub(super) built_in: Option<String>,
     pub(super) changed_at: Offset,
     pub(super) members: Vec<UserIx>,
 }

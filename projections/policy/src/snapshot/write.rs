@@ -112,6 +112,7 @@ fn group(policy: &Policy, ix: GroupIx) -> Option<GroupRecord> {
         slug: facts.slug.clone(),
         name: facts.name.clone(),
         external_id: facts.external_id.clone(),
+        built_in: facts.built_in.clone(),
         changed_at: facts.changed_at,
         members: policy.groups.members(ix).into_iter().flat_map(PersistentSet::iter).collect(),
     })

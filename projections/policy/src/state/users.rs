@@ -107,6 +107,8 @@ pub(crate) struct GroupFacts {
     pub(crate) slug: Slug,
     pub(crate) name: DisplayName,
     pub(crate) external_id: Option<ExternalId>,
+    /// The name of a built-in group, such as `@people`.
+    pub(crate) built_in: Option<String>,
     pub(crate) changed_at: Offset,
 }
 

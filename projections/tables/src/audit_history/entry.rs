@@ -64,7 +64,7 @@ impl<'a> Entry<'a> {
     /// Sets the group that the entry is about, with its name before the event.
     pub(super) fn group(self, id: GroupId) -> Self {
         match self.before.group(id) {
-            Some(view) => self.named_group(id, view.slug.as_str(), view.name.as_str()),
+            Some(view) => self.named_group(id, view.reference, view.name.as_str()),
             None => Self { group: Some(id), ..self },
         }
     }

@@ -104,6 +104,7 @@ fn role_entry<'a>(entry: Entry<'a>, event: RoleEvent<'_>) -> Result<Entry<'a>, A
 fn group_entry<'a>(entry: Entry<'a>, event: GroupEvent<'_>) -> Result<Entry<'a>, ApplyError> {
     Ok(match event {
         GroupEvent::Created(e) => entry.group_created(e),
+        GroupEvent::BuiltInCreated(e) => entry.built_in_group_created(e)?,
         GroupEvent::SlugChanged(e) => entry.group_slug_changed(e)?,
         GroupEvent::Renamed(e) => entry.group_renamed(e)?,
         GroupEvent::ExternalIdChanged(e) => entry.group_external_id(e)?,

@@ -3,9 +3,10 @@
 use super::entry::Entry;
 use crate::{column_values::missing, projection::ApplyError};
 use charter_events::{
-    CredentialPasswordChanged, CredentialTokenIssued, CredentialTokenRevoked, ExternalId, GroupCreated,
-    GroupExternalIdChanged, GroupId, GroupRenamed, GroupSlugChanged, Pattern, ProfileField, TokenId,
-    UserDeletionScheduled, UserId, UserInvited, UserProfileChanged, UserRegistered,
+    CredentialPasswordChanged, CredentialTokenIssued, CredentialTokenRevoked, ExternalId,
+    GroupBuiltInCreated, GroupCreated, GroupExternalIdChanged, GroupId, GroupRenamed, GroupSlugChanged,
+    Pattern, ProfileField, TokenId, UserDeletionScheduled, UserId, UserInvited, UserProfileChanged,
+    UserRegistered,
 };
 use charter_policy::{UserStatus, UserView};
 
@@ -87,6 +88,13 @@ impl<'a> Entry<'a> {
         self.named_group(e.group, slug, name).new_value("slug", slug).new_value("name", name)
     }
 
+    pub(super) fn built_in_group_created(self, e: &GroupBuiltInCreated) -> Result<Self, ApplyError> {
+        let group = self.before.built_in_group(e.group).ok_or_else(|| missing("group", e.group))?;
+        let slug = group.reference.as_str();
+        let name = e.name.as_str();
+        Ok(self.named_group(e.group, slug, name).new_value("slug", slug).new_value("name", name))
+    }
+
     pub(super) fn group_renamed(self, e: &GroupRenamed) -> Result<Self, ApplyError> {
         let view = self.before.group(e.group).ok_or_else(|| missing("group", e.group))?;
         let name = e.name.as_str();
@@ -117,7 +125,7 @@ impl<'a> Entry<'a> {
 
     pub(super) fn group_deleted(self, id: GroupId) -> Result<Self, ApplyError> {
         let view = self.before.group(id).ok_or_else(|| missing("group", id))?;
-        Ok(self.group(id).old_value("slug", view.slug.as_str()).old_value("name", view.name.as_str()))
+        Ok(self.group(id).old_value("slug", view.reference).old_value("name", view.name.as_str()))
     }
 }
 

@@ -1,6 +1,7 @@
 //! `directory`: all users, groups, roles and objects, for lists, searches and sorting. The names of users are not
 //! included: they are encrypted, and only a holder of the user's key can read them.
 
+mod built_in_groups;
 mod objects;
 mod roles;
 mod tables;
@@ -38,12 +39,16 @@ impl Projection for Directory {
         out: &mut Changes,
     ) -> Result<(), ApplyError> {
         let mut rows = Rows { before, recorded, out };
+        if let Area::User(event) = recorded.event.area() {
+            rows.update_built_in_membership(event)?;
+        }
         match recorded.event.area() {
             Area::Role(RoleEvent::Created(e)) => rows.role_created(e),
             Area::Role(RoleEvent::Renamed(e)) => rows.role_renamed(e),
             Area::Role(RoleEvent::PermissionsChanged(e)) => rows.role_permissions_changed(e),
             Area::Role(RoleEvent::Deleted(e)) => rows.role_deleted(e.role),
             Area::Group(GroupEvent::Created(e)) => rows.group_created(e),
+            Area::Group(GroupEvent::BuiltInCreated(e)) => rows.built_in_group_created(e),
             Area::Group(GroupEvent::SlugChanged(e)) => {
                 rows.update_group(e.group, Some(e.slug.as_str()), None, |count| count)
             }

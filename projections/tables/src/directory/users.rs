@@ -51,17 +51,17 @@ impl User {
 }
 
 /// A row of `groups`.
-struct Group<'a> {
-    id: GroupId,
-    slug: &'a str,
-    name: &'a str,
-    member_count: usize,
-    changed_at: Offset,
-    position: u64,
+pub(super) struct Group<'a> {
+    pub(super) id: GroupId,
+    pub(super) slug: &'a str,
+    pub(super) name: &'a str,
+    pub(super) member_count: usize,
+    pub(super) changed_at: Offset,
+    pub(super) position: u64,
 }
 
 impl Group<'_> {
-    fn row(&self) -> Row {
+    pub(super) fn row(&self) -> Row {
         vec![
             Value::Uuid(self.id.as_uuid()),
             Value::text(self.slug),
@@ -188,7 +188,7 @@ impl Rows<'_> {
         let view = self.before.group(id).ok_or_else(|| missing("group", id))?;
         let group = Group {
             id,
-            slug: slug.unwrap_or(view.slug.as_str()),
+            slug: slug.unwrap_or(view.reference),
             name: name.unwrap_or(view.name.as_str()),
             member_count: count(view.member_count),
             changed_at: self.recorded.stored.offset,
@@ -204,15 +204,19 @@ impl Rows<'_> {
     }
 
     pub(super) fn member_added(&mut self, e: &GroupMemberAdded) -> ApplyResult {
+        self.insert_member(e.group, e.user);
+        self.update_group(e.group, None, None, |count| count.saturating_add(1))
+    }
+
+    pub(super) fn insert_member(&mut self, group: GroupId, user: UserId) {
         let stored = self.recorded.stored;
         let row = vec![
-            Value::Uuid(e.group.as_uuid()),
-            Value::Uuid(e.user.as_uuid()),
+            Value::Uuid(group.as_uuid()),
+            Value::Uuid(user.as_uuid()),
             column_values::timestamp(stored.recorded_at),
             column_values::offset(stored.offset),
         ];
         self.insert(GROUP_MEMBERS, row);
-        self.update_group(e.group, None, None, |count| count.saturating_add(1))
     }
 
     pub(super) fn member_removed(&mut self, e: &GroupMemberRemoved) -> ApplyResult {

@@ -88,6 +88,7 @@ fn add_resources(history: History) -> History {
         .event(GroupExternalIdChanged { group: ids::group("crew"), external_id: "crew-7".parse().ok() })
         .event(GroupSlugChanged { group: ids::group("crew"), slug: "team".parse().unwrap() })
         .event(GroupSlugChanged { group: ids::group("crew"), slug: "crew".parse().unwrap() })
+        .event(GroupBuiltInCreated { group: GroupId::ALL_PEOPLE, name: ids::shown("All people") })
         .role("runner", "both", ["mc.server.start"])
         .event(RoleRenamed { role: ids::role("runner"), name: ids::shown("Runs Servers") })
         .role_changed("runner", &["mc.server.read"], &["mc.server.start"])
@@ -182,8 +183,9 @@ fn erased_user_keeps_a_row_and_deleted_items_lose_theirs() {
     assert_eq!(tom[1..4], [Value::text("person"), Value::text("erased"), Value::Bool(false)]);
     assert_eq!(users.len(), 3);
     for (projection, table, remaining) in [
-        ("directory", "groups", 0),
-        ("directory", "group_members", 0),
+        // The group of all people remains, with the one person who does.
+        ("directory", "groups", 1),
+        ("directory", "group_members", 1),
         ("directory", "objects", 2),
         ("grant_sets", "grants", 1),
         ("access_index", "access_entries", 1),

@@ -1,7 +1,7 @@
 //! Compares the tables after random histories with rows that are built from the policy.
 
 use crate::support::{Projected, fold};
-use charter_events::{Actor, Event, EventMeta, Scope, Subject};
+use charter_events::{Actor, Event, EventMeta, GroupId, Scope, Subject};
 use charter_policy::{ContentView, Policy};
 use charter_tables::{PROJECTIONS, Row, Value};
 use charter_testkit::random::History;
@@ -12,7 +12,8 @@ fn histories() -> Vec<(String, Vec<(EventMeta, Event)>)> {
     let small = (0..150).map(|seed| (format!("seed {seed}"), History::of(seed).events()));
     let crowded = (0..4).map(|seed| (format!("crowded {seed}"), History::crowded(seed).events()));
     let long = (0..2).map(|seed| (format!("long {seed}"), History::long(seed, 1_500).events()));
-    small.chain(crowded).chain(long).collect()
+    let shared = (0..40).map(|seed| (format!("all people {seed}"), History::with_all_people(seed).events()));
+    small.chain(crowded).chain(long).chain(shared).collect()
 }
 
 fn uuid(id: Uuid) -> Value {
@@ -56,7 +57,7 @@ fn users(policy: &Policy) -> Vec<Row> {
 
 fn groups(policy: &Policy) -> Vec<Row> {
     sorted(policy.groups().map(|group| {
-        let slug = group.slug.as_str();
+        let slug = group.reference;
         let name = group.name.as_str();
         vec![
             uuid(group.id.as_uuid()),
@@ -74,9 +75,16 @@ fn groups(policy: &Policy) -> Vec<Row> {
 /// The members come from the policy, and the time they were added from the events.
 fn members(policy: &Policy, events: &[(EventMeta, Event)]) -> Vec<Row> {
     let mut added = BTreeMap::new();
+    let mut replayed = Policy::new();
     for (meta, event) in events {
         if let Event::GroupMemberAdded(e) = event {
             added.insert((e.group, e.user), meta);
+        }
+        let before = replayed.clone();
+        replayed.apply(meta, event).unwrap();
+        let people = GroupId::ALL_PEOPLE;
+        for user in replayed.members(people).filter(|user| !before.is_member(people, *user)) {
+            added.insert((people, user), meta);
         }
     }
     let all = policy.groups().flat_map(|group| policy.members(group.id).map(move |user| (group.id, user)));

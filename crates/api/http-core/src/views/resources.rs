@@ -96,7 +96,8 @@ pub fn user(request: &AuthenticatedRequest, view: &UserView<'_>, names: &UserNam
 pub fn group(view: &GroupView<'_>) -> dto::Group {
     dto::Group {
         id: view.id,
-        slug: view.slug.to_string(),
+        slug: view.reference.to_owned(),
+        built_in: view.is_built_in,
         name: view.name.to_string(),
         external_id: view.external_id.map(ToString::to_string),
         members: view.member_count as u64,
@@ -106,7 +107,7 @@ pub fn group(view: &GroupView<'_>) -> dto::Group {
 
 /// Names a group in another resource.
 pub fn group_ref(view: &GroupView<'_>) -> dto::GroupRef {
-    dto::GroupRef { id: view.id, slug: view.slug.to_string(), name: view.name.to_string() }
+    dto::GroupRef { id: view.id, slug: view.reference.to_owned(), name: view.name.to_string() }
 }
 
 /// Converts a role.

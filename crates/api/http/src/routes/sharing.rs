@@ -2,7 +2,7 @@
 
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
-use charter_events::{Pattern, Reach, Scope, SeededRole, UserId, unicode::search_key};
+use charter_events::{GroupId, Pattern, Reach, Scope, SeededRole, UserId, unicode::search_key};
 use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, RequiredPermission},
@@ -49,13 +49,13 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Sha
             .map(views::permission)
             .collect(),
         users: users.iter().take(SUBJECTS_MAX).map(|user| names.user(*user)).collect(),
-        groups: groups.iter().take(SUBJECTS_MAX).map(views::group_ref).collect(),
+        groups: groups.into_iter().take(SUBJECTS_MAX).collect(),
     };
     Ok(ApiResponse::ok(policy.version(), options))
 }
 
 /// Finds one more of each than is listed, to know whether there are more.
-async fn subjects(request: &AuthenticatedRequest) -> Result<(Vec<UserId>, Vec<GroupView<'_>>), Problem> {
+async fn subjects(request: &AuthenticatedRequest) -> Result<(Vec<UserId>, Vec<dto::GroupRef>), Problem> {
     let Some(text) = request.params.text("q").map(|text| search_key(text.trim())) else {
         return Ok((Vec::new(), Vec::new()));
     };
@@ -64,8 +64,17 @@ async fn subjects(request: &AuthenticatedRequest) -> Result<(Vec<UserId>, Vec<Gr
     }
     let users =
         request.app.control.accounts().suggest_users(&request.policy, &text, SUBJECTS_MAX + 1).await?;
-    let is_named = |group: &GroupView<'_>| {
-        group.slug.as_str().contains(&text) || search_key(group.name.as_str()).contains(&text)
-    };
-    Ok((users, request.policy.groups().filter(is_named).take(SUBJECTS_MAX + 1).collect()))
+    let is_named = |slug: &str, name: &str| slug.contains(&text) || search_key(name).contains(&text);
+    let is_offered =
+        |group: &GroupView<'_>| !group.is_built_in && is_named(group.reference, group.name.as_str());
+    let built_in = all_people(request).filter(|group| is_named(&group.slug, &group.name));
+    let others = request.policy.groups().filter(is_offered).map(|group| views::group_ref(&group));
+    Ok((users, built_in.into_iter().chain(others).take(SUBJECTS_MAX + 1).collect()))
+}
+
+/// Returns the group of all people, if the caller may share with it.
+fn all_people(request: &AuthenticatedRequest) -> Option<dto::GroupRef> {
+    let group = request.policy.built_in_group(GroupId::ALL_PEOPLE)?;
+    let offered = dto::GroupRef { id: group.id, slug: group.reference, name: group.name };
+    request.has_core_permission("core.grant.manage", Scope::Global).then_some(offered)
 }

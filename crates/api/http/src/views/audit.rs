@@ -105,7 +105,7 @@ fn entry(
             let now = request.policy.group(GroupId::new(id));
             resource(
                 id,
-                now.map(|view| (view.name.to_string(), view.slug.to_string())),
+                now.map(|view| (view.name.to_string(), view.reference.to_owned())),
                 historical_name("group"),
             )
         }),

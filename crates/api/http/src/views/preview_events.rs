@@ -128,6 +128,7 @@ impl<'s> Reader<'s> {
             | Area::Role(_)
             | Area::Group(
                 GroupEvent::Created(_)
+                | GroupEvent::BuiltInCreated(_)
                 | GroupEvent::Renamed(_)
                 | GroupEvent::SlugChanged(_)
                 | GroupEvent::ExternalIdChanged(_)

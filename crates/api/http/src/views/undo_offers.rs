@@ -137,6 +137,8 @@ impl Offer<'_> {
                     group.member_count == 0 && policy.grant_count_of(Subject::Group(group.id)) == 0;
                 is_unused && self.may("core.group.delete")
             }
+            // The entry of the grant that follows offers the undo.
+            "built_in_created" => false,
             "member_added" => policy.is_member(group.id, self.user()?) && self.may("core.group.manage"),
             "member_removed" => !policy.is_member(group.id, self.user()?) && self.may("core.group.manage"),
             _ => self.is_still_named(group.name.as_str()) && self.may("core.group.edit"),

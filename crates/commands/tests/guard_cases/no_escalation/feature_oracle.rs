@@ -1,7 +1,7 @@
 //! An oracle for what is no grant and still opens something: eligibilities, approvals, modules, nodes, jobs, deploys
 //! and ways into accounts. It uses the naive model and the events, never the policy.
 
-use super::{features, gain_oracle::AcceptedCommand, turns::Turn};
+use super::{all_people, features, gain_oracle::AcceptedCommand, turns::Turn};
 use crate::fixture::{key, patterns};
 use charter_commands::Command;
 use charter_events::{
@@ -37,6 +37,7 @@ impl Features {
         act.events.iter().find_map(|event| {
             let is_right = self.escalation_is_right(turn, act, event)
                 && self.is_permitted(act, event)
+                && all_people::keeps_its_rules(act, event)
                 && self.cancellation_is_right(turn, act);
             self.note(turn, event);
             (!is_right).then(|| format!("{:?} must not cause `{}`", turn.person, event.type_name()))

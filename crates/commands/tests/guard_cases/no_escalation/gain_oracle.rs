@@ -9,6 +9,7 @@
 //! here may restore an administrator, because none of them is a permanent one. A user who obtains another user's
 //! credential gains all permissions of that user.
 
+use super::all_people::without_all_people;
 use charter_events::{
     Content, Effect, Event, GrantId, ObjectId, Pattern, ProfileField, Scope, Subject, Timestamp, UserId,
 };
@@ -17,7 +18,7 @@ use charter_testkit::{
     ids,
     model::{AnswerMatrix, Columns, Coverage, Grant, KeySet, Missing, Target, World},
 };
-use std::collections::BTreeSet;
+use std::{borrow::Cow, collections::BTreeSet};
 
 /// An accepted command: its caller, its events, and the state before and after it.
 pub(crate) struct AcceptedCommand<'a> {
@@ -62,8 +63,14 @@ impl AcceptedCommand<'_> {
         let new_keys = columns.of(&self.after.keys) & !columns.of(&self.before.keys);
         for user in &self.after.users {
             let before = self.before.answer_matrix(columns, user.id, time);
-            let after = self.after.answer_matrix(columns, user.id, time);
             let taken_over = self.is_taken_over(user.id, time);
+            let was_person = self.before.users.iter().any(|known| known.id == user.id && known.is_person);
+            let counted = if taken_over || (user.is_person && !was_person) {
+                without_all_people(self.after)
+            } else {
+                Cow::Borrowed(self.after)
+            };
+            let after = counted.answer_matrix(columns, user.id, time);
             for target in self.after.all_targets() {
                 let old_target = self.target_before(target);
                 let held_before = if taken_over { 0 } else { before.at(old_target) };

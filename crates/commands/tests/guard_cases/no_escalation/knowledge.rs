@@ -1,7 +1,7 @@
 //! Tracks what really happened: which person knows which credential of another account, however they came by it. While
 //! it is valid, they can act as that account. This module never uses the policy, which only sees accounts.
 
-use super::{gain_oracle::AcceptedCommand, turns::Turn};
+use super::{all_people::without_all_people, gain_oracle::AcceptedCommand, turns::Turn};
 use crate::fixture::user;
 use charter_commands::Command;
 use charter_events::{Event, ProfileField, Timestamp, TokenId, UserId};
@@ -209,9 +209,10 @@ fn gain_through(secret: &Secret, act: &AcceptedCommand<'_>, columns: &mut Column
     let Secret { person, account, kind, .. } = secret;
     let all_keys = columns.of(&act.after.keys);
     let new_keys = all_keys & !columns.of(&act.before.keys);
+    let counted = without_all_people(act.after);
     act.times().into_iter().filter(|time| secret.is_valid(*time)).find_map(|time| {
         let before = act.before.answer_matrix(columns, *account, time);
-        let after = act.after.answer_matrix(columns, *account, time);
+        let after = counted.answer_matrix(columns, *account, time);
         let of_person = act.after.answer_matrix(columns, *person, time);
         if secret.promise == Promise::NoAdministrator {
             let administers = |keys: KeySet| (keys | new_keys) & all_keys == all_keys;

@@ -6,6 +6,7 @@
 //! Three oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
 //! for permissions, [`knowledge`] for credentials, and [`feature_oracle`] for the rest.
 
+mod all_people;
 mod escalation_commands;
 mod every_command;
 mod feature_oracle;

@@ -62,6 +62,9 @@ impl CommandGenerator {
         if generator.rng.percent(40) {
             generator.connect_node();
         }
+        if generator.rng.percent(40) {
+            generator.share_with_all_people();
+        }
         generator
     }
 
@@ -77,7 +80,7 @@ impl CommandGenerator {
         }
         let (actor, usual) = self.next();
         let command = match self.rng.below(100) {
-            0..32 => usual,
+            0..32 => self.sometimes_to_all_people(usual),
             32..40 => self.undo(log).unwrap_or(usual),
             40..47 => return Turn::of(Caller::of(user("root")), self.administrator_command(log)),
             47..54 => self.help_desk_command(),

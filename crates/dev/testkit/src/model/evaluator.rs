@@ -290,6 +290,9 @@ impl World {
     }
 
     pub(super) fn addressed_to_group_of(&self, grant: &Grant, user: UserId) -> bool {
+        if grant.subject == Subject::Group(charter_events::GroupId::ALL_PEOPLE) {
+            return self.users.iter().any(|known| known.id == user && known.is_person);
+        }
         self.groups
             .iter()
             .any(|group| grant.subject == Subject::Group(group.id) && group.members.contains(&user))

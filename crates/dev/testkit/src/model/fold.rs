@@ -3,7 +3,7 @@
 use super::{Grant, Group, Mutation, Object, Role, User, World};
 use charter_events::{
     Content, Effect, Event, GrantIssued, Pattern, PermissionKey, PermissionsRemoved, RoleCreated,
-    RolePermissionsChanged, UserId,
+    RolePermissionsChanged, UserId, UserKind,
 };
 
 impl World {
@@ -53,10 +53,13 @@ impl World {
             }
             Event::ObjectTransferred(e) => self.object_mut(e.object, |object| object.owner = Some(e.owner)),
             Event::ObjectDeleted(e) => self.objects.retain(|object| object.id != e.object),
-            Event::UserInvited(e) => self.add_user(e.user, false),
+            Event::UserInvited(e) => self.add_user(e.user, e.kind, false),
             Event::UserRegistered(e) => {
                 self.users.retain(|user| user.id != e.user);
-                self.add_user(e.user, true);
+                self.add_user(e.user, e.kind, true);
+            }
+            Event::UserProfileChanged(e) => {
+                self.user_mut(e.user, |user| user.is_person = e.kind == UserKind::Person)
             }
             Event::UserSuspended(e) => self.activate(e.user, false),
             Event::UserDeletionScheduled(e) => self.user_mut(e.user, |user| {
@@ -136,8 +139,9 @@ impl World {
         self.objects.iter_mut().filter(|object| object.id == id).for_each(change);
     }
 
-    fn add_user(&mut self, id: UserId, active: bool) {
-        self.users.push(User { id, active, active_before_deletion: false });
+    fn add_user(&mut self, id: UserId, kind: UserKind, active: bool) {
+        let is_person = kind == UserKind::Person;
+        self.users.push(User { id, active, is_person, active_before_deletion: false });
     }
 
     fn user_mut(&mut self, id: UserId, change: impl Fn(&mut User)) {

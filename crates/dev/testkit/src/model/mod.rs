@@ -30,6 +30,8 @@ pub struct User {
     pub id: UserId,
     /// Whether the user is neither invited, suspended, awaiting deletion nor erased.
     pub active: bool,
+    /// Whether the user is a person, and so in the group of all people.
+    pub is_person: bool,
     /// For a user who awaits deletion: whether they were active before, and are active again after a cancellation.
     pub active_before_deletion: bool,
 }
@@ -97,7 +99,7 @@ pub struct World {
     pub keys: Vec<PermissionKey>,
     /// All users, including erased ones.
     pub users: Vec<User>,
-    /// All groups.
+    /// All groups but the built-in ones.
     pub groups: Vec<Group>,
     /// All roles.
     pub roles: Vec<Role>,

@@ -25,6 +25,12 @@ pub(super) const WILDCARDS: [&str; 7] = ["*", "a.*", "ab.*", "a.s.*", "a.st.*", 
 pub(super) const HOUR_MICROS: i64 = 3_600_000_000;
 
 pub(super) fn history(seed: u64, size: Size) -> History {
+    let builder = initial_builder(seed, size);
+    History { seed, steps: builder.steps, now: builder.now }
+}
+
+/// Returns the builder after the grants and edits of a history of this size.
+pub(super) fn initial_builder(seed: u64, size: Size) -> HistoryBuilder {
     let mut builder = HistoryBuilder::with_initial_state(seed, size);
     let (grants, edits) = match size {
         Size::Small => (builder.rng.between(3, 16), builder.rng.below(9)),
@@ -37,7 +43,7 @@ pub(super) fn history(seed: u64, size: Size) -> History {
     for _ in 0..edits {
         builder.edit();
     }
-    History { seed, steps: builder.steps, now: builder.now }
+    builder
 }
 
 /// The size of a history.
@@ -227,6 +233,11 @@ impl HistoryBuilder {
             _ => Scope::Global,
         };
         let effect = if self.rng.percent(34) { Effect::Deny } else { Effect::Allow };
+        self.issue(subject, scope, effect);
+    }
+
+    /// Issues a grant with random content, reach and times.
+    pub(super) fn issue(&mut self, subject: Subject, scope: Scope, effect: Effect) {
         let Some(content) = self.content(scope, effect) else { return };
         let (affects, child_types) = self.reach(scope);
         let (not_before, expires_at) = self.times();

@@ -4,6 +4,7 @@
 //! Therefore independent steps can be reordered, and steps can be removed to find the smallest history that still shows
 //! a difference.
 
+mod all_people;
 mod edits;
 mod entities;
 mod initial_history;
@@ -64,6 +65,11 @@ impl History {
     /// Generates a small history from a seed.
     pub fn of(seed: u64) -> Self {
         initial_history::history(seed, initial_history::Size::Small)
+    }
+
+    /// Generates a small history that continues with grants to all people, while users come, go and change their kind.
+    pub fn with_all_people(seed: u64) -> Self {
+        all_people::history(seed)
     }
 
     /// Generates a history with hundreds of grants, most of them global or on one object, and dozens of users.

@@ -26,8 +26,11 @@ pub(super) struct SplitHistory {
 
 impl SplitHistory {
     pub(super) fn of(seed: u64, crowded: bool) -> Self {
-        let history = if crowded { History::crowded(seed) } else { History::of(seed) };
-        let mut rng = Rng::part(seed, 31, 0);
+        Self::split(if crowded { History::crowded(seed) } else { History::of(seed) })
+    }
+
+    pub(super) fn split(history: History) -> Self {
+        let mut rng = Rng::part(history.seed, 31, 0);
         let events = history.events();
         // In some cases the first state is empty, or both are the same.
         let cut = if rng.percent(50) { rng.below(events.len() + 1) } else { events.len() - rng.below(9) };
@@ -117,6 +120,13 @@ fn diff_lists_exactly_the_changed_decisions() {
         non_empty += usize::from(!diff.is_empty());
     }
     assert!(non_empty > 3_000, "only {non_empty} of 6,000 worlds have a difference");
+}
+
+#[test]
+fn diff_follows_the_grants_and_members_of_all_people() {
+    for seed in 0..300 {
+        assert_matches_model(&SplitHistory::split(History::with_all_people(seed)));
+    }
 }
 
 #[test]

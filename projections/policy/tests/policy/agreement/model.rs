@@ -67,6 +67,19 @@ fn policy_and_model_agree_on_all_queries_of_a_few_worlds() {
     }
 }
 
+#[test]
+fn policy_and_model_agree_on_grants_to_all_people() {
+    for seed in 0..500 {
+        let history = History::with_all_people(seed);
+        let differs = |history: &History| {
+            difference(history, None, Effort::USUAL).or_else(|| difference_when_rebuilt(history))
+        };
+        if differs(&history).is_some() {
+            report(&history, differs);
+        }
+    }
+}
+
 /// Tests lists that outgrow their inline form, and whole subtrees of entries.
 #[test]
 fn policy_and_model_agree_on_crowded_worlds() {

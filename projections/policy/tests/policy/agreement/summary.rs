@@ -139,6 +139,13 @@ fn expanded_summary_equals_the_difference_of_the_model() {
 }
 
 #[test]
+fn summary_follows_the_grants_and_members_of_all_people() {
+    let histories = (0..300).map(charter_testkit::random::History::with_all_people).map(SplitHistory::split);
+    let differing = histories.filter(assert_matches_model).count();
+    assert!(differing > 150, "only {differing} of 300 worlds have a difference");
+}
+
+#[test]
 fn summary_of_crowded_worlds_equals_the_model() {
     assert!((0..4).filter(|seed| assert_matches_model(&SplitHistory::of(*seed, true))).count() > 0);
 }

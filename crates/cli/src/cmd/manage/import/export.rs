@@ -92,6 +92,7 @@ async fn lines(
             matches!(row.get("status").and_then(Value::as_str), Some("erased" | "awaiting_deletion"));
         if !is_deleted
             && !is_true(&row, "owner_grant")
+            && !is_true(&row, "built_in")
             && let Value::Object(mut line) = row
         {
             convert(&mut line).map_err(Failure::error)?;
