@@ -149,6 +149,16 @@ impl Namespace {
     }
 }
 
+impl DisplayName {
+    /// Returns the name of an object that was given none: its external id, as far as it fits, or else its type.
+    pub fn of_unnamed_object(object_type: &ObjectType, external_id: Option<&ExternalId>) -> Self {
+        let key = external_id.map_or("", |id| id.as_str().trim());
+        // An external id is ASCII, so each byte is a character.
+        let key = key.get(..128).unwrap_or(key).trim_end();
+        Self(SmolStr::new(if key.is_empty() { object_type.as_str() } else { key }))
+    }
+}
+
 impl ObjectType {
     /// Whether objects of this type contain others.
     pub fn is_folder(&self) -> bool {
@@ -181,6 +191,20 @@ mod tests {
     fn slug_with_a_special_meaning_elsewhere_is_rejected() {
         for text in ["*", "**", "?", "[a]", "a.*", "%", "_", ".", "..", ">", "$SYS"] {
             assert!(text.parse::<Slug>().is_err(), "{text:?}");
+        }
+    }
+
+    #[test]
+    fn name_of_an_unnamed_object_is_valid() {
+        let long = format!("{} {}", "a".repeat(127), "b".repeat(128));
+        for (key, name) in
+            [(Some(" d-1 "), "d-1"), (Some("  "), "folder"), (None, "folder"), (Some(&long), &long[..127])]
+        {
+            let key: Option<ExternalId> = key.map(|key| key.parse().unwrap());
+            assert_eq!(
+                DisplayName::of_unnamed_object(&ObjectType::folder(), key.as_ref()),
+                name.parse().unwrap()
+            );
         }
     }
 

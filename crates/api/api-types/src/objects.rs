@@ -54,9 +54,10 @@ pub struct ObjectCreate {
     #[serde(rename = "type")]
     #[schema(value_type = String, example = "server")]
     pub object_type: ObjectType,
-    /// The display name.
-    #[schema(value_type = String, max_length = 128, example = "Survival")]
-    pub name: DisplayName,
+    /// The display name. The default is the external id or, without one, the type.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 128, example = "Survival")]
+    pub name: Option<DisplayName>,
     /// The id of the object in another system. To set it, the caller needs the type's create permission platform-wide.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 256, example = "s1")]

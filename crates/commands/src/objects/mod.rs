@@ -24,7 +24,7 @@ use crate::{
     authorize::{require_on_object, require_permission},
     delegation::require_held,
     refusal::{Code, Refusal},
-    reserved::require_not_an_id,
+    reserved::require_no_object_id,
 };
 use charter_events::{
     Affects, ChildTypes, Content, Effect, ExternalId, GrantId, GrantIssued, ObjectId, ObjectTypeDefinition,
@@ -95,7 +95,7 @@ fn require_external_id(
         }
     })?;
     let Some(external_id) = external_id else { return Ok(()) };
-    require_not_an_id(ctx, "external_id", external_id.as_str())?;
+    require_no_object_id(policy, ctx, external_id)?;
     ctx.guard(Guard::NamesUnique, || {
         let taken = policy.object_by_external_id(known.definition.name.as_str(), external_id.as_str());
         if taken.is_some() {

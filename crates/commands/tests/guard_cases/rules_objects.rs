@@ -82,7 +82,7 @@ cases! {
         assert_eq!(w.policy.grants_of(Subject::User(user("c"))).count(), 0);
     }
 
-    fn external_id_is_unique_per_type_and_not_a_uuid() {
+    fn external_id_is_unique_per_type_and_not_the_id_of_an_object() {
         let mut w =
             World::with(|h| nested(h).object_type("srv", "world").keys(&["srv.world.create"], &["world"]));
         let named = |object_type: &str, id: &str| CreateObject {
@@ -97,6 +97,9 @@ cases! {
             |id: &str| RenameObject { object: server("s"), name: None, external_id: Some(Some(parsed(id))) };
         w.accepts("root", rename(&server("s").to_string()));
         assert!(w.ok("root", rename("s")).events.is_empty());
+        w.accepts("root", named("server", "3f2b8c1e-5d4a-4b6f-9e7d-0a1b2c3d4e5f"));
+        w.ok("root", DeleteObject { object: server("s") });
+        w.refused("root", named("server", &server("s").to_string().to_uppercase()), Code::ReservedName);
     }
 
     fn top_level_object_requires_global_create_permission() {

@@ -1,5 +1,6 @@
 //! Resolves references: the texts with which callers name resources. A reference is looked up as a UUID, then as a
-//! name, then as an external id. No name parses as a UUID, so no text has two meanings.
+//! name, then as an external id. No name parses as a UUID, and no external id is the id of an object, so no text has two
+//! meanings.
 
 use crate::control::ControlPlane;
 use charter_accounts::{REFERENCE_BYTES_MAX, parse_id};
@@ -41,12 +42,11 @@ impl ControlPlane {
         if object_type.len() + 1 + name.len() > REFERENCE_BYTES_MAX {
             return None;
         }
-        match parse_id(name).map(ObjectId::new) {
-            Some(id) => policy.type_of_object(id).filter(|known| known.as_str() == object_type).map(|_| id),
-            None => {
-                name.parse::<ExternalId>().ok()?;
-                policy.object_by_external_id(object_type, name)
-            }
-        }
+        let is_of_type =
+            |id: &ObjectId| policy.type_of_object(*id).is_some_and(|of| of.as_str() == object_type);
+        parse_id(name).map(ObjectId::new).filter(is_of_type).or_else(|| {
+            name.parse::<ExternalId>().ok()?;
+            policy.object_by_external_id(object_type, name)
+        })
     }
 }

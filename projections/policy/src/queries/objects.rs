@@ -43,6 +43,11 @@ impl Policy {
         Some(self.object_id(ix))
     }
 
+    /// Whether an object has this id, or had it before it was deleted.
+    pub fn ever_had_object(&self, id: ObjectId) -> bool {
+        self.objects.ids.get(id.as_uuid()).is_some()
+    }
+
     /// Returns how many objects were ever created.
     pub fn object_count(&self) -> usize {
         self.objects.ids.len()

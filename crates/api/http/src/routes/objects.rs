@@ -6,7 +6,7 @@ use charter_commands::{
     Command, CreateObject, DeleteObject, MoveObject, RenameObject, SetInheritance, TransferObject,
 };
 use charter_control::Receipt;
-use charter_events::{Hash, ObjectId, ObjectType, Scope, UserId};
+use charter_events::{DisplayName, Hash, ObjectId, ObjectType, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
     feature,
@@ -63,8 +63,10 @@ pub(crate) async fn create(
     }
     let parent = parent_folder(&request, new.parent.as_deref(), new.object_type.as_str())?;
     let location = format!("/api/v1/objects/{}", new.object_type);
-    let command =
-        CreateObject { object_type: new.object_type, external_id: new.external_id, name: new.name, parent };
+    let name = new
+        .name
+        .unwrap_or_else(|| DisplayName::of_unnamed_object(&new.object_type, new.external_id.as_ref()));
+    let command = CreateObject { object_type: new.object_type, external_id: new.external_id, name, parent };
     let receipt = request.submit(command, hash).await?;
     let id = ObjectId::new(receipt.created.ok_or_else(Problem::internal)?);
     let object = object_after(&request, &receipt, id).await?;

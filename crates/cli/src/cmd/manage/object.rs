@@ -215,7 +215,7 @@ pub(super) async fn create(
     };
     let body = ObjectCreate {
         object_type: valid::<ObjectType>(object_type)?,
-        name,
+        name: Some(name.clone()),
         external_id: external_id.map(valid::<ExternalId>).transpose()?,
         parent: resolve_optional(client, parent.as_deref().map(folder_ref)).await?,
     };
@@ -223,23 +223,24 @@ pub(super) async fn create(
         (Err(failure), Some(folder))
             if failure.code.as_deref() == Some("not_held") && external_id.is_some() =>
         {
-            create_by_name(app, client, body, folder.trim_start_matches("folder:")).await
+            create_by_name(app, client, body, &name, folder.trim_start_matches("folder:")).await
         }
         (response, _) => app.report_change("Object", "created", &OBJECT, &response?.body),
     }
 }
 
 /// Creates an object for a user who may create in its folder, but may not choose an id for the whole platform.
-async fn create_by_name(app: &App, client: &Client, body: ObjectCreate, folder: &str) -> Outcome<()> {
-    let path = format!("{}:{folder}/{}", body.object_type, body.name);
-    if !named_in(
-        client,
-        body.object_type.as_str(),
-        body.parent.as_deref().unwrap_or_default(),
-        body.name.as_str(),
-    )
-    .await?
-    .is_empty()
+async fn create_by_name(
+    app: &App,
+    client: &Client,
+    body: ObjectCreate,
+    name: &DisplayName,
+    folder: &str,
+) -> Outcome<()> {
+    let path = format!("{}:{folder}/{name}", body.object_type);
+    if !named_in(client, body.object_type.as_str(), body.parent.as_deref().unwrap_or_default(), name.as_str())
+        .await?
+        .is_empty()
     {
         return Err(Failure::new(Exit::Conflict, format!("there is already an object `{path}`")));
     }

@@ -210,7 +210,9 @@ async fn create_objects(app: &App, client: &Client, objects: Vec<Object>) -> Out
     let count = objects.len();
     for Object { object_type, id, name, parent, inheritance_off, owner } in objects {
         let at = route(&["objects", object_type.as_str(), id.as_str()])?;
-        client.post("/objects", &ObjectCreate { object_type, name, external_id: Some(id), parent }).await?;
+        client
+            .post("/objects", &ObjectCreate { object_type, name: Some(name), external_id: Some(id), parent })
+            .await?;
         if inheritance_off {
             client.post(&format!("{at}/inheritance"), &InheritanceRequest { inherits: false }).await?;
         }
