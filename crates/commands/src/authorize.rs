@@ -27,6 +27,11 @@ pub(crate) fn has_global(policy: &Policy, ctx: &Context<'_>, key: &'static str) 
     core_key(key).is_ok_and(|key| check_permission(policy, ctx, &key, Scope::Global).is_ok())
 }
 
+/// Whether the caller has a permission on a scope, for what such callers may know.
+pub(crate) fn has_permission(policy: &Policy, ctx: &Context<'_>, key: &PermissionKey, scope: Scope) -> bool {
+    check_permission(policy, ctx, key, scope).is_ok()
+}
+
 /// Requires a permission on a scope.
 pub(crate) fn require_permission(
     policy: &Policy,

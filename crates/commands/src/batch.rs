@@ -73,7 +73,7 @@ impl Decide for CommandBatch {
         let mut staged = StagedPolicy::new(policy);
         for step in &self.steps {
             let command = &step.to_command(created)?;
-            if matches!(command, Command::CommandBatch(_) | Command::Undo(_)) {
+            if matches!(command, Command::CommandBatch(_) | Command::ApplyChanges(_) | Command::Undo(_)) {
                 let detail = format!("`{}` can't be combined with other changes", command.name());
                 return Err(Refusal::new(Code::InvalidState, detail));
             }
@@ -138,6 +138,10 @@ pub(crate) struct StagedPolicy {
 impl StagedPolicy {
     pub(crate) fn new(policy: &Policy) -> Self {
         Self { state: policy.clone(), events: Vec::new() }
+    }
+
+    pub(crate) const fn policy(&self) -> &Policy {
+        &self.state
     }
 
     /// Decides the next command and applies its events to this copy. Returns the id of the created resource. `If-Match`

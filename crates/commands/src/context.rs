@@ -2,6 +2,7 @@
 
 use crate::{
     Limits, Purpose, RecordedReason,
+    changes::ItemResult,
     guard::Guard,
     refusal::{Code, Refusal},
 };
@@ -121,6 +122,8 @@ pub struct CommandEvents {
     pub created: Option<Uuid>,
     /// How many credentials the command ends because they would give their issuers more than they hold.
     pub ended_credentials: usize,
+    /// What became of each item, if the command states goals.
+    pub items: Vec<ItemResult>,
 }
 
 impl CommandEvents {

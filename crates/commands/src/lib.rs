@@ -14,6 +14,7 @@ pub mod apps;
 mod authorize;
 mod batch;
 pub mod catalog;
+pub mod changes;
 mod command;
 mod context;
 pub mod core_catalog;
@@ -138,5 +139,6 @@ commands! {
     "operations.skip_event" operations::SkipEvent;
     "operations.correct_clock" operations::CorrectClock;
     "history.undo" history::Undo;
+    "changes.apply" changes::ApplyChanges;
     "several" batch::CommandBatch;
 }

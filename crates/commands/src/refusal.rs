@@ -171,6 +171,8 @@ pub struct Refusal {
     pub code: Code,
     /// The invalid field of the command, if a single field is invalid.
     pub field: Option<String>,
+    /// The place of the refused item among the changes of a request, from 0.
+    pub item: Option<usize>,
     /// A description for users. It never reveals what the caller may not see.
     pub detail: String,
     /// The missing permissions, in byte order, at most the first 20.
@@ -187,6 +189,7 @@ impl Refusal {
         Self {
             code,
             field: None,
+            item: None,
             detail: detail.into(),
             missing: Vec::new(),
             more: false,

@@ -255,9 +255,14 @@ impl IssueGrant {
 
     /// Whether an existing grant equals the one that this command would issue with the given content.
     pub(crate) fn is_same_grant(&self, grant: &GrantView<'_>, content: &Content) -> bool {
-        grant.effect == self.effect
-            && grant.not_before == self.not_before
+        grant.not_before == self.not_before
             && grant.expires_at == self.expires_at
+            && self.has_terms_of(grant, content)
+    }
+
+    /// Whether an existing grant has the same effect, reach and content.
+    pub(crate) fn has_terms_of(&self, grant: &GrantView<'_>, content: &Content) -> bool {
+        grant.effect == self.effect
             && grant.reach == self.reach()
             && match (&grant.content, content) {
                 (ContentView::Role(existing), Content::Role(required)) => existing == required,

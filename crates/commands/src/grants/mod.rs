@@ -20,7 +20,7 @@ use charter_policy::{ObjectView, Policy, RequiredDuration};
 ///
 /// An object that the caller may not see is reported as `not_found`. The token permissions are checked first, because
 /// that refusal is the same for existing and missing scopes.
-fn require_manage_over<'p>(
+pub(crate) fn require_manage_over<'p>(
     policy: &'p Policy,
     ctx: &Context<'_>,
     scope: Scope,

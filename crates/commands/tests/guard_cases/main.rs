@@ -19,6 +19,7 @@ mod escalation_duties;
 mod escalation_random;
 mod expiry;
 mod fixture;
+mod goals;
 mod grants;
 mod groups;
 mod identity;

@@ -1,13 +1,13 @@
 //! The input and the result of the writer.
 
 use crate::{credential::CredentialCheck, preview::PreviewSlot};
-use charter_commands::{Command, link_exceeds_issuer};
+use charter_commands::{Command, changes::ItemResult, link_exceeds_issuer};
 use charter_events::{
     CommandId, GroupId, Hash, ObjectId, Offset, Scope, Sealed, Timestamp, TokenId, UserId, Via,
 };
 use charter_policy::{Caller, Policy};
 use charter_store::{CredentialRow, SecretHash, SecretWrite};
-use std::sync::{Arc, atomic::AtomicUsize};
+use std::sync::{Arc, OnceLock, atomic::AtomicUsize};
 use uuid::Uuid;
 
 #[derive(Debug, Clone)]
@@ -29,6 +29,8 @@ pub struct RequestMeta {
     /// Receives the number of credentials that end with the command because their user gets permissions that their
     /// creator does not have.
     pub ended_credentials: Option<Arc<AtomicUsize>>,
+    /// Receives what becomes of each item of a command that states goals. It stays empty for a repeated request.
+    pub item_results: Option<Arc<OnceLock<Vec<ItemResult>>>>,
 }
 
 impl RequestMeta {
@@ -43,6 +45,7 @@ impl RequestMeta {
             credential: None,
             preview: None,
             ended_credentials: None,
+            item_results: None,
         }
     }
 

@@ -140,8 +140,13 @@ impl AcceptedCommand<'_> {
         objects.any(|object| object.id == id && object.object_type.as_str() == "folder")
     }
 
+    /// A creator owns the new object. They may name another owner at once, if their token lets them transfer it.
     fn is_own_new_object(&self, user: UserId, target: Target) -> bool {
-        self.caller.user() == Some(user) && self.is_new_object(target)
+        let may_transfer =
+            self.caller.token_permissions().is_none_or(|items| items.contains(&Pattern::all()));
+        let is_owner = |event: &Event| matches!(event, Event::ObjectCreated(e) if e.owner == Some(user));
+        let owns = self.caller.user() == Some(user) || (may_transfer && self.events.iter().any(is_owner));
+        owns && self.is_new_object(target)
     }
 
     pub(crate) fn is_new_object(&self, target: Target) -> bool {

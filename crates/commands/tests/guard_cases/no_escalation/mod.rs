@@ -12,6 +12,7 @@ mod every_command;
 mod feature_oracle;
 mod features;
 mod gain_oracle;
+mod goals;
 mod knowledge;
 mod next_steps;
 mod report;

@@ -217,6 +217,9 @@ impl StagedBatch {
         if let Some(counter) = &request.meta.ended_credentials {
             counter.store(decided.ended_credentials, Ordering::Relaxed);
         }
+        if let Some(slot) = &request.meta.item_results {
+            slot.get_or_init(|| decided.items);
+        }
         self.applied.extend(decided.events);
         self.batch.secrets.extend(ended);
         self.after_commit.extend(after_commit);

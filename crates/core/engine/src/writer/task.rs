@@ -22,6 +22,8 @@ use tracing::Instrument;
 
 /// After this many events the transaction is committed, even if more commands wait.
 const TRANSACTION_EVENTS_MAX: usize = 10_000;
+/// The same for changes of secrets. One command may add the keys of 1,000 users, and a store refuses too many.
+const TRANSACTION_SECRETS_MAX: usize = charter_store::SECRET_WRITES_MAX / 2;
 /// How often the writer checks whether the store still answers, while it waits for the lock on the head.
 const LOCK_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -287,7 +289,7 @@ async fn transaction(
     let stage = slot.insert(StagedBatch::new(inner, &state));
     while let Some(job) = waiting.pop_front() {
         stage.process(inner, append.as_mut(), job).await?;
-        if stage.events() >= TRANSACTION_EVENTS_MAX {
+        if stage.events() >= TRANSACTION_EVENTS_MAX || stage.batch.secrets.len() >= TRANSACTION_SECRETS_MAX {
             break;
         }
     }

@@ -1,0 +1,126 @@
+//! What the items of a request say should hold, and what became of each.
+
+use crate::{EditUser, RegisterUser, ScheduleDeletion};
+use charter_events::{
+    Content, DisplayName, Effect, ExternalId, ObjectType, Reach, Sealed, Slug, Timestamp, UserId,
+};
+use uuid::Uuid;
+
+/// An object by its type and its id or external id. It is looked up when its item is decided, so an earlier item may
+/// have created it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ObjectName {
+    pub object_type: ObjectType,
+    pub key: ExternalId,
+}
+
+/// An object as it should be. What is `None` stays as it is, or gets its default in a new object.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ObjectGoal {
+    pub object: ObjectName,
+    pub name: Option<DisplayName>,
+    /// `Some(None)` is the top level.
+    pub parent: Option<Option<ObjectName>>,
+    pub owner: Option<UserId>,
+    pub inherits: Option<bool>,
+}
+
+/// The subject of a grant.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum SubjectName {
+    User(UserId),
+    /// The id or slug of a group, or the name of a built-in one.
+    Group(String),
+}
+
+/// A grant, known by all but its times.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GrantGoal {
+    pub subject: SubjectName,
+    pub content: Content,
+    /// `None` is the whole platform.
+    pub scope: Option<ObjectName>,
+    pub effect: Effect,
+    pub reach: Reach,
+    pub not_before: Option<Timestamp>,
+    pub expires_at: Option<Timestamp>,
+}
+
+/// A user in a group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Membership {
+    /// The id or slug of the group.
+    pub group: String,
+    pub user: UserId,
+}
+
+/// A user as they should be. Names are encrypted, so the server has compared them beforehand.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum UserGoal {
+    /// No user has the external id.
+    New(RegisterUser),
+    /// The user exists, and their profile was `compared` with the names of the item.
+    Existing {
+        user: UserId,
+        compared: Sealed,
+        /// The change of the names that differ.
+        edit: Option<EditUser>,
+    },
+}
+
+/// One thing that should hold.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Goal {
+    Object(ObjectGoal),
+    NoObject(ObjectName),
+    Grant(GrantGoal),
+    /// No such grant exists, whatever its times.
+    NoGrant(GrantGoal),
+    Group {
+        slug: Slug,
+        name: Option<DisplayName>,
+    },
+    NoGroup(Slug),
+    Member(Membership),
+    NoMember(Membership),
+    User(UserGoal),
+    /// The user is deleted, or awaits that.
+    NoUser(ScheduleDeletion),
+}
+
+/// What an item did.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ItemOutcome {
+    Created,
+    Changed,
+    Removed,
+    Unchanged,
+}
+
+/// What became of an item.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ItemResult {
+    pub outcome: ItemOutcome,
+    /// The id of the user, group, object or grant, if it exists now.
+    pub id: Option<Uuid>,
+    /// The members of the item that differed.
+    pub changed: Vec<&'static str>,
+}
+
+impl ItemResult {
+    pub(super) const fn created(id: Option<Uuid>) -> Self {
+        Self { outcome: ItemOutcome::Created, id, changed: Vec::new() }
+    }
+
+    /// The result for what existed before. It is unchanged if no member differed.
+    pub(super) fn updated(id: Option<Uuid>, changed: Vec<&'static str>) -> Self {
+        let outcome = if changed.is_empty() { ItemOutcome::Unchanged } else { ItemOutcome::Changed };
+        Self { outcome, id, changed }
+    }
+
+    /// The result for what does not exist afterwards.
+    pub(super) const fn gone(existed: bool) -> Self {
+        let outcome = if existed { ItemOutcome::Removed } else { ItemOutcome::Unchanged };
+        Self { outcome, id: None, changed: Vec::new() }
+    }
+}

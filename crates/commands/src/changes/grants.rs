@@ -1,0 +1,114 @@
+//! Brings a grant to its goal. A grant is known by its subject, content, scope, effect and reach.
+
+use super::{
+    goals::{GrantGoal, ItemResult, SubjectName},
+    staged::StagedChanges,
+};
+use crate::{
+    IssueGrant, RevokeGrant,
+    grants::require_manage_over,
+    refusal::{Code, Refusal},
+};
+use charter_events::{Content, GrantId, Scope, Subject};
+use charter_policy::{GrantView, RequiredDuration};
+
+impl StagedChanges<'_, '_> {
+    /// Issues the grant unless it exists, and revokes those that differ from it only in their times. Otherwise an end
+    /// could never be brought forward.
+    pub(super) fn ensure_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
+        let issue = self.to_command(goal);
+        let alike = self.grants_like(&issue);
+        let has_times = |grant: &&GrantView<'_>| issue.is_same_grant(grant, &issue.content);
+        let existing = alike.iter().find(has_times).map(|grant| grant.id.as_uuid());
+        // An escalation ends by its own rules.
+        let is_replaced =
+            |grant: &&GrantView<'_>| !has_times(grant) && !self.policy().is_escalation_grant(grant.id);
+        let replaced: Vec<&GrantView<'_>> = alike.iter().filter(is_replaced).collect();
+        let mut changed = Vec::new();
+        if replaced.iter().any(|grant| grant.not_before != goal.not_before) {
+            changed.push("not_before");
+        }
+        if replaced.iter().any(|grant| grant.expires_at != goal.expires_at) {
+            changed.push("expires_at");
+        }
+        let replaced: Vec<GrantId> = replaced.iter().map(|grant| grant.id).collect();
+        // It is sent even if it exists, so that only a caller who could issue the grant learns that.
+        let id = match self.send(issue) {
+            Err(refusal) if refusal.code == Code::AlreadyGranted => existing,
+            issued => issued?,
+        };
+        if existing.is_none() && replaced.is_empty() {
+            return Ok(ItemResult::created(id));
+        }
+        self.revoke(replaced)?;
+        Ok(ItemResult::updated(id, changed))
+    }
+
+    pub(super) fn remove_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
+        if let Some(name) = goal.scope.as_ref().filter(|name| self.find_object(name).is_none()) {
+            self.require_may_know_missing(&name.object_type, "scope")?;
+            return Ok(ItemResult::gone(false));
+        }
+        let issue = self.to_command(goal);
+        require_manage_over(self.policy(), self.ctx, issue.scope, goal.reach, RequiredDuration::Now)?;
+        let alike: Vec<GrantId> = self.grants_like(&issue).iter().map(|grant| grant.id).collect();
+        let existed = !alike.is_empty();
+        if !existed {
+            self.require_known_content(&goal.content)?;
+        }
+        self.revoke(alike)?;
+        Ok(ItemResult::gone(existed))
+    }
+
+    fn revoke(&mut self, grants: Vec<GrantId>) -> Result<(), Refusal> {
+        for grant in grants {
+            // One may have ended with the escalation that an earlier one began.
+            if self.policy().grant(grant).is_some() {
+                self.send(RevokeGrant { grant })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// A mistyped role or key must not read as a grant that is gone.
+    fn require_known_content(&self, content: &Content) -> Result<(), Refusal> {
+        let policy = self.policy();
+        match content {
+            Content::Role(role) => policy.role(*role).map(drop).ok_or_else(|| Refusal::not_found("role")),
+            Content::Keys(keys) => match keys.iter().find(|key| policy.permission(key.as_str()).is_none()) {
+                Some(key) => {
+                    let detail = format!("the catalog has no permission `{key}`");
+                    Err(Refusal::for_field(Code::UnknownPermission, "keys", detail))
+                }
+                None => Ok(()),
+            },
+        }
+    }
+
+    fn to_command(&self, goal: &GrantGoal) -> IssueGrant {
+        let mut content = goal.content.clone();
+        if let Content::Keys(keys) = &mut content {
+            keys.sort();
+            keys.dedup();
+        }
+        IssueGrant {
+            subject: match &goal.subject {
+                SubjectName::User(user) => Subject::User(*user),
+                SubjectName::Group(name) => Subject::Group(self.group_id(name)),
+            },
+            content,
+            scope: goal.scope.as_ref().map_or(Scope::Global, |name| Scope::Object(self.object_id(name))),
+            effect: goal.effect,
+            not_before: goal.not_before,
+            expires_at: goal.expires_at,
+            affects: goal.reach.affects,
+            child_types: goal.reach.child_types,
+        }
+    }
+
+    /// Returns the grants that differ from the command's in nothing but their times.
+    fn grants_like(&self, issue: &IssueGrant) -> Vec<GrantView<'_>> {
+        let candidates = self.policy().grants_at_for(issue.scope, issue.subject);
+        candidates.filter(|grant| issue.has_terms_of(grant, &issue.content)).collect()
+    }
+}

@@ -1,0 +1,72 @@
+//! Brings groups and memberships to their goals. The command is sent even where nothing has to change, so that only a
+//! caller who could make the change learns that.
+
+use super::{
+    goals::{ItemResult, Membership},
+    staged::StagedChanges,
+};
+use crate::{
+    AddMember, CreateGroup, DeleteGroup, RemoveMember, RenameGroup,
+    core_catalog::parse_constant,
+    refusal::{Code, Refusal},
+};
+use charter_events::{DisplayName, Slug, Subject};
+
+impl StagedChanges<'_, '_> {
+    pub(super) fn ensure_group(
+        &mut self,
+        slug: &Slug,
+        name: Option<&DisplayName>,
+    ) -> Result<ItemResult, Refusal> {
+        let group = self.group_id(slug.as_str());
+        let exists = self.policy().group(group).is_some();
+        let new_name = name.cloned().map_or_else(|| parse_constant(slug.as_str()), Ok)?;
+        match self.send(CreateGroup { slug: slug.clone(), name: new_name }) {
+            Err(refusal) if refusal.code == Code::NameTaken && exists => {}
+            created => return created.map(ItemResult::created),
+        }
+        let mut changed = Vec::new();
+        if let Some(name) =
+            name.filter(|name| self.policy().group(group).is_some_and(|old| old.name != *name))
+        {
+            self.send_for("name", RenameGroup { group, name: name.clone() })?;
+            changed.push("name");
+        }
+        Ok(ItemResult::updated(Some(group.as_uuid()), changed))
+    }
+
+    pub(super) fn remove_group(&mut self, slug: &Slug) -> Result<ItemResult, Refusal> {
+        let group = self.group_id(slug.as_str());
+        let exists = self.policy().group(group).is_some();
+        self.count_checked_grants(self.policy().grant_count_of(Subject::Group(group)))?;
+        match self.send(DeleteGroup { group }) {
+            Err(refusal) if refusal.code == Code::NotFound && !exists => Ok(ItemResult::gone(false)),
+            deleted => deleted.map(|_| ItemResult::gone(true)),
+        }
+    }
+
+    pub(super) fn ensure_member(&mut self, membership: &Membership) -> Result<ItemResult, Refusal> {
+        let group = self.group_id(&membership.group);
+        let user = membership.user;
+        let was_member = self.policy().is_member(group, user);
+        if !was_member {
+            self.count_checked_grants(self.policy().grant_count_of(Subject::Group(group)))?;
+        }
+        self.send(AddMember { group, user })?;
+        Ok(if was_member { ItemResult::updated(None, Vec::new()) } else { ItemResult::created(None) })
+    }
+
+    pub(super) fn remove_member(&mut self, membership: &Membership) -> Result<ItemResult, Refusal> {
+        let group = self.group_id(&membership.group);
+        let user = membership.user;
+        let was_member = self.policy().is_member(group, user);
+        if was_member {
+            self.count_checked_grants(self.policy().grant_count_of(Subject::Group(group)))?;
+        }
+        let is_missing = self.policy().group(group).is_none() || self.policy().user(user).is_none();
+        match self.send(RemoveMember { group, user }) {
+            Err(refusal) if refusal.code == Code::NotFound && is_missing => Ok(ItemResult::gone(false)),
+            removed => removed.map(|_| ItemResult::gone(was_member)),
+        }
+    }
+}

@@ -1,0 +1,72 @@
+//! Brings users, groups, members, objects and grants to a stated goal: all items or none.
+//!
+//! Each item is compared with the state that the items before it left. What differs is changed by the ordinary
+//! commands, with all their guards, so there is no second set of rules. What is already so writes no event.
+//!
+//! Refusals: those of the commands, with the place of the item; `empty`; `limit_exceeded` for more than
+//! [`CHANGES_MAX`] items, and for items with so many grants to check that they would delay other requests.
+
+mod goals;
+mod grants;
+mod groups;
+mod objects;
+mod staged;
+mod users;
+
+pub use goals::{
+    Goal, GrantGoal, ItemOutcome, ItemResult, Membership, ObjectGoal, ObjectName, SubjectName, UserGoal,
+};
+
+use crate::{
+    CommandEvents, Context,
+    command::Decide,
+    refusal::{Code, Refusal},
+};
+use charter_policy::Policy;
+use staged::StagedChanges;
+
+/// The most items of one request.
+pub const CHANGES_MAX: usize = 1_000;
+
+/// Makes every goal hold, in order.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ApplyChanges {
+    /// What should hold afterwards.
+    pub items: Vec<Goal>,
+}
+
+impl Decide for ApplyChanges {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        if self.items.is_empty() {
+            return Err(Refusal::for_field(Code::Empty, "changes", "the request contains no changes"));
+        }
+        if self.items.len() > CHANGES_MAX {
+            return Err(Refusal::limit("changes", "changes in one request", CHANGES_MAX));
+        }
+        let mut staged = StagedChanges::new(policy, ctx);
+        let mut items = Vec::with_capacity(self.items.len());
+        for (index, goal) in self.items.iter().enumerate() {
+            items.push(reach(&mut staged, goal).map_err(|refusal| Refusal { item: Some(index), ..refusal })?);
+        }
+        let created = match items.as_slice() {
+            [only] if only.outcome == ItemOutcome::Created => only.id,
+            _ => None,
+        };
+        Ok(CommandEvents { events: staged.into_events(), created, items, ..CommandEvents::default() })
+    }
+}
+
+fn reach(staged: &mut StagedChanges<'_, '_>, goal: &Goal) -> Result<ItemResult, Refusal> {
+    match goal {
+        Goal::Object(goal) => staged.ensure_object(goal),
+        Goal::NoObject(name) => staged.remove_object(name),
+        Goal::Grant(goal) => staged.ensure_grant(goal),
+        Goal::NoGrant(goal) => staged.remove_grant(goal),
+        Goal::Group { slug, name } => staged.ensure_group(slug, name.as_ref()),
+        Goal::NoGroup(slug) => staged.remove_group(slug),
+        Goal::Member(membership) => staged.ensure_member(membership),
+        Goal::NoMember(membership) => staged.remove_member(membership),
+        Goal::User(goal) => staged.ensure_user(goal),
+        Goal::NoUser(deletion) => staged.remove_user(deletion),
+    }
+}

@@ -1,0 +1,145 @@
+//! Brings an object to its goal.
+
+use super::{
+    goals::{ItemResult, ObjectGoal, ObjectName},
+    staged::StagedChanges,
+};
+use crate::{
+    CreateObject, DeleteObject, MoveObject, RenameObject, SetInheritance, TransferObject,
+    authorize::{can_see, has_permission, require_unchanged, type_definition},
+    refusal::{Code, Refusal},
+};
+use charter_events::{DisplayName, EndedBy, Event, GrantId, ObjectCreated, ObjectId, Scope};
+use charter_policy::ObjectView;
+
+impl StagedChanges<'_, '_> {
+    pub(super) fn ensure_object(&mut self, goal: &ObjectGoal) -> Result<ItemResult, Refusal> {
+        // A hidden object is treated as a missing one. Creating it is then refused as it would be by itself.
+        let found = self.find_object(&goal.object).filter(|object| can_see(self.policy(), self.ctx, object));
+        let Some(object) = found else { return self.create_object(goal) };
+        require_unchanged(self.ctx, object.changed_at)?;
+        let id = object.id;
+        let changed = self.update_object(id, goal)?;
+        Ok(ItemResult::updated(Some(id.as_uuid()), changed))
+    }
+
+    pub(super) fn remove_object(&mut self, name: &ObjectName) -> Result<ItemResult, Refusal> {
+        let Some(object) = self.find_object(name).map(|object| object.id) else {
+            self.require_may_know_missing(&name.object_type, "object")?;
+            return Ok(ItemResult::gone(false));
+        };
+        self.send(DeleteObject { object })?;
+        Ok(ItemResult::gone(true))
+    }
+
+    fn create_object(&mut self, goal: &ObjectGoal) -> Result<ItemResult, Refusal> {
+        if self.ctx.if_match.is_some() {
+            return Err(Refusal::new(Code::Stale, "the object does not exist, or you can't see it"));
+        }
+        let ObjectName { object_type, key } = &goal.object;
+        let default_name = || DisplayName::of_unnamed_object(object_type, Some(key));
+        let first_event = self.staged.events.len();
+        let created = self.send(CreateObject {
+            object_type: object_type.clone(),
+            external_id: Some(key.clone()),
+            name: goal.name.clone().unwrap_or_else(default_name),
+            parent: goal.parent.as_ref().and_then(Option::as_ref).map(|folder| self.object_id(folder)),
+        })?;
+        let object = created.map_or(ObjectId::UNKNOWN, ObjectId::new);
+        if goal.inherits == Some(false) {
+            self.send_for("inherits", SetInheritance { object, inherits: false })?;
+        }
+        if let Some(owner) = goal.owner.filter(|owner| Some(*owner) != self.ctx.caller.user()) {
+            self.send_for("owner", TransferObject { object, owner })?;
+        }
+        let steps = self.staged.events.split_off(first_event);
+        let merged = as_one_creation(steps, &self.existing(object)?);
+        self.staged.events.extend(merged);
+        Ok(ItemResult::created(created))
+    }
+
+    /// Returns the members that differed. Inheritance goes off before a move and on after it, so that the object never
+    /// takes grants that it has neither before nor afterwards. The transfer comes last, as it may end the caller's
+    /// access.
+    fn update_object(&mut self, object: ObjectId, goal: &ObjectGoal) -> Result<Vec<&'static str>, Refusal> {
+        let before = self.existing(object)?;
+        let name = goal.name.clone().filter(|name| name != before.name);
+        let inherits = goal.inherits.filter(|inherits| *inherits != before.inherits);
+        let owner = goal.owner.filter(|owner| Some(*owner) != before.owner);
+        let parent = self.parent_of(&before, goal)?.filter(|parent| *parent != before.parent);
+        let differences = [
+            ("name", name.is_some()),
+            ("parent", parent.is_some()),
+            ("inherits", inherits.is_some()),
+            ("owner", owner.is_some()),
+        ];
+        if parent.is_some() || inherits == Some(true) {
+            let grants = self.grants_above(before.parent) + self.grants_above(parent.flatten());
+            self.count_checked_grants(grants)?;
+        }
+        if name.is_some() {
+            self.send_for("name", RenameObject { object, name, external_id: None })?;
+        }
+        if inherits == Some(false) {
+            self.send_for("inherits", SetInheritance { object, inherits: false })?;
+        }
+        if let Some(parent) = parent {
+            self.send_for("parent", MoveObject { object, parent })?;
+        }
+        if inherits == Some(true) {
+            self.send_for("inherits", SetInheritance { object, inherits: true })?;
+        }
+        if let Some(owner) = owner {
+            self.send_for("owner", TransferObject { object, owner })?;
+        }
+        Ok(differences.into_iter().filter(|(_, differs)| *differs).map(|(member, _)| member).collect())
+    }
+
+    /// Returns the parent that a goal names, if any. "Unchanged" would confirm a guess of a hidden folder, so the
+    /// caller must see it or be allowed to create there.
+    fn parent_of(
+        &self,
+        object: &ObjectView<'_>,
+        goal: &ObjectGoal,
+    ) -> Result<Option<Option<ObjectId>>, Refusal> {
+        let Some(Some(name)) = &goal.parent else { return Ok(goal.parent.as_ref().map(|_| None)) };
+        let policy = self.policy();
+        let create = &type_definition(policy, object)?.create;
+        let may_know = |folder: &ObjectView<'_>| {
+            has_permission(policy, self.ctx, create, Scope::Object(folder.id))
+                || can_see(policy, self.ctx, folder)
+        };
+        let folder = self.find_object(name).filter(may_know).ok_or_else(|| Refusal::not_found("parent"))?;
+        Ok(Some(Some(folder.id)))
+    }
+
+    /// Counts the grants on a folder and those above it.
+    fn grants_above(&self, folder: Option<ObjectId>) -> usize {
+        let policy = self.policy();
+        let chain = std::iter::successors(folder, |folder| policy.object(*folder)?.parent);
+        chain.map(|folder| policy.grant_count_at(Scope::Object(folder))).sum()
+    }
+
+    fn existing(&self, object: ObjectId) -> Result<ObjectView<'_>, Refusal> {
+        self.policy().object(object).ok_or_else(|| Refusal::not_found("object"))
+    }
+}
+
+/// Replaces the events that create an object, turn its inheritance off and transfer it by those that create it as it
+/// is then. The guards have judged each step. The log gets two events in place of six, and no owner who never was one.
+fn as_one_creation(steps: Vec<Event>, object: &ObjectView<'_>) -> Vec<Event> {
+    let first_owner_grant: Option<GrantId> = steps.iter().find_map(|event| match event {
+        Event::GrantEnded(e) if e.by == EndedBy::Transfer(object.id) => Some(e.grant),
+        _ => None,
+    });
+    let merged = steps.into_iter().filter_map(|event| match event {
+        Event::ObjectCreated(e) => {
+            Some(ObjectCreated { owner: object.owner, inherits: object.inherits, ..e }.into())
+        }
+        Event::ObjectInheritanceChanged(_) | Event::ObjectTransferred(_) => None,
+        Event::GrantIssued(e) if Some(e.grant) == first_owner_grant => None,
+        Event::GrantEnded(e) if Some(e.grant) == first_owner_grant => None,
+        other => Some(other),
+    });
+    merged.collect()
+}

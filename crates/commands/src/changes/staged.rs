@@ -1,0 +1,98 @@
+//! The state after the items so far, and the look-ups in it.
+
+use super::goals::ObjectName;
+use crate::{
+    Command, Context,
+    authorize::has_permission,
+    batch::StagedPolicy,
+    refusal::{Code, Refusal},
+};
+use charter_events::{Event, GroupId, ObjectId, ObjectType, Scope};
+use charter_policy::{ObjectView, Policy};
+use uuid::Uuid;
+
+/// The most grants that the guards of memberships and moves check for one request.
+const CHECKED_GRANTS_MAX: usize = 250_000;
+
+pub(super) struct StagedChanges<'a, 'c> {
+    pub(super) staged: StagedPolicy,
+    pub(super) ctx: &'a mut Context<'c>,
+    checked_grants: usize,
+}
+
+impl<'a, 'c> StagedChanges<'a, 'c> {
+    pub(super) fn new(policy: &Policy, ctx: &'a mut Context<'c>) -> Self {
+        Self { staged: StagedPolicy::new(policy), ctx, checked_grants: 0 }
+    }
+
+    pub(super) fn into_events(self) -> Vec<Event> {
+        self.staged.events
+    }
+
+    pub(super) const fn policy(&self) -> &Policy {
+        self.staged.policy()
+    }
+
+    /// Decides a command and applies its events. Returns the id of what it created.
+    pub(super) fn send(&mut self, command: impl Into<Command>) -> Result<Option<Uuid>, Refusal> {
+        self.staged.decide_next(&command.into(), self.ctx)
+    }
+
+    /// Sends a command that changes one member of an item, which a refusal then names.
+    pub(super) fn send_for(&mut self, member: &str, command: impl Into<Command>) -> Result<(), Refusal> {
+        let named = |refusal| Refusal { field: Some(member.to_owned()), ..refusal };
+        self.send(command).map(drop).map_err(named)
+    }
+
+    /// Counts the grants that a guard is about to check. The first item may cost what a single command may.
+    pub(super) fn count_checked_grants(&mut self, grants: usize) -> Result<(), Refusal> {
+        if self.checked_grants > CHECKED_GRANTS_MAX {
+            let detail = "the changes up to here concern too many grants to check at once: send fewer";
+            return Err(Refusal::new(Code::LimitExceeded, detail));
+        }
+        self.checked_grants = self.checked_grants.saturating_add(grants);
+        Ok(())
+    }
+
+    /// Finds an object, whether or not the caller may see it. Its own id comes first.
+    pub(super) fn find_object(&self, name: &ObjectName) -> Option<ObjectView<'_>> {
+        let policy = self.policy();
+        let key = name.key.as_str();
+        let by_id = hyphenated_id(key).and_then(|id| policy.object(ObjectId::new(id)));
+        let by_key = || policy.object(policy.object_by_external_id(name.object_type.as_str(), key)?);
+        by_id.filter(|object| *object.object_type == name.object_type).or_else(by_key)
+    }
+
+    /// Returns the id of an object. For a missing one it is an id that commands report as a hidden one is.
+    pub(super) fn object_id(&self, name: &ObjectName) -> ObjectId {
+        self.find_object(name).map_or(ObjectId::UNKNOWN, |object| object.id)
+    }
+
+    /// Returns the id of a group, as [`Self::object_id`] does.
+    pub(super) fn group_id(&self, name: &str) -> GroupId {
+        let by_id = hyphenated_id(name).map(GroupId::new);
+        by_id.or_else(|| self.policy().group_by_slug(name)).unwrap_or(GroupId::UNKNOWN)
+    }
+
+    /// Requires that the caller may learn that no object has a key. Those who choose the keys of a type learn that
+    /// anyway. For others a missing object and a hidden one look alike, so neither may be reported as removed.
+    pub(super) fn require_may_know_missing(
+        &self,
+        object_type: &ObjectType,
+        field: &str,
+    ) -> Result<(), Refusal> {
+        let known = self.policy().object_type(object_type.as_str()).ok_or_else(|| {
+            let detail = format!("the catalog has no object type `{object_type}`");
+            Refusal::for_field(Code::UnknownObjectType, field, detail)
+        })?;
+        if has_permission(self.policy(), self.ctx, &known.definition.create, Scope::Global) {
+            return Ok(());
+        }
+        Err(Refusal::not_found(field))
+    }
+}
+
+/// 32 hexadecimal digits without hyphens are no id: they may be an external id.
+fn hyphenated_id(text: &str) -> Option<Uuid> {
+    Uuid::try_parse(text).ok().filter(|_| text.len() == 36)
+}

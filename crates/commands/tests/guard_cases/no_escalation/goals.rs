@@ -1,0 +1,98 @@
+//! Generates requests that state goals.
+
+use crate::random_commands::CommandGenerator;
+use charter_commands::{
+    ApplyChanges,
+    changes::{Goal, GrantGoal, Membership, ObjectGoal, ObjectName, SubjectName},
+};
+use charter_events::{Content, ObjectId, Reach, Scope, Subject};
+use charter_policy::ContentView;
+use charter_testkit::history::parsed;
+
+impl CommandGenerator {
+    /// Generates one goal that may change access, sometimes after one that can't. The oracles compare the states
+    /// before and after a command, and can't follow access that one item gives and the next passes on.
+    pub(super) fn goals(&mut self) -> ApplyChanges {
+        let mut items = Vec::new();
+        if self.rng.percent(20) {
+            items.push(Goal::Group { slug: parsed(&self.name()), name: None });
+        }
+        let membership = Membership { group: self.any_group().to_string(), user: self.person() };
+        let object = self.object();
+        items.push(match self.rng.below(10) {
+            0..=2 => Goal::Object(self.new_object_goal()),
+            3 | 4 => Goal::Object(self.changed_object_goal(object)),
+            5 => Goal::Grant(self.grant_goal()),
+            6 => Goal::NoGrant(self.grant_goal()),
+            7 => Goal::Member(membership),
+            8 => Goal::NoMember(membership),
+            _ => Goal::NoObject(self.name_of(object)),
+        });
+        ApplyChanges { items }
+    }
+
+    fn name_of(&self, object: ObjectId) -> ObjectName {
+        let object_type =
+            self.world.policy.object(object).map_or(parsed("folder"), |it| it.object_type.clone());
+        ObjectName { object_type, key: parsed(&object.to_string()) }
+    }
+
+    fn new_object_goal(&mut self) -> ObjectGoal {
+        let new = self.new_object();
+        ObjectGoal {
+            object: ObjectName { object_type: new.object_type, key: parsed(&self.name()) },
+            name: None,
+            parent: Some(new.parent.map(|folder| self.name_of(folder))),
+            owner: self.rng.percent(70).then(|| self.person()),
+            inherits: Some(self.rng.percent(70)),
+        }
+    }
+
+    fn changed_object_goal(&mut self, object: ObjectId) -> ObjectGoal {
+        let mut goal = ObjectGoal {
+            object: self.name_of(object),
+            name: None,
+            parent: None,
+            owner: None,
+            inherits: None,
+        };
+        match self.rng.below(3) {
+            0 => goal.parent = Some(self.folder().map(|folder| self.name_of(folder))),
+            1 => goal.owner = Some(self.person()),
+            _ => goal.inherits = Some(self.rng.percent(50)),
+        }
+        goal
+    }
+
+    /// Returns a random grant, or an existing one with other times.
+    fn grant_goal(&mut self) -> GrantGoal {
+        let mut grant = self.grant();
+        let existing = self.existing_grant().grant;
+        if let Some(known) = self.world.policy.grant(existing).filter(|_| self.rng.percent(60)) {
+            grant.subject = known.subject;
+            grant.scope = known.scope;
+            grant.effect = known.effect;
+            grant.affects = known.reach.affects;
+            grant.child_types = known.reach.child_types;
+            grant.content = match known.content {
+                ContentView::Role(role) => Content::Role(role),
+                ContentView::Keys(keys) => Content::Keys(keys.iter().map(|key| (*key).clone()).collect()),
+            };
+        }
+        GrantGoal {
+            subject: match grant.subject {
+                Subject::User(user) => SubjectName::User(user),
+                Subject::Group(group) => SubjectName::Group(group.to_string()),
+            },
+            content: grant.content,
+            scope: match grant.scope {
+                Scope::Global => None,
+                Scope::Object(object) => Some(self.name_of(object)),
+            },
+            effect: grant.effect,
+            reach: Reach { affects: grant.affects, child_types: grant.child_types },
+            not_before: grant.not_before,
+            expires_at: grant.expires_at,
+        }
+    }
+}
