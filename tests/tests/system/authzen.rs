@@ -53,7 +53,7 @@ struct SuiteServer {
     types: BTreeMap<String, String>,
     /// How requests name each object, by its name in the scenario.
     objects: BTreeMap<String, String>,
-    /// The server's ids of the objects whose id in the suite is a UUID. An external id can't be a UUID.
+    /// The server's ids of the objects whose id in the suite is a UUID.
     ids: BTreeMap<String, String>,
 }
 

@@ -16,6 +16,7 @@ mod demo;
 mod escalations;
 mod filter;
 mod gateway;
+mod goals;
 mod grants;
 mod groups;
 mod invitations;
@@ -62,6 +63,10 @@ pub use escalations::{
 };
 pub use filter::{FilterRequest, FilterResponse};
 pub use gateway::{GatewayRedirect, GatewayRoute, GatewaySignIn};
+pub use goals::{
+    ChangeItem, ChangesRequest, ChangesResponse, GroupItem, ItemOutcome, ItemResult, MemberItem, ObjectItem,
+    ObjectPut, UserItem,
+};
 pub use grants::{
     Grant, GrantBatch, GrantBatchResponse, GrantCreate, InheritanceChange, ObjectVersion, OwnerChange,
 };
@@ -87,8 +92,8 @@ pub use question_details::{ExplanationDetails, InactiveGrant};
 pub use questions::{
     AllowedObjectsRequest, AllowedObjectsResponse, CheckBatchRequest, CheckBatchResponse, CheckItem,
     CheckRequest, Decision, DecisionReason, EffectivePermission, EffectiveRequest, EffectiveResponse,
-    Explanation, LogInfo, PermissionState, SubjectKind, UserAccess, Verdict, WhoCanDetails, WhoCanRequest,
-    WhoCanResponse,
+    Explanation, LogInfo, PermissionState, ShortCheckBatchResponse, SubjectKind, UserAccess, Verdict,
+    WhoCanDetails, WhoCanRequest, WhoCanResponse,
 };
 pub use roles::{Role, RoleCreate, RolePatch};
 pub use schema::{

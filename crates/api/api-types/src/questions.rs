@@ -34,6 +34,10 @@ pub struct CheckBatchRequest {
     /// The checks, at most 1,000.
     #[schema(max_items = 1000)]
     pub checks: Vec<CheckItem>,
+    /// Whether an object that does not exist, or that the caller may not know, is denied in its row. Otherwise it
+    /// refuses the whole request with 404.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub deny_unknown_objects: bool,
 }
 
 /// A check in a batch.
@@ -74,6 +78,8 @@ pub enum DecisionReason {
     UnknownPermission,
     /// The caller has the permission, but the token of this request does not allow it.
     TokenTooNarrow,
+    /// The object does not exist, or the caller may not know it. Only in a batch with `deny_unknown_objects`.
+    UnknownObject,
 }
 
 /// The kind of subject that the deciding grants are for.
@@ -122,6 +128,18 @@ pub struct Decision {
 pub struct CheckBatchResponse {
     /// The decisions, in the order of the checks.
     pub results: Vec<Decision>,
+    /// The policy version that all checks were evaluated at.
+    #[schema(value_type = u64)]
+    pub policy_version: Offset,
+}
+
+/// The decisions of a batch, without their reasons.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ShortCheckBatchResponse {
+    /// Whether the user has each permission, in the order of the checks.
+    pub allowed: Vec<bool>,
+    /// The places, from 0, of the checks that are denied because their object is unknown.
+    pub unknown_objects: Vec<u64>,
     /// The policy version that all checks were evaluated at.
     #[schema(value_type = u64)]
     pub policy_version: Offset,

@@ -42,6 +42,7 @@ mod slugs;
 #[cfg(feature = "test-support")]
 mod test_support;
 mod tokens;
+mod user_goals;
 mod user_search;
 mod users;
 
@@ -64,5 +65,6 @@ pub use sessions::SessionInfo;
 pub use setup::{RecoveredAdministrator, RecoveryTarget};
 pub use sign_in::{SignInError, SignedIn};
 pub use tokens::{IssuedToken, NewToken, TokenInfo};
+pub use user_goals::{PlannedUser, WantedUser};
 pub use user_search::{NAMED_USERS_MAX, NameSearchError, UserOrder, UserQuery};
 pub use users::{ChangedPassword, NewUser, ProfilePatch};

@@ -38,7 +38,7 @@ pub use charter_accounts::{
     NAMED_USERS_MAX, NameSearchError, NewAccount, NewGroup, NewToken, NewUser, OneTimeLink,
     PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN, PasswordUsers, PendingLink, ProfilePatch, RECENT_SIGN_IN,
     RESET_PREFIX, RecoveredAdministrator, RecoveryTarget, SESSION_PREFIX, SecretText, SessionInfo,
-    SignInError, SignInLimits, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder, UserQuery, is_id,
+    SignInError, SignInLimits, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder, UserQuery, WantedUser, is_id,
     is_in_directory, is_invitation_secret, name_tag,
 };
 pub use charter_commands::CLOCK_TOLERANCE_MICROS;

@@ -112,6 +112,10 @@ fn missing_value(segment: &str) -> &'static str {
     }
 }
 
+fn may_create_object(row: &RouteRule) -> bool {
+    row.method == "PUT" && row.path == "/api/v1/objects/{type}/{id}"
+}
+
 fn names_resource(row: &RouteRule) -> bool {
     // The files of the dashboard, and resources that the SCIM standard defines, exist for every caller.
     let public = ["/assets/", "/scim/v2/Schemas/", "/scim/v2/ResourceTypes/"];
@@ -150,7 +154,8 @@ async fn existing_and_missing_id_in_path_get_the_same_response() {
             };
             let found = send(&prepared).await;
             assert!([401, 403, 404].contains(&found.status), "{row:?}: {} {}", found.status, found.text);
-            for name in &names {
+            // All callers may know the types, and a request that may create an object is told of a mistyped one.
+            for name in names.iter().filter(|name| !(may_create_object(row) && **name == "{type}")) {
                 let missing = send(&prepared.with_segment(name, missing_value(name))).await;
                 assert_same_response(&found, &missing, &format!("{row:?} {name} {secret:?}"));
             }
@@ -482,7 +487,8 @@ async fn unusual_spelling_of_id_is_refused_on_every_route() {
         let path = existing.path(row);
         let last =
             row.path.split('/').position(|part| part == "{id}" || part == "{name}" || part == "{namespace}");
-        let Some(at) = last else { continue };
+        // There, another spelling is the key of another object: see `changes`.
+        let Some(at) = last.filter(|_| !may_create_object(row)) else { continue };
         for spelling in [
             "%2e%2e%2fID",
             "..%2FID",

@@ -186,6 +186,13 @@ fn changes() -> Vec<(&'static str, &'static str, &'static str, Value)> {
         ),
         ("POST", "/objects/server/s3/transfer", "/objects/{type}/{id}/transfer", json!({"owner": "robot"})),
         ("DELETE", "/objects/server/s3", "/objects/{type}/{id}", Value::Null),
+        (
+            "POST",
+            "/changes",
+            "",
+            json!({"changes": [{"user": {"external_id": "u-1"}},
+                               {"grant": {"subject": "user:robot", "role": "ops", "scope": "server:s2"}}]}),
+        ),
         ("DELETE", "/groups/crew/members/alice", "/groups/{id}/members/{user}", Value::Null),
         ("POST", "/groups/crew/members", "/groups/{id}/members", json!({"add": ["alice"]})),
         ("DELETE", "/groups/crew", "/groups/{id}", Value::Null),

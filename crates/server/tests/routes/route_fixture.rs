@@ -539,7 +539,7 @@ impl RouteFixture {
             ("POST", "/grants") => grant,
             ("POST", "/grants/batch") => json!({"issue": [grant]}),
             ("POST", "/check" | "/explain" | "/who-can") => check,
-            ("POST", "/check/batch") => json!({"checks": [check]}),
+            ("POST", "/check/batch" | "/check/batch/short") => json!({"checks": [check]}),
             ("POST", "/effective") => json!({"object": object}),
             ("POST", "/allowed-objects" | "/filter") => {
                 json!({"permission": "minecraft.server.read", "type": "server"})

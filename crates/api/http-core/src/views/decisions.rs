@@ -143,5 +143,8 @@ pub fn summary(decision: &dto::Decision, permission: &PermissionKey) -> String {
             format!("not set: the catalog has no permission `{permission}`")
         }
         dto::DecisionReason::TokenTooNarrow => format!("not set: your token does not allow `{permission}`"),
+        dto::DecisionReason::UnknownObject => {
+            "not set: the object does not exist, or you can't see it".to_owned()
+        }
     }
 }

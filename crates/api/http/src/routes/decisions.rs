@@ -13,9 +13,6 @@ use charter_http_core::{
 };
 use charter_policy::DecisionReason;
 
-/// The most checks in a batch.
-const BATCH_CHECKS_MAX: usize = 1_000;
-
 /// Checks whether a user has a permission on a scope.
 ///
 /// All users can check their own permissions. The decision then also depends on the token of the request.
@@ -32,36 +29,6 @@ pub(crate) async fn check(
     let questions = Questions::about(&request, user)?;
     let (_, scope, result) = questions.evaluate(&question.permission, object)?;
     Ok(ApiResponse::ok(request.policy.version(), questions.to_response(&result, &question.permission, scope)))
-}
-
-/// Checks several permissions of a user at the same policy version.
-///
-/// If one of the checks is invalid, the whole request is refused.
-#[utoipa::path(post, path = "/api/v1/check/batch", operation_id = "check_batch", tag = "questions",
-    request_body = dto::CheckBatchRequest,
-    responses((status = 200, description = "The decisions, in the order of the checks",
-               body = dto::CheckBatchResponse)))]
-pub(crate) async fn check_batch(
-    request: AuthenticatedRequest,
-    body: Body<dto::CheckBatchRequest>,
-) -> ApiResult<dto::CheckBatchResponse> {
-    let batch = body.value;
-    if batch.checks.len() > BATCH_CHECKS_MAX {
-        let detail = format!("must have at most {BATCH_CHECKS_MAX} checks");
-        return Err(Problem::invalid_member("limit_exceeded", "checks", detail));
-    }
-    let questions = Questions::about(&request, batch.user.as_deref())?;
-    let objects = batch.checks.iter().filter_map(|item| item.object.as_deref());
-    request.app.control.preload_objects(&request.policy, objects);
-    let mut results = Vec::with_capacity(batch.checks.len());
-    for (index, item) in batch.checks.iter().enumerate() {
-        let (_, scope, result) = questions
-            .evaluate(&item.permission, item.object.as_deref())
-            .map_err(|problem| in_batch(problem, index))?;
-        results.push(questions.to_response(&result, &item.permission, scope));
-    }
-    let policy_version = request.policy.version();
-    Ok(ApiResponse::ok(policy_version, dto::CheckBatchResponse { results, policy_version }))
 }
 
 /// Checks a permission and explains the decision.
@@ -255,15 +222,4 @@ pub(crate) async fn who_can(
         policy_version: request.policy.version(),
     };
     Ok(ApiResponse::ok(request.policy.version(), answer))
-}
-
-/// Adds the place in a batch to a problem with a member of one check.
-fn in_batch(problem: Problem, index: usize) -> Problem {
-    match problem.field() {
-        Some(member @ ("permission" | "object")) => {
-            let field = format!("checks[{index}].{member}");
-            problem.with_field(&field)
-        }
-        _ => problem,
-    }
 }

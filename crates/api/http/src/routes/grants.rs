@@ -216,7 +216,7 @@ fn to_command(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<
     })
 }
 
-fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<Content, Problem> {
+pub(super) fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<Content, Problem> {
     match (&new.role, &new.permissions) {
         (Some(role), None) => Ok(Content::Role(
             request.app.control.resolve_role(&request.policy, role).unwrap_or(RoleId::UNKNOWN),

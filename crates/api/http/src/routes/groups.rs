@@ -203,7 +203,11 @@ fn path_member(request: &AuthenticatedRequest) -> Result<Option<UserId>, Problem
 ///
 /// # Errors
 /// 403 for every name that is neither an id nor the caller's own, whether or not it exists.
-fn named_member(request: &AuthenticatedRequest, text: &str, field: &str) -> Result<Option<UserId>, Problem> {
+pub(super) fn named_member(
+    request: &AuthenticatedRequest,
+    text: &str,
+    field: &str,
+) -> Result<Option<UserId>, Problem> {
     let found = request.find_user(text);
     if found == Some(request.user)
         || is_id(text)

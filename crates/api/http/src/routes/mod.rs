@@ -3,6 +3,8 @@
 
 mod audit;
 mod backups;
+mod changes;
+mod check_batches;
 mod clock;
 mod decisions;
 mod demo;
@@ -43,6 +45,7 @@ use charter_http_core::{
 };
 
 const READS: Gate = Gate::TypeKey(TypeKey::Read);
+const CREATES: Gate = Gate::TypeKey(TypeKey::Create);
 const MANAGES: Gate = Gate::TypeKey(TypeKey::Manage);
 
 pub(crate) const ROUTES: &[Route] = routes! {
@@ -134,6 +137,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
            ["limit", "cursor", "q", "sort", "type", "parent", "owner", "words", "as_of"], objects::list;
     write  POST   "/api/v1/objects", SignedIn, [], objects::create;
     read   GET    "/api/v1/objects/{type}/{id}", READS, ["as_of"], objects::get;
+    write  PUT    "/api/v1/objects/{type}/{id}", CREATES, [], changes::put_object;
     change PATCH  "/api/v1/objects/{type}/{id}", MANAGES, [], objects::patch;
     change DELETE "/api/v1/objects/{type}/{id}", MANAGES, [], objects::delete;
     write  POST   "/api/v1/objects/{type}/{id}/transfer", Key("core.object.transfer"), [], objects::transfer;
@@ -150,8 +154,11 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/grants/{id}", Key("core.grant.read"), ["as_of"], grants::get;
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke;
 
+    write  POST   "/api/v1/changes", SignedIn, [], changes::apply;
+
     check  POST   "/api/v1/check", SignedIn, ["as_of"], decisions::check;
-    check  POST   "/api/v1/check/batch", SignedIn, ["as_of"], decisions::check_batch;
+    check  POST   "/api/v1/check/batch", SignedIn, ["as_of"], check_batches::decisions;
+    check  POST   "/api/v1/check/batch/short", SignedIn, ["as_of"], check_batches::short;
     read   POST   "/api/v1/explain", SignedIn, ["details", "as_of"], decisions::explain;
     read   POST   "/api/v1/effective", SignedIn, ["details", "as_of"], decisions::effective;
     read   POST   "/api/v1/allowed-objects", SignedIn, ["as_of"], decisions::allowed_objects;

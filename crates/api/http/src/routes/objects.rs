@@ -205,7 +205,7 @@ async fn submit_change(
 /// Returns an object after the caller's change. The caller sees the result even if the change removed their access.
 /// This does not apply to a repeated request, because it would show the current object and not the result of the
 /// change.
-async fn object_after(
+pub(super) async fn object_after(
     request: &AuthenticatedRequest,
     receipt: &Receipt,
     id: ObjectId,

@@ -21,7 +21,8 @@ async fn checks_follow_a_grant() {
     server.create("/grants", grant).await;
     assert!(server.admin.check(&request).await.unwrap().allowed);
     let item = |key: &str| CheckItem { permission: key.parse().unwrap(), object: None };
-    let batch = CheckBatchRequest { user, checks: vec![item("core.group.read"), item("core.user.read")] };
+    let checks = vec![item("core.group.read"), item("core.user.read")];
+    let batch = CheckBatchRequest { user, checks, deny_unknown_objects: false };
     let results = server.admin.check_batch(&batch).await.unwrap().results;
     assert_eq!(results.iter().map(|decision| decision.allowed).collect::<Vec<_>>(), [false, true]);
 }

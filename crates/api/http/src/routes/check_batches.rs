@@ -1,0 +1,123 @@
+//! Several checks for one user at one policy version, with their reasons or without.
+
+use crate::views::Questions;
+use charter_api_types as dto;
+use charter_events::Scope;
+use charter_http_core::{
+    body::Body,
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+};
+use charter_policy::Decision;
+
+/// The most checks in a batch.
+const BATCH_CHECKS_MAX: usize = 1_000;
+
+/// Checks several permissions of a user at the same policy version.
+///
+/// If one of the checks is invalid, the whole request is refused. So it is for an unknown object, unless
+/// `deny_unknown_objects` is set.
+#[utoipa::path(post, path = "/api/v1/check/batch", operation_id = "check_batch", tag = "questions",
+    request_body = dto::CheckBatchRequest,
+    responses((status = 200, description = "The decisions, in the order of the checks",
+               body = dto::CheckBatchResponse)))]
+pub(crate) async fn decisions(
+    request: AuthenticatedRequest,
+    body: Body<dto::CheckBatchRequest>,
+) -> ApiResult<dto::CheckBatchResponse> {
+    let batch = body.value;
+    let questions = prepare(&request, &batch)?;
+    let mut results = Vec::with_capacity(batch.checks.len());
+    for (index, item) in batch.checks.iter().enumerate() {
+        results.push(match evaluate(&questions, &batch, index, item)? {
+            Some((scope, decision)) => questions.to_response(&decision, &item.permission, scope),
+            None => unknown_object(&request),
+        });
+    }
+    let policy_version = request.policy.version();
+    Ok(ApiResponse::ok(policy_version, dto::CheckBatchResponse { results, policy_version }))
+}
+
+/// Checks several permissions of a user, and returns only whether each is allowed.
+///
+/// The request and its refusals are those of `POST /api/v1/check/batch`.
+#[utoipa::path(post, path = "/api/v1/check/batch/short", operation_id = "check_batch_short", tag = "questions",
+    request_body = dto::CheckBatchRequest,
+    responses((status = 200, description = "One boolean for each check", body = dto::ShortCheckBatchResponse)))]
+pub(crate) async fn short(
+    request: AuthenticatedRequest,
+    body: Body<dto::CheckBatchRequest>,
+) -> ApiResult<dto::ShortCheckBatchResponse> {
+    let batch = body.value;
+    let questions = prepare(&request, &batch)?;
+    let mut allowed = Vec::with_capacity(batch.checks.len());
+    let mut unknown_objects = Vec::new();
+    for (index, item) in batch.checks.iter().enumerate() {
+        let evaluated = evaluate(&questions, &batch, index, item)?;
+        if evaluated.is_none() {
+            unknown_objects.push(index as u64);
+        }
+        allowed.push(evaluated.is_some_and(|(_, decision)| decision.allowed()));
+    }
+    let policy_version = request.policy.version();
+    Ok(ApiResponse::ok(
+        policy_version,
+        dto::ShortCheckBatchResponse { allowed, unknown_objects, policy_version },
+    ))
+}
+
+fn prepare<'a>(
+    request: &'a AuthenticatedRequest,
+    batch: &'a dto::CheckBatchRequest,
+) -> Result<Questions<'a>, Problem> {
+    if batch.checks.len() > BATCH_CHECKS_MAX {
+        let detail = format!("must have at most {BATCH_CHECKS_MAX} checks");
+        return Err(Problem::invalid_member("limit_exceeded", "checks", detail));
+    }
+    let questions = Questions::about(request, batch.user.as_deref())?;
+    let objects = batch.checks.iter().filter_map(|item| item.object.as_deref());
+    request.app.control.preload_objects(&request.policy, objects);
+    Ok(questions)
+}
+
+/// Returns `None` for an object that does not exist or that the caller may not know, if the batch accepts those.
+fn evaluate(
+    questions: &Questions<'_>,
+    batch: &dto::CheckBatchRequest,
+    index: usize,
+    item: &dto::CheckItem,
+) -> Result<Option<(Scope, Decision)>, Problem> {
+    let is_unknown_object =
+        |problem: &Problem| problem.code() == "not_found" && problem.field() == Some("object");
+    match questions.evaluate(&item.permission, item.object.as_deref()) {
+        Ok((_, scope, decision)) => Ok(Some((scope, decision))),
+        Err(problem) if batch.deny_unknown_objects && is_unknown_object(&problem) => Ok(None),
+        Err(problem) => Err(in_batch(problem, index)),
+    }
+}
+
+fn unknown_object(request: &AuthenticatedRequest) -> dto::Decision {
+    dto::Decision {
+        allowed: false,
+        verdict: dto::Verdict::Deny,
+        reason_code: dto::DecisionReason::UnknownObject,
+        scope: None,
+        subject: None,
+        grants: Vec::new(),
+        policy_version: request.policy.version(),
+        at: request.now,
+        does_not_apply: false,
+    }
+}
+
+/// Adds the place in a batch to a problem with a member of one check.
+fn in_batch(problem: Problem, index: usize) -> Problem {
+    match problem.field() {
+        Some(member @ ("permission" | "object")) => {
+            let field = format!("checks[{index}].{member}");
+            problem.with_field(&field)
+        }
+        _ => problem,
+    }
+}

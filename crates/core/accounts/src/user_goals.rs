@@ -1,0 +1,70 @@
+//! Compares a user as an application describes them with their account. Names are encrypted, so a command can't.
+
+use crate::{
+    accounts::Accounts,
+    error::IdentityError,
+    slugs::unique_slug,
+    users::{PreparedUser, ProfilePatch},
+};
+use charter_commands::{RegisterUser, changes::UserGoal};
+use charter_engine::Precondition;
+use charter_events::{DisplayName, ExternalId, Profile, Slug, UserId, UserKind};
+use charter_policy::Policy;
+use charter_store::SecretWrite;
+
+/// A user as they should be. A name that is `None` stays as it is.
+#[derive(Clone)]
+pub struct WantedUser {
+    /// The user's key in the application.
+    pub external_id: ExternalId,
+    /// A new user without one gets a generated username.
+    pub username: Option<Slug>,
+    pub display_name: Option<DisplayName>,
+}
+
+/// The item of a command for a user, and what is stored with it.
+pub struct PlannedUser {
+    /// The id that the user has, or will have.
+    pub user: UserId,
+    pub goal: UserGoal,
+    /// The encryption key of a new user.
+    pub key: Option<SecretWrite>,
+}
+
+impl Accounts {
+    /// Returns the item that makes a user as wanted. Nothing is written.
+    ///
+    /// # Errors
+    /// [`IdentityError`], for a name that is not valid or a profile that can't be read.
+    pub async fn plan_user(&self, policy: &Policy, wanted: WantedUser) -> Result<PlannedUser, IdentityError> {
+        let found = self.user_by_external_id(policy, wanted.external_id.as_str());
+        let Some((user, profile)) = found.and_then(|user| Some((user, policy.user(user)?.profile?))) else {
+            return self.plan_new_user(wanted);
+        };
+        let display_name = wanted.display_name.map(Some);
+        let patch = ProfilePatch { username: wanted.username, display_name, ..ProfilePatch::default() };
+        let (edit, read) = self.edit(user, patch, None).await?;
+        let compared = match read {
+            Some(Precondition::Profile { encrypted, .. }) => encrypted,
+            _ => profile.sealed.clone(),
+        };
+        let edit = edit.profile.is_some().then_some(edit);
+        Ok(PlannedUser { user, goal: UserGoal::Existing { user, compared, edit }, key: None })
+    }
+
+    fn plan_new_user(&self, wanted: WantedUser) -> Result<PlannedUser, IdentityError> {
+        // The external id may be an address, and a username is shown to all who share something.
+        let username = wanted.username.map_or_else(|| unique_slug("user", "user"), Ok)?;
+        let names = Profile {
+            username,
+            display_name: wanted.display_name,
+            email: None,
+            login_name: None,
+            external_id: Some(wanted.external_id),
+            identity: None,
+        };
+        let PreparedUser { user, profile, key } = self.prepare_user(&names)?;
+        let register = RegisterUser { user, kind: UserKind::Person, profile, has_password: false };
+        Ok(PlannedUser { user, goal: UserGoal::New(register), key: Some(key) })
+    }
+}
