@@ -45,6 +45,8 @@ pub(crate) struct Failure {
     pub(crate) status: Option<u16>,
     /// The stable code of the refusal, if it has one.
     pub(crate) code: Option<String>,
+    /// The member of the request that the refusal is about, if it names one.
+    pub(crate) field: Option<String>,
     pub(crate) cause: Cause,
 }
 
@@ -68,6 +70,7 @@ impl Failure {
             previewed: None,
             status: None,
             code: None,
+            field: None,
             cause: Cause::Other,
         }
     }

@@ -23,6 +23,7 @@ fn failure_of_refusal(refusal: &Refusal) -> Failure {
     let mut failure = Failure::new(exit_of(refusal), refusal.to_string());
     failure.status = Some(refusal.status.as_u16());
     failure.code = refusal.code().map(str::to_owned);
+    failure.field = refusal.problem.get("field").and_then(|field| field.as_str()).map(str::to_owned);
     // The detail already describes the first event.
     for UndoBlocker { offset, type_name, detail, .. } in undo_blockers(refusal).iter().skip(1) {
         failure = failure.hint(format!("`{type_name}` at offset {offset}: {detail}"));

@@ -30,6 +30,14 @@ impl Columns {
         listed: &["group"],
     };
 
+    /// The columns of objects.
+    pub const OBJECTS: Self = Self {
+        what: "objects",
+        members: &["type", "external_id", "name", "parent", "owner", "inherits"],
+        lists: &[],
+        listed: &[],
+    };
+
     /// The columns of grants.
     pub const GRANTS: Self = Self {
         what: "grants",

@@ -1,7 +1,7 @@
 //! Reads import files: CSV with headings, or a JSON list. Parsing is strict: unknown and repeated members are refused,
 //! and every invalid line is reported with its reason.
 
-use super::ImportKind;
+use super::LineKind;
 use crate::{
     cmd::shared::documents::read_document,
     exit::{Failure, Outcome},
@@ -29,7 +29,7 @@ pub(super) struct Line<T> {
 }
 
 /// Reads and parses a whole file.
-pub(super) fn read_lines<K: ImportKind>(
+pub(super) fn read_lines<K: LineKind>(
     path: &Path,
     format: Option<FileFormat>,
 ) -> Outcome<Vec<Line<K::Line>>> {
@@ -40,7 +40,7 @@ pub(super) fn read_lines<K: ImportKind>(
     parse_text::<K>(&read_document(path)?, format)
 }
 
-fn parse_text<K: ImportKind>(text: &str, format: FileFormat) -> Outcome<Vec<Line<K::Line>>> {
+fn parse_text<K: LineKind>(text: &str, format: FileFormat) -> Outcome<Vec<Line<K::Line>>> {
     let members = match format {
         FileFormat::Csv => read_csv(&K::COLUMNS, text),
         FileFormat::Json => read_json(text),
@@ -65,7 +65,7 @@ fn format_by_extension(path: &Path) -> Option<FileFormat> {
 }
 
 /// Parses every line, and refuses those that repeat the name of an earlier one.
-fn parse_lines<K: ImportKind>(lines: Vec<RawLine>) -> Vec<Line<K::Line>> {
+fn parse_lines<K: LineKind>(lines: Vec<RawLine>) -> Vec<Line<K::Line>> {
     let mut first: HashMap<String, u64> = HashMap::new();
     let mut all = Vec::with_capacity(lines.len());
     for (number, members) in lines {
@@ -92,7 +92,7 @@ fn parse_lines<K: ImportKind>(lines: Vec<RawLine>) -> Vec<Line<K::Line>> {
 mod tests {
     use super::{super::users::Users, *};
 
-    fn read(text: &str, format: FileFormat) -> Outcome<Vec<Line<<Users as ImportKind>::Line>>> {
+    fn read(text: &str, format: FileFormat) -> Outcome<Vec<Line<<Users as LineKind>::Line>>> {
         parse_text::<Users>(text, format)
     }
 

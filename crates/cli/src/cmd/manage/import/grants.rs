@@ -1,7 +1,7 @@
 //! Imports grants from a file. A grant that exists already is left unchanged. One that differs only in its times is
 //! replaced with `--update`.
 
-use super::{ImportContext, ImportKind, listed, report::LineResult};
+use super::{ImportContext, ImportKind, LineKind, listed, report::LineResult};
 use crate::{
     app::warnings_of,
     client::route,
@@ -94,7 +94,7 @@ impl Line {
     }
 }
 
-impl ImportKind for Grants {
+impl LineKind for Grants {
     type Line = Line;
     const COLUMNS: Columns = Columns::GRANTS;
 
@@ -112,7 +112,9 @@ impl ImportKind for Grants {
     fn unique(_: &Line) -> Option<String> {
         None
     }
+}
 
+impl ImportKind for Grants {
     fn announce(&mut self, line: &Line) {
         self.in_file.insert((Self::name(line), (line.not_before, line.expires_at)));
     }

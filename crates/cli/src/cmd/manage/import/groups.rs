@@ -1,6 +1,6 @@
 //! Imports groups and their members from a file. Members are only added: those that are missing in the file stay.
 
-use super::{ImportContext, ImportKind, listed, report::LineResult};
+use super::{ImportContext, ImportKind, LineKind, listed, report::LineResult};
 use crate::{
     client::route,
     exit::{Failure, Outcome},
@@ -33,7 +33,7 @@ pub(super) struct Line {
     members: Vec<String>,
 }
 
-impl ImportKind for Groups {
+impl LineKind for Groups {
     type Line = Line;
     const COLUMNS: Columns = Columns::GROUPS;
 
@@ -48,7 +48,9 @@ impl ImportKind for Groups {
     fn unique(_: &Line) -> Option<String> {
         None
     }
+}
 
+impl ImportKind for Groups {
     async fn import_line(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
         let result = self.group(context, line).await?;
         let mut added = Vec::new();

@@ -1,5 +1,6 @@
-//! `charter import`: imports many users, groups or grants from one file. Each line is sent as the single command would
-//! be, so that every guard applies. Without `--update` it only adds, so the same file can be imported again.
+//! `charter import`: imports many users, groups, objects or grants from one file. Each line is decided as the single
+//! command would be, so that every guard applies.
+//! Without `--update` it only adds, so the same file can be imported again.
 //! Owns which lines are sent in which order; each kind of line is handled in its own file.
 
 pub(crate) mod export;
@@ -7,6 +8,7 @@ mod file;
 mod grants;
 mod groups;
 mod listed;
+mod objects;
 mod report;
 mod users;
 
@@ -34,6 +36,8 @@ pub(crate) enum Verb {
     Users(Args),
     /// Import groups. Columns: `slug`, `name`, `members` (usernames; in CSV separated by spaces, commas or semicolons)
     Groups(Args),
+    /// Import objects and folders. Columns: `type`, `external_id`, `name`, `parent`, `owner`, `inherits`
+    Objects(Args),
     /// Import grants. Columns: `subject`, `role` or `permissions`, `scope`, `effect`, `not_before`, `expires_at`,
     /// `affects`, `child_types`
     Grants(Args),
@@ -54,8 +58,8 @@ pub(crate) struct Args {
     update: bool,
 }
 
-/// How lines of one kind are imported.
-trait ImportKind {
+/// How lines of one kind are read.
+trait LineKind {
     /// A parsed line.
     type Line: DeserializeOwned;
     /// The columns that a file may have.
@@ -64,14 +68,17 @@ trait ImportKind {
     /// Converts what `ls` prints, and usual spellings, to the members of a line.
     fn normalize(members: &mut Map<String, Value>) -> Result<(), String>;
 
-    /// Is called with every line before the first one is imported.
-    fn announce(&mut self, _line: &Self::Line) {}
-
     /// Returns the name of the line in the report.
     fn name(line: &Self::Line) -> String;
 
     /// Returns a key that no two lines may share, or none if lines may repeat each other.
     fn unique(line: &Self::Line) -> Option<String>;
+}
+
+/// How lines of one kind are imported one by one.
+trait ImportKind: LineKind {
+    /// Is called with every line before the first one is imported.
+    fn announce(&mut self, _line: &Self::Line) {}
 
     /// Imports one line.
     async fn import_line(&mut self, context: &ImportContext, line: &Self::Line) -> Outcome<LineResult>;
@@ -104,26 +111,40 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     match verb {
         Verb::Users(args) => import(app, args, users::Users).await,
         Verb::Groups(args) => import(app, args, groups::Groups::default()).await,
+        Verb::Objects(args) => import_objects(app, args).await,
         Verb::Grants(args) => import(app, args, grants::Grants::default()).await,
     }
 }
 
+/// Reports a file with an invalid line, of which nothing is imported.
+fn report_invalid<K: LineKind>(app: &App, args: &Args, lines: Vec<Line<K::Line>>) -> Outcome {
+    let mut report = Report::new(K::COLUMNS.what, args.dry_run);
+    for line in lines {
+        let entry = match line.read {
+            Ok(read) => Entry::not_tried(line.number, K::name(&read)),
+            Err(why) => Entry::invalid(line.number, why),
+        };
+        report.add(entry);
+    }
+    report.print(app)?;
+    app.out.warn("Nothing was imported. Correct the invalid lines first.");
+    Ok(Exit::Usage)
+}
+
+async fn import_objects(app: &App, args: Args) -> Outcome {
+    let lines = file::read_lines::<objects::Objects>(&args.file, args.format)?;
+    if lines.iter().any(|line| line.read.is_err()) {
+        return report_invalid::<objects::Objects>(app, &args, lines);
+    }
+    objects::import(app, &args, lines).await
+}
+
 async fn import<K: ImportKind>(app: &App, args: Args, mut kind: K) -> Outcome {
     let lines = file::read_lines::<K>(&args.file, args.format)?;
-    let mut report = Report::new(K::COLUMNS.what, args.dry_run);
     if lines.iter().any(|line| line.read.is_err()) {
-        // If one line is invalid, nothing of the file is imported.
-        for line in lines {
-            let entry = match line.read {
-                Ok(read) => Entry::not_tried(line.number, K::name(&read)),
-                Err(why) => Entry::invalid(line.number, why),
-            };
-            report.add(entry);
-        }
-        report.print(app)?;
-        app.out.warn("Nothing was imported. Correct the invalid lines first.");
-        return Ok(Exit::Usage);
+        return report_invalid::<K>(app, &args, lines);
     }
+    let mut report = Report::new(K::COLUMNS.what, args.dry_run);
     let context = ImportContext { client: app.client()?.with_preview(args.dry_run), update: args.update };
     lines.iter().filter_map(|line| line.read.as_ref().ok()).for_each(|line| kind.announce(line));
     let bar = app.out.progress("importing", Some(lines.len() as u64));

@@ -1,6 +1,6 @@
 //! Imports users from a file. They never get a password here: they are given a way to sign in afterwards.
 
-use super::{ImportContext, ImportKind, listed, report::LineResult};
+use super::{ImportContext, ImportKind, LineKind, listed, report::LineResult};
 use crate::{client::route, exit::Outcome};
 use charter_api_types::{UserCreate, UserPatch, UserStatus};
 use charter_events::{DisplayName, ExternalId, Slug, UserKind, unicode::composed};
@@ -30,7 +30,7 @@ pub(super) struct Line {
     status: Option<UserStatus>,
 }
 
-impl ImportKind for Users {
+impl LineKind for Users {
     type Line = Line;
     const COLUMNS: Columns = Columns::USERS;
 
@@ -45,7 +45,9 @@ impl ImportKind for Users {
     fn unique(line: &Line) -> Option<String> {
         Some(line.username.to_string())
     }
+}
 
+impl ImportKind for Users {
     async fn import_line(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
         if matches!(line.status, Some(UserStatus::AwaitingDeletion | UserStatus::Erased)) {
             return Ok(LineResult::unchanged().with(Some("deleted users are not imported".to_owned())));
