@@ -71,6 +71,8 @@ enum Part {
     Http,
     /// Commands over HTTP, beside bare commits
     Commands,
+    /// Mirroring an application's objects over HTTP; at the first size only
+    Mirror,
     /// Replaying the log
     Replay,
     /// Building the tables of the projections
@@ -152,13 +154,14 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
         let is_first = index == 0;
         world.clear()?;
         for part in cli.parts(world.size) {
-            if matches!(part, Part::Lists | Part::Appends | Part::Stream) && !is_first {
+            if matches!(part, Part::Lists | Part::Mirror | Part::Appends | Part::Stream) && !is_first {
                 continue;
             }
             println!("{:.0} s: {part:?} at {}", started.elapsed().as_secs_f64(), world.name);
             match part {
                 Part::Http => served::checks::run(&mut report, world)?,
                 Part::Commands => served::commands::run(&mut report, world)?,
+                Part::Mirror => served::mirror::run(&mut report, world)?,
                 Part::Replay => replay::run(&mut report, world)?,
                 Part::Tables => tables::run(&mut report, world)?,
                 Part::Start => served::start::run(&mut report, world)?,
