@@ -74,3 +74,6 @@ export function ScopeLink({ scope }: { scope: ScopeRef }) {
     <Link to={scope.kind === "object" ? `${objectPage(scope.object)}/sharing` : "/objects"}>{scopeName(scope)}</Link>
   );
 }
+
+/** Whether a group's members follow from the accounts, so that it can't be changed. No slug begins with `@`. */
+export const isBuiltIn = (group: { slug: string }) => group.slug.startsWith("@");

@@ -8,7 +8,7 @@ import { Field, SlugField, slugOf } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
 import { type Column, Heading, PagedTable, Resource, Section, Tabs } from "../../components/layout";
 import { type ExportColumns, ListExport } from "../../components/ListExport";
-import { GroupLink, UserLink, userName } from "../../components/names";
+import { GroupLink, isBuiltIn, UserLink, userName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -124,7 +124,7 @@ function PlainMembers({ group, actions }: { group: Group; actions: Column<UserRe
 function Members({ group }: { group: Group }) {
   const caller = useCaller();
   const maySearch = useMoment() === undefined && caller.can("core.user.read");
-  const mayManage = caller.can("core.group.manage");
+  const mayManage = caller.can("core.group.manage") && !isBuiltIn(group);
   const subject = `group:${group.id}`;
   const actions = mayManage && {
     head: t("Actions"),
@@ -202,7 +202,7 @@ export function GroupPage() {
       {(group) => (
         <>
           <Heading title={group.name} beside={<p className="beside">{group.slug}</p>}>
-            <GroupActions group={group} />
+            {!isBuiltIn(group) && <GroupActions group={group} />}
           </Heading>
           <Tabs
             label={group.name}

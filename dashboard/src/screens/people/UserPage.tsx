@@ -13,7 +13,7 @@ import { PermissionFilter, ScopeFilter, useObject } from "../../components/filte
 import { PickerField } from "../../components/PickerField";
 import { AddGrant, Grants } from "../../components/grants";
 import { Heading, Resource, Section, Table, Tabs } from "../../components/layout";
-import { GroupLink, PermissionKey, ScopeLink, userName } from "../../components/names";
+import { GroupLink, isBuiltIn, PermissionKey, ScopeLink, userName } from "../../components/names";
 import { current, Loaded, More, NoPermission, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment, useSegments } from "../../shell/address";
@@ -74,7 +74,7 @@ function Access({ user }: { user: User }) {
               mayManage && {
                 head: t("Actions"),
                 actions: true,
-                cell: (group) => <RemoveMember group={group} user={user} of={group.name} />,
+                cell: (group) => !isBuiltIn(group) && <RemoveMember group={group} user={user} of={group.name} />,
               },
             ]}
           />
