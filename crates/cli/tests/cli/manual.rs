@@ -93,3 +93,13 @@ fn scenario_passes_and_fails_as_printed() {
 fn users_are_imported_as_printed() {
     assert!(run_page("administer/importing.md").contains("\nusers: 2 created.\n"));
 }
+
+#[test]
+fn data_is_mirrored_as_printed() {
+    assert!(run_page("integrate/mirroring.md").contains("\"outcome\":\"created\""));
+}
+
+#[test]
+fn later_person_gets_what_all_people_have_as_printed() {
+    assert!(run_page("administer/all-people.md").contains("\nyes"));
+}
