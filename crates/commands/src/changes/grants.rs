@@ -11,27 +11,23 @@ use crate::{
 };
 use charter_events::{Content, GrantId, Scope, Subject};
 use charter_policy::{GrantView, RequiredDuration};
+use uuid::Uuid;
+
+/// How the grants that exist differ from a goal.
+struct Comparison {
+    /// The grant that is as the goal says.
+    existing: Option<Uuid>,
+    /// The grants that differ only in their times.
+    replaced: Vec<GrantId>,
+    changed: Vec<&'static str>,
+}
 
 impl StagedChanges<'_, '_> {
     /// Issues the grant unless it exists, and revokes those that differ from it only in their times. Otherwise an end
     /// could never be brought forward.
     pub(super) fn ensure_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
         let issue = self.to_command(goal);
-        let alike = self.grants_like(&issue);
-        let has_times = |grant: &&GrantView<'_>| issue.is_same_grant(grant, &issue.content);
-        let existing = alike.iter().find(has_times).map(|grant| grant.id.as_uuid());
-        // An escalation ends by its own rules.
-        let is_replaced =
-            |grant: &&GrantView<'_>| !has_times(grant) && !self.policy().is_escalation_grant(grant.id);
-        let replaced: Vec<&GrantView<'_>> = alike.iter().filter(is_replaced).collect();
-        let mut changed = Vec::new();
-        if replaced.iter().any(|grant| grant.not_before != goal.not_before) {
-            changed.push("not_before");
-        }
-        if replaced.iter().any(|grant| grant.expires_at != goal.expires_at) {
-            changed.push("expires_at");
-        }
-        let replaced: Vec<GrantId> = replaced.iter().map(|grant| grant.id).collect();
+        let Comparison { existing, replaced, changed } = self.compare(&issue);
         // It is sent even if it exists, so that only a caller who could issue the grant learns that.
         let id = match self.send(issue) {
             Err(refusal) if refusal.code == Code::AlreadyGranted => existing,
@@ -42,6 +38,22 @@ impl StagedChanges<'_, '_> {
         }
         self.revoke(replaced)?;
         Ok(ItemResult::updated(id, changed))
+    }
+
+    fn compare(&self, issue: &IssueGrant) -> Comparison {
+        let (same, mut others): (Vec<_>, Vec<_>) =
+            self.grants_like(issue).into_iter().partition(|grant| issue.is_same_grant(grant, &issue.content));
+        // An escalation ends by its own rules.
+        others.retain(|grant| !self.policy().is_escalation_grant(grant.id));
+        let mut changed = Vec::new();
+        if others.iter().any(|grant| grant.not_before != issue.not_before) {
+            changed.push("not_before");
+        }
+        if others.iter().any(|grant| grant.expires_at != issue.expires_at) {
+            changed.push("expires_at");
+        }
+        let existing = same.first().map(|grant| grant.id.as_uuid());
+        Comparison { existing, replaced: others.iter().map(|grant| grant.id).collect(), changed }
     }
 
     pub(super) fn remove_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
