@@ -1,6 +1,9 @@
 //! The trait by which use cases check access, and its implementation by a policy at a time.
 
-use crate::{AllowedObjects, Caller, Decision, DecisionReason, EffectiveEntry, Page, Policy, Verdict};
+use crate::{
+    AllowedObjects, Caller, Decision, DecisionReason, EffectiveEntry, Page, Policy, Verdict,
+    integration_callers::Standing,
+};
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
 use smallvec::SmallVec;
 
@@ -131,6 +134,51 @@ impl<'a> At<'a> {
         Ok(actor.user())
     }
 
+    fn check_caller(
+        &self,
+        actor: &Caller,
+        user: UserId,
+        permission: &PermissionKey,
+        scope: Scope,
+    ) -> Decision {
+        if self.has_no_integration(actor) {
+            return self.policy.check(user, permission, scope, self.now);
+        }
+        let is_covered =
+            || self.policy.integration_of_caller(actor).is_some_and(|it| it.covers(permission.as_str()));
+        match self.policy.standing(actor, scope) {
+            Standing::ByGrants => self.policy.as_seen_by(actor).check(user, permission, scope, self.now),
+            Standing::Service if is_covered() => self.allow_trusted_caller(),
+            Standing::Service | Standing::Outside => self.policy.denied(DecisionReason::NotSet, self.now),
+        }
+    }
+
+    fn allowed_through_integration(
+        &self,
+        actor: &Caller,
+        user: UserId,
+        permission: &PermissionKey,
+        of: &str,
+        page: Page,
+    ) -> AllowedObjects {
+        let is_allowed = |id| self.check_caller(actor, user, permission, Scope::Object(id)).allowed();
+        match self.policy.integration_served_by(actor) {
+            Some(integration) if !integration.covers(permission.as_str()) => AllowedObjects::default(),
+            Some(_) => self.policy.objects_where(of, page, is_allowed),
+            None => {
+                let rest = Page { limit: usize::MAX, ..page };
+                let anywhere =
+                    self.policy.as_seen_by(actor).allowed_objects(user, permission, of, self.now, rest);
+                self.policy.page_of_ids(anywhere.objects.into_iter().filter(|id| is_allowed(*id)), page.limit)
+            }
+        }
+    }
+
+    /// Whether the caller's grants alone decide, at every scope.
+    fn has_no_integration(&self, actor: &Caller) -> bool {
+        !matches!(actor, Caller::ActingFor { .. }) && self.policy.integration_of_caller(actor).is_none()
+    }
+
     fn allow_trusted_caller(&self) -> Decision {
         Decision {
             verdict: Verdict::Allow,
@@ -152,7 +200,7 @@ impl AccessControl for At<'_> {
         scope: Scope,
     ) -> Result<Decision, AccessError> {
         Ok(match self.checked_user(actor, permission)? {
-            Some(user) => self.policy.check(user, permission, scope, self.now),
+            Some(user) => self.check_caller(actor, user, permission, scope),
             None => self.allow_trusted_caller(),
         })
     }
@@ -166,6 +214,12 @@ impl AccessControl for At<'_> {
         let Some(user) = self.checked_user(actor, permission)? else {
             return Ok(scopes.iter().map(|_| self.allow_trusted_caller()).collect());
         };
+        if !self.has_no_integration(actor) {
+            return Ok(scopes
+                .iter()
+                .map(|scope| self.check_caller(actor, user, permission, *scope))
+                .collect());
+        }
         let questions: Vec<_> = scopes.iter().map(|scope| (permission.clone(), *scope)).collect();
         Ok(self.policy.check_batch(user, &questions, self.now))
     }
@@ -174,7 +228,14 @@ impl AccessControl for At<'_> {
         let Some(user) = actor.user() else {
             return Ok(self.policy.effective_with(self.now, || self.allow_trusted_caller()));
         };
-        let entries = self.policy.effective(user, scope, self.now);
+        let entries = if self.has_no_integration(actor) {
+            self.policy.effective(user, scope, self.now)
+        } else {
+            let entry = |key: &PermissionKey| {
+                EffectiveEntry::new(key.clone(), self.check_caller(actor, user, key, scope))
+            };
+            self.policy.permissions().map(|known| entry(known.key)).collect()
+        };
         Ok(entries.into_iter().map(|entry| entry.restricted_to_token(actor)).collect())
     }
 
@@ -186,7 +247,10 @@ impl AccessControl for At<'_> {
         page: Page,
     ) -> Result<AllowedObjects, AccessError> {
         Ok(match self.checked_user(actor, permission)? {
-            Some(user) => self.policy.allowed_objects(user, permission, of, self.now, page),
+            Some(user) if self.has_no_integration(actor) => {
+                self.policy.allowed_objects(user, permission, of, self.now, page)
+            }
+            Some(user) => self.allowed_through_integration(actor, user, permission, of, page),
             None => self.policy.all_objects(of, page),
         })
     }

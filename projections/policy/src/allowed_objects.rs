@@ -11,7 +11,7 @@ use crate::{
     persistent_set::PersistentSet,
     who_can::{first_index_after, object_position},
 };
-use charter_events::{Affects, PermissionKey, Timestamp, UserId};
+use charter_events::{Affects, ObjectId, PermissionKey, Timestamp, UserId};
 
 /// The objects of one type that the grants to a principal reach.
 enum ReachedObjects {
@@ -157,6 +157,24 @@ impl Policy {
                 }
             }
         }
+    }
+
+    /// Returns the first objects of a list that is in the order of creation.
+    pub(crate) fn page_of_ids(&self, ids: impl Iterator<Item = ObjectId>, limit: usize) -> AllowedObjects {
+        self.page_of_objects(ids.filter_map(|id| self.objects.find(id)), limit)
+    }
+
+    /// Returns a page of the objects of a type that meet a condition. The cost follows the number of all of them.
+    pub(crate) fn objects_where(
+        &self,
+        object_type: &str,
+        page: Page,
+        condition: impl Fn(ObjectId) -> bool,
+    ) -> AllowedObjects {
+        let of_type = self.catalog.type_ix(object_type).and_then(|ix| self.objects.of_type(ix));
+        let from = ObjectIx(first_index_after(page.after));
+        let rest = of_type.into_iter().flat_map(|objects| objects.range_from(&from));
+        self.page_of_objects(rest.filter(|ix| condition(self.object_id(*ix))), page.limit)
     }
 
     /// Returns a page of all objects of a type, as for an administrator.

@@ -16,6 +16,18 @@ pub enum Caller {
         /// The API token in use; `None` in a session.
         token: Option<TokenId>,
     },
+    /// A user for whom an integration acts. It is decided as that user, but only in the integration's folder, and never
+    /// as an administrator.
+    ActingFor {
+        /// The user's id.
+        user: UserId,
+        /// The integration's service.
+        service: UserId,
+        /// The permissions of the service's token; `None` if they are not limited.
+        ceiling: Option<Arc<[Pattern]>>,
+        /// The service's token.
+        token: Option<TokenId>,
+    },
     /// A module that acts on its own initiative. It is trusted like installed software, so its permissions are not
     /// checked.
     Module(Namespace),
@@ -29,13 +41,21 @@ impl Caller {
         Self::User { id, ceiling: None, token: None }
     }
 
+    /// Returns the caller that this service is when it acts for a user; `None` if it is no user, or acts for one already.
+    pub fn acting_for(&self, user: UserId) -> Option<Self> {
+        let Self::User { id, ceiling, token } = self else { return None };
+        Some(Self::ActingFor { user, service: *id, ceiling: ceiling.clone(), token: *token })
+    }
+
     /// Returns how the caller is recorded in an event's envelope.
     pub fn attribution(&self, policy: &Policy) -> Actor {
         match self {
-            Self::User { id, .. } => match policy.user(*id).map(|user| user.kind) {
-                Some(UserKind::Service) => Actor::Service(*id),
-                Some(UserKind::Person) | None => Actor::User(*id),
-            },
+            Self::User { id, .. } | Self::ActingFor { user: id, .. } => {
+                match policy.user(*id).map(|user| user.kind) {
+                    Some(UserKind::Service) => Actor::Service(*id),
+                    Some(UserKind::Person) | None => Actor::User(*id),
+                }
+            }
             Self::Module(namespace) => Actor::Module(namespace.clone()),
             Self::System => Actor::System,
         }
@@ -44,7 +64,7 @@ impl Caller {
     /// Returns the user, if the caller is one.
     pub const fn user(&self) -> Option<UserId> {
         match self {
-            Self::User { id, .. } => Some(*id),
+            Self::User { id, .. } | Self::ActingFor { user: id, .. } => Some(*id),
             Self::Module(_) | Self::System => None,
         }
     }
@@ -52,7 +72,7 @@ impl Caller {
     /// Returns the API token in use, if there is one.
     pub const fn token(&self) -> Option<TokenId> {
         match self {
-            Self::User { token, .. } => *token,
+            Self::User { token, .. } | Self::ActingFor { token, .. } => *token,
             Self::Module(_) | Self::System => None,
         }
     }
@@ -60,7 +80,7 @@ impl Caller {
     /// Returns the token permissions, if they are limited.
     pub fn token_permissions(&self) -> Option<&[Pattern]> {
         match self {
-            Self::User { ceiling, .. } => ceiling.as_deref(),
+            Self::User { ceiling, .. } | Self::ActingFor { ceiling, .. } => ceiling.as_deref(),
             Self::Module(_) | Self::System => None,
         }
     }

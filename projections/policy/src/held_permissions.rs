@@ -8,6 +8,7 @@ use crate::{
     entries::Entries,
     evaluator::{Evaluator, Principal, Target, is_active, subjects_of},
     index::RoleOrKeys,
+    integration_callers::Standing,
     query_types::MISSING_ITEMS_MAX,
 };
 use charter_events::{Pattern, Reach, Scope, Timestamp, UserId};
@@ -23,11 +24,33 @@ type Targets = SmallVec<[Target; 5]>;
 impl Policy {
     /// Checks that a caller holds permissions over a reach, for a duration. Modules and the system hold every
     /// permission, and so does a user who holds `*` globally by a grant without end. Token permissions limit what their
-    /// user holds: they must match a key and cover a wildcard.
+    /// user holds: they must match a key and cover a wildcard. The service of an integration holds everything in its
+    /// folder, as an owner does; what it may grant of that is a rule of commands.
     ///
     /// # Errors
     /// [`MissingPermissions`]: what is missing now, or else what will be missing before the end.
     pub fn require_held(
+        &self,
+        caller: &Caller,
+        content: &[Pattern],
+        scope: Scope,
+        reach: Reach,
+        duration: RequiredDuration,
+        now: Timestamp,
+    ) -> Result<(), MissingPermissions> {
+        let missing: BTreeSet<&Pattern> = match self.standing(caller, scope) {
+            Standing::ByGrants => {
+                return self
+                    .as_seen_by(caller)
+                    .require_held_by_grants(caller, content, scope, reach, duration, now);
+            }
+            Standing::Service => outside_token_permissions(content, caller.token_permissions()).collect(),
+            Standing::Outside => content.iter().collect(),
+        };
+        if missing.is_empty() { Ok(()) } else { Err(missing_permissions(false, &missing)) }
+    }
+
+    fn require_held_by_grants(
         &self,
         caller: &Caller,
         content: &[Pattern],

@@ -29,6 +29,8 @@ pub mod features;
 mod fold;
 mod held_permissions;
 mod index;
+mod integration_callers;
+mod integration_names;
 mod intern;
 mod list_filter;
 mod persistent_set;
@@ -51,6 +53,7 @@ pub use diff::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffRow, Dif
 pub use error::{FoldError, SnapshotError};
 pub use features::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
 pub use features::apps::{AppDeploys, LastSwitch, StartedDeploy};
+pub use features::integrations::{FOLDER_PERMISSIONS, Integration};
 pub use features::modules::{InstalledModule, ModuleConnection, UninstallStage};
 pub use list_filter::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
 pub use queries::escalations::{escalation_grant, potential_grants};

@@ -309,7 +309,7 @@ impl Projector {
 /// Returns the user who makes the request, if it is a user.
 const fn user_of(caller: &Caller) -> Option<UserId> {
     match caller {
-        Caller::User { id, .. } => Some(*id),
+        Caller::User { id, .. } | Caller::ActingFor { user: id, .. } => Some(*id),
         Caller::Module(_) | Caller::System => None,
     }
 }

@@ -17,6 +17,7 @@ mod grant;
 mod group;
 mod history;
 mod installation;
+mod integration;
 mod module;
 mod object;
 mod operations;
@@ -28,6 +29,7 @@ pub use app::{AppClass, AppSwitch};
 pub use catalog::{AliasDefinition, ObjectTypeDefinition, PermissionDefinition};
 pub use escalation::{Eligibility, EscalationRequest, EscalationRules};
 pub use grant::EndedBy;
+pub use integration::{IntegrationCounts, IntegrationResource};
 pub use module::{ModuleHost, ModuleRelease};
 pub use role::SeededRole;
 
@@ -157,6 +159,14 @@ areas! {
             DeployStarted = "app.deploy_started" v 1 AppDeployStarted;
             Deployed = "app.deployed" v 1 AppDeployed;
             RolledBack = "app.rolled_back" v 1 AppRolledBack;
+        }
+        Integration(IntegrationEvent) in integration {
+            Created = "integration.created" v 1 IntegrationCreated;
+            Changed = "integration.changed" v 1 IntegrationChanged;
+            ResourceAdded = "integration.resource_added" v 1 IntegrationResourceAdded;
+            Acted = "integration.acted" v 1 IntegrationActed;
+            RemovalStarted = "integration.removal_started" v 1 IntegrationRemovalStarted;
+            Removed = "integration.removed" v 1 IntegrationRemoved;
         }
     }
 }

@@ -8,6 +8,7 @@ pub mod agents;
 pub mod apps;
 mod description;
 mod feature;
+pub mod integrations;
 pub mod modules;
 
 pub use description::{Activity, AuditDetails, Operation, Target, UndoAdvice};
@@ -22,4 +23,5 @@ features! {
     Module => modules::Modules;
     Agent => agents::Agents;
     App => apps::Apps;
+    Integration => integrations::Integrations;
 }

@@ -21,9 +21,9 @@ use crate::{
     index::{GroupIx, KeyIx, ObjectIx, RoleIx, UserIx},
 };
 use charter_events::{
-    Area, CatalogEvent, ClockCorrected, CredentialEvent, Event, EventMeta, GrantEvent, GroupEvent, GroupId,
-    InstallationCreated, InstallationEvent, ObjectEvent, ObjectId, OperationsEvent, PermissionKey,
-    ProjectionSkipped, RoleEvent, RoleId, UserEvent, UserId,
+    Area, CatalogEvent, ClockCorrected, CredentialEvent, Event, EventMeta, FeatureEvent, GrantEvent,
+    GroupEvent, GroupId, InstallationCreated, InstallationEvent, IntegrationEvent, ObjectEvent, ObjectId,
+    OperationsEvent, PermissionKey, ProjectionSkipped, RoleEvent, RoleId, UserEvent, UserId,
 };
 use std::sync::Arc;
 
@@ -56,6 +56,7 @@ impl Policy {
 impl Fold<'_> {
     fn fold(mut self, event: &Event) -> FoldResult {
         self.note_derived_from_escalations(event);
+        self.policy.count_for_integrations(event, self.meta.offset);
         match event.area() {
             Area::Installation(InstallationEvent::Created(e)) => self.installation_created(e),
             Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => self.permissions_registered(e),
@@ -102,15 +103,21 @@ impl Fold<'_> {
             Area::Credential(CredentialEvent::SessionsEnded(e)) => self.sessions_ended(e),
             Area::Operations(OperationsEvent::ProjectionSkipped(e)) => self.projection_skipped(e),
             Area::Operations(OperationsEvent::ClockCorrected(e)) => self.clock_corrected(e),
-            Area::Feature(event) => {
-                self.policy.features.apply(event, FoldContext { meta: self.meta, type_name: self.event })
-            }
+            Area::Feature(event) => self.feature_event(event),
             Area::Escalation(event) => self.escalation_event(event),
             Area::History(_)
             | Area::Operations(OperationsEvent::ProjectionRebuilt(_))
             | Area::Operations(OperationsEvent::BackupTaken(_))
             | Area::Operations(OperationsEvent::BackupRestored(_)) => Ok(()),
         }
+    }
+
+    fn feature_event(&mut self, event: FeatureEvent<'_>) -> FoldResult {
+        self.policy.features.apply(event, FoldContext { meta: self.meta, type_name: self.event })?;
+        if let FeatureEvent::Integration(IntegrationEvent::Created(e)) = event {
+            self.policy.count_adopted(e.integration, e.folder, self.meta.offset);
+        }
+        Ok(())
     }
 
     fn installation_created(&mut self, e: &InstallationCreated) -> FoldResult {

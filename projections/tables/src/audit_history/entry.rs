@@ -3,9 +3,12 @@
 use super::{members::Members, tables::TABLES};
 use crate::{
     column_values::{self, push_searchable},
+    projection::RecordedEvent,
     rows::{Row, Value},
 };
-use charter_events::{Actor, GrantId, GroupId, Namespace, ObjectId, RoleId, Scope, StoredEvent, UserId};
+use charter_events::{
+    Actor, Event, GrantId, GroupId, Namespace, ObjectId, Offset, RoleId, Scope, StoredEvent, UserId,
+};
 use charter_policy::Policy;
 use serde_json::Value as Json;
 
@@ -53,6 +56,20 @@ impl<'a> Entry<'a> {
     /// Sets the user who requested what the system did.
     pub(super) fn asked_by(self, user: Option<UserId>) -> Self {
         Self { asked_by: user, ..self.optional_new_value("asked_by", user.map(|user| user.to_string())) }
+    }
+
+    /// Names the integration that sent the command for its actor, if one did.
+    pub(super) fn through(self, recorded: RecordedEvent<'_>) -> Self {
+        let stored = recorded.stored;
+        let integration = match recorded.event {
+            Event::IntegrationActed(e) => self.before.integration_of_service(e.integration),
+            _ => Offset::new(stored.offset.get().saturating_sub(stored.command_index.into()))
+                .and_then(|first| self.before.integration_that_sent(first)),
+        };
+        match integration {
+            Some(integration) => self.name("through", integration.name.as_str()),
+            None => self,
+        }
     }
 
     /// Sets the user that the entry is about.

@@ -48,7 +48,7 @@ impl Projection for AuditHistory {
         recorded: RecordedEvent<'_>,
         out: &mut Changes,
     ) -> Result<(), ApplyError> {
-        let row = entry_of(Entry::new(before), recorded.event)?.row(recorded.stored);
+        let row = entry_of(Entry::new(before), recorded.event)?.through(recorded).row(recorded.stored);
         out.insert(tables::AUDIT_ENTRIES, tables::KEY_COLUMNS, row);
         Ok(())
     }

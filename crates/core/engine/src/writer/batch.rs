@@ -396,6 +396,7 @@ pub(super) fn idempotency_key(caller: &Caller, meta: &RequestMeta) -> Option<Ide
 fn idempotency_owner(caller: &Caller) -> String {
     match caller {
         Caller::User { id, .. } => format!("user:{id}"),
+        Caller::ActingFor { user, service, .. } => format!("user:{service}:for:{user}"),
         Caller::Module(namespace) => format!("module:{namespace}"),
         Caller::System => "system".to_owned(),
     }

@@ -8,6 +8,7 @@ mod delegation;
 mod diff;
 mod evaluator;
 mod fold;
+mod integrations;
 mod list_filter;
 mod mutation;
 
@@ -15,6 +16,7 @@ pub use answer_matrix::{AnswerMatrix, Columns, KeySet};
 pub use delegation::{Coverage, Missing};
 pub use diff::Difference;
 pub use evaluator::{Answer, Reason, State, Target};
+pub use integrations::Integration;
 pub use list_filter::{Filter, ListQuestion};
 pub use mutation::Mutation;
 
