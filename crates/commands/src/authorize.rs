@@ -9,7 +9,7 @@ use crate::{
     refusal::{Code, Refusal},
 };
 use charter_events::{ObjectId, Offset, Pattern, PermissionKey, Scope};
-use charter_policy::{AccessControl, AccessError, ObjectView, Policy};
+use charter_policy::{AccessControl, AccessError, Integration, ObjectView, Policy};
 
 /// Parses a permission key of `core`.
 pub(crate) fn core_key(text: &'static str) -> Result<PermissionKey, Refusal> {
@@ -19,6 +19,10 @@ pub(crate) fn core_key(text: &'static str) -> Result<PermissionKey, Refusal> {
 
 /// Requires a permission of `core` on the platform.
 pub(crate) fn require_global(policy: &Policy, ctx: &Context<'_>, key: &'static str) -> Result<(), Refusal> {
+    // `confinement` has checked that the command concerns only what belongs to the integration.
+    if policy.integration_served_by(ctx.caller).is_some() && Integration::manages_with(key) {
+        return require_token_permission(ctx, &core_key(key)?);
+    }
     require_permission(policy, ctx, &core_key(key)?, Scope::Global)
 }
 

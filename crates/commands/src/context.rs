@@ -38,6 +38,8 @@ pub struct Context<'a> {
     pub if_match: Option<Offset>,
     /// What the command is recorded to be for.
     pub purpose: Option<Purpose<'a>>,
+    /// Whether the command is a step of another one.
+    pub(crate) is_step: bool,
     /// Disabled guards. Tests use them to prove that a test covers each guard; the product has no such switch.
     #[cfg(feature = "mutants")]
     pub disabled_guards: crate::Guards,
@@ -53,6 +55,7 @@ impl<'a> Context<'a> {
             limits,
             if_match: None,
             purpose: None,
+            is_step: false,
             #[cfg(feature = "mutants")]
             disabled_guards: crate::Guards::NONE,
         }
@@ -81,6 +84,7 @@ impl<'a> Context<'a> {
             limits: self.limits,
             if_match: None,
             purpose: None,
+            is_step: true,
             #[cfg(feature = "mutants")]
             disabled_guards: self.disabled_guards,
         }

@@ -3,6 +3,7 @@
 use crate::{
     Command, CommandEvents, Context, Guard,
     agents::end_work_of_revoked_tokens,
+    confinement::{decide_confined, record_of_acting},
     context::require_event_limit,
     escalations::end_dependent_escalations,
     issuer_limit::end_exceeding_credentials,
@@ -23,12 +24,12 @@ use charter_policy::Policy;
 pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
     require_active_caller(policy, ctx)?;
     let stated_purpose = require_purpose(policy, command, ctx)?;
-    let mut decided = command.decide(policy, ctx)?;
+    let mut decided = decide_confined(policy, command, ctx)?;
     end_dependent_escalations(policy, &mut decided.events, ctx)?;
     decided.ended_credentials = end_exceeding_credentials(policy, &mut decided.events, ctx)?;
     end_work_of_revoked_tokens(policy, &mut decided.events, ctx)?;
-    if let Some(event) = stated_purpose.filter(|_| !decided.events.is_empty()) {
-        decided.events.insert(0, event);
+    if !decided.events.is_empty() {
+        decided.events.splice(0..0, record_of_acting(ctx).into_iter().chain(stated_purpose));
     }
     require_within_limits(&decided.events, ctx)?;
     require_lasting_administrator(policy, &decided.events, ctx)?;

@@ -8,7 +8,7 @@ use crate::{
 };
 use charter_events::{Effect, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId};
 use charter_policy::{
-    ContentView, GrantView, MissingPermissions, Policy, RequiredDuration, potential_grants,
+    ContentView, GrantView, Integration, MissingPermissions, Policy, RequiredDuration, potential_grants,
 };
 
 /// Requires the caller to hold the content over a reach and for a duration.
@@ -20,6 +20,16 @@ pub(crate) fn require_held(
     reach: Reach,
     duration: RequiredDuration,
 ) -> Result<(), Refusal> {
+    // What an integration's roles and accounts need platform-wide has an effect only in its folder.
+    let is_own = |integration: &&Integration| {
+        content
+            .iter()
+            .all(|item| integration.covers(item.as_str()) || Integration::manages_with(item.as_str()))
+    };
+    let scope = match policy.integration_served_by(ctx.caller).filter(is_own) {
+        Some(integration) if scope == Scope::Global => Scope::Object(integration.folder),
+        _ => scope,
+    };
     policy
         .require_held(ctx.caller, content, scope, reach, duration, ctx.now)
         .map_err(|missing| not_held_refusal(&missing))

@@ -166,6 +166,15 @@ guards! {
     HoldToChangeKind,
     /// The queued jobs and bootstrap tokens that an API token may have ordered end when it is revoked.
     WorkEndsWithToken,
+    /// Only a permanent administrator creates, changes or removes an integration, changes its service or issues its
+    /// tokens, or moves an object into or out of its folder.
+    AdministratorForIntegration,
+    /// An integration sends only some commands, on what it may name, and within its quota.
+    IntegrationCommands,
+    /// The users, groups and roles of an integration have no effect outside its folder, and its users no credentials.
+    IntegrationResourcesStayInside,
+    /// The folder of an integration overlaps no other, and holds only folders and objects of its types.
+    IntegrationFolder,
 }
 
 #[cfg(feature = "mutants")]

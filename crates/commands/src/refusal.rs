@@ -76,6 +76,8 @@ codes! {
     NotEligible "not_eligible" Forbidden;
     /// The caller is the requester, or is not independent of them or of another approver.
     SeparationOfDuties "separation_of_duties" Forbidden;
+    /// An integration can't do this, or the change would cross the boundary of an integration.
+    IntegrationBoundary "integration_boundary" Forbidden;
 
     /// The resource does not exist, or the caller may not see it.
     NotFound "not_found" NotFound;
@@ -119,6 +121,8 @@ codes! {
     IdentityNotConfirmed "identity_not_confirmed" Conflict;
     /// A logged command can't be undone; the detail contains the event and the reason.
     NotUndoable "not_undoable" Conflict;
+    /// The integration has as many of these as its quota allows.
+    QuotaExceeded "quota_exceeded" Conflict;
     /// Another deploy changed the app first.
     Conflict "conflict" Conflict;
 

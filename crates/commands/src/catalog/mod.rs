@@ -33,7 +33,8 @@ pub(crate) fn require_own_namespace(
 ) -> Result<(), Refusal> {
     require_global(policy, ctx, key)?;
     ctx.guard(Guard::AdministratorForCatalog, || match ctx.caller {
-        Caller::User { .. } => require_administrator(policy, ctx, duration),
+        _ if policy.integration_served_by(ctx.caller).is_some_and(|it| it.name == *namespace) => Ok(()),
+        Caller::User { .. } | Caller::ActingFor { .. } => require_administrator(policy, ctx, duration),
         Caller::Module(_) | Caller::System => Ok(()),
     })?;
     let foreign = |detail: String| Err(Refusal::for_field(Code::ForeignNamespace, "namespace", detail));

@@ -3,9 +3,10 @@
 use super::not_undoable::NotUndoableReason;
 use crate::{CreateGroup, CreateRole, IssueGrant, issuer_limit::may_widen_access};
 use charter_events::{
-    Area, Content, CredentialEvent, DisplayName, EndedBy, Event, ExternalId, GrantEvent, GrantId,
-    GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, ProfileField, RoleEvent, RoleId, Scope,
-    SealedProfile, SeededRole, Slug, Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
+    Area, Content, CredentialEvent, DisplayName, EndedBy, Event, ExternalId, FeatureEvent, GrantEvent,
+    GrantId, GrantIssued, GroupEvent, GroupId, IntegrationEvent, ObjectEvent, ObjectId, Pattern,
+    ProfileField, RoleEvent, RoleId, Scope, SealedProfile, SeededRole, Slug, Subject, Timestamp, TokenId,
+    UserEvent, UserId, UserKind,
 };
 use charter_policy::{ContentView, GrantView, Policy, features::undo_advice};
 use std::collections::{BTreeMap, BTreeSet};
@@ -245,7 +246,10 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
             Undoability::NotUndone(NotUndoableReason::Session)
         }
         Area::Operations(_) => Undoability::Impossible(NotUndoableReason::Record),
-        Area::History(_) => Undoability::WithAnother,
+        Area::History(_)
+        | Area::Feature(FeatureEvent::Integration(
+            IntegrationEvent::Acted(_) | IntegrationEvent::ResourceAdded(_),
+        )) => Undoability::WithAnother,
         Area::Feature(event) => Undoability::Impossible(
             undo_advice(event).map_or(NotUndoableReason::Record, NotUndoableReason::Feature),
         ),

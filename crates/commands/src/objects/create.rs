@@ -76,7 +76,8 @@ impl CreateObject {
             require_external_id(policy, ctx, &known, self.external_id.as_ref())?;
         }
         let object = ObjectId::new(ctx.ids.next());
-        let owner = ctx.caller.user();
+        // The service of an integration needs no grant, and "owner" is to mean one of the application's users.
+        let owner = ctx.caller.user().filter(|user| policy.integration_of_service(*user).is_none());
         let created = ObjectCreated {
             object,
             object_type: self.object_type.clone(),

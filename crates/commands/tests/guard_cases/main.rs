@@ -24,6 +24,9 @@ mod grants;
 mod groups;
 mod identity;
 mod inherited_credentials;
+mod integration_fixture;
+mod integration_lifecycle;
+mod integrations;
 mod issuer_limit;
 mod last_administrator;
 mod modules;
@@ -54,6 +57,8 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         groups::CASES,
         identity::CASES,
         inherited_credentials::CASES,
+        integration_lifecycle::CASES,
+        integrations::CASES,
         issuer_limit::CASES,
         last_administrator::CASES,
         modules::CASES,

@@ -73,3 +73,19 @@ fn random_commands_detect_every_escalation_guard() {
     DISABLED_GUARDS.set(Guards::NONE);
     assert!(untested.is_empty(), "not found in {worlds} worlds: {untested:?}");
 }
+
+#[test]
+fn random_commands_detect_the_guards_of_integrations() {
+    let guards = [
+        Guard::AdministratorForIntegration,
+        Guard::IntegrationCommands,
+        Guard::IntegrationResourcesStayInside,
+        Guard::HoldToIssue,
+    ];
+    for guard in guards {
+        DISABLED_GUARDS.set(Guards::only(guard));
+        let found = crate::no_escalation::integrations::run_worlds(0..200).err();
+        DISABLED_GUARDS.set(Guards::NONE);
+        assert!(found.is_some(), "nothing was found without {guard:?}");
+    }
+}

@@ -3,12 +3,13 @@
 use crate::{
     error::{Problem, ScenarioError},
     event_writer,
-    file::Scenario,
+    file::{KeyEntry, List, Scenario},
     names::Names,
     questions,
 };
-use charter_events::{Actor, Event, EventMeta, Offset, Timestamp};
+use charter_events::{Actor, Event, EventMeta, ObjectType, Offset, PermissionKey, Timestamp};
 use charter_policy::Policy;
+use std::collections::BTreeSet;
 
 /// The time of the questions if the scenario does not set one: 2026-01-01T00:00:00Z.
 const DEFAULT_AT_MICROS: i64 = 1_767_225_600_000_000;
@@ -35,6 +36,13 @@ impl Scenario {
     /// Returns the file of the scenario, as the caller named it.
     pub fn file(&self) -> &str {
         &self.origin.file
+    }
+
+    /// Adds a permission of a catalog file, as if the scenario listed it last.
+    pub fn add_permission(&mut self, key: PermissionKey, object_types: &[ObjectType]) {
+        // Unlike a scenario, a catalog file may name a type twice.
+        let object_types: BTreeSet<ObjectType> = object_types.iter().cloned().collect();
+        self.catalog.0.push(KeyEntry { key, object_types: List(object_types.into_iter().collect()) });
     }
 
     /// Returns the time at which the questions are evaluated.

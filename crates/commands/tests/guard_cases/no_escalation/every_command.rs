@@ -169,7 +169,7 @@ impl CommandGenerator {
         })
     }
 
-    pub(super) fn any_group(&mut self) -> GroupId {
+    pub(crate) fn any_group(&mut self) -> GroupId {
         let groups: Vec<_> = self.world.policy.groups().map(|group| group.id).collect();
         self.rng.any(&groups).unwrap_or(ids::group("none"))
     }

@@ -13,6 +13,7 @@ mod feature_oracle;
 mod features;
 mod gain_oracle;
 mod goals;
+pub(crate) mod integrations;
 mod knowledge;
 mod next_steps;
 mod report;

@@ -145,6 +145,9 @@ impl CommandGenerator {
                     "module.upgrade",
                     "module.request_uninstall",
                     "module.abandon_uninstall",
+                    "integration.create",
+                    "integration.change",
+                    "integration.remove",
                     "group.change_slug",
                     "user.confirm_identity",
                 ];

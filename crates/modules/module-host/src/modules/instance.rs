@@ -2,9 +2,7 @@
 
 use crate::modules::{error::ModuleError, host_calls::CallContext};
 use crate::nodes::Nodes;
-use charter_control::{
-    AuthError, Authenticated, ClientKey, ControlPlane, Freshness, PermitPool, RequestMeta,
-};
+use charter_control::{Authenticated, ClientKey, ControlPlane, Freshness, PermitPool, RequestMeta};
 use charter_events::{Namespace, Via};
 use charter_module_protocol::{
     self as wire, HostCall, HostReply, HttpRequest, HttpResponse, MESSAGE_BYTES_MAX, PROTOCOL,
@@ -164,9 +162,6 @@ impl Instance {
         };
         let detail = "a module can act only for the caller of a request that it has not answered yet";
         let (user, meta) = delegation.ok_or_else(|| ModuleError::new(403, "invalid_delegation", detail))?;
-        if !self.control.accounts().is_still_valid(&user).await {
-            return Err(AuthError::Ended.into());
-        }
-        Ok((user.caller.clone(), meta.with_credential_check(&user)))
+        Ok((user.caller.clone(), self.control.accounts().bind_to_credential(meta, &user).await?))
     }
 }

@@ -3,6 +3,7 @@
 
 mod agents;
 mod apps;
+mod integrations;
 mod modules;
 
 use super::gain_oracle::AcceptedCommand;
@@ -19,6 +20,7 @@ pub(super) fn command(generator: &mut CommandGenerator, area: &str, name: &str) 
         "module" => generator.module_command(name),
         "agent" => generator.agent_command(name),
         "app" => generator.app_command(name),
+        "integration" => generator.integration_command(name),
         _ => None,
     }
 }
@@ -29,5 +31,7 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Featur
         FeatureEvent::Module(event) => modules::may_cause(act, caller, event),
         FeatureEvent::Agent(event) => agents::may_cause(act, caller, event),
         FeatureEvent::App(event) => apps::may_cause(act, caller, event),
+        // This search has no caller of an integration: `integrations` is the search for those.
+        FeatureEvent::Integration(_) => act.has_permanently(caller, "*"),
     }
 }

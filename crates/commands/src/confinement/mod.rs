@@ -1,0 +1,78 @@
+//! Runs around every command, and keeps each integration within its boundary.
+//!
+//! [`senders`] limits what the callers of an integration send, before the command is decided. [`boundary`] judges the
+//! events of every caller afterwards. A command with steps is judged step by step.
+
+mod boundary;
+mod folders;
+mod names;
+mod senders;
+
+pub(crate) use folders::require_content_fits;
+
+use crate::{Code, Command, CommandEvents, Context, Guard, Refusal};
+use charter_events::{Event, IntegrationActed, IntegrationResource, IntegrationResourceAdded};
+use charter_policy::{Caller, Integration, Policy};
+
+/// Decides a command, with the rules of integrations.
+pub(crate) fn decide_confined(
+    policy: &Policy,
+    command: &Command,
+    ctx: &mut Context<'_>,
+) -> Result<CommandEvents, Refusal> {
+    if !policy.is_in_service(ctx.caller) {
+        let detail = "the integration is suspended or removed, or may no longer act for this user";
+        return Err(Refusal::new(Code::InactiveCaller, detail));
+    }
+    if !policy.has_integrations() || has_steps(command) {
+        return command.decide(policy, ctx);
+    }
+    let decided = match policy.integration_of_caller(ctx.caller) {
+        Some(integration) => decide_for(policy, integration, command, ctx)?,
+        None => command.decide(policy, ctx)?,
+    };
+    boundary::require_respected(policy, &decided.events, ctx)?;
+    Ok(decided)
+}
+
+/// Returns the event that begins a command which an integration sends for a user.
+pub(crate) fn record_of_acting(ctx: &Context<'_>) -> Option<Event> {
+    match ctx.caller {
+        Caller::ActingFor { service, .. } if !ctx.is_step => {
+            Some(IntegrationActed { integration: *service }.into())
+        }
+        _ => None,
+    }
+}
+
+/// Whether all events of a command come from steps, each of which passes [`decide_confined`].
+const fn has_steps(command: &Command) -> bool {
+    matches!(command, Command::CommandBatch(_) | Command::Undo(_))
+}
+
+fn decide_for(
+    policy: &Policy,
+    integration: &Integration,
+    command: &Command,
+    ctx: &mut Context<'_>,
+) -> Result<CommandEvents, Refusal> {
+    ctx.guard(Guard::IntegrationCommands, || {
+        senders::require_may_send(policy, integration, command, ctx.caller)
+    })?;
+    let renamed = names::with_stored_names(policy, integration, command, ctx.caller)?;
+    let mut decided = renamed.as_ref().unwrap_or(command).decide(policy, ctx)?;
+    let added =
+        |resource| Event::from(IntegrationResourceAdded { integration: integration.service, resource });
+    let created: Vec<Event> = decided.events.iter().filter_map(created_resource).map(added).collect();
+    decided.events.extend(created);
+    Ok(decided)
+}
+
+const fn created_resource(event: &Event) -> Option<IntegrationResource> {
+    match event {
+        Event::UserRegistered(e) => Some(IntegrationResource::User(e.user)),
+        Event::GroupCreated(e) => Some(IntegrationResource::Group(e.group)),
+        Event::RoleCreated(e) => Some(IntegrationResource::Role(e.role)),
+        _ => None,
+    }
+}

@@ -1,0 +1,229 @@
+//! The commands that the callers of an integration may send, and what those may name. A command that is not listed here
+//! is refused. What an integration may not name is reported like something that does not exist.
+//!
+//! Refusals: `integration_boundary`; `not_found`; `foreign_namespace`; `reserved_name`; `quota_exceeded`.
+
+use crate::{ApplyCatalog, Code, Command, CreateObject, CreateRole, IssueGrant, Refusal, RegisterUser};
+use charter_events::{
+    Content, GroupId, IntegrationCounts, ObjectId, ObjectType, RoleId, RoleScope, Scope, Subject, UserId,
+    UserKind,
+    names::{ACL_SET, APP},
+};
+use charter_policy::{Caller, FOLDER_PERMISSIONS, Integration, Policy};
+
+pub(super) fn require_may_send(
+    policy: &Policy,
+    integration: &Integration,
+    command: &Command,
+    caller: &Caller,
+) -> Result<(), Refusal> {
+    let sender = Sender { policy, integration };
+    if let Some(result) = sender.sharing(command) {
+        return result;
+    }
+    if matches!(caller, Caller::ActingFor { .. }) {
+        return Err(refusal(format!("an integration can't send `{}` for a user", command.name())));
+    }
+    let result = sender.management(command);
+    result.unwrap_or_else(|| Err(refusal(format!("an integration can't send `{}`", command.name()))))
+}
+
+fn refusal(detail: impl Into<String>) -> Refusal {
+    Refusal::new(Code::IntegrationBoundary, detail)
+}
+
+fn found(field: &str, is_found: bool) -> Result<(), Refusal> {
+    if is_found { Ok(()) } else { Err(Refusal::not_found(field)) }
+}
+
+struct Sender<'a> {
+    policy: &'a Policy,
+    integration: &'a Integration,
+}
+
+impl Sender<'_> {
+    /// Checks a command on objects or grants; `None` for any other.
+    fn sharing(&self, command: &Command) -> Option<Result<(), Refusal>> {
+        Some(match command {
+            Command::CreateObject(it) => self.create_object(it),
+            Command::RenameObject(it) => self.below_folder(it.object),
+            Command::DeleteObject(it) => self.below_folder(it.object),
+            Command::SetInheritance(it) => self.below_folder(it.object),
+            Command::MoveObject(it) => self.below_folder(it.object).and(self.parent(it.parent)),
+            Command::TransferObject(it) => {
+                self.below_folder(it.object).and(self.known_user("owner", it.owner))
+            }
+            Command::IssueGrant(it) => self.issue_grant(it),
+            Command::RevokeGrant(it) => {
+                found("grant", self.policy.grant(it.grant).is_some_and(|grant| self.contains(grant.scope)))
+            }
+            _ => return None,
+        })
+    }
+
+    /// Checks a command on the integration's catalog, roles, groups, users or token; `None` for any other.
+    fn management(&self, command: &Command) -> Option<Result<(), Refusal>> {
+        Some(match command {
+            Command::ApplyCatalog(it) => self.catalog(it),
+            Command::CreateRole(it) => self.create_role(it),
+            Command::ChangeRole(it) => {
+                self.own_role(it.role).and(self.grantable("add", it.add.iter().map(|item| item.as_str())))
+            }
+            Command::DeleteRole(it) => self.own_role(it.role),
+            Command::CreateGroup(_) => self.within_quota("groups", |counts| counts.groups),
+            Command::RenameGroup(it) => self.own_group(it.group),
+            Command::DeleteGroup(it) => self.own_group(it.group),
+            Command::AddMember(it) => self.own_group(it.group).and(self.known_user("user", it.user)),
+            Command::RemoveMember(it) => self.own_group(it.group),
+            Command::RegisterUser(it) => self.register_user(it),
+            Command::EditUser(it) => self.own_user(it.user),
+            Command::SuspendUser(it) => self.own_user(it.user),
+            Command::ReactivateUser(it) => self.own_user(it.user),
+            Command::ScheduleDeletion(it) => self.own_user(it.user),
+            Command::CancelDeletion(it) => self.own_user(it.user),
+            Command::RenewToken(_) => Ok(()),
+            _ => return None,
+        })
+    }
+
+    fn create_object(&self, create: &CreateObject) -> Result<(), Refusal> {
+        self.parent(create.parent)?;
+        self.within_quota("objects", |counts| counts.objects)
+    }
+
+    fn issue_grant(&self, issue: &IssueGrant) -> Result<(), Refusal> {
+        if issue.scope == Scope::Global {
+            return Err(self.outside_folder("scope"));
+        }
+        found("scope", self.contains(issue.scope))?;
+        found("subject", self.policy.is_known_to(self.integration, issue.subject))?;
+        match &issue.content {
+            Content::Keys(keys) => self.grantable("keys", keys.iter().map(|key| key.as_str()))?,
+            Content::Role(id) => {
+                found("role", self.policy.is_role_known_to(self.integration, *id))?;
+                // An administrator may have added to one of its own roles.
+                let content = self.policy.role(*id).map(|role| role.permissions).unwrap_or_default();
+                self.grantable("role", content.iter().map(|item| item.as_str()))?;
+            }
+        }
+        self.within_quota("grants", |counts| counts.grants)
+    }
+
+    /// A permission that applies to a type of another namespace would keep that one from being removed.
+    fn catalog(&self, document: &ApplyCatalog) -> Result<(), Refusal> {
+        let name = &self.integration.name;
+        if document.namespace != *name {
+            let detail = format!("this integration can only change its own namespace, `{name}`");
+            return Err(Refusal::for_field(Code::ForeignNamespace, "namespace", detail));
+        }
+        let mut types = document.object_types.iter().map(|definition| definition.name.as_str());
+        if let Some(taken) =
+            types.find(|it| [ACL_SET, APP].contains(it) && self.policy.object_type(it).is_none())
+        {
+            let detail = format!("the object type `{taken}` belongs to Charter: choose another name");
+            return Err(Refusal::for_field(Code::ReservedName, "object_types", detail));
+        }
+        let is_foreign = |it: &&ObjectType| {
+            !it.is_folder()
+                && self.policy.object_type(it.as_str()).is_some_and(|known| known.namespace != name)
+        };
+        match document.permissions.iter().flat_map(|permission| &permission.object_types).find(is_foreign) {
+            Some(foreign) => {
+                let detail = format!(
+                    "an integration's permissions can't apply to `{foreign}`, a type of another namespace"
+                );
+                Err(Refusal::for_field(Code::ForeignNamespace, "permissions", detail))
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn create_role(&self, create: &CreateRole) -> Result<(), Refusal> {
+        if create.scope != RoleScope::Object {
+            let detail = "an integration's roles are granted on objects: their scope must be `object`";
+            return Err(Refusal::for_field(Code::IntegrationBoundary, "scope", detail));
+        }
+        self.grantable("permissions", create.permissions.iter().map(|item| item.as_str()))?;
+        self.within_quota("roles", |counts| counts.roles)
+    }
+
+    fn register_user(&self, register: &RegisterUser) -> Result<(), Refusal> {
+        let RegisterUser { kind, profile, has_password, .. } = register;
+        if *kind != UserKind::Person
+            || *has_password
+            || profile.identity.is_some()
+            || profile.login_name.is_some()
+        {
+            return Err(refusal(
+                "an integration's users are persons without a password, login name or identity",
+            ));
+        }
+        self.within_quota("users", |counts| counts.users)
+    }
+
+    fn contains(&self, scope: Scope) -> bool {
+        matches!(scope, Scope::Object(object) if self.policy.lies_in(self.integration, object))
+    }
+
+    /// The folder itself is the administrator's: an integration shares it, and changes nothing else of it.
+    fn below_folder(&self, object: ObjectId) -> Result<(), Refusal> {
+        if object == self.integration.folder {
+            let detail = "an integration can't change its own folder, only what lies in it";
+            return Err(Refusal::for_field(Code::IntegrationBoundary, "object", detail));
+        }
+        found("object", self.contains(Scope::Object(object)))
+    }
+
+    fn parent(&self, parent: Option<ObjectId>) -> Result<(), Refusal> {
+        let parent = parent.ok_or_else(|| self.outside_folder("parent"))?;
+        found("parent", self.contains(Scope::Object(parent)))
+    }
+
+    fn outside_folder(&self, field: &str) -> Refusal {
+        let folder = self.integration.folder;
+        let key = self.policy.object(folder).and_then(|view| view.external_id);
+        let key = key.map_or_else(|| folder.to_string(), ToString::to_string);
+        let detail = format!("this integration works only in `folder:{key}`: name it, or something in it");
+        Refusal::for_field(Code::IntegrationBoundary, field, detail)
+    }
+
+    fn grantable<'i>(&self, field: &str, mut items: impl Iterator<Item = &'i str>) -> Result<(), Refusal> {
+        let Some(item) = items.find(|item| !self.integration.covers(item)) else { return Ok(()) };
+        let detail = format!(
+            "this integration can't grant `{item}`, only the permissions of `{}` and {}",
+            self.integration.name,
+            FOLDER_PERMISSIONS.join(", ")
+        );
+        Err(Refusal::for_field(Code::IntegrationBoundary, field, detail))
+    }
+
+    fn known_user(&self, field: &str, user: UserId) -> Result<(), Refusal> {
+        found(field, self.policy.is_known_to(self.integration, Subject::User(user)))
+    }
+
+    fn own_user(&self, user: UserId) -> Result<(), Refusal> {
+        found("user", self.is_this(self.policy.integration_of_user(user)))
+    }
+
+    fn own_group(&self, group: GroupId) -> Result<(), Refusal> {
+        found("group", self.is_this(self.policy.integration_of_group(group)))
+    }
+
+    fn own_role(&self, role: RoleId) -> Result<(), Refusal> {
+        found("role", self.is_this(self.policy.integration_of_role(role)))
+    }
+
+    fn is_this(&self, other: Option<&Integration>) -> bool {
+        other.is_some_and(|it| it.service == self.integration.service)
+    }
+
+    fn within_quota(&self, what: &str, count: fn(&IntegrationCounts) -> u64) -> Result<(), Refusal> {
+        let maximum = count(&self.integration.quota);
+        if count(&self.integration.usage) < maximum {
+            return Ok(());
+        }
+        let detail =
+            format!("this integration may have {maximum} {what}: ask an administrator to raise its quota");
+        Err(Refusal::new(Code::QuotaExceeded, detail))
+    }
+}

@@ -1,0 +1,135 @@
+//! Removes an integration with its folder, objects, roles, groups, users, catalog and service. One command takes one
+//! step, so that a large integration does not block the writer. The caller repeats it until the integration is gone.
+//!
+//! Refusals: `not_held` or `outlives_holder` unless the caller is a permanent administrator; `not_found`; `stale` if more
+//! would go than the preview showed; `in_use` while objects of its types lie outside its folder, or another namespace
+//! needs them.
+
+use super::{find_integration, require_permanent_administrator};
+use crate::{
+    Code, CommandEvents, Context, DeleteGroup, DeleteRole, Refusal,
+    catalog::{namespace_removal, require_no_dependents},
+    command::Decide,
+    last_administrator::apply_events,
+};
+use charter_events::{
+    CredentialTokenRevoked, EndedBy, Event, GrantEnded, IntegrationRemovalStarted, IntegrationRemoved,
+    Namespace, ObjectDeleted, ObjectId, Offset, Scope, UserDeletionScheduled, UserId,
+};
+use charter_policy::{Integration, Policy};
+
+/// Takes the next step of the removal of an integration.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RemoveIntegration {
+    /// The name of the integration.
+    pub name: Namespace,
+    /// The policy version of the preview that the caller confirms.
+    pub previewed_at: Offset,
+}
+
+impl Decide for RemoveIntegration {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        require_permanent_administrator(policy, ctx)?;
+        let integration = find_integration(policy, &self.name)?;
+        if !(integration.grew_at..=policy.version()).contains(&self.previewed_at) {
+            let detail = format!(
+                "version {} does not show all that would be deleted: stop the application, and preview it again",
+                self.previewed_at
+            );
+            return Err(Refusal::new(Code::Stale, detail));
+        }
+        if !integration.is_being_removed {
+            return first_step(policy, integration).map(CommandEvents::new);
+        }
+        let events_max = ctx.limits.uninstall_step_events;
+        let mut events = Vec::new();
+        delete_content(policy, integration.folder, &mut events, events_max);
+        if events.is_empty() {
+            events = next_role_or_groups(policy, integration, ctx)?;
+        }
+        if events.is_empty() {
+            let users = policy.users_of_integration(integration.service);
+            events.extend(users.filter_map(|user| erasure(policy, user, ctx)).take(events_max));
+        }
+        if events.is_empty() {
+            events = last_step(policy, integration, ctx)?;
+        }
+        Ok(CommandEvents::new(events))
+    }
+}
+
+fn first_step(policy: &Policy, integration: &Integration) -> Result<Vec<Event>, Refusal> {
+    require_namespace_unused(policy, integration)?;
+    let mut events = vec![Event::from(IntegrationRemovalStarted { integration: integration.service })];
+    let tokens = policy.tokens_of(integration.service);
+    events.extend(tokens.map(|token| Event::from(CredentialTokenRevoked { token: token.id })));
+    Ok(events)
+}
+
+fn require_namespace_unused(policy: &Policy, integration: &Integration) -> Result<(), Refusal> {
+    let types = policy.object_types_in(&integration.name);
+    let mut objects = types.flat_map(|name| policy.objects_of_type(name.as_str(), None));
+    if let Some(object) = objects.find(|object| !policy.lies_in(integration, object.id)) {
+        let detail = format!(
+            "`{}:{}` has a type of this integration, and lies outside its folder: delete such objects first",
+            object.object_type, object.id
+        );
+        return Err(Refusal::new(Code::InUse, detail));
+    }
+    require_no_dependents(policy, &integration.name)
+}
+
+/// Deletes what lies in a folder, each folder after its content. Returns whether nothing is left in it.
+fn delete_content(policy: &Policy, folder: ObjectId, events: &mut Vec<Event>, events_max: usize) -> bool {
+    for child in policy.children(folder) {
+        if events.len() >= events_max || !delete_content(policy, child, events, events_max) {
+            return false;
+        }
+        events.extend(deletion(policy, child));
+    }
+    true
+}
+
+fn deletion(policy: &Policy, object: ObjectId) -> impl Iterator<Item = Event> {
+    let grants = policy.grants_at(Scope::Object(object));
+    let ended =
+        grants.map(move |grant| Event::from(GrantEnded { grant: grant.id, by: EndedBy::Object(object) }));
+    ended.chain([ObjectDeleted { object }.into()])
+}
+
+/// A role and a group can share a grant on the folder, so one step never deletes both.
+fn next_role_or_groups(
+    policy: &Policy,
+    integration: &Integration,
+    ctx: &mut Context<'_>,
+) -> Result<Vec<Event>, Refusal> {
+    if let Some(role) = policy.roles_of_integration(integration.service).next() {
+        return Ok(DeleteRole { role }.decide(policy, &mut ctx.for_next_command())?.events);
+    }
+    let mut events = Vec::new();
+    for group in policy.groups_of_integration(integration.service) {
+        events.extend(DeleteGroup { group }.decide(policy, &mut ctx.for_next_command())?.events);
+        if events.len() >= ctx.limits.uninstall_step_events {
+            break;
+        }
+    }
+    Ok(events)
+}
+
+/// Nothing is left that a restored account could use, so the erasure waits for no grace period.
+fn erasure(policy: &Policy, user: UserId, ctx: &Context<'_>) -> Option<Event> {
+    let is_scheduled = policy.user(user)?.erase_at.is_some();
+    (!is_scheduled).then(|| UserDeletionScheduled { user, erase_at: ctx.now }.into())
+}
+
+fn last_step(policy: &Policy, integration: &Integration, ctx: &Context<'_>) -> Result<Vec<Event>, Refusal> {
+    require_namespace_unused(policy, integration)?;
+    let mut events: Vec<Event> = deletion(policy, integration.folder).collect();
+    // The grants on the folder have ended by now, and must not be changed again with the catalog.
+    let mut staged = policy.clone();
+    apply_events(&mut staged, &events, ctx)?;
+    events.extend(namespace_removal(&staged, &integration.name));
+    events.extend(erasure(policy, integration.service, ctx));
+    events.push(IntegrationRemoved { integration: integration.service }.into());
+    Ok(events)
+}

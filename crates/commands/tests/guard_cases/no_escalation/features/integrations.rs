@@ -1,0 +1,29 @@
+//! The commands that create, change and remove an integration, in the search among users.
+
+use crate::{integration_fixture::new_integration, random_commands::CommandGenerator};
+use charter_commands::{ChangeIntegration, Command, RemoveIntegration};
+use charter_testkit::history::parsed;
+
+/// Its catalog is empty, because the oracles have a column for each key that can exist.
+const NAME: &str = "outside";
+
+impl CommandGenerator {
+    pub(super) fn integration_command(&mut self, name: &str) -> Option<Command> {
+        Some(match name {
+            "integration.create" => {
+                let mut create = new_integration(NAME, NAME);
+                create.catalog.permissions.clear();
+                create.catalog.object_types.clear();
+                create.into()
+            }
+            "integration.change" => {
+                ChangeIntegration { name: parsed(NAME), acts_for: Some(vec![self.any_group()]), quota: None }
+                    .into()
+            }
+            "integration.remove" => {
+                RemoveIntegration { name: parsed(NAME), previewed_at: self.world.policy.version() }.into()
+            }
+            _ => return None,
+        })
+    }
+}

@@ -1,0 +1,112 @@
+//! The search for escalations through an integration. Its service, the users that it acts for, other users and the
+//! administrator send commands of every kind, while time passes. [`oracle`] says what must hold after each.
+
+mod oracle;
+mod turns;
+
+use super::{
+    gain_oracle::AcceptedCommand,
+    report::{format_events, with_names},
+};
+use crate::{
+    random_commands::{CommandGenerator, keys},
+    undo::record_as,
+};
+use charter_commands::{Command, CreateObject, RenameObject};
+use charter_policy::Caller;
+use charter_testkit::model::{Columns, Integration, World};
+
+const COMMANDS_PER_WORLD: usize = 100;
+
+/// How many commands were accepted.
+#[derive(Debug, Default)]
+pub(crate) struct Accepted {
+    of_service: usize,
+    for_users: usize,
+}
+
+/// 10,000 commands, and 200,000 with `CHARTER_TEST_FULL=1`.
+#[test]
+#[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
+fn no_integration_reaches_beyond_its_folder_and_no_user_gains_through_one() {
+    let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 2_000 } else { 100 };
+    let accepted = run_worlds(0..worlds).unwrap_or_else(|violation| panic!("{violation}"));
+    println!("{accepted:?}");
+    assert!(
+        accepted.of_service >= 500 && accepted.for_users >= 200,
+        "too few to be conclusive: {accepted:?}"
+    );
+}
+
+/// Runs the worlds of these seeds. Returns the first violation with the events that lead to it.
+pub(crate) fn run_worlds(seeds: impl Iterator<Item = u64>) -> Result<Accepted, String> {
+    let mut accepted = Accepted::default();
+    for seed in seeds {
+        run_world(seed, &mut accepted)
+            .map_err(|violation| with_names(format!("world {seed}: {violation}")))?;
+    }
+    Ok(accepted)
+}
+
+fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
+    let mut generator = CommandGenerator::with_integration(seed);
+    let mut columns = Columns::new(keys(&generator.world.policy));
+    let mut before = World::of(generator.world.log());
+    let mut log = Vec::new();
+    for _ in 0..COMMANDS_PER_WORLD {
+        let (caller, command) = generator.turn_beside_integration(&log);
+        let Ok(decided) = generator.world.decide(&caller, command.clone()) else { continue };
+        let events = decided.events;
+        if events.is_empty() {
+            continue;
+        }
+        let mut after = before.clone();
+        events.iter().for_each(|event| after.apply(event));
+        let Some(integration) =
+            Integration::of(turns::service(), generator.world.log().iter().chain(&events))
+        else {
+            return Ok(());
+        };
+        let act = AcceptedCommand {
+            before: &before,
+            after: &after,
+            caller: &caller,
+            events: &events,
+            now: generator.world.now,
+        };
+        let violation = oracle::violation(&integration, &act, &mut columns)
+            .or_else(|| refusal_without_integration(&mut generator, &caller, &command));
+        if let Some(violation) = violation {
+            let given = format_events(generator.world.log());
+            return Err(format!(
+                "{violation}\ngiven\n{given}when {caller:?} sends\n  {command:?}\nthen\n{}",
+                format_events(&events)
+            ));
+        }
+        accepted.of_service += usize::from(caller == Caller::of(turns::service()));
+        accepted.for_users += usize::from(matches!(caller, Caller::ActingFor { .. }));
+        let actor = caller.attribution(&generator.world.policy);
+        log.push(record_as(&mut generator.world, &actor, events));
+        before = after;
+        if let Some(violation) = oracle::miscount(&integration, &before, &generator.world.policy) {
+            return Err(format!("{violation} after {command:?}"));
+        }
+    }
+    Ok(())
+}
+
+/// What is accepted for a user is accepted from the user too. Only the external ids are the integration's choice.
+fn refusal_without_integration(
+    generator: &mut CommandGenerator,
+    caller: &Caller,
+    command: &Command,
+) -> Option<String> {
+    let Caller::ActingFor { user, .. } = caller else { return None };
+    let command = match command {
+        Command::CreateObject(it) => CreateObject { external_id: None, ..it.clone() }.into(),
+        Command::RenameObject(it) => RenameObject { external_id: None, ..it.clone() }.into(),
+        other => other.clone(),
+    };
+    let refusal = generator.world.decide(&Caller::of(*user), command).err()?;
+    Some(format!("the user could not do this themselves: {refusal}"))
+}
