@@ -18,7 +18,7 @@ use charter_bus_nats::NatsConfig;
 use charter_events::DisplayName;
 use charter_gateway::Routes;
 use charter_http::{IdentityProvider, SubjectType, Tls};
-use std::num::NonZeroU64;
+use std::{num::NonZeroU64, path::PathBuf};
 
 /// The arguments of `charter serve`. Each is also a variable, and a key of the configuration file.
 #[derive(Debug, clap::Args)]
@@ -84,6 +84,19 @@ pub(crate) struct Setup {
 }
 
 impl Options {
+    /// Returns the options with the store in a folder of the caller's choice, for a temporary installation.
+    ///
+    /// # Errors
+    /// If they name a store or a stream: a temporary installation must not touch those of a real one.
+    pub fn in_folder(self, folder: PathBuf) -> Result<Self> {
+        if self.store.is_given() || self.nats.config("charter server")?.is_some() {
+            let message =
+                "a temporary installation takes none of `--data`, `--database-url` and `--nats-url`";
+            return Err(ServerError::usage(message));
+        }
+        Ok(Self { store: StoreArgs::in_folder(folder), ..self })
+    }
+
     /// Reads the files that the options name, and fails at the first setting that can't be used.
     pub(crate) fn into_setup(self) -> Result<Setup> {
         self.listening.refuse_plaintext()?;

@@ -80,6 +80,14 @@ impl StoreArgs {
         Err(ServerError::usage(format!("`--file {}` and `{flag}` can't be used together", file.display())))
     }
 
+    pub(crate) const fn in_folder(folder: PathBuf) -> Self {
+        Self { data: Some(folder), database_url: None }
+    }
+
+    pub(crate) const fn is_given(&self) -> bool {
+        self.data.is_some() || self.database_url.is_some()
+    }
+
     /// Returns where the store is.
     pub fn location(&self) -> Result<StoreLocation> {
         let data = self.data.clone().filter(|path| !path.as_os_str().is_empty());

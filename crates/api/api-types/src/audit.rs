@@ -88,6 +88,9 @@ pub struct AuditActor {
     /// The name of the module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module: Option<String>,
+    /// The name of the integration that made the change for the user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub through: Option<String>,
 }
 
 /// A group, role or object that an entry is about. It may no longer exist.

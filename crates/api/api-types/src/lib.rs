@@ -19,6 +19,7 @@ mod gateway;
 mod goals;
 mod grants;
 mod groups;
+mod integrations;
 mod invitations;
 mod modules;
 mod objects;
@@ -71,6 +72,10 @@ pub use grants::{
     Grant, GrantBatch, GrantBatchResponse, GrantCreate, InheritanceChange, ObjectVersion, OwnerChange,
 };
 pub use groups::{Group, GroupCreate, GroupPatch, MembersChange};
+pub use integrations::{
+    Integration, IntegrationCounts, IntegrationCreate, IntegrationCreated, IntegrationPatch,
+    IntegrationQuota, IntegrationRemoval, IntegrationRemove, IntegrationStatus,
+};
 pub use invitations::{
     Delivery, EmailStatus, ForgotPasswordRequest, Invitation, InvitationAccept, InvitationCreate,
     PendingInvitation, ResetLink, ResetRequest,

@@ -82,6 +82,10 @@ pub struct User {
     /// The policy version of the last change. It is also the `ETag`.
     #[schema(value_type = u64)]
     pub changed_at: Offset,
+    /// The name of the integration that the user belongs to. Such a user can't sign in, and their names are unique only
+    /// within it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub integration: Option<String>,
 }
 
 /// The other users who set a user's password, identity and e-mail address. What the user set or confirmed themselves is

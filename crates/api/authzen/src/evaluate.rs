@@ -62,7 +62,7 @@ fn evaluate_question(
     }
     let key = names::permission(&request.policy, &resource.kind, &action.name).ok_or_else(unknown_action)?;
     views::require_in_catalog(request, &key, "action")?;
-    let found = request.app.control.resolve_object_of(&request.policy, &resource.kind, &resource.id);
+    let found = request.resolve_object_of(&resource.kind, &resource.id);
     let name = || format!("{}:{}", resource.kind, resource.id);
     let object = found.ok_or_else(|| Problem::no_such("object", &name()).with_field("resource"))?;
     views::Questions::about(request, Some(&subject.id))?

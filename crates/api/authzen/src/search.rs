@@ -145,7 +145,7 @@ fn allowed_resources(
     request.policy.object_type(&resource.kind).ok_or_else(Problem::not_found)?;
     let found = views::allowed_objects(request, &question_subject, &key, &resource.kind, &search_page.page);
     let entity =
-        |view: &ObjectView<'_>| FoundEntity { kind: resource.kind.clone(), id: views::external_id(view) };
+        |view: &ObjectView<'_>| FoundEntity { kind: resource.kind.clone(), id: request.external_id(view) };
     let context = (!found.complete).then_some(SearchContext { complete: false });
     Ok(SearchResults {
         context,
@@ -174,7 +174,7 @@ fn allowed_actions(
     search_page: &SearchPage,
 ) -> Result<SearchResults<FoundAction>, Problem> {
     let ActionSearch { subject, resource, .. } = search;
-    let found = request.app.control.resolve_object_of(&request.policy, &resource.kind, &resource.id);
+    let found = request.resolve_object_of(&resource.kind, &resource.id);
     let scope = Scope::Object(found.ok_or_else(Problem::not_found)?);
     let object_type = request.policy.object_type(&resource.kind).ok_or_else(Problem::not_found)?;
     let (_, entries) = views::effective(request, Some(&subject.id), scope)?;

@@ -23,6 +23,7 @@ use std::{
     sync::{Arc, atomic::AtomicUsize},
 };
 
+mod integration;
 mod pagination;
 
 pub use pagination::PAGE_ROWS_MAX;
@@ -84,7 +85,7 @@ pub struct AuthenticatedRequest {
     context: Arc<RequestContext>,
     /// The caller, with the permissions of their token.
     pub caller: Caller,
-    /// The user who is signed in.
+    /// The user who is signed in, or the one that an integration acts for.
     pub user: UserId,
     /// The credential that they sent.
     pub authenticated: Authenticated,
@@ -278,7 +279,9 @@ impl AuthenticatedRequest {
         if !self.caller.token_allows(key) {
             return Err(AccessError::TokenTooNarrow { permission: key.clone() }.into());
         }
-        if self.policy.allows_anywhere(self.user, key, self.now) {
+        let is_covered =
+            || self.policy.integration_served_by(&self.caller).is_some_and(|it| it.covers(key.as_str()));
+        if self.policy.allows_anywhere(self.user, key, self.now) || is_covered() {
             Ok(())
         } else {
             Err(Problem::forbidden(key.as_str()))
@@ -346,9 +349,7 @@ impl AuthenticatedRequest {
         name: &str,
         key: &RequiredPermission,
     ) -> Result<ObjectView<'_>, Problem> {
-        self.app
-            .control
-            .resolve_object_of(&self.policy, object_type, name)
+        self.resolve_object_of(object_type, name)
             .and_then(|id| self.policy.object(id))
             .filter(|object| self.can_see(object) || self.has_required_permission(object, key))
             .ok_or_else(|| Problem::no_such("object", &format!("{object_type}:{name}")))
@@ -372,7 +373,7 @@ impl AuthenticatedRequest {
     pub fn find_user(&self, text: &str) -> Option<UserId> {
         let control = &self.app.control;
         match self.as_of {
-            None => control.accounts().resolve_user(&self.policy, text),
+            None => control.accounts().resolve_user_for(&self.policy, &self.caller, text),
             Some(_) => control.accounts().resolve_historical_user(&self.policy, text),
         }
     }
@@ -422,10 +423,9 @@ impl AuthenticatedRequest {
     /// # Errors
     /// 401, if the credential is no longer valid; 400 with the header's name, if a header is invalid.
     pub async fn meta(&self, body: Hash) -> Result<RequestMeta, Problem> {
-        if !self.app.control.accounts().is_still_valid(&self.authenticated).await {
-            return Err(Problem::invalid_token());
-        }
-        Ok(self.context.meta(body)?.with_credential_check(&self.authenticated))
+        let bound =
+            self.app.control.accounts().bind_to_credential(self.context.meta(body)?, &self.authenticated);
+        bound.await.map_err(|_| Problem::invalid_token())
     }
 
     /// Returns the same request with a policy that includes this version.

@@ -3,6 +3,7 @@
 
 mod query_parameters;
 
+use crate::middleware::{ACTING_FOR, can_be_sent_for_user};
 use charter_api_types::{ProblemBody, ScimError, UndoBlocker};
 use charter_events::envelope::REASON_BYTES_MAX;
 use charter_http_core::{
@@ -130,6 +131,11 @@ fn table_parameters(route: &RouteRule) -> Vec<RefOr<Parameter>> {
         let description = "The minimum policy version of the response. If the server does not reach it in time, it \
                            responds with 503 `version_not_reached`";
         parameters.push(header("Policy-Version-Min", description, number(0, None), false));
+    }
+    if can_be_sent_for_user(route) {
+        let description = "For integrations: the id, username or external id of the user to act for. The request is \
+                           then decided as that user's, within the integration's folder";
+        parameters.push(header(ACTING_FOR, description, text_within(256), false));
     }
     if route.if_match {
         let etag = ObjectBuilder::new().schema_type(SchemaType::Type(Type::String)).pattern(Some(ETAG));

@@ -39,7 +39,7 @@ impl<'a> GroupResource<'a> {
         let policy = self.policy;
         policy
             .members(self.view.id)
-            .filter(move |user| policy.user(*user).is_some_and(|user| is_in_directory(&user)))
+            .filter(move |user| policy.user(*user).is_some_and(|user| is_in_directory(policy, &user)))
     }
 
     pub(crate) fn etag(&self) -> String {
@@ -237,7 +237,9 @@ impl GroupUpdate {
 /// Returns the ids of the members that a message names. All of them must be visible to SCIM.
 fn member_ids(request: &AuthenticatedRequest, value: Value) -> Result<BTreeSet<UserId>, Problem> {
     let ids = parse_ids(value)?;
-    let known = |user: &UserId| request.policy.user(*user).is_some_and(|user| is_in_directory(&user));
+    let known = |user: &UserId| {
+        request.policy.user(*user).is_some_and(|user| is_in_directory(&request.policy, &user))
+    };
     match ids.iter().find(|user| !known(user)) {
         None => Ok(ids),
         Some(user) => Err(bad_request(ErrorType::Value, format!("there is no user {user}"))),

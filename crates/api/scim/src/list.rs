@@ -191,7 +191,7 @@ async fn users(
             Some(user) => control.accounts().profiles(&[user]).await,
             None => HashMap::new(),
         };
-        let view = candidate.and_then(|user| policy.user(user)).filter(is_in_directory);
+        let view = candidate.and_then(|user| policy.user(user)).filter(|user| is_in_directory(&policy, user));
         let resource = view.map(|view| UserResource::new(&policy, view, profiles.get(&view.id), sees_groups));
         let filter = filter.as_ref();
         let matching = resource.filter(|resource| filter.is_none_or(|filter| matches(filter, resource)));
@@ -224,7 +224,7 @@ fn matching_users(
         let sort_key = || sort.map(|field| sort_key(&resource, field)).unwrap_or_default();
         matching.then(|| (sort_key(), Row::User(view.id)))
     };
-    policy.users().filter(is_in_directory).filter_map(row).collect()
+    policy.users().filter(|user| is_in_directory(policy, user)).filter_map(row).collect()
 }
 
 /// Runs a search on a blocking thread, because scanning all users can take long.

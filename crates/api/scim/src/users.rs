@@ -156,7 +156,8 @@ fn attributes(request: &AuthenticatedRequest) -> Result<AttributeSelection, Prob
 fn path_user<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<UserView<'a>, Problem> {
     request.require(key, Scope::Global)?;
     let id = exact_id(request.path_param("id")).map(UserId::new);
-    let view = id.and_then(|id| request.policy.user(id)).filter(is_in_directory);
+    let view =
+        id.and_then(|id| request.policy.user(id)).filter(|user| is_in_directory(&request.policy, user));
     view.ok_or_else(Problem::not_found)
 }
 
@@ -222,7 +223,11 @@ async fn user_response(
     id: UserId,
     attributes: &AttributeSelection,
 ) -> ScimResult {
-    let view = request.policy.user(id).filter(is_in_directory).ok_or_else(Problem::not_found)?;
+    let view = request
+        .policy
+        .user(id)
+        .filter(|user| is_in_directory(&request.policy, user))
+        .ok_or_else(Problem::not_found)?;
     let profile = request.app.control.accounts().profile(id).await;
     let resource = UserResource::new(&request.policy, view, profile.as_ref(), user::sees_groups(request));
     Ok(ScimResponse::ok(request.policy.version(), resource.to_json(attributes)?).with_etag(resource.etag()))

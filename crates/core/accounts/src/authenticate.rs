@@ -8,7 +8,9 @@ use crate::{
     credential_cache::{CachedCredential, USE_RECORDED_MICROS},
     secret::{SECRET_CHARS, SESSION_PREFIX, TOKEN_PREFIX, hash_of},
 };
-use charter_engine::{Credential, CredentialCheck, TRACES, ValidCredential, validate_credential};
+use charter_engine::{
+    Credential, CredentialCheck, RequestMeta, TRACES, ValidCredential, validate_credential,
+};
 use charter_events::{Timestamp, UserId};
 use charter_policy::{Caller, Policy};
 use charter_store::{CredentialKind, CredentialRow, SecretHash, SecretWrite, causes};
@@ -58,6 +60,23 @@ impl From<&Authenticated> for CredentialCheck {
 }
 
 impl Accounts {
+    /// Binds a command to the credential that it rests on, which is checked now and again by the writer. That is the
+    /// caller's own, or the one behind a delegation: the user's for a module, and the service's for an integration.
+    ///
+    /// # Errors
+    /// [`AuthError::Ended`] if the credential is no longer valid.
+    pub async fn bind_to_credential(
+        &self,
+        meta: RequestMeta,
+        credential: &Authenticated,
+    ) -> Result<RequestMeta, AuthError> {
+        if self.is_still_valid(credential).await {
+            Ok(meta.with_credential_check(credential))
+        } else {
+            Err(AuthError::Ended)
+        }
+    }
+
     /// Writes the last uses recorded so far. A failed write loses them; nothing depends on them.
     pub async fn flush_last_uses(&self) {
         let uses: Vec<SecretWrite> = self

@@ -5,7 +5,8 @@
 //!
 //! A tag is `HMAC-SHA-256(tag key, "charter-name\0" ‖ text)`. Usernames, login names (in lower case) and external ids
 //! share it. The tag of an identity is `HMAC-SHA-256(tag key, "charter-identity\0" ‖ length of the issuer (8 bytes,
-//! big-endian) ‖ issuer ‖ subject)`, so no name and no other identity has the same.
+//! big-endian) ‖ issuer ‖ subject)`, so no name and no other identity has the same. The names of an integration's users
+//! have `HMAC-SHA-256(tag key, "charter-integration\0" ‖ id of its service (16 bytes) ‖ text)`.
 
 use crate::{error::IdentityError, secret::random_bytes};
 use chacha20poly1305::{
@@ -60,6 +61,11 @@ impl ProfileCipher {
         let subject = identity.subject.as_str().as_bytes();
         let length = (issuer.len() as u64).to_be_bytes();
         hmac(&self.tag_key, &[b"charter-identity\0", &length, issuer, subject])
+    }
+
+    /// The tag of a username or external id in the space of the integration with this service.
+    pub(crate) fn integration_tag(&self, service: UserId, text: &str) -> NameTag {
+        hmac(&self.tag_key, &[b"charter-integration\0", service.as_uuid().as_bytes(), text.as_bytes()])
     }
 
     /// The tag of a text for one purpose, such as counting attempts. It equals no tag for another purpose and no tag of

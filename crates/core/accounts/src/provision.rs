@@ -115,7 +115,8 @@ impl MemberChange {
                 remove.iter().copied().filter(|user| policy.is_member(group, *user)).collect()
             }
             Self::Replace(all) => {
-                let known = |user: &UserId| policy.user(*user).is_some_and(|user| is_in_directory(&user));
+                let known =
+                    |user: &UserId| policy.user(*user).is_some_and(|user| is_in_directory(policy, &user));
                 policy.members(group).filter(|user| !all.contains(user)).filter(known).collect()
             }
         };
@@ -123,9 +124,12 @@ impl MemberChange {
     }
 }
 
-/// Whether a directory knows of an account: it belongs to a person, and is neither erased nor scheduled for deletion.
-pub fn is_in_directory(user: &UserView<'_>) -> bool {
-    user.kind == UserKind::Person && !matches!(user.status, UserStatus::AwaitingDeletion | UserStatus::Erased)
+/// Whether a directory knows of an account: it belongs to a person, is no integration's, and is neither erased
+/// nor scheduled for deletion.
+pub fn is_in_directory(policy: &Policy, user: &UserView<'_>) -> bool {
+    user.kind == UserKind::Person
+        && policy.integration_of_user(user.id).is_none()
+        && !matches!(user.status, UserStatus::AwaitingDeletion | UserStatus::Erased)
 }
 
 impl Accounts {

@@ -62,7 +62,7 @@ pub(crate) fn for_events(
         let user = before.user(id).filter(|user| user.kind == UserKind::Person && user.is_active())?;
         let by = match caller {
             Caller::User { id: by, .. } if *by == id => ChangedBy::User,
-            Caller::User { .. } | Caller::Module(_) => ChangedBy::Administrator,
+            Caller::User { .. } | Caller::ActingFor { .. } | Caller::Module(_) => ChangedBy::Administrator,
             Caller::System => ChangedBy::Host,
         };
         let address_changed = changes.contains(&SecurityChange::Address);

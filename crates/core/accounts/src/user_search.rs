@@ -115,6 +115,7 @@ impl Accounts {
             let present =
                 policy.users().filter(|user| matches!(user.status, UserStatus::Active | UserStatus::Invited));
             let mut found: Vec<_> = present
+                .filter(|user| policy.integration_of_user(user.id).is_none())
                 .filter_map(|user| {
                     let entry = names.get(&user.id)?;
                     let username = entry.profile.username.as_str();

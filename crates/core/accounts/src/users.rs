@@ -189,7 +189,7 @@ impl Accounts {
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
         let NewUser { kind, profile: names, password } = new;
-        let PreparedUser { user, profile, key } = self.prepare_user(&names)?;
+        let PreparedUser { user, profile, key } = self.prepare_user_for(&caller, &names)?;
         let command = RegisterUser { user, kind, profile, has_password: password.is_some() };
         let request = Request { secrets: vec![key], ..Request::new(caller, command.into(), meta) };
         match &password {
@@ -289,6 +289,7 @@ impl Accounts {
         let changed = changed_fields(&before, &after);
         let has_changes = !changed.is_empty();
         let profile = has_changes.then(|| self.profile_cipher.encrypt(user, &key, &after)).transpose()?;
+        let profile = profile.map(|encrypted| self.in_space_of(user, &after, encrypted));
         Ok((EditUser { user, kind, profile, changed }, Some(precondition)))
     }
 

@@ -44,7 +44,9 @@ async fn read_list(api: &Api, secret: &str, path: &str) -> Option<Vec<Value>> {
         assert_eq!(found.len(), total, "{path}: the total is the number of rows: {}", reply.text);
         return Some(found);
     }
-    if path.starts_with("/api/v1/operations") || path == "/api/v1/modules" || path == "/api/v1/agents" {
+    if path.starts_with("/api/v1/operations")
+        || ["/api/v1/modules", "/api/v1/agents", "/api/v1/integrations"].contains(&path)
+    {
         return rows(&api.by(secret, "GET", path, Value::Null).await, "items");
     }
     let mut found = Vec::new();
@@ -221,6 +223,7 @@ async fn with_rows_in_every_list() -> Api {
             .ok(201);
     }
     crate::agents::enroll(&api, "eu-1").await;
+    crate::integrations::create_empty(&api, "idle-app").await;
     for name in ["acme/a", "acme/b", "acme/c", "other/a"] {
         crate::apps::deploy_twice(&api, name).await;
     }

@@ -42,6 +42,7 @@ mod filter;
 mod grant_batches;
 mod grants;
 mod groups;
+mod integrations;
 mod invitations;
 mod modules;
 mod multi_item_requests;

@@ -514,6 +514,7 @@ async fn preview_of_large_change_is_truncated_and_has_the_count() {
 fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
     TESTED_ELSEWHERE.contains(&row.path)
         || row.path.starts_with("/api/v1/agents")
+        || row.path.starts_with("/api/v1/integrations")
         || row.path.starts_with("/api/v1/jobs")
         || row.path.starts_with("/api/v1/clock")
         || row.path.starts_with("/api/v1/apps")
@@ -539,9 +540,13 @@ async fn preview_of_a_removal_agrees_with_its_effect() {
         ("DELETE", "/modules/idle/uninstall", Value::Null),
         ("PUT", "/catalog/typo", json!({"permissions": [{"key": "typo.thing.read"}]})),
         ("DELETE", "/catalog/typo", Value::Null),
+        ("POST", "/integrations", json!({"name": "docs", "folder": "docs", "catalog": {}})),
+        ("PATCH", "/integrations/docs", json!({"quota": {"users": 7}})),
     ] {
         assert_preview_agrees(&api, &api.admin, method, path, body).await;
     }
+    let confirmation = json!({"name": "docs", "policy_version": api.head()});
+    assert_preview_agrees(&api, &api.admin, "POST", "/integrations/docs/remove", confirmation).await;
 }
 
 fn is_about_escalations(row: &charter_http::RouteRule) -> bool {

@@ -4,7 +4,7 @@
 
 use crate::protocol_bodies::{authzen_body, documented_body, scim_body};
 use crate::{
-    agents, apps,
+    agents, apps, integrations,
     invitations::RecordingMailer,
     projections::GROUPS,
     scim::USER,
@@ -102,9 +102,9 @@ pub(crate) struct PreparedRequest {
     /// The path parameters with their values.
     segments: Vec<(&'static str, String)>,
     query: String,
-    body: Option<Value>,
+    pub(crate) body: Option<Value>,
     /// A separate credential of the same caller, for routes that accept only one kind.
-    secret: Option<String>,
+    pub(crate) secret: Option<String>,
 }
 
 impl PreparedRequest {
@@ -136,7 +136,7 @@ impl PreparedRequest {
         self.body.as_ref()
     }
 
-    fn set(&mut self, name: &'static str, value: impl ToString) {
+    pub(crate) fn set(&mut self, name: &'static str, value: impl ToString) {
         self.segments.push((name, value.to_string()));
     }
 }
@@ -237,6 +237,7 @@ impl RouteFixture {
             }
             "agents" | "jobs" => self.prepare_node(area, &mut prepared).await,
             "apps" => self.prepare_app(&mut prepared).await,
+            "integrations" => return integrations::prepare(self, row, USERNAMES[column], prepared).await,
             "modules" => {
                 crate::modules::register(&self.api).await;
                 prepared.set("{name}", "idle");

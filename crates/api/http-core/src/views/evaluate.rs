@@ -11,8 +11,11 @@ use crate::{
 };
 use charter_api_types as dto;
 use charter_events::{InvalidName, ObjectId, ObjectType, PermissionKey, Scope, UserId};
-use charter_policy::{AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Verdict};
+use charter_policy::{
+    AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, Verdict,
+};
 use smallvec::SmallVec;
+use std::borrow::Cow;
 
 /// The user that a question is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,6 +26,17 @@ pub struct QuestionSubject {
     pub is_caller: bool,
     /// Whether the caller may know which users exist and whether they are active.
     pub may_see_accounts: bool,
+}
+
+impl QuestionSubject {
+    /// Returns the policy that answers the question. Callers get the answers that their own commands would.
+    pub fn policy(self, request: &AuthenticatedRequest) -> Cow<'_, Policy> {
+        if self.is_caller {
+            request.policy.as_seen_by(&request.caller)
+        } else {
+            Cow::Borrowed(&request.policy)
+        }
+    }
 }
 
 /// Resolves the user that a question is about. For another user, the caller needs `core.decision.read` at the scope.
@@ -74,11 +88,11 @@ pub fn question_type(request: &AuthenticatedRequest, text: &str) -> Result<Objec
 /// # Errors
 /// 404 if it does not exist. 422 if the text is not a reference.
 pub fn question_object(request: &AuthenticatedRequest, text: &str, field: &str) -> Result<ObjectId, Problem> {
-    if !text.contains(':') {
+    let Some((object_type, name)) = text.split_once(':') else {
         let detail = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
         return Err(Problem::invalid_member("invalid_reference", field, detail));
-    }
-    let found = request.app.control.resolve_object(&request.policy, text);
+    };
+    let found = request.resolve_object_of(object_type, name);
     found.ok_or_else(|| Problem::no_such("object", text).with_field(field))
 }
 
@@ -106,6 +120,10 @@ impl<'a> Questions<'a> {
     }
 
     fn subject_at(&self, scope: Scope) -> Result<QuestionSubject, Problem> {
+        if !self.request.reaches(scope) {
+            let detail = "an integration asks only about what lies in its folder: name an object";
+            return Err(AuthenticatedRequest::boundary_problem(detail).with_field("object"));
+        }
         if !self.subject.is_caller {
             self.request.require_key(&self.read_decisions, scope)?;
         }
@@ -186,7 +204,8 @@ fn check(
     permission: &PermissionKey,
     scope: Scope,
 ) -> Decision {
-    let decision = subject.user.map(|user| request.policy.check(user, permission, scope, request.now));
+    let decision =
+        subject.user.map(|user| subject.policy(request).check(user, permission, scope, request.now));
     match decision {
         Some(decision) if subject.is_caller => decision.restricted_to_token(&request.caller, permission),
         Some(decision) if subject.may_see_accounts || decision.because != DecisionReason::InactiveSubject => {
@@ -203,8 +222,9 @@ pub fn decision_without_token(
     permission: &PermissionKey,
     scope: Scope,
 ) -> Option<Decision> {
-    (decision.because == DecisionReason::TokenTooNarrow)
-        .then(|| request.policy.check(request.user, permission, scope, request.now))
+    (decision.because == DecisionReason::TokenTooNarrow).then(|| {
+        request.policy.as_seen_by(&request.caller).check(request.user, permission, scope, request.now)
+    })
 }
 
 /// Returns the decision for a user without grants.
@@ -236,7 +256,8 @@ pub fn effective(
     let hidden = || Problem::not_found().with_field("object");
     let subject =
         question_subject(request, user, scope).map_err(|problem| if can_see { problem } else { hidden() })?;
-    let mut entries = request.policy.effective(subject.user.unwrap_or(UserId::UNKNOWN), scope, request.now);
+    let mut entries =
+        subject.policy(request).effective(subject.user.unwrap_or(UserId::UNKNOWN), scope, request.now);
     if subject.is_caller {
         entries = entries.into_iter().map(|entry| entry.restricted_to_token(&request.caller)).collect();
     }

@@ -70,6 +70,7 @@ pub fn user_without_profile(view: &UserView<'_>) -> dto::User {
         erase_at: None,
         groups: None,
         set_by: None,
+        integration: None,
         changed_at: view.changed_at,
     }
 }
@@ -88,6 +89,7 @@ pub fn user(request: &AuthenticatedRequest, view: &UserView<'_>, names: &UserNam
         administrator: Some(request.policy.is_administrator(view.id, request.now)),
         created_at: Some(view.created_at),
         erase_at: view.erase_at,
+        integration: request.policy.integration_of_user(view.id).map(|it| it.name.to_string()),
         ..user_without_profile(view)
     }
 }
@@ -137,14 +139,14 @@ pub fn permission(view: &PermissionView<'_>) -> dto::Permission {
 
 /// Names an object in another resource, with the folders above it.
 pub fn object_ref(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> dto::ObjectRef {
-    dto::ObjectRef { path: object_path(request, view), ..object_ref_without_path(view) }
+    dto::ObjectRef { path: object_path(request, view), ..object_ref_without_path(request, view) }
 }
 
-fn object_ref_without_path(view: &ObjectView<'_>) -> dto::ObjectRef {
+fn object_ref_without_path(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> dto::ObjectRef {
     dto::ObjectRef {
         id: view.id,
         object_type: view.object_type.clone(),
-        external_id: external_id(view),
+        external_id: request.external_id(view),
         name: view.name.to_string(),
         path: Vec::new(),
     }
@@ -177,7 +179,7 @@ pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &Use
     dto::ObjectRow {
         id: view.id,
         object_type: view.object_type.clone(),
-        external_id: external_id(view),
+        external_id: request.external_id(view),
         name: view.name.to_string(),
         parent: parent.as_ref().map(|parent| object_ref(request, parent)),
         path: object_path(request, view),
@@ -212,7 +214,7 @@ pub(super) fn scope_of_decision(
     scope: Scope,
     may_see: bool,
 ) -> dto::ScopeRef {
-    scope_ref_by(request, scope, may_see, object_ref_without_path)
+    scope_ref_by(request, scope, may_see, |object| object_ref_without_path(request, object))
 }
 
 fn scope_ref_by(
@@ -303,7 +305,7 @@ pub(super) fn can_see_grant_if(
     view: &GrantView<'_>,
     may_at: impl FnOnce(Scope) -> bool,
 ) -> bool {
-    view.subject == Subject::User(request.user) || may_at(view.scope)
+    (view.subject == Subject::User(request.user) && request.reaches(view.scope)) || may_at(view.scope)
 }
 
 /// Parses the id of a grant. Only the hyphenated form is accepted.

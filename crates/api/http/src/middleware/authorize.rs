@@ -1,7 +1,9 @@
 //! The gate of a route: it determines the caller, the policy version and the parameters, and checks whether the caller
 //! holds the rule's key at any scope. It fails closed. Handlers get these results only from here.
 
-use super::{authenticate::authenticate_and_limit, repeated_deletion, request::LoggedUser};
+use super::{
+    authenticate::authenticate_and_limit, integration_routes, repeated_deletion, request::LoggedUser,
+};
 use axum::{
     RequestExt,
     extract::{RawPathParams, Request},
@@ -147,7 +149,14 @@ async fn run_handler(
     handler: HandlerFn,
 ) -> Response {
     let user = LoggedUser(caller.user);
-    let current = AuthenticatedRequest::new(Arc::clone(context), caller);
+    let current = match integration_routes::admit(AuthenticatedRequest::new(Arc::clone(context), caller)) {
+        Ok(current) => current,
+        Err(problem) => {
+            let mut response = problem.into_response();
+            response.extensions_mut().insert(user);
+            return response;
+        }
+    };
     if repeated_deletion::may_be_repeated(context)
         && let Some(first) =
             Box::pin(repeated_deletion::first_response(&current, &mut request)).await.transpose()
@@ -177,7 +186,8 @@ async fn run_handler(
 }
 
 /// What a path names with its first variable segment. Objects are not here: their look-up names them.
-const NAMED_BY_PATH: [(&str, &str); 8] = [
+const NAMED_BY_PATH: [(&str, &str); 9] = [
+    ("/api/v1/integrations/{name}", "integration"),
     ("/api/v1/users/{id}", "user"),
     ("/api/v1/groups/{id}", "group"),
     ("/api/v1/roles/{id}", "role"),
@@ -283,6 +293,8 @@ fn add_credentials_ended_header(response: &mut Response, credentials_ended: &Ato
 fn require_route_permission(request: &AuthenticatedRequest) -> Result<(), Problem> {
     match request.route.gate {
         Gate::Public | Gate::SignedIn => Ok(()),
+        // It has no grant, and only the routes of `integration_routes`.
+        Gate::Key(_) if request.policy.integration_served_by(&request.caller).is_some() => Ok(()),
         Gate::Key(key) => request.require_anywhere(&core_key(key)?),
         Gate::TypeKey(which) => match request.policy.object_type(request.path_param("type")) {
             Some(object_type) if request.require_anywhere(type_key(&object_type, which)).is_ok() => Ok(()),

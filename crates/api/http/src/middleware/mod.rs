@@ -2,11 +2,13 @@
 
 mod authenticate;
 mod authorize;
+mod integration_routes;
 mod repeated_deletion;
 mod request;
 mod request_metrics;
 mod route;
 mod trace;
 
+pub(crate) use integration_routes::{ACTING_FOR, can_be_sent_for_user};
 pub(crate) use request::Revalidated;
 pub(crate) use route::{previewed, served, with_previewed_fallbacks, with_served_fallbacks};

@@ -218,9 +218,7 @@ fn to_command(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<
 
 pub(super) fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<Content, Problem> {
     match (&new.role, &new.permissions) {
-        (Some(role), None) => Ok(Content::Role(
-            request.app.control.resolve_role(&request.policy, role).unwrap_or(RoleId::UNKNOWN),
-        )),
+        (Some(role), None) => Ok(Content::Role(request.resolve_role(role).unwrap_or(RoleId::UNKNOWN))),
         (None, Some(keys)) => Ok(Content::Keys(keys.clone())),
         (None, None) => {
             Err(Problem::invalid_member("missing_member", "role", "a grant needs a `role` or `permissions`"))

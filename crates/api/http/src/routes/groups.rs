@@ -141,12 +141,12 @@ pub(crate) async fn add_member(request: AuthenticatedRequest, body: NoBody) -> A
             description = "The user's id, or the username or external id for callers who may read users")),
     responses((status = 204, description = "The user is not a member of the group")))]
 pub(crate) async fn remove_member(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let group = request.app.control.resolve_group(&request.policy, request.path_param("id"));
+    let group = request.resolve_group(request.path_param("id"));
     let is_caller = request.find_user(request.path_param("user")) == Some(request.user);
     let is_leaving = is_caller && group.is_some_and(|group| request.policy.is_member(group, request.user));
     if !is_leaving {
         // Without the permission, the response is the same whether or not the group and the user exist.
-        request.require("core.group.manage", Scope::Global)?;
+        request.require_for_directory("core.group.manage")?;
     }
     let group = group.ok_or_else(Problem::not_found)?;
     let user = path_member(&request)?.unwrap_or(UserId::UNKNOWN);
@@ -186,7 +186,9 @@ pub(crate) async fn change_members(
 fn listed_member(request: &AuthenticatedRequest, text: &str, field: &str) -> Result<UserId, Problem> {
     match named_member(request, text, field)? {
         Some(user) => Ok(user),
-        None if request.has_core_permission("core.user.read", Scope::Global) => {
+        None if request.integration().is_some()
+            || request.has_core_permission("core.user.read", Scope::Global) =>
+        {
             Err(Problem::no_such("user", text).with_field(field))
         }
         // A refusal names the user's id, so it has to be the same for one that exists.
@@ -211,6 +213,7 @@ pub(super) fn named_member(
     let found = request.find_user(text);
     if found == Some(request.user)
         || is_id(text)
+        || request.integration().is_some()
         || request.has_core_permission("core.user.read", Scope::Global)
     {
         return Ok(found);
@@ -222,8 +225,8 @@ pub(super) fn named_member(
 
 /// Returns the group of the path. Without the permission the result is 403, whether or not the group exists.
 fn path_group<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<GroupView<'a>, Problem> {
-    request.require(key, Scope::Global)?;
-    let id = request.app.control.resolve_group(&request.policy, request.path_param("id"));
+    request.require_for_directory(key)?;
+    let id = request.resolve_group(request.path_param("id"));
     id.and_then(|id| request.policy.group(id)).ok_or_else(Problem::not_found)
 }
 

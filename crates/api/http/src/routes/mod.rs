@@ -14,6 +14,7 @@ mod grants;
 mod groups;
 mod health;
 mod history;
+mod integrations;
 mod invitations;
 mod me;
 mod object_access;
@@ -113,6 +114,12 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"), [], permissions::apply;
     write DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
     read   GET    "/api/v1/demo/company", Key("core.module.install"), [], demo::company;
+
+    read   GET    "/api/v1/integrations", Key("core.module.read"), [], integrations::list;
+    write  POST   "/api/v1/integrations", Key("core.module.install"), [], integrations::create;
+    read   GET    "/api/v1/integrations/{name}", Key("core.module.read"), [], integrations::get;
+    write  PATCH  "/api/v1/integrations/{name}", Key("core.module.install"), [], integrations::patch;
+    write  POST   "/api/v1/integrations/{name}/remove", Key("core.module.uninstall"), [], integrations::remove;
 
     read   GET    "/api/v1/roles", Key("core.role.read"),
            ["limit", "cursor", "q", "sort", "scope", "as_of"], roles::list;

@@ -135,12 +135,7 @@ pub(crate) async fn transfer(
 ) -> ApiResult<dto::ObjectRow> {
     let object = request.path_object(&RequiredPermission::Core("core.object.transfer"))?.id;
     // The command first checks whether the caller may transfer the object, and only then reports an unknown user.
-    let owner = request
-        .app
-        .control
-        .accounts()
-        .resolve_user(&request.policy, &body.value.owner)
-        .unwrap_or(UserId::UNKNOWN);
+    let owner = request.find_user(&body.value.owner).unwrap_or(UserId::UNKNOWN);
     submit_change(&request, object, TransferObject { object, owner }, body.hash)
         .await
         .map_err(|problem| problem.naming("owner", "user", &body.value.owner))

@@ -55,10 +55,7 @@ pub(crate) async fn apply(
         let detail = "must be the namespace in the path";
         return Err(Problem::invalid_member("outside_namespace", "namespace", detail));
     }
-    let permissions = document.permissions.into_iter().map(permission).collect::<Result<_, _>>()?;
-    let object_types = document.object_types.into_iter().map(object_type).collect();
-    let command = ApplyCatalog { namespace: namespace.clone(), permissions, object_types };
-    let receipt = request.submit(command, hash).await?;
+    let receipt = request.submit(catalog_command(namespace.clone(), document)?, hash).await?;
     let applied = dto::CatalogApplied { namespace, policy_version: receipt.last };
     Ok(ApiResponse::ok(receipt.last, applied))
 }
@@ -72,6 +69,15 @@ pub(crate) async fn apply(
 pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let namespace = request.path_param("namespace").parse().map_err(|_| Problem::not_found())?;
     Ok(ApiResponse::no_content(request.submit(RemoveNamespace { namespace }, body.hash).await?.last))
+}
+
+pub(super) fn catalog_command(
+    namespace: Namespace,
+    document: dto::CatalogDocument,
+) -> Result<ApplyCatalog, Problem> {
+    let permissions = document.permissions.into_iter().map(permission).collect::<Result<_, _>>()?;
+    let object_types = document.object_types.into_iter().map(object_type).collect();
+    Ok(ApplyCatalog { namespace, permissions, object_types })
 }
 
 fn path_namespace(request: &AuthenticatedRequest) -> Result<Namespace, Problem> {

@@ -131,8 +131,8 @@ pub(crate) fn slug_as_name(slug: &Slug) -> Result<DisplayName, Problem> {
 
 /// Returns the role of the path. Without the permission the result is 403, whether or not the role exists.
 fn path_role<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<RoleView<'a>, Problem> {
-    request.require(key, Scope::Global)?;
-    let id = request.app.control.resolve_role(&request.policy, request.path_param("id"));
+    request.require_for_directory(key)?;
+    let id = request.resolve_role(request.path_param("id"));
     id.and_then(|id| request.policy.role(id)).ok_or_else(Problem::not_found)
 }
 

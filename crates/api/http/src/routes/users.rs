@@ -254,7 +254,7 @@ pub(crate) async fn send_reset_link(
 
 /// Returns the user of the path. Without the permission the result is 403, whether or not the user exists.
 fn path_user(request: &AuthenticatedRequest, key: &str) -> Result<UserId, Problem> {
-    request.require(key, Scope::Global)?;
+    request.require_for_directory(key)?;
     request.find_user(request.path_param("id")).ok_or_else(Problem::not_found)
 }
 
@@ -290,7 +290,7 @@ async fn user_after(
 /// may not read users, only see the id and the status. Names are encrypted in the log, so reading it reveals none.
 async fn user_details(request: &AuthenticatedRequest, id: UserId) -> Result<(dto::User, Offset), Problem> {
     let view = request.policy.user(id).ok_or_else(Problem::not_found)?;
-    if !request.has_core_permission_now("core.user.read") {
+    if !request.has_core_permission_now("core.user.read") && !request.is_own_user(id) {
         return Ok((views::user_without_profile(&view), view.changed_at));
     }
     let policy = &request.policy;
@@ -301,7 +301,7 @@ async fn user_details(request: &AuthenticatedRequest, id: UserId) -> Result<(dto
         let [password, identity, email] = setters.map(|by| by.map(|by| names.user(by)));
         user.set_by = Some(dto::SetBy { password, identity, email });
     }
-    if request.has_core_permission("core.group.read", Scope::Global) {
+    if request.has_core_permission("core.group.read", Scope::Global) || request.is_own_user(id) {
         let groups = request.policy.groups_of(id).filter_map(|group| request.policy.group(group));
         user.groups = Some(groups.map(|group| views::group_ref(&group)).collect());
     }

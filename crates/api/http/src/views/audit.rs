@@ -93,6 +93,7 @@ fn entry(
             kind: cells.text("actor_kind")?.to_owned(),
             user: cells.id("actor_id").map(|id| names.user(UserId::new(id))),
             module: cells.text("actor_module").map(str::to_owned),
+            through: historical_name("through"),
         },
         via: cells.text("via")?.to_owned(),
         request_id: cells.text("request_id").map(str::to_owned),

@@ -43,16 +43,15 @@ pub(crate) fn group(
     parameter: &str,
     name: &str,
 ) -> Result<Option<GroupId>, Problem> {
-    let found = request.app.control.resolve_group(&request.policy, name);
+    let found = request.resolve_group(name);
     found_or_hidden(request, found, "core.group.read", "group", name, parameter)
 }
 
 /// Resolves `user:…` or `group:…`. Returns `None` if no such subject exists.
 pub fn resolve_subject(request: &AuthenticatedRequest, text: &str) -> Result<Option<Subject>, Problem> {
-    let control = &request.app.control;
     match text.split_once(':') {
         Some(("user", name)) => Ok(request.find_user(name).map(Subject::User)),
-        Some(("group", name)) => Ok(control.resolve_group(&request.policy, name).map(Subject::Group)),
+        Some(("group", name)) => Ok(request.resolve_group(name).map(Subject::Group)),
         _ => Err(invalid_subject()),
     }
 }
@@ -78,7 +77,7 @@ pub(crate) fn role(
     parameter: &str,
     name: &str,
 ) -> Result<Option<RoleId>, Problem> {
-    let found = request.app.control.resolve_role(&request.policy, name);
+    let found = request.resolve_role(name);
     found_or_hidden(request, found, "core.role.read", "role", name, parameter)
 }
 

@@ -1,7 +1,7 @@
 //! What keeps a grant from deciding a check: inheritance is off, or the grant has not begun.
 
 use super::{
-    can_see_grant, external_id,
+    can_see_grant,
     reach::{grants_reaching, matches_key},
 };
 use charter_events::{GrantId, PermissionKey, Scope, Subject, Timestamp, UserId};
@@ -29,7 +29,7 @@ fn inheritance_off(
 ) -> Option<String> {
     let object = first_not_inheriting(request, scope)?;
     let name = |object: &ObjectView<'_>| {
-        request.can_see(object).then(|| format!("`{}:{}`", object.object_type, external_id(object)))
+        request.can_see(object).then(|| format!("`{}:{}`", object.object_type, request.external_id(object)))
     };
     let text = format!(
         "{} does not inherit",

@@ -1,6 +1,9 @@
 //! The table of the limits that commands are decided with.
 
-use charter_commands::{AGENTS_MAX, BATCH_COMMANDS_MAX, Limits, MODULES_MAX, UNDO_EVENTS_MAX};
+use charter_commands::{
+    ACTS_FOR_GROUPS_MAX, AGENTS_MAX, BATCH_COMMANDS_MAX, INTEGRATIONS_MAX, Limits, MODULES_MAX,
+    UNDO_EVENTS_MAX,
+};
 use charter_events::{
     envelope::{REASON_BYTES_MAX, REQUEST_ID_BYTES_MAX},
     names::SEGMENT_BYTES_MAX,
@@ -46,6 +49,8 @@ pub(super) fn table() -> String {
         ("bytes of a segment of a permission key, or of a type's name", SEGMENT_BYTES_MAX),
         ("modules", MODULES_MAX),
         ("agents", AGENTS_MAX),
+        ("integrations", INTEGRATIONS_MAX),
+        ("groups that an integration acts for", ACTS_FOR_GROUPS_MAX),
         ("commands that are decided as one, as for a SCIM message", BATCH_COMMANDS_MAX),
         ("events of a command", command_events),
         ("events of a command that can be undone", UNDO_EVENTS_MAX),

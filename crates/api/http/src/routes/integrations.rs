@@ -1,0 +1,191 @@
+//! The routes with which administrators manage integrations.
+
+use super::permissions::catalog_command;
+use crate::views::{self, UserNames};
+use charter_api_types as dto;
+use charter_commands::{ChangeIntegration, DEFAULT_QUOTA, RemoveIntegration};
+use charter_control::NewIntegration;
+use charter_events::{GroupId, IntegrationCounts, Namespace, Scope, UserId};
+use charter_http_core::{
+    body::{Body, Patch},
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+};
+use charter_policy::Integration;
+
+/// Lists all integrations, by name.
+#[utoipa::path(get, path = "/api/v1/integrations", operation_id = "list_integrations", tag = "integrations",
+    responses((status = 200, description = "All integrations, at most 1,000", body = dto::List<dto::Integration>)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Integration>> {
+    request.require("core.module.read", Scope::Global)?;
+    let mut all: Vec<&Integration> = request.policy.integrations().collect();
+    all.sort_by(|one, other| one.name.cmp(&other.name));
+    let names = UserNames::of(&request, all.iter().map(|integration| integration.service)).await;
+    let items = all.into_iter().map(|integration| to_response(&request, integration, &names)).collect();
+    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
+}
+
+/// Creates an integration with its catalog, its folder, its service and a token.
+///
+/// The caller must be a permanent administrator who has signed in: a token can't issue another. The response contains
+/// the secret of the token, which is never shown again.
+#[utoipa::path(post, path = "/api/v1/integrations", operation_id = "create_integration", tag = "integrations",
+    request_body = dto::IntegrationCreate,
+    responses((status = 201, description = "The new integration with its token", body = dto::IntegrationCreated)))]
+pub(crate) async fn create(
+    request: AuthenticatedRequest,
+    body: Body<dto::IntegrationCreate>,
+) -> ApiResult<dto::IntegrationCreated> {
+    request.require("core.module.install", Scope::Global)?;
+    let dto::IntegrationCreate { name, folder, catalog, acts_for, quota } = body.value;
+    if catalog.namespace.as_ref().is_some_and(|namespace| *namespace != name) {
+        let detail = "must be the name of the integration";
+        return Err(Problem::invalid_member("outside_namespace", "catalog.namespace", detail));
+    }
+    let location = format!("/api/v1/integrations/{name}");
+    let new = NewIntegration {
+        catalog: catalog_command(name, catalog)?,
+        folder,
+        acts_for: groups(&request, &acts_for)?,
+        quota: with_changes(DEFAULT_QUOTA, quota.unwrap_or_default()),
+    };
+    let meta = request.meta(body.hash).await?;
+    let issued = request.app.control.accounts().create_integration(request.caller.clone(), new, meta).await?;
+    let service = UserId::new(issued.receipt.created.ok_or_else(Problem::internal)?);
+    let after = request
+        .after_command(&issued.receipt, |policy| policy.integration_of_service(service).is_some())
+        .await?;
+    let integration = described(&after, after.policy.integration_of_service(service)).await?;
+    let created = dto::IntegrationCreated { secret: dto::Secret::new(issued.secret.expose()), integration };
+    Ok(ApiResponse::created(issued.receipt.last, location, created))
+}
+
+/// Returns an integration.
+///
+/// `usage` is also the preview of its removal, which deletes all of that.
+#[utoipa::path(get, path = "/api/v1/integrations/{name}", operation_id = "get_integration", tag = "integrations",
+    params(("name" = String, Path, description = "The integration's name")),
+    responses((status = 200, description = "The integration", body = dto::Integration)))]
+pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Integration> {
+    let name = path_name(&request, "core.module.read")?;
+    respond_with(&request, &name).await
+}
+
+/// Changes for whom an integration acts, or its quota.
+///
+/// The caller must be a permanent administrator.
+#[utoipa::path(patch, path = "/api/v1/integrations/{name}", operation_id = "edit_integration", tag = "integrations",
+    params(("name" = String, Path, description = "The integration's name")),
+    request_body(content = dto::IntegrationPatch, content_type = "application/merge-patch+json"),
+    responses((status = 200, description = "The changed integration", body = dto::Integration)))]
+pub(crate) async fn patch(
+    request: AuthenticatedRequest,
+    body: Patch<dto::IntegrationPatch>,
+) -> ApiResult<dto::Integration> {
+    let name = path_name(&request, "core.module.install")?;
+    let present = request.policy.integration(name.as_str()).ok_or_else(Problem::not_found)?;
+    let command = ChangeIntegration {
+        name: name.clone(),
+        acts_for: body.value.acts_for.as_deref().map(|names| groups(&request, names)).transpose()?,
+        quota: body.value.quota.map(|changes| with_changes(present.quota, changes)),
+    };
+    let receipt = request.submit(command, body.hash).await?;
+    let after = request.after_command(&receipt, |policy| policy.integration(name.as_str()).is_some()).await?;
+    respond_with(&after, &name).await
+}
+
+/// Takes the next step of the removal of an integration.
+///
+/// The first step revokes its tokens. The following ones delete its objects, roles, groups, users, folder, catalog and
+/// service. Repeat the request until `removed` is true, each time with a new `Idempotency-Key` if you send one. The
+/// caller must be a permanent administrator.
+#[utoipa::path(post, path = "/api/v1/integrations/{name}/remove", operation_id = "remove_integration",
+    tag = "integrations", params(("name" = String, Path, description = "The integration's name")),
+    request_body = dto::IntegrationRemove,
+    responses((status = 200, description = "Whether the integration is gone", body = dto::IntegrationRemoval)))]
+pub(crate) async fn remove(
+    request: AuthenticatedRequest,
+    body: Body<dto::IntegrationRemove>,
+) -> ApiResult<dto::IntegrationRemoval> {
+    let name = path_name(&request, "core.module.uninstall")?;
+    let command = RemoveIntegration { name: name.clone(), previewed_at: body.value.policy_version };
+    if body.value.name != name.as_str() {
+        // A name that does not exist is reported as such, whatever was typed.
+        request.policy.integration(name.as_str()).ok_or_else(Problem::not_found)?;
+        return Err(Problem::invalid_member("invalid_value", "name", "must be the name of the integration"));
+    }
+    let receipt = request.submit(command, body.hash).await?;
+    let removed = request.after_version(receipt.last).await?.policy.integration(name.as_str()).is_none();
+    Ok(ApiResponse::ok(receipt.last, dto::IntegrationRemoval { removed }))
+}
+
+/// Returns the name in the path. Without the permission the result is 403, whether or not the integration exists.
+fn path_name(request: &AuthenticatedRequest, key: &str) -> Result<Namespace, Problem> {
+    request.require(key, Scope::Global)?;
+    request.path_param("name").parse().map_err(|_| Problem::not_found())
+}
+
+fn groups(request: &AuthenticatedRequest, names: &[String]) -> Result<Vec<GroupId>, Problem> {
+    if !names.is_empty() {
+        request.require("core.group.read", Scope::Global)?;
+    }
+    let find = |text: &String| {
+        let name = text.strip_prefix("group:").unwrap_or(text);
+        request.resolve_group(name).ok_or_else(|| Problem::no_such("group", name).with_field("acts_for"))
+    };
+    names.iter().map(find).collect()
+}
+
+fn with_changes(present: IntegrationCounts, changes: dto::IntegrationQuota) -> IntegrationCounts {
+    IntegrationCounts {
+        users: changes.users.map_or(present.users, u64::from),
+        groups: changes.groups.map_or(present.groups, u64::from),
+        roles: changes.roles.map_or(present.roles, u64::from),
+        objects: changes.objects.map_or(present.objects, u64::from),
+        grants: changes.grants.map_or(present.grants, u64::from),
+    }
+}
+
+async fn respond_with(request: &AuthenticatedRequest, name: &Namespace) -> ApiResult<dto::Integration> {
+    let integration = described(request, request.policy.integration(name.as_str())).await?;
+    let changed_at = integration.changed_at;
+    Ok(ApiResponse::ok(request.policy.version(), integration).etag(changed_at))
+}
+
+async fn described(
+    request: &AuthenticatedRequest,
+    found: Option<&Integration>,
+) -> Result<dto::Integration, Problem> {
+    let integration = found.ok_or_else(Problem::not_found)?;
+    let names = UserNames::of(request, [integration.service]).await;
+    Ok(to_response(request, integration, &names))
+}
+
+fn to_response(
+    request: &AuthenticatedRequest,
+    integration: &Integration,
+    names: &UserNames,
+) -> dto::Integration {
+    let policy = &request.policy;
+    let status = if integration.is_being_removed {
+        dto::IntegrationStatus::Removing
+    } else if policy.user(integration.service).is_some_and(|service| service.is_active()) {
+        dto::IntegrationStatus::Active
+    } else {
+        dto::IntegrationStatus::Suspended
+    };
+    let groups = integration.acts_for.iter().filter_map(|id| policy.group(*id));
+    dto::Integration {
+        name: integration.name.clone(),
+        status,
+        service: names.user(integration.service),
+        folder: views::scope_ref(request, Scope::Object(integration.folder)),
+        acts_for: groups.map(|group| views::group_ref(&group)).collect(),
+        quota: integration.quota.into(),
+        usage: integration.usage.into(),
+        created_at: integration.created_at,
+        changed_at: integration.changed_at,
+        policy_version: policy.version(),
+    }
+}

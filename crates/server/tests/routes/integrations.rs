@@ -1,0 +1,249 @@
+//! An application as an integration: what it does with its token, as itself and for its users.
+
+use crate::{
+    route_fixture::{ADMIN, PreparedRequest, RouteFixture},
+    support::{Api, Reply, access_table},
+};
+use charter_http::RouteRule;
+use serde_json::{Value, json};
+
+const READ: &str = "docs.doc.read";
+
+fn empty(name: &str) -> Value {
+    json!({"name": name, "folder": name, "catalog": {}})
+}
+
+/// Creates an integration without permissions, and returns its token.
+pub(crate) async fn create_empty(api: &Api, name: &str) -> String {
+    api.admin("POST", "/integrations", empty(name)).await.ok(201).body["secret"].as_str().unwrap().to_owned()
+}
+
+/// Prepares a request to one of the routes that manage integrations.
+pub(crate) async fn prepare(
+    fixture: &RouteFixture,
+    row: &RouteRule,
+    username: &str,
+    mut prepared: PreparedRequest,
+) -> PreparedRequest {
+    let name = format!("i{}", prepared.n);
+    if row.path.contains("{name}") {
+        create_empty(&fixture.api, &name).await;
+        prepared.set("{name}", &name);
+    }
+    prepared.body = match (row.method, row.path.ends_with("/remove")) {
+        ("GET", _) => None,
+        ("PATCH", _) => Some(json!({"quota": {"users": 7}})),
+        (_, true) => Some(json!({"name": name, "policy_version": fixture.api.head()})),
+        (_, false) => {
+            // A token can't issue another one.
+            prepared.secret = Some(fixture.new_session(username).await.0);
+            Some(empty(&name))
+        }
+    };
+    prepared
+}
+
+/// The integration `docs`, with the users `alice` and `bob`, the role `editor`, and Alice's `doc:plan` in its folder
+/// `eu`. It also acts for the group `staff`, with `ada`.
+struct Docs {
+    api: Api,
+    token: String,
+}
+
+impl Docs {
+    async fn new() -> Self {
+        let api = Api::populated().await;
+        api.admin("POST", "/groups", json!({"slug": "staff"})).await.ok(201);
+        api.admin("PUT", "/groups/staff/members/ada", Value::Null).await.ok(204);
+        let keys = ["read", "create", "manage"]
+            .map(|it| json!({"key": format!("docs.doc.{it}"), "object_types": ["doc"]}));
+        let doc =
+            json!({"name": "doc", "read": READ, "create": "docs.doc.create", "manage": "docs.doc.manage"});
+        let catalog = json!({"permissions": keys, "object_types": [doc]});
+        let new = json!({"name": "docs", "folder": "docs", "catalog": catalog, "acts_for": ["staff"]});
+        let created = api.admin("POST", "/integrations", new).await.ok(201);
+        let docs = Self { token: created.body["secret"].as_str().unwrap().to_owned(), api };
+        for name in ["alice", "bob"] {
+            docs.send("POST", "/users", json!({"username": name})).await.ok(201);
+        }
+        let editor = json!({"slug": "editor", "scope": "object", "permissions": [READ, "core.grant.manage", "core.grant.read"]});
+        docs.send("POST", "/roles", editor).await.ok(201);
+        let folder =
+            json!({"type": "folder", "name": "Europe", "external_id": "eu", "parent": "folder:docs"});
+        docs.send("POST", "/objects", folder).await.ok(201);
+        let creates =
+            json!({"subject": "user:alice", "permissions": ["docs.doc.create"], "scope": "folder:eu"});
+        docs.send("POST", "/grants", creates).await.ok(201);
+        let plan = json!({"type": "doc", "name": "Plan", "external_id": "plan", "parent": "folder:eu"});
+        docs.send_for("alice", "POST", "/objects", plan).await.ok(201);
+        docs
+    }
+
+    async fn send(&self, method: &str, path: &str, body: Value) -> Reply {
+        self.api.by(&self.token, method, path, body).await
+    }
+
+    async fn send_for(&self, user: &str, method: &str, path: &str, body: Value) -> Reply {
+        let call = self.api.call(method, path).by(&self.token).header("charter-acting-for", user);
+        if body.is_null() { call.send().await } else { call.json(&body).send().await }
+    }
+
+    async fn reads_plan(&self, user: &str) -> bool {
+        let check = json!({"user": user, "permission": READ, "object": "doc:plan"});
+        self.send("POST", "/check", check).await.ok(200).body["allowed"].as_bool().unwrap()
+    }
+}
+
+fn make_editor(user: &str) -> Value {
+    json!({"subject": format!("user:{user}"), "role": "editor", "scope": "doc:plan"})
+}
+
+#[tokio::test]
+async fn user_shares_under_the_guards_and_the_history_names_both() {
+    let docs = Docs::new().await;
+    docs.send_for("bob", "POST", "/grants", make_editor("bob")).await.refused(403, "forbidden");
+    let mut for_an_hour = make_editor("bob");
+    for_an_hour["expires_at"] = json!(docs.api.control.now().plus_seconds(3_600));
+    docs.send_for("alice", "POST", "/grants", for_an_hour).await.ok(201);
+    assert!(docs.reads_plan("bob").await);
+
+    docs.send_for("bob", "POST", "/grants", make_editor("bob")).await.refused(403, "outlives_holder");
+
+    let entries = docs.api.admin("GET", "/audit?limit=2", Value::Null).await.ok(200);
+    assert_eq!(entries.texts("items", "type"), ["grant.issued", "integration.acted"]);
+    for entry in entries.body["items"].as_array().unwrap() {
+        assert_eq!(
+            (&entry["actor"]["user"]["username"], &entry["actor"]["through"]),
+            (&json!("alice"), &json!("docs"))
+        );
+    }
+    docs.send("POST", "/grants", make_editor("alice")).await.ok(201);
+    let own = docs.api.admin("GET", "/audit?limit=1", Value::Null).await.ok(200);
+    assert_eq!(own.body["items"][0]["actor"]["through"], Value::Null);
+}
+
+#[tokio::test]
+async fn service_sees_behind_inheritance_that_is_off_and_only_its_folder() {
+    let docs = Docs::new().await;
+    docs.send_for("alice", "POST", "/objects/doc/plan/inheritance", json!({"inherits": false})).await.ok(200);
+    assert!(docs.reads_plan("alice").await);
+    let question = json!({"user": "alice", "permission": READ, "type": "doc"});
+    let listed = docs.send("POST", "/allowed-objects", question).await.ok(200);
+    assert_eq!(listed.texts("objects", "external_id"), ["plan"]);
+    let all = docs.send("GET", "/objects", Value::Null).await.ok(200);
+    assert_eq!(all.texts("items", "external_id"), ["docs", "eu", "plan"]);
+    docs.send("GET", "/objects/server/s1", Value::Null).await.refused(404, "not_found");
+    let platform_wide = json!({"user": "ada", "permission": "core.user.read"});
+    docs.send("POST", "/check", platform_wide).await.refused(403, "integration_boundary");
+}
+
+#[tokio::test]
+async fn administrator_shows_nothing_of_their_own_through_an_integration() {
+    let docs = Docs::new().await;
+    for path in ["/objects", "/grants"] {
+        let listed = docs.send_for("ada", "GET", path, Value::Null).await;
+        assert!(listed.status == 403 || listed.ids("items").is_empty(), "{path}: {}", listed.text);
+    }
+    let own = json!({"permission": "minecraft.server.read", "type": "server"});
+    let listed = docs.send_for("ada", "POST", "/allowed-objects", own).await.ok(200);
+    assert_eq!((&listed.body["all"], &listed.body["objects"]), (&json!(false), &json!([])));
+    docs.send_for("ada", "POST", "/grants", make_editor("bob")).await.refused(404, "not_found");
+}
+
+#[tokio::test]
+async fn names_of_an_integration_collide_with_no_others() {
+    let docs = Docs::new().await;
+    let api = &docs.api;
+    let outsider = api.user_without_token("carol").await;
+    api.user_without_token("alice").await;
+    let own_carol = docs
+        .send("POST", "/users", json!({"username": "carol", "external_id": "c@example.org"}))
+        .await
+        .ok(201);
+    assert_ne!(own_carol.body["id"], json!(outsider));
+    docs.send("PATCH", "/users/c@example.org", json!({"display_name": "Carol"})).await.ok(200);
+    assert_eq!(docs.send("GET", "/users/carol", Value::Null).await.ok(200).body["id"], own_carol.body["id"]);
+    assert_eq!(api.admin("GET", "/users/docs:carol", Value::Null).await.ok(200).body["integration"], "docs");
+    docs.send("GET", &format!("/users/{outsider}"), Value::Null).await.refused(404, "not_found");
+    docs.send("POST", "/users", json!({"username": "dave", "email": "d@example.org"})).await.ok(422);
+    assert_eq!(api.admin("GET", "/objects/folder/docs:eu", Value::Null).await.ok(200).body["name"], "Europe");
+    let directory = api.admin("GET", "/scim/v2/Users", Value::Null).await.ok(200);
+    assert_eq!(directory.body["totalResults"], 3, "{}", directory.text);
+}
+
+#[tokio::test]
+async fn header_is_refused_unless_an_integration_may_act_for_the_user() {
+    let docs = Docs::new().await;
+    let api = &docs.api;
+    api.user_without_token("carol").await;
+    let head = api.head();
+    for user in ["carol", "ghost", "docs"] {
+        docs.send_for(user, "POST", "/grants", make_editor("bob")).await.refused(403, "integration_boundary");
+    }
+    docs.send_for("", "GET", "/objects", Value::Null).await.refused(400, "invalid_header");
+    docs.send_for("alice", "POST", "/users", json!({"username": "eve"}))
+        .await
+        .refused(403, "integration_boundary");
+    let by_administrator = api.call("GET", "/objects").by(&api.admin).header("charter-acting-for", "carol");
+    by_administrator.send().await.refused(403, "integration_boundary");
+    api.unchanged_since(head);
+}
+
+#[tokio::test]
+async fn key_of_one_user_does_not_answer_for_another() {
+    let docs = Docs::new().await;
+    let send = |user| {
+        let call = docs.api.call("POST", "/grants").by(&docs.token).header("charter-acting-for", user);
+        call.header("idempotency-key", "share").json(&make_editor("bob")).send()
+    };
+    send("alice").await.ok(201);
+    send("bob").await.refused(409, "already_granted");
+}
+
+/// The requests of the fixture concern what lies outside every integration.
+#[tokio::test]
+async fn no_route_lets_an_integration_change_what_is_not_its_own() {
+    let mut fixture = RouteFixture::new().await;
+    let token = create_empty(&fixture.api, "outside").await;
+    let is_quick = |row: &&RouteRule| {
+        ["/projections/", "/operations/", "/apps/"].iter().all(|part| !row.path.contains(part))
+    };
+    for row in access_table()
+        .iter()
+        .filter(|row| row.writes && row.gate != charter_http::Gate::Public)
+        .filter(is_quick)
+    {
+        let prepared = fixture.prepare(row, ADMIN).await;
+        let is_own =
+            matches!((row.method, row.path), ("POST", "/api/v1/groups" | "/api/v1/user/me/tokens/renew"));
+        if is_own {
+            continue;
+        }
+        let head = fixture.api.head();
+        let reply = fixture.anonymous_call(row, &prepared).by(&token).send().await;
+        assert!([403, 404, 422].contains(&reply.status), "{row:?}: {} {}", reply.status, reply.text);
+        fixture.api.unchanged_since(head);
+    }
+}
+
+#[tokio::test]
+async fn removal_takes_the_name_and_the_version_of_its_preview() {
+    let docs = Docs::new().await;
+    let api = &docs.api;
+    let remove = |name: &str, version: &Value| {
+        api.admin("POST", "/integrations/docs/remove", json!({"name": name, "policy_version": version}))
+    };
+    let early = api.admin("GET", "/integrations/docs", Value::Null).await.ok(200).body;
+    assert_eq!(early["usage"], json!({"users": 2, "groups": 0, "roles": 1, "objects": 2, "grants": 2}));
+    docs.send("POST", "/groups", json!({"slug": "team"})).await.ok(201);
+    remove("docs", &early["policy_version"]).await.refused(412, "stale");
+    let version = json!(api.head());
+    remove("other", &version).await.refused(422, "invalid_value");
+
+    assert_eq!(remove("docs", &version).await.ok(200).body["removed"], false);
+    docs.send("GET", "/objects", Value::Null).await.refused(401, "invalid_token");
+    while remove("docs", &version).await.ok(200).body["removed"] == false {}
+
+    api.admin("GET", "/integrations/docs", Value::Null).await.refused(404, "not_found");
+    api.admin("GET", "/objects/folder/docs", Value::Null).await.refused(404, "not_found");
+}
