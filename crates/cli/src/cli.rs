@@ -76,6 +76,9 @@ pub(crate) enum Verb {
     /// Register the permissions and object types of a module
     #[command(subcommand, display_order = MANAGE)]
     Catalog(cmd::manage::catalog::Verb),
+    /// Connect applications that keep their users and sharing in Charter
+    #[command(subcommand, display_order = MANAGE)]
+    Integration(cmd::manage::integration::Verb),
     /// Install, upgrade, uninstall and call modules
     #[command(subcommand, display_order = MANAGE)]
     Module(cmd::manage::module::Verb),
@@ -163,7 +166,7 @@ pub(crate) enum Verb {
 
     /// Run the server
     #[command(display_order = SERVER)]
-    Serve(Box<charter_server::Options>),
+    Serve(Box<cmd::host::serve::Args>),
     /// Check or show the server's configuration
     #[command(subcommand, display_order = SERVER)]
     Config(cmd::host::config::Verb),

@@ -7,7 +7,7 @@ use crate::{
     help, variables,
 };
 use charter_server::settings::{ReadError, SettingsFile};
-use clap::{ArgMatches, FromArgMatches};
+use clap::{ArgMatches, Command, FromArgMatches};
 use std::path::{Path, PathBuf};
 
 /// The verbs on the host that read the file, because they share options with the server.
@@ -17,7 +17,9 @@ const VERBS: [&str; 7] = ["serve", "migrate", "doctor", "recover-admin", "backup
 /// ends the program with a message; an invalid file is returned as a failure.
 pub(crate) fn parse_command_line() -> Outcome<Cli> {
     let mut matches = help::parse(help::command());
-    if let Some((verb, verb_matches)) = matches.subcommand()
+    if matches.subcommand_matches("serve").is_some_and(|serve| serve.get_flag("dev")) {
+        matches = help::parse(help::command().mut_subcommand("serve", with_flags_only));
+    } else if let Some((verb, verb_matches)) = matches.subcommand()
         && VERBS.contains(&verb)
     {
         variables::refuse_mistyped()?;
@@ -31,6 +33,11 @@ pub(crate) fn parse_command_line() -> Outcome<Cli> {
         matches = help::parse(help::command().mut_arg("config", |arg| arg.env(None::<&str>)));
     }
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| Failure::usage(error.to_string()))
+}
+
+/// The variables of a developer's shell may name a real database, stream or mail server, and the usual port may be taken.
+fn with_flags_only(serve: Command) -> Command {
+    serve.mut_args(|arg| arg.env(None::<&str>)).mut_arg("listen", |arg| arg.default_value("127.0.0.1:0"))
 }
 
 /// Returns the file that a flag or a variable names. An empty name means none.

@@ -21,6 +21,7 @@ impl Verb {
                 | Self::Object(_)
                 | Self::Folder(_)
                 | Self::Catalog(_)
+                | Self::Integration(_)
                 | Self::Module(_)
                 | Self::Escalate(_)
                 | Self::Eligibility(_)
@@ -82,6 +83,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Folder(verb) => manage::folder::run(app, verb).await,
         Verb::Permission(verb) => manage::permission::run(app, verb).await,
         Verb::Catalog(verb) => manage::catalog::run(app, verb).await,
+        Verb::Integration(verb) => manage::integration::run(app, verb).await,
         Verb::Module(verb) => manage::module::run(app, verb).await,
         Verb::Escalate(args) => manage::escalate::run(app, args).await,
         Verb::Eligibility(verb) => manage::eligibility::run(app, verb).await,

@@ -17,6 +17,7 @@ mod changes;
 mod compat;
 mod consumer;
 mod databases;
+mod dev_server;
 mod follow;
 mod help;
 mod history;

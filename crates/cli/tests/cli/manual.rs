@@ -103,3 +103,8 @@ fn data_is_mirrored_as_printed() {
 fn later_person_gets_what_all_people_have_as_printed() {
     assert!(run_page("administer/all-people.md").contains("\nyes"));
 }
+
+#[test]
+fn integration_shares_for_its_users_as_printed() {
+    assert!(run_page("integrate/integrations.md").contains("alice, through docs"));
+}

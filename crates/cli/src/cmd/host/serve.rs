@@ -1,15 +1,36 @@
 //! `charter serve`: runs the server, and prints what it reports.
 
+use super::dev_server;
 use crate::{
     app::App,
     exit::{Exit, Outcome},
     output::{Out, Progress},
 };
 use charter_server::{Options, Reporter, ServerError, StartProgress};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::{
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+};
 
-pub(crate) async fn run(app: &App, options: Options) -> Outcome {
-    charter_server::run(options, Arc::new(Terminal { out: app.out, bar: Mutex::new(None) })).await?;
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(flatten)]
+    options: Options,
+    /// Run a temporary installation with one integration, on a free port, and print its address and token as one line of
+    /// JSON. Variables and the configuration file are not read
+    #[arg(long, requires = "catalog")]
+    dev: bool,
+    /// With `--dev`: YAML or JSON file with the permissions and object types of the integration
+    #[arg(long, value_name = "FILE", requires = "dev")]
+    catalog: Option<PathBuf>,
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    let reporter = Arc::new(Terminal { out: app.out, bar: Mutex::new(None) });
+    match args.catalog.filter(|_| args.dev) {
+        Some(catalog) => dev_server::run(app, args.options, &catalog, reporter).await?,
+        None => charter_server::run(args.options, reporter).await?,
+    }
     Ok(Exit::Done)
 }
 

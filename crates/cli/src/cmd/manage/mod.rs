@@ -11,6 +11,7 @@ pub(crate) mod grant;
 pub(crate) mod group;
 mod identity;
 pub(crate) mod import;
+pub(crate) mod integration;
 pub(crate) mod invitation;
 pub(crate) mod module;
 pub(crate) mod object;

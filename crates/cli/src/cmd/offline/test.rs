@@ -3,10 +3,17 @@
 
 use crate::{
     app::App,
-    cmd::shared::{documents::read_text, values::counted},
+    cmd::{
+        manage::catalog,
+        shared::{
+            documents::{read_document, read_text},
+            values::counted,
+        },
+    },
     exit::{Exit, Failure, Outcome},
     output::Format as Output,
 };
+use charter_api_types::CatalogPermission;
 use charter_scenarios::{
     FILE_BYTES_MAX, Format, Outcome as ScenarioOutcome, Report, parse, run as run_scenario,
 };
@@ -18,6 +25,9 @@ pub(crate) struct Args {
     /// Scenario files: .yaml, .yml, .json, or .jsonl with one scenario on each line
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
+    /// Catalog file whose permissions every scenario has, besides those that it lists. Can be repeated
+    #[arg(long, value_name = "FILE")]
+    catalog: Vec<PathBuf>,
     /// Also list the scenarios that pass
     #[arg(short, long)]
     verbose: bool,
@@ -33,10 +43,11 @@ struct Count {
 
 pub(crate) fn run(app: &App, args: Args) -> Outcome {
     let is_table = app.out.format() == Output::Table;
+    let permissions = catalog_permissions(&args.catalog)?;
     let mut count = Count::default();
     let mut rows = Vec::new();
     for file in &args.files {
-        match read(file) {
+        match read(file, &permissions) {
             Ok(scenarios) => {
                 let bar = app.out.progress(&file.display().to_string(), Some(scenarios.len() as u64));
                 for (at, scenario) in scenarios.iter().enumerate() {
@@ -87,12 +98,26 @@ fn require_expectations(report: Report, number: usize) -> Report {
     Report { outcome: ScenarioOutcome::Invalid(refused), ..report }
 }
 
-fn read(file: &Path) -> Result<Vec<charter_scenarios::Scenario>, String> {
+fn catalog_permissions(files: &[PathBuf]) -> Outcome<Vec<CatalogPermission>> {
+    let mut permissions = Vec::new();
+    for file in files {
+        permissions.extend(catalog::parse(file, &read_document(file)?)?.permissions);
+    }
+    Ok(permissions)
+}
+
+fn read(file: &Path, permissions: &[CatalogPermission]) -> Result<Vec<charter_scenarios::Scenario>, String> {
     let name = file.display().to_string();
     let format = Format::of_name(&name)
         .ok_or_else(|| format!("{name}: the name must end in .yaml, .yml, .json or .jsonl"))?;
     let text = read_text(file, FILE_BYTES_MAX as u64).map_err(|failure: Failure| failure.message)?;
-    parse(&name, text.as_bytes(), format).map_err(|refused| refused.to_string())
+    let mut scenarios = parse(&name, text.as_bytes(), format).map_err(|refused| refused.to_string())?;
+    for scenario in &mut scenarios {
+        for permission in permissions {
+            scenario.add_permission(permission.key.clone(), &permission.object_types);
+        }
+    }
+    Ok(scenarios)
 }
 
 impl Count {

@@ -307,6 +307,10 @@ fn audit_in_words(row: &Value) -> Cow<'_, Value> {
         .or_else(|| text("/actor/user/id"))
         .or_else(|| text("/actor/module").map(|name| format!("module:{name}")))
         .or_else(|| text("/actor/kind"));
+    let who = match text("/actor/through") {
+        Some(integration) => who.map(|user| format!("{user}, through {integration}")),
+        None => who,
+    };
     let user = text("/user/username").or_else(|| text("/user/id")).map(|name| format!("user:{name}"));
     let resource = |kind: &str| {
         let at = |member: &str| text(&format!("/{kind}/{member}"));

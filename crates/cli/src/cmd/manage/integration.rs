@@ -1,0 +1,232 @@
+//! `charter integration`: creates, shows, changes and removes integrations.
+
+use super::catalog;
+use crate::{
+    app::App,
+    client::{ApiResponse, Client, route},
+    cmd::shared::{args::ConfirmArgs, documents::read_document, values::counted},
+    example::example,
+    exit::{Exit, Failure, Outcome},
+    output::{TableLayout, as_sent, column},
+};
+use charter_api_types::{
+    Integration, IntegrationCreate, IntegrationCreated, IntegrationPatch, IntegrationQuota,
+    IntegrationRemoval, IntegrationRemove, ScopeRef,
+};
+use charter_events::{ExternalId, Namespace};
+use std::path::PathBuf;
+
+const INTEGRATION: TableLayout = TableLayout {
+    columns: &[
+        column("INTEGRATION", "/name"),
+        column("STATUS", "/status"),
+        column("FOLDER", "/folder/object/external_id"),
+        column("USERS", "/usage/users"),
+        column("OBJECTS", "/usage/objects"),
+        column("GRANTS", "/usage/grants"),
+    ],
+    name: "/name",
+    view: as_sent,
+};
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// Give an application a namespace, a folder and a service, and print its token
+    #[command(after_help = example(&["charter integration create docs --folder docs --catalog docs.yaml"]))]
+    Create {
+        /// The name of the integration, which is the namespace of its catalog
+        name: Namespace,
+        /// The id of the folder that it is confined to; one is created if there is none
+        #[arg(long, value_parser = parse_folder)]
+        folder: ExternalId,
+        /// YAML or JSON file with its permissions and object types; `-` reads stdin
+        #[arg(long, value_name = "FILE")]
+        catalog: PathBuf,
+        /// A group whose members it may act for, besides its own users. Can be repeated
+        #[arg(long, value_name = "GROUP")]
+        acts_for: Vec<String>,
+        #[command(flatten)]
+        quota: QuotaArgs,
+    },
+    /// List the integrations
+    Ls,
+    /// Show an integration, with what it has and its quota
+    #[command(alias = "get")]
+    Show {
+        /// The integration
+        name: String,
+    },
+    /// Change for whom an integration acts, or its quota
+    #[command(after_help = example(&["charter integration edit docs --acts-for staff --max-objects 2000000"]))]
+    Edit {
+        /// The integration
+        name: String,
+        /// A group whose members it may act for. Can be repeated, and replaces the present groups
+        #[arg(long, value_name = "GROUP")]
+        acts_for: Vec<String>,
+        /// Let it act only for its own users
+        #[arg(long, conflicts_with = "acts_for")]
+        own_users_only: bool,
+        #[command(flatten)]
+        quota: QuotaArgs,
+    },
+    /// Remove an integration with its folder, objects, users, groups, roles and catalog
+    Rm {
+        /// The integration
+        name: String,
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct QuotaArgs {
+    /// How many users it may have
+    #[arg(long = "max-users", value_name = "COUNT")]
+    users: Option<u32>,
+    /// How many groups it may have
+    #[arg(long = "max-groups", value_name = "COUNT")]
+    groups: Option<u32>,
+    /// How many roles it may have
+    #[arg(long = "max-roles", value_name = "COUNT")]
+    roles: Option<u32>,
+    /// How many objects and folders it may have
+    #[arg(long = "max-objects", value_name = "COUNT")]
+    objects: Option<u32>,
+    /// How many grants it may have
+    #[arg(long = "max-grants", value_name = "COUNT")]
+    grants: Option<u32>,
+}
+
+impl QuotaArgs {
+    fn given(self) -> Option<IntegrationQuota> {
+        let Self { users, groups, roles, objects, grants } = self;
+        Some(IntegrationQuota { users, groups, roles, objects, grants })
+            .filter(|quota| *quota != IntegrationQuota::default())
+    }
+}
+
+fn parse_folder(text: &str) -> Result<ExternalId, charter_events::InvalidName> {
+    text.strip_prefix("folder:").unwrap_or(text).parse()
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let client = app.client()?;
+    match verb {
+        Verb::Create { name, folder, catalog: file, acts_for, quota } => {
+            let catalog = catalog::parse(&file, &read_document(&file)?)?;
+            if let Some(other) = catalog.namespace.as_ref().filter(|namespace| **namespace != name) {
+                return Err(Failure::usage(format!(
+                    "`{}` has the namespace `{other}`, not `{name}`",
+                    file.display()
+                ))
+                .hint("an integration has the name of its namespace"));
+            }
+            create(
+                app,
+                &client,
+                &IntegrationCreate { name, folder, catalog, acts_for, quota: quota.given() },
+            )
+            .await?;
+        }
+        Verb::Ls => app.out.rows(&INTEGRATION, &client.list_unpaged("/integrations").await?)?,
+        Verb::Show { name } => {
+            let response = get(&client, &name).await?;
+            let integration: Integration = response.parse()?;
+            app.out.value(&response.body, || details(&integration, &response))?;
+        }
+        Verb::Edit { name, acts_for, own_users_only, quota } => {
+            let acts_for = (own_users_only || !acts_for.is_empty()).then_some(acts_for);
+            let patch = IntegrationPatch { acts_for, quota: quota.given() };
+            if patch == IntegrationPatch::default() {
+                return Err(Failure::usage("nothing to change")
+                    .hint("add `--acts-for`, or an option such as `--max-objects`"));
+            }
+            let changed =
+                client.patch(&route(&["integrations", &name])?, &get(&client, &name).await?, &patch).await?;
+            app.report_change("Integration", "changed", &INTEGRATION, &changed.body)?;
+        }
+        Verb::Rm { name, confirm } => remove(app, &client, &name, confirm.yes).await?,
+    }
+    Ok(Exit::Done)
+}
+
+async fn get(client: &Client, name: &str) -> Outcome<ApiResponse> {
+    client.get(&route(&["integrations", name])?, &[]).await
+}
+
+async fn create(app: &App, client: &Client, new: &IntegrationCreate) -> Outcome<()> {
+    let response = client.post("/integrations", new).await?;
+    let created: IntegrationCreated = response.parse()?;
+    app.out.value(&response.body, || created.secret.expose().to_owned())?;
+    let folder = folder_name(&created.integration);
+    app.out.note(&format!(
+        "Integration {} created in {folder}. Store its token: it is shown only once.",
+        new.name
+    ));
+    Ok(())
+}
+
+fn folder_name(integration: &Integration) -> String {
+    match &integration.folder {
+        ScopeRef::Object { object } => format!("folder:{}", object.external_id),
+        ScopeRef::Global | ScopeRef::Hidden => "a folder that you can't see".to_owned(),
+    }
+}
+
+fn details(integration: &Integration, response: &ApiResponse) -> String {
+    let Integration { name, service, acts_for, usage, quota, .. } = integration;
+    let groups: String = acts_for.iter().map(|group| format!(", group:{}", group.slug)).collect();
+    let status = response.body.get("status").and_then(serde_json::Value::as_str).unwrap_or_default();
+    let lines = [
+        ("integration", name.to_string()),
+        ("status", status.to_owned()),
+        ("folder", folder_name(integration)),
+        ("service", service.username.clone().unwrap_or_else(|| service.id.to_string())),
+        ("acts for", format!("its own users{groups}")),
+        ("users", format!("{} of {}", usage.users, quota.users)),
+        ("groups", format!("{} of {}", usage.groups, quota.groups)),
+        ("roles", format!("{} of {}", usage.roles, quota.roles)),
+        ("objects", format!("{} of {}", usage.objects, quota.objects)),
+        ("grants", format!("{} of {}", usage.grants, quota.grants)),
+    ];
+    lines.map(|(name, value)| format!("{name:12} {value}\n")).concat()
+}
+
+async fn remove(app: &App, client: &Client, name: &str, is_confirmed: bool) -> Outcome<()> {
+    let response = get(client, name).await?;
+    let integration: Integration = response.parse()?;
+    app.out.value(&response.body, || removal_preview(&integration))?;
+    if app.is_preview() {
+        return Ok(());
+    }
+    app.confirm(is_confirmed, "delete all of this", name)?;
+    let path = route(&["integrations", name, "remove"])?;
+    let confirmation =
+        IntegrationRemove { name: name.to_owned(), policy_version: integration.policy_version };
+    loop {
+        let step: IntegrationRemoval = client.post(&path, &confirmation).await?.parse()?;
+        if step.removed {
+            app.out.note(&format!("Integration {name} removed."));
+            return Ok(());
+        }
+    }
+}
+
+fn removal_preview(integration: &Integration) -> String {
+    let Integration { name, usage, policy_version, .. } = integration;
+    let count = |number: u64, noun: &str| counted(usize::try_from(number).unwrap_or(usize::MAX), noun);
+    format!(
+        "At version {policy_version}, the removal\n\
+         - deletes {}, with {} and {}\n\
+         - deletes {} and {}\n\
+         - erases {}, and the service\n\
+         - removes the namespace {name} from the catalog, and its permissions from all roles and grants\n",
+        folder_name(integration),
+        count(usage.objects, "object"),
+        count(usage.grants, "grant"),
+        count(usage.groups, "group"),
+        count(usage.roles, "role"),
+        count(usage.users, "user"),
+    )
+}

@@ -1,0 +1,86 @@
+//! `charter serve --dev`, and the catalog file that it shares with `charter test`.
+
+use crate::support::{Home, finish};
+use serde_json::Value;
+use std::{
+    fs,
+    io::{BufRead, BufReader},
+    process::{Child, Command, Stdio},
+};
+
+const CATALOG: &str = "namespace: docs
+permissions:
+  - {key: docs.doc.read, object_types: [doc]}
+  - {key: docs.doc.create, object_types: [folder]}
+  - {key: docs.doc.manage, object_types: [doc]}
+object_types:
+  - {name: doc, read: docs.doc.read, create: docs.doc.create, manage: docs.doc.manage}
+";
+
+struct Running(Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        drop(self.0.kill());
+        drop(self.0.wait());
+    }
+}
+
+#[test]
+fn temporary_installation_prints_one_line_and_leaves_nothing() {
+    let home = Home::new();
+    let catalog = home.file("docs.yaml", CATALOG);
+    let temporary = home.path("tmp");
+    fs::create_dir(&temporary).unwrap();
+    let mut command = home.command_of_this_build();
+    command
+        .args(["serve", "--dev", "--catalog", &catalog])
+        .env("TMPDIR", &temporary)
+        .env("CHARTER_DATA", home.path("real"));
+    let mut server = Running(command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap());
+    let mut lines = BufReader::new(server.0.stdout.take().unwrap()).lines();
+    let ready: Value = serde_json::from_str(&lines.next().unwrap().unwrap()).unwrap();
+    let run = |token: &str, args: &str| {
+        let mut client = home.command_of_this_build();
+        client
+            .env("CHARTER_SERVER", ready["url"].as_str().unwrap())
+            .env("CHARTER_TOKEN", ready[token].as_str().unwrap());
+        finish(client.args(args.split(' ')), "").done()
+    };
+
+    run("token", "user create alice");
+    let shown = run("admin_token", "-o json integration show docs").json();
+    assert_eq!((&shown["usage"]["users"], &ready["folder"]), (&Value::from(1), &Value::from("folder:docs")));
+
+    assert!(Command::new("kill").args(["-TERM", &server.0.id().to_string()]).status().unwrap().success());
+    assert!(server.0.wait().unwrap().success());
+    assert!(lines.next().is_none());
+    assert_eq!(fs::read_dir(&temporary).unwrap().count(), 0);
+    assert!(!home.path("real").exists());
+}
+
+#[test]
+fn temporary_installation_takes_no_real_store() {
+    let home = Home::new();
+    let catalog = home.file("docs.yaml", CATALOG);
+    let mut command = home.command_of_this_build();
+    command.args(["serve", "--dev", "--catalog", &catalog, "--data", "real"]);
+    let refused = finish(&mut command, "");
+    assert!(refused.code == 2 && refused.stderr.contains("`--data`"), "{}", refused.stderr);
+    assert!(!home.path("real").exists());
+}
+
+#[test]
+fn scenario_takes_its_permissions_from_the_catalog_file() {
+    let home = Home::new();
+    home.file("docs.yaml", CATALOG);
+    let scenario = "name: owners read
+users: [alice]
+objects: [{type: doc, name: plan, owner: alice}]
+checks: [{user: alice, permission: docs.doc.read, on: 'doc:plan', expect: allow}]
+";
+    home.file("owners.yaml", scenario);
+    let run = |args: &[&str]| finish(home.command_of_this_build().args(args), "").code;
+    assert_eq!(run(&["test", "--catalog", "docs.yaml", "owners.yaml"]), 0);
+    assert_ne!(run(&["test", "owners.yaml"]), 0);
+}
