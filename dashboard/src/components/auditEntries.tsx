@@ -111,6 +111,12 @@ export function authorOf(entry: AuditEntry): UserRef | undefined {
 
 export function Author({ entry }: { entry: AuditEntry }) {
   const author = authorOf(entry);
+  const { through } = entry.actor;
+  if (author && through)
+    return rich("{user}, through {integration}", {
+      user: <UserLink user={author} />,
+      integration: <span className="name">{through}</span>,
+    });
   return author ? <UserLink user={author} /> : <span className="name">{entry.actor.module ?? "Charter"}</span>;
 }
 

@@ -45,7 +45,11 @@ const itemGroups = (): Item[][] => [
   [
     {
       name: t("Modules"),
-      screens: { "/modules": "core.module.read", "/catalog": "core.permission.read" },
+      screens: {
+        "/modules": "core.module.read",
+        "/integrations": "core.module.read",
+        "/catalog": "core.permission.read",
+      },
     },
     { name: t("Agents"), screens: { "/agents": "core.agent.read" }, presentOnly: true },
     { name: t("Apps"), screens: { "/apps": undefined }, presentOnly: true },
@@ -63,7 +67,7 @@ function Navigation() {
   const link = ({ name, screens, presentOnly }: Item) => {
     const isOpen = ([path, permission]: [string, string | undefined]) =>
       (!permission || caller.canRead(permission)) &&
-      !(isPast && path === "/modules") &&
+      !(isPast && ["/modules", "/integrations"].includes(path)) &&
       (path !== "/apps" || mayReadApps);
     const to = Object.entries(screens).find(isOpen)?.[0];
     if (!to || (isPast && presentOnly)) return [];

@@ -16,6 +16,7 @@ import { Browser, Platform } from "../screens/objects/Browser";
 import { ObjectPage } from "../screens/objects/ObjectPage";
 import { Agents } from "../screens/operations/Agents";
 import { Catalog } from "../screens/operations/Catalog";
+import { Integrations } from "../screens/operations/Integrations";
 import { ModulePage, Modules } from "../screens/operations/Modules";
 import { System } from "../screens/operations/System";
 import { GroupPage, Groups } from "../screens/people/Groups";
@@ -64,6 +65,7 @@ const SCREENS = [
   screen("/requests/:id", <RequestPage />),
   screen("/modules", <Modules />, present("core.module.read")),
   screen("/modules/:name", <ModulePage />, present("core.module.read")),
+  screen("/integrations", <Integrations />, present("core.module.read")),
   screen("/catalog", <Catalog />, { permission: "core.permission.read" }),
   screen("/agents", <Agents />, present("core.agent.read")),
   screen("/apps", <Apps />, present()),

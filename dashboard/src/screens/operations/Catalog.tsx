@@ -1,29 +1,19 @@
 // All permissions by namespace, and catalog files for programs that have no module.
 
-import { useQuery } from "@tanstack/react-query";
 import { put, remove } from "../../api/requests";
-import type { Schema } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { useCatalog } from "../../components/catalog";
-import { FileField } from "../../components/form";
 import { Section, Table } from "../../components/layout";
 import { PermissionKey } from "../../components/names";
 import { Failure, Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
+import { CATALOG_FILE_FIELD, readCatalog, useYaml } from "./catalogFile";
 import { ModulesHeading } from "./Modules";
 import { useModules } from "./status";
 
-/** The server's limit for a request. */
-const FILE_BYTES_MAX = 1024 * 1024;
-
 function ApplyFile() {
-  // The parser is large, and only this screen needs it.
-  const { data: parse, error } = useQuery({
-    queryKey: ["yaml"],
-    queryFn: async () => (await import("./yaml")).parse,
-    staleTime: "static",
-  });
+  const { data: parse, error } = useYaml();
   if (!parse) return error && <Failure error={error} />;
   return (
     <Change
@@ -34,12 +24,9 @@ function ApplyFile() {
       about={t("It replaces the earlier file of its namespace. Permissions that it leaves out become deprecated.")}
       done={t("The catalog is applied.")}
       required={["file"]}
-      fields={
-        <FileField name="file" label={t("YAML or JSON file")} accept=".yaml,.yml,.json" bytesMax={FILE_BYTES_MAX} />
-      }
+      fields={CATALOG_FILE_FIELD}
       request={({ file }) => {
-        const body = parse(file) as Schema<"CatalogDocument"> | null;
-        if (typeof body?.namespace !== "string") throw new Error(t("The file has no “namespace”."));
+        const body = readCatalog(parse, file);
         return put("/catalog/{namespace}", { path: { namespace: body.namespace }, body });
       }}
     />

@@ -36,6 +36,7 @@ export function ModulesHeading({ title, children }: { title: string; children?: 
         label={t("Modules")}
         tabs={[
           !isPast && caller.can("core.module.read") && ["/modules", t("Modules")],
+          !isPast && caller.can("core.module.read") && ["/integrations", t("Integrations")],
           caller.canRead("core.permission.read") && ["/catalog", t("Catalog")],
         ]}
       />

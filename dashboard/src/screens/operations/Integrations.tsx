@@ -1,0 +1,180 @@
+// Integrations: applications with a folder, a namespace and users of their own.
+
+import { useMutation } from "@tanstack/react-query";
+import { send } from "../../api/client";
+import { refresh, useRead } from "../../api/queries";
+import { get, patch, post } from "../../api/requests";
+import type { Schema } from "../../api/types";
+import { Change } from "../../changes/Change";
+import { Field } from "../../components/form";
+import { Facts, Table } from "../../components/layout";
+import { ScopeLink, scopeName } from "../../components/names";
+import { Failure, Loaded } from "../../components/states";
+import { t } from "../../i18n/texts";
+import { useCaller } from "../../shell/caller";
+import { CATALOG_FILE_FIELD, readCatalog, useYaml } from "./catalogFile";
+import { ModulesHeading } from "./Modules";
+
+type Integration = Schema<"Integration">;
+type Kind = keyof Schema<"IntegrationCounts">;
+
+const STATES: Record<Schema<"IntegrationStatus">, string> = {
+  active: t("Active"),
+  suspended: t("Suspended"),
+  removing: t("Being removed"),
+};
+
+const KINDS: [kind: Kind, name: string][] = [
+  ["users", t("Users")],
+  ["groups", t("Groups")],
+  ["roles", t("Roles")],
+  ["objects", t("Objects")],
+  ["grants", t("Grants")],
+];
+
+const ACTS_FOR_FIELD = (
+  <Field
+    name="acts_for"
+    label={t("Also acts for the members of")}
+    hint={t("Slugs of groups, separated by commas. It always acts for its own users.")}
+  />
+);
+
+const slugs = (text = "") => text.split(/[\s,]+/).filter(Boolean);
+
+function Create() {
+  const { data: parse, error } = useYaml();
+  if (!parse) return error && <Failure error={error} />;
+  return (
+    <Change
+      label={t("New integration")}
+      main
+      title={t("New integration")}
+      submit={t("Create")}
+      about={t("It gets the name of its catalog's namespace, and reaches nothing outside its folder.")}
+      done={t("The integration is created.")}
+      required={["file", "folder"]}
+      fields={
+        <>
+          {CATALOG_FILE_FIELD}
+          <Field name="folder" label={t("Id of its folder")} hint={t("If there is no such folder, it is created.")} />
+          {ACTS_FOR_FIELD}
+        </>
+      }
+      request={({ file, folder, acts_for }) => {
+        const catalog = readCatalog(parse, file);
+        return post("/integrations", { body: { name: catalog.namespace, folder, catalog, acts_for: slugs(acts_for) } });
+      }}
+      secret={({ secret }) => ({
+        label: t("Token"),
+        text: secret,
+        about: t("The application sends this token. It gives everything in the folder."),
+      })}
+    />
+  );
+}
+
+function Edit({ integration: { name, acts_for, quota, changed_at } }: { integration: Integration }) {
+  const present = Object.fromEntries(KINDS.map(([kind]) => [kind, String(quota[kind])]));
+  return (
+    <Change
+      label={t("Edit")}
+      of={name}
+      title={t("Edit {name}", { name })}
+      submit={t("Save")}
+      done={t("The integration is changed.")}
+      preview="none"
+      required={KINDS.map(([kind]) => kind)}
+      initial={{ ...present, acts_for: acts_for.map((group) => group.slug).join(", ") }}
+      fields={
+        <>
+          {ACTS_FOR_FIELD}
+          {KINDS.map(([kind, label]) => (
+            <Field key={kind} name={kind} label={t("Quota: {kind}", { kind: label })} type="number" min={0} />
+          ))}
+        </>
+      }
+      request={(values) =>
+        patch("/integrations/{name}", {
+          path: { name },
+          version: changed_at,
+          body: {
+            acts_for: slugs(values.acts_for),
+            quota: Object.fromEntries(KINDS.map(([kind]) => [kind, Number(values[kind])])),
+          },
+        })
+      }
+    />
+  );
+}
+
+const removalStep = ({ name, policy_version }: Integration) =>
+  post("/integrations/{name}/remove", { path: { name }, body: { name, policy_version } });
+
+/** The dialog takes the first step, which stops the application. */
+async function finishRemoval(integration: Integration) {
+  let isRemoved = false;
+  while (!isRemoved) isRemoved = (await send(removalStep(integration))).response.removed;
+}
+
+function Remove({ integration, onBegun }: { integration: Integration; onBegun: () => void }) {
+  const { name, folder, usage } = integration;
+  return (
+    <Change
+      label={t("Remove")}
+      of={name}
+      title={t("Remove {name}", { name })}
+      about={
+        <>
+          {t("This deletes the folder {folder}, the catalog and the service, and all of the following.", {
+            folder: scopeName(folder),
+          })}
+          <Facts facts={KINDS.map(([kind, label]) => [label, usage[kind]])} />
+        </>
+      }
+      done={t("The removal has begun. Keep this page open until it ends.")}
+      preview="none"
+      confirmName={name}
+      request={() => removalStep(integration)}
+      onDone={({ removed }) => {
+        if (!removed) onBegun();
+      }}
+    />
+  );
+}
+
+export function Integrations() {
+  const { administrator } = useCaller();
+  const removal = useMutation({ mutationFn: finishRemoval, onSettled: () => refresh() });
+  const actions = (it: Integration) =>
+    administrator && (
+      <>
+        {it.status !== "removing" && <Edit integration={it} />}
+        {!removal.isPending && <Remove integration={it} onBegun={() => removal.mutate(it)} />}
+      </>
+    );
+  return (
+    <>
+      <ModulesHeading title={t("Integrations")}>{administrator && <Create />}</ModulesHeading>
+      {removal.error && <Failure error={removal.error} />}
+      <Loaded query={useRead(get("/integrations"))}>
+        {({ items }) => (
+          <Table
+            label={t("Integrations")}
+            rows={items}
+            rowKey={(it) => it.name}
+            empty={t("There is no integration. An integration is an application whose users share through Charter.")}
+            columns={[
+              { head: t("Name"), cell: (it) => it.name },
+              { head: t("Status"), cell: (it) => STATES[it.status] },
+              { head: t("Folder"), cell: (it) => <ScopeLink scope={it.folder} /> },
+              { head: t("Users"), cell: (it) => it.usage.users },
+              { head: t("Objects"), cell: (it) => it.usage.objects },
+              { head: t("Actions"), actions: true, cell: actions },
+            ]}
+          />
+        )}
+      </Loaded>
+    </>
+  );
+}
