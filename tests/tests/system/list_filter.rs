@@ -1,5 +1,5 @@
-//! On random worlds, the statements of `docs/integrate/lists-in-sql.md` select exactly the allowed objects: on SQLite,
-//! on PostgreSQL, and there with row-level security.
+//! On random worlds, the manual's statements select exactly the allowed objects: on SQLite, on PostgreSQL, and there
+//! with row-level security.
 
 use charter_events::ObjectId;
 use charter_policy::{FilterQuery, FilterReader, Page, Policy};
@@ -11,15 +11,18 @@ use charter_testkit::{
 use serde_json::json;
 use sqlx::{Connection as _, PgConnection};
 
-const DOCUMENT: &str = include_str!("../../../docs/integrate/lists-in-sql.md");
+const MANUAL: &str = concat!(
+    include_str!("../../../docs/integrate/first-app.md"),
+    include_str!("../../../docs/integrate/lists-in-sql.md"),
+);
 const PAGE_ROWS: usize = 50;
 /// Ids that a careless statement or comparison would confuse or break on.
 const AWKWARD_IDS: [&str; 12] =
     ["NULL", "null", "1", "01", "1.0", "o'brien", "\"", "a\\", "{a,b}", "a", "A", "') OR true --"];
 
-/// Returns the block of the document that is saved under a name.
+/// Returns the block of the manual that is saved under a name.
 fn statements(name: &str) -> &'static str {
-    let (_, rest) = DOCUMENT.split_once(&format!("```sql\n-- {name}\n")).unwrap();
+    let (_, rest) = MANUAL.split_once(&format!("```sql\n-- {name}\n")).unwrap();
     rest.split_once("```").unwrap().0
 }
 

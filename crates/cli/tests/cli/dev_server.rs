@@ -17,7 +17,8 @@ object_types:
   - {name: doc, read: docs.doc.read, create: docs.doc.create, manage: docs.doc.manage}
 ";
 
-struct Running(Child);
+/// A process that is killed when its test ends.
+pub(crate) struct Running(pub(crate) Child);
 
 impl Drop for Running {
     fn drop(&mut self) {

@@ -24,7 +24,7 @@ mod history;
 mod invitations;
 mod kubernetes;
 mod manual;
-mod manual_sql;
+mod manual_first_app;
 mod migrate_store;
 mod offline;
 mod open_files;

@@ -7,26 +7,33 @@ const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
 /// Runs a page on a new installation, in a folder with the page's files. Returns the page.
 fn run_page(name: &str) -> String {
-    run_page_in(&Terminal::new(), name)
+    run_page_in(&after_setup(), name)
 }
 
-/// Does the same in a terminal that was prepared for the page.
+fn after_setup() -> Terminal {
+    let terminal = Terminal::new();
+    let setup = "echo 'correct horse battery staple' | charter setup --username ada --password-stdin";
+    terminal.run(setup, terminal.folder());
+    terminal
+}
+
+pub(crate) fn read_page(name: &str) -> String {
+    fs::read_to_string(Path::new(DOCS).join(name)).unwrap()
+}
+
+/// Runs a page in a terminal that was prepared for it.
 pub(crate) fn run_page_in(terminal: &Terminal, name: &str) -> String {
     charter_test_services::Tool::UTILITIES.require().unwrap();
-    let page = Path::new(DOCS).join(name);
-    let folder = terminal.folder();
-    save_files(&fs::read_to_string(&page).unwrap(), folder);
-    terminal
-        .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
-    let printed = terminal.check(&page, folder);
+    save_files(&read_page(name), terminal.folder());
+    let printed = terminal.check(&Path::new(DOCS).join(name), terminal.folder());
     assert!(printed.contains("\n$ ") && !printed.contains("[exit "), "{printed}");
     printed
 }
 
-/// Saves each YAML, TOML or SQL block whose first line is a comment with the name of a file.
-fn save_files(page: &str, folder: &Path) {
+/// Saves each YAML, TOML, shell or SQL block whose first line is a comment with the name of a file.
+pub(crate) fn save_files(page: &str, folder: &Path) {
     let blocks = page.split("```");
-    let openings = ["yaml\n# ", "toml\n# ", "sql\n-- "];
+    let openings = ["yaml\n# ", "toml\n# ", "sh\n# ", "sql\n-- "];
     let files = blocks.filter_map(|block| openings.iter().find_map(|opening| block.strip_prefix(opening)));
     for block in files {
         let (name, text) = block.split_once('\n').unwrap();
@@ -45,8 +52,8 @@ fn guards_refuse_as_printed() {
 }
 
 #[test]
-fn first_application_works_as_printed() {
-    assert!(run_page("integrate/first-app.md").contains("\"allowed\":true"));
+fn plain_service_asks_as_printed() {
+    assert!(run_page("integrate/plain-service.md").contains("\n\"complete\":true\n"));
 }
 
 #[test]
@@ -95,16 +102,13 @@ fn users_are_imported_as_printed() {
 }
 
 #[test]
-fn data_is_mirrored_as_printed() {
-    assert!(run_page("integrate/mirroring.md").contains("\"outcome\":\"created\""));
-}
-
-#[test]
 fn later_person_gets_what_all_people_have_as_printed() {
     assert!(run_page("administer/all-people.md").contains("\nyes"));
 }
 
 #[test]
 fn integration_shares_for_its_users_as_printed() {
-    assert!(run_page("integrate/integrations.md").contains("alice, through docs"));
+    let terminal = after_setup();
+    save_files(&read_page("integrate/first-app.md"), terminal.folder());
+    assert!(run_page_in(&terminal, "integrate/integrations.md").contains("\nalice, through docs\n"));
 }

@@ -13,12 +13,17 @@ enum Line<'a> {
     Output,
 }
 
+/// Whether a command goes on in the next line: after a backslash, or inside the body of a request.
+fn is_continued(command: &str) -> bool {
+    command.ends_with('\\') || command.rsplit_once("--json '").is_some_and(|(_, body)| !body.contains('\''))
+}
+
 fn lines(text: &str) -> Vec<Line<'_>> {
     let mut inside = false;
     let mut found = Vec::new();
     for line in text.lines() {
         if let Some(Line::Command(command)) = found.last_mut()
-            && command.ends_with('\\')
+            && is_continued(command)
         {
             command.push('\n');
             command.push_str(line);
@@ -71,8 +76,8 @@ impl Terminal {
         self.home.folder.path()
     }
 
-    /// Runs one line, and returns both outputs together as a terminal shows them, then the exit code unless it is 0.
-    pub(crate) fn run(&self, line: &str, folder: &Path) -> String {
+    /// Returns a shell that runs one line.
+    pub(crate) fn shell(&self, line: &str, folder: &Path) -> Command {
         let program = Path::new(env!("CARGO_BIN_EXE_charter"));
         let path = format!("{}:{}", program.parent().unwrap().display(), self.path.display());
         let agents = self.server.banner.lines().find_map(|line| line.trim().strip_prefix("agents:")).unwrap();
@@ -92,7 +97,12 @@ impl Terminal {
             .envs(self.variables.clone())
             .env("CHARTER_SETUP_CODE", self.server.code.as_deref().unwrap())
             .current_dir(folder);
-        let mut ran = finish(&mut shell, "");
+        shell
+    }
+
+    /// Runs one line, and returns both outputs together as a terminal shows them, then the exit code unless it is 0.
+    pub(crate) fn run(&self, line: &str, folder: &Path) -> String {
+        let mut ran = finish(&mut self.shell(line, folder), "");
         // The responses that curl prints don't end their line.
         if !ran.stdout.is_empty() && !ran.stdout.ends_with('\n') {
             ran.stdout.push('\n');
