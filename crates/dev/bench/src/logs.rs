@@ -87,17 +87,13 @@ pub(crate) fn in_each_database(
 
 /// Returns a data folder with a world's log alone. Measurements that change it work on a copy.
 pub(crate) fn data_folder(world: &World<'_>) -> anyhow::Result<PathBuf> {
-    world.once("log", |folder| generate(folder, world.workload().events()))
+    world.once("log", |folder| generate(world, folder))
 }
 
-/// Writes a log into a data folder.
-pub(crate) fn generate(
-    folder: &Path,
-    events: impl Iterator<Item = (EventMeta, Event)>,
-) -> anyhow::Result<()> {
+fn generate(world: &World<'_>, folder: &Path) -> anyhow::Result<()> {
     tokio::runtime::Runtime::new()?.block_on(async {
         let store = SqliteStore::open(folder, charter_store_sqlite::Access::Server).await?;
-        write(store.as_ref(), events).await.context("write the log")?;
+        write(store.as_ref(), world.workload().events()).await.context("write the log")?;
         store.close().await;
         Ok(())
     })

@@ -13,11 +13,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns the bytes of a request, with a JSON body for a `POST`.
 pub(super) fn request(path: &str, token: &str, body: Option<&Value>) -> Vec<u8> {
-    request_with(if body.is_some() { "POST" } else { "GET" }, path, token, body)
-}
-
-/// Returns the bytes of a request with this method.
-pub(super) fn request_with(method: &str, path: &str, token: &str, body: Option<&Value>) -> Vec<u8> {
+    let method = if body.is_some() { "POST" } else { "GET" };
     let body = body.map(Value::to_string).unwrap_or_default();
     let authorization =
         if token.is_empty() { String::new() } else { format!("authorization: Bearer {token}\r\n") };

@@ -1,6 +1,7 @@
 //! Measures a sorted page of documents as an application gets it: the filter from a server, then its own query.
 
 use super::{
+    application::{FOLDER, READ, send_items, start_server},
     client::{Client, request},
     server::Server,
 };
@@ -11,16 +12,14 @@ use crate::{
 };
 use anyhow::{Context, ensure};
 use charter_test_services::Postgres;
-use charter_testkit::{
-    History, ids, to_group, to_user,
-    workload::{RbacW, Size},
-};
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection};
 
 /// The statements are those that the manual prints.
-const MANUAL: &str = include_str!("../../../../../docs/integrate/lists-in-sql.md");
-const READ: &str = "docs.doc.read";
+const MANUAL: &str = concat!(
+    include_str!("../../../../../docs/integrate/first-app.md"),
+    include_str!("../../../../../docs/integrate/lists-in-sql.md"),
+);
 const DOCUMENTS: usize = 100_000;
 const FOLDERS: usize = 2_000;
 const TOP_FOLDERS: usize = 20;
@@ -69,11 +68,13 @@ impl Document {
 /// Measures the first page in each database.
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
     let server = start_server(world)?;
+    send_items(&server, &library(), "created")?;
+    server.wait_for_tables()?;
     let readable = Document::all().filter(|document| document.is_readable()).count();
     report.section("Lists in SQL");
     report.paragraph(&format!(
         "A user may read {readable} of {DOCUMENTS} documents in {FOLDERS} folders. A page is the {PAGE_ROWS} that were \
-         updated last. Each page asks for the filter again, over HTTP."
+         updated last. For each page, an integration asks for the filter again, over HTTP."
     ));
     if world.options.databases.contains(&DatabaseKind::Sqlite) {
         measure_sqlite(report, world, &server)?;
@@ -87,47 +88,39 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     Ok(())
 }
 
-/// Starts a server with the documents, whose service sees all of them.
-fn start_server(world: &World<'_>) -> anyhow::Result<Server> {
-    let mut events: Vec<_> = RbacW::new(Size::Xs, world.options.seed).events().collect();
-    let last = events.last().context("the workload has no events")?.0.clone();
-    events.extend(library().into_events().into_iter().map(|(_, event)| (last.clone(), event)));
-    let server = Server::with_events(world, events.into_iter())?;
-    let role = json!({"slug": "listing", "scope": "global", "permissions": ["core.decision.*"]});
-    server.ask("/api/v1/roles", Some(&role))?;
-    server.ask(
-        "/api/v1/grants",
-        Some(&json!({"subject": "user:application", "role": "listing", "scope": "global"})),
-    )?;
-    server.wait_for_tables()?;
-    Ok(server)
-}
-
-fn library() -> History {
-    let mut history = History::empty()
-        .keys(&[READ, "docs.doc.create", "docs.doc.manage"], &["doc"])
-        .object_type("docs", "doc")
-        .user("reader")
-        .user("author")
-        .group("readers", ["reader"]);
+/// Returns the items that create the users, folders, documents and grants.
+fn library() -> Vec<Value> {
+    let grant = |subject: &str, scope: String| {
+        let grant = json!({"subject": subject, "permissions": [READ], "scope": scope});
+        json!({"grant": grant})
+    };
+    let mut items = vec![
+        json!({"user": {"external_id": "reader"}}),
+        json!({"user": {"external_id": "author"}}),
+        json!({"group": {"slug": "readers"}}),
+        json!({"member": {"group": "readers", "user": "reader"}}),
+    ];
     for number in 0..FOLDERS {
         let name = format!("folder-{number}");
-        let parent = (number >= TOP_FOLDERS).then(|| format!("folder-{}", number % TOP_FOLDERS));
-        history = history.folder(&name, parent.as_deref());
-        if parent.is_none() && number.is_multiple_of(2) {
-            history = history.grant(&name, to_group("readers").keys([READ]).on("folder", &name));
+        let is_top = number < TOP_FOLDERS;
+        let parent =
+            if is_top { FOLDER.to_owned() } else { format!("folder:folder-{}", number % TOP_FOLDERS) };
+        items.push(json!({"object": {"type": "folder", "external_id": name, "parent": parent}}));
+        if is_top && number.is_multiple_of(2) {
+            items.push(grant("group:readers", format!("folder:{name}")));
         }
     }
     for document in Document::all() {
         let id = document.id();
-        history = history.object("doc", &id, Some(&document.folder_id()), Some("author"));
-        if document.is_exception() && document.is_in_readable_folder() {
-            history = history.inherits("doc", &id, false);
-        } else if document.is_exception() {
-            history = history.grant(&id, to_user("reader").keys([READ]).on("doc", &id));
+        let parent = format!("folder:{}", document.folder_id());
+        let inherits = !(document.is_exception() && document.is_in_readable_folder());
+        let object = json!({"type": "doc", "external_id": id, "parent": parent, "owner": "author", "inherits": inherits});
+        items.push(json!({"object": object}));
+        if document.is_exception() && !document.is_in_readable_folder() {
+            items.push(grant("user:reader", format!("doc:{id}")));
         }
     }
-    history
+    items
 }
 
 /// Returns the block of the manual that is saved under a name.
@@ -189,7 +182,7 @@ fn measure_pages(
     database: &str,
     mut query: impl FnMut(&str) -> anyhow::Result<Vec<String>>,
 ) -> anyhow::Result<()> {
-    let question = json!({"user": ids::user("reader"), "permission": READ, "type": "doc"});
+    let question = json!({"user": "reader", "permission": READ, "type": "doc"});
     let question = request("/api/v1/filter", &server.service_token, Some(&question));
     let mut client = Client::connect(server.port())?;
     let expected = first_page();

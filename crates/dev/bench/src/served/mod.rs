@@ -11,6 +11,7 @@ pub(crate) mod mirror;
 pub(crate) mod start;
 pub(crate) mod summaries;
 
+mod application;
 mod client;
 mod process;
 mod server;

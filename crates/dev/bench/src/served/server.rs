@@ -1,4 +1,4 @@
-//! A real `charter serve` on a world's log, with an administrator and a service that may check every user's access.
+//! A real `charter serve` on a world's log, with an administrator and a service.
 
 use super::{
     client::{Client, request},
@@ -9,7 +9,6 @@ use crate::{
     world::{World, copy_folder},
 };
 use anyhow::{Context, ensure};
-use charter_events::{Event, EventMeta};
 use charter_testkit::workload::{OBJECT_TYPE, RbacW};
 use serde_json::Value;
 use std::{
@@ -24,6 +23,12 @@ const TABLES_POLL: Duration = Duration::from_millis(50);
 /// The files of an installation's folder that hold the two tokens.
 const ADMINISTRATOR_TOKEN: &str = "administrator.token";
 const SERVICE_TOKEN: &str = "service.token";
+/// The commands that create a service that may check every user's access.
+const DECIDING_SERVICE: [&str; 3] = [
+    "user create application --kind service",
+    "role create deciding --scope global --permission core.decision.read",
+    "grant allow application --role deciding",
+];
 
 /// A server with its tables built.
 pub(super) struct Server {
@@ -38,19 +43,21 @@ impl Server {
     pub(super) fn start(world: &World<'_>, options: &[&str]) -> anyhow::Result<Self> {
         let with_log = |folder: &Path| {
             copy_folder(&logs::data_folder(world)?, folder)?;
-            install(folder, &[])
+            install(folder, &DECIDING_SERVICE)
         };
         Self::on(world.copy_of(&world.once("installation", with_log)?)?, options)
     }
 
-    /// Starts a server on a log of these events.
-    pub(super) fn with_events(
-        world: &World<'_>,
-        events: impl Iterator<Item = (EventMeta, Event)>,
-    ) -> anyhow::Result<Self> {
+    /// Starts a server on a new installation, whose service is that of the integration `application`.
+    pub(super) fn with_integration(world: &World<'_>, catalog: &Value) -> anyhow::Result<Self> {
         let data = world.private_folder()?;
-        logs::generate(data.path(), events)?;
-        install(data.path(), &[])?;
+        // The first start creates the store.
+        serve(data.path(), &[])?.stop()?;
+        std::fs::write(data.path().join("catalog.json"), catalog.to_string())?;
+        install(
+            data.path(),
+            &["integration create application --folder application --catalog catalog.json"],
+        )?;
         Self::on(data, &[])
     }
 
@@ -59,7 +66,7 @@ impl Server {
         let data = world.private_folder()?;
         // The first start creates the store.
         serve(data.path(), &[])?.stop()?;
-        install(data.path(), &["demo --company"])?;
+        install(data.path(), &[["demo --company"].as_slice(), &DECIDING_SERVICE].concat())?;
         Self::on(data, &[])
     }
 
@@ -120,13 +127,14 @@ fn charter(data: &Path) -> anyhow::Result<Command> {
     Ok(command)
 }
 
-/// Turns a log into an installation, with the commands that an operator would use. `commands` follow the sign-in.
+/// Turns a log into an installation, with the commands that an operator would use. `commands` follow the sign-in, run
+/// in the folder, and create the service `application`.
 fn install(folder: &Path, commands: &[&str]) -> anyhow::Result<()> {
     let password = uuid::Uuid::new_v4().to_string();
     let run = |port: u16, arguments: &str| {
         let mut command = charter(folder)?;
         command.env("CHARTER_PASSWORD", &password).env("CHARTER_SERVER", format!("http://127.0.0.1:{port}"));
-        let output = command.args(arguments.split(' ')).output()?;
+        let output = command.current_dir(folder).args(arguments.split(' ')).output()?;
         let errors = String::from_utf8_lossy(&output.stderr);
         ensure!(output.status.success(), "`charter {arguments}` failed: {errors}");
         Ok(output.stdout)
@@ -138,9 +146,6 @@ fn install(folder: &Path, commands: &[&str]) -> anyhow::Result<()> {
     for command in commands {
         run(port, command)?;
     }
-    run(port, "user create application --kind service")?;
-    run(port, "role create deciding --scope global --permission core.decision.read")?;
-    run(port, "grant allow application --role deciding")?;
     let create_token = |file: &str, user: &str| {
         let created: Value =
             serde_json::from_slice(&run(port, &format!("token create load -o json{user}"))?)?;
