@@ -624,6 +624,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/grant.revoked.v1'
+  group.built_in_created:
+    address: charter.{log}.group.built_in_created
+    title: group.built_in_created
+    description: "A built-in group is used for the first time, by a later event of the same command. Its members are all active people of the installation, or all active users of one integration: now and later, without an event for any."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/group.built_in_created.v1'
   group.created:
     address: charter.{log}.group.created
     title: group.created
@@ -744,6 +756,78 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/installation.created.v1'
+  integration.acted:
+    address: charter.{log}.integration.acted
+    title: integration.acted
+    description: "An integration sent this command for the user who is its actor. This is the first event of the command."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.acted.v1'
+  integration.changed:
+    address: charter.{log}.integration.changed
+    title: integration.changed
+    description: "The settings of an integration changed."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.changed.v1'
+  integration.created:
+    address: charter.{log}.integration.created
+    title: integration.created
+    description: "An integration was created. Earlier events of the same command create what it needs."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.created.v1'
+  integration.removal_started:
+    address: charter.{log}.integration.removal_started
+    title: integration.removal_started
+    description: "The removal of an integration began. It can do nothing any more, and later commands delete what it has."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.removal_started.v1'
+  integration.removed:
+    address: charter.{log}.integration.removed
+    title: integration.removed
+    description: "An integration was removed."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.removed.v1'
+  integration.resource_added:
+    address: charter.{log}.integration.resource_added
+    title: integration.resource_added
+    description: "A user, group or role belongs to an integration. A later event of the same command creates it."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.resource_added.v1'
   module.acted:
     address: charter.{log}.module.acted
     title: module.acted
@@ -1537,6 +1621,14 @@ operations:
       $ref: '#/channels/grant.revoked'
     messages:
       - $ref: '#/channels/grant.revoked/messages/v1'
+  group.built_in_created:
+    action: send
+    summary: Charter publishes each `group.built_in_created`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/group.built_in_created'
+    messages:
+      - $ref: '#/channels/group.built_in_created/messages/v1'
   group.created:
     action: send
     summary: Charter publishes each `group.created`.
@@ -1617,6 +1709,54 @@ operations:
       $ref: '#/channels/installation.created'
     messages:
       - $ref: '#/channels/installation.created/messages/v1'
+  integration.acted:
+    action: send
+    summary: Charter publishes each `integration.acted`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.acted'
+    messages:
+      - $ref: '#/channels/integration.acted/messages/v1'
+  integration.changed:
+    action: send
+    summary: Charter publishes each `integration.changed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.changed'
+    messages:
+      - $ref: '#/channels/integration.changed/messages/v1'
+  integration.created:
+    action: send
+    summary: Charter publishes each `integration.created`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.created'
+    messages:
+      - $ref: '#/channels/integration.created/messages/v1'
+  integration.removal_started:
+    action: send
+    summary: Charter publishes each `integration.removal_started`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.removal_started'
+    messages:
+      - $ref: '#/channels/integration.removal_started/messages/v1'
+  integration.removed:
+    action: send
+    summary: Charter publishes each `integration.removed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.removed'
+    messages:
+      - $ref: '#/channels/integration.removed/messages/v1'
+  integration.resource_added:
+    action: send
+    summary: Charter publishes each `integration.resource_added`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.resource_added'
+    messages:
+      - $ref: '#/channels/integration.resource_added/messages/v1'
   module.acted:
     action: send
     summary: Charter publishes each `module.acted`.
@@ -3763,6 +3903,45 @@ components:
             charter-hash: "957807f3fa4a38f22c389b997cd200a8f5a8de2c1d5bfd66a179af0f2bdd42f2"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"grant.revoked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"grant":"01935f3a-7c00-7000-8040-a11ce0000040"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"957807f3fa4a38f22c389b997cd200a8f5a8de2c1d5bfd66a179af0f2bdd42f2"}
+    group.built_in_created.v1:
+      name: group.built_in_created.v1
+      title: group.built_in_created, version 1
+      summary: "A built-in group is used for the first time, by a later event of the same command. Its members are all active people of the installation, or all active users of one integration: now and later, without an event for any."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.group.built_in_created.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: group.built_in_created
+              schema:
+                const: 1
+              payload:
+                $ref: './group.built_in_created.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.group.built_in_created.v1"
+            charter-hash: "10f430734cee7261776223ffa4ca0b9449bea838a5b7f81e26e86e80ab3441a7"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"group.built_in_created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"group":"00000000-0000-8000-8000-000000000001","name":"All people"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"10f430734cee7261776223ffa4ca0b9449bea838a5b7f81e26e86e80ab3441a7"}
     group.created.v1:
       name: group.created.v1
       title: group.created, version 1
@@ -4153,6 +4332,240 @@ components:
             charter-hash: "8f1e0a02db56d15c7d400a7b627803442236610924d858ef61362b7c4a6675e7"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"installation.created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"name":"Example Games"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"8f1e0a02db56d15c7d400a7b627803442236610924d858ef61362b7c4a6675e7"}
+    integration.acted.v1:
+      name: integration.acted.v1
+      title: integration.acted, version 1
+      summary: "An integration sent this command for the user who is its actor. This is the first event of the command."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.acted.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.acted
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.acted.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.acted.v1"
+            charter-hash: "03f985fd744f533d1388489c494653552e02fe3e307fbfb53b1976f6b4f067da"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.acted","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"03f985fd744f533d1388489c494653552e02fe3e307fbfb53b1976f6b4f067da"}
+    integration.changed.v1:
+      name: integration.changed.v1
+      title: integration.changed, version 1
+      summary: "The settings of an integration changed."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.changed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.changed
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.changed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.changed.v1"
+            charter-hash: "ca7f80f9d787bbcd878604b09bb0ede6e88e8d0f01af8efe45d5e562c7dc3a67"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.changed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","acts_for":["0195a3c0-7e10-7000-8000-0000000057af"],"quota":{"users":1000000,"groups":100000,"roles":1000,"objects":2000000,"grants":5000000}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"ca7f80f9d787bbcd878604b09bb0ede6e88e8d0f01af8efe45d5e562c7dc3a67"}
+    integration.created.v1:
+      name: integration.created.v1
+      title: integration.created, version 1
+      summary: "An integration was created. Earlier events of the same command create what it needs."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.created.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.created
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.created.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.created.v1"
+            charter-hash: "0808192b386ae2359b312377eea4a734822440446edabd5da4889aaaaee68d38"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","name":"docs","folder":"0195a3c0-7e10-7000-8000-00000000f01d","acts_for":[],"quota":{"users":1000000,"groups":100000,"roles":1000,"objects":1000000,"grants":5000000}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"0808192b386ae2359b312377eea4a734822440446edabd5da4889aaaaee68d38"}
+    integration.removal_started.v1:
+      name: integration.removal_started.v1
+      title: integration.removal_started, version 1
+      summary: "The removal of an integration began. It can do nothing any more, and later commands delete what it has."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.removal_started.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.removal_started
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.removal_started.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.removal_started.v1"
+            charter-hash: "012d16f4e26f19c39cf4804b433c4cb218ec2472bab393fc52344e7f09d93a2c"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.removal_started","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"012d16f4e26f19c39cf4804b433c4cb218ec2472bab393fc52344e7f09d93a2c"}
+    integration.removed.v1:
+      name: integration.removed.v1
+      title: integration.removed, version 1
+      summary: "An integration was removed."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.removed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.removed
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.removed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.removed.v1"
+            charter-hash: "f4fa30f754ae5e510b687c9528e1ac9a7bf6a17fd32c09bd457d86c3a6c83739"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.removed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"f4fa30f754ae5e510b687c9528e1ac9a7bf6a17fd32c09bd457d86c3a6c83739"}
+    integration.resource_added.v1:
+      name: integration.resource_added.v1
+      title: integration.resource_added, version 1
+      summary: "A user, group or role belongs to an integration. A later event of the same command creates it."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.resource_added.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.resource_added
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.resource_added.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.resource_added.v1"
+            charter-hash: "cbcc1d2c3762abfa61286797cf852b2ec8a589839279d4988cd2de65f7694275"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.resource_added","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","resource":{"kind":"user","id":"0195a3c0-7e10-7000-8000-0000000a11ce"}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"cbcc1d2c3762abfa61286797cf852b2ec8a589839279d4988cd2de65f7694275"}
     module.acted.v1:
       name: module.acted.v1
       title: module.acted, version 1

@@ -90,8 +90,22 @@ ids! {
     EscalationId,
 }
 
+/// The bits of a UUID that hold its version.
+const VERSION_BITS: u128 = 0xf << 76;
+
 impl GroupId {
     /// The built-in group of all active people. Its id is the same in every installation, and is no UUIDv7, so that no
     /// other group gets it.
     pub const ALL_PEOPLE: Self = Self::from_u128(0x0000_0000_0000_8000_8000_0000_0000_0001);
+
+    /// Returns the built-in group of all active users of the integration with this service. Its id is the service's,
+    /// with the version 8 in place of 7.
+    pub const fn all_users_of(service: UserId) -> Self {
+        Self::from_u128(service.as_uuid().as_u128() ^ VERSION_BITS)
+    }
+
+    /// Reverses [`Self::all_users_of`]. For any other group the result is no user's id.
+    pub const fn service_of_all_users(self) -> UserId {
+        UserId::from_u128(self.as_uuid().as_u128() ^ VERSION_BITS)
+    }
 }

@@ -1,13 +1,16 @@
 //! Built-in groups: their members follow from the accounts, and no event adds or removes one.
 //!
-//! Such a group can be named at any time, and enters the log with its first grant. From then on the fold keeps its
-//! members as those of any group, so that no query has to know the difference.
+//! The installation has one of all its active persons, and each integration one of all its active users. Such a group
+//! can be named at any time, and enters the log with its first use. From then on the fold keeps its members as those of
+//! any group, so that no query has to know the difference.
 
-use crate::Policy;
+use crate::{Integration, Policy};
 use charter_events::{GroupId, UserId, UserKind};
 
 /// How the group of all people is named. No slug begins with `@`.
 const ALL_PEOPLE: &str = "@people";
+/// How an integration names the group of its users. Others name it `@<integration>.users`.
+pub(crate) const OWN_USERS: &str = "@users";
 
 /// A built-in group, which may have no grant yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,30 +24,47 @@ pub struct BuiltInGroup {
     pub name: String,
 }
 
+impl Integration {
+    /// Returns the built-in group of all its active users.
+    pub const fn all_users(&self) -> GroupId {
+        GroupId::all_users_of(self.service)
+    }
+}
+
 impl Policy {
-    /// Returns the built-in group with this id. [`Policy::group`] knows it only from its first grant on.
+    /// Returns the built-in group with this id. [`Policy::group`] knows it only from its first use on.
     pub fn built_in_group(&self, id: GroupId) -> Option<BuiltInGroup> {
-        (id == GroupId::ALL_PEOPLE).then(|| BuiltInGroup {
-            id,
-            reference: ALL_PEOPLE.to_owned(),
-            name: "All people".to_owned(),
-        })
+        if id == GroupId::ALL_PEOPLE {
+            return Some(BuiltInGroup {
+                id,
+                reference: ALL_PEOPLE.to_owned(),
+                name: "All people".to_owned(),
+            });
+        }
+        let integration = &self.integration_of_service(id.service_of_all_users())?.name;
+        // A display name has at most 128 characters.
+        let name = format!("All users of {:.100}", integration.as_str());
+        Some(BuiltInGroup { id, reference: format!("@{integration}.users"), name })
     }
 
-    /// Returns the built-in group with a name such as `@people`.
+    /// Returns the built-in group with a name such as `@people` or `@docs.users`.
     pub(crate) fn built_in_group_named(&self, reference: &str) -> Option<GroupId> {
-        (reference == ALL_PEOPLE).then_some(GroupId::ALL_PEOPLE)
+        if reference == ALL_PEOPLE {
+            return Some(GroupId::ALL_PEOPLE);
+        }
+        let name = reference.strip_prefix('@')?.strip_suffix(".users")?;
+        self.integration(name).map(Integration::all_users)
     }
 
-    /// Whether a built-in group has entered the log.
-    pub fn has_built_in_groups(&self) -> bool {
-        self.group_ix(GroupId::ALL_PEOPLE).is_some()
+    /// Returns the built-in group that a user is in while they are an active person.
+    pub fn built_in_group_open_to(&self, user: UserId) -> GroupId {
+        self.integration_of_user(user).map_or(GroupId::ALL_PEOPLE, Integration::all_users)
     }
 
-    /// Returns the built-in group that a user belongs to, whether or not it has a grant yet.
+    /// Returns the built-in group that a user belongs to, whether or not it has been used yet.
     pub fn built_in_group_for(&self, user: UserId) -> Option<GroupId> {
         let account = self.user(user).filter(|account| account.is_active())?;
-        (account.kind == UserKind::Person).then_some(GroupId::ALL_PEOPLE)
+        (account.kind == UserKind::Person).then(|| self.built_in_group_open_to(user))
     }
 
     /// Returns the groups that a user was added to: all of theirs but the built-in one.

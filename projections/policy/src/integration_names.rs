@@ -1,7 +1,7 @@
 //! The names that an integration chooses. Those of its folders, groups and roles are stored with its own name in front,
 //! so it can't take one that others trust. It writes them without that, and finds nothing that it may not name.
 
-use crate::{Caller, Integration, ObjectView, Policy};
+use crate::{Caller, Integration, ObjectView, Policy, built_in_groups::OWN_USERS};
 use charter_events::{GroupId, ObjectId, RoleId, Subject, names::FOLDER};
 
 impl Integration {
@@ -62,10 +62,14 @@ impl Policy {
     /// Finds a group by its id, or by its slug as the caller writes it. The callers of an integration find its own
     /// groups first, and besides only those that it was given.
     pub fn group_by_name(&self, caller: &Caller, name: &str) -> Option<GroupId> {
-        let by_id = parse_id::<GroupId>(name).filter(|id| self.group(*id).is_some());
+        let exists = |id: &GroupId| self.group(*id).is_some() || self.built_in_group(*id).is_some();
+        let by_id = parse_id::<GroupId>(name).filter(exists);
         let plain = by_id.or_else(|| self.group_by_slug(name));
         let Some(integration) = self.integration_of_caller(caller) else { return plain };
-        let own = self.group_by_slug(&integration.stored_slug(name));
+        let own = match name {
+            OWN_USERS => Some(integration.all_users()),
+            _ => self.group_by_slug(&integration.stored_slug(name)),
+        };
         own.into_iter().chain(plain).find(|id| self.is_known_to(integration, Subject::Group(*id)))
     }
 

@@ -47,7 +47,7 @@ pub(crate) fn record_of_acting(ctx: &Context<'_>) -> Option<Event> {
 
 /// Whether all events of a command come from steps, each of which passes [`decide_confined`].
 const fn has_steps(command: &Command) -> bool {
-    matches!(command, Command::CommandBatch(_) | Command::Undo(_))
+    matches!(command, Command::CommandBatch(_) | Command::ApplyChanges(_) | Command::Undo(_))
 }
 
 fn decide_for(
@@ -61,10 +61,12 @@ fn decide_for(
     })?;
     let renamed = names::with_stored_names(policy, integration, command, ctx.caller)?;
     let mut decided = renamed.as_ref().unwrap_or(command).decide(policy, ctx)?;
+    ctx.guard(Guard::IntegrationCommands, || senders::require_within_quota(integration, command))?;
     let added =
         |resource| Event::from(IntegrationResourceAdded { integration: integration.service, resource });
     let created: Vec<Event> = decided.events.iter().filter_map(created_resource).map(added).collect();
-    decided.events.extend(created);
+    // These come first, so that no state has a user of an integration among the people of the installation.
+    decided.events.splice(0..0, created);
     Ok(decided)
 }
 

@@ -3,10 +3,9 @@
 //!
 //! Refusals: `integration_boundary`; `not_found`; `foreign_namespace`; `reserved_name`; `quota_exceeded`.
 
-use crate::{ApplyCatalog, Code, Command, CreateObject, CreateRole, IssueGrant, Refusal, RegisterUser};
+use crate::{ApplyCatalog, Code, Command, CreateRole, IssueGrant, Refusal, RegisterUser};
 use charter_events::{
-    Content, GroupId, IntegrationCounts, ObjectId, ObjectType, RoleId, RoleScope, Scope, Subject, UserId,
-    UserKind,
+    Content, GroupId, ObjectId, ObjectType, RoleId, RoleScope, Scope, Subject, UserId, UserKind,
     names::{ACL_SET, APP},
 };
 use charter_policy::{Caller, FOLDER_PERMISSIONS, Integration, Policy};
@@ -28,6 +27,40 @@ pub(super) fn require_may_send(
     result.unwrap_or_else(|| Err(refusal(format!("an integration can't send `{}`", command.name()))))
 }
 
+/// Judges a command that was accepted otherwise. So an integration at its quota still learns that something exists,
+/// and can state it as a goal.
+pub(super) fn require_within_quota(integration: &Integration, command: &Command) -> Result<(), Refusal> {
+    let Integration { quota, usage, .. } = integration;
+    let require_room = |what: &str, present: u64, maximum: u64| {
+        if present < maximum {
+            return Ok(());
+        }
+        let detail =
+            format!("this integration may have {maximum} {what}: ask an administrator to raise its quota");
+        Err(Refusal::new(Code::QuotaExceeded, detail))
+    };
+    match command {
+        Command::RegisterUser(_) => require_room("users", usage.users, quota.users),
+        Command::CreateGroup(_) => require_room("groups", usage.groups, quota.groups),
+        Command::CreateRole(_) => require_room("roles", usage.roles, quota.roles),
+        Command::CreateObject(_) => require_room("objects", usage.objects, quota.objects),
+        Command::IssueGrant(_) => require_room("grants", usage.grants, quota.grants),
+        _ => Ok(()),
+    }
+}
+
+fn require_plain_person(register: &RegisterUser) -> Result<(), Refusal> {
+    let RegisterUser { kind, profile, has_password, .. } = register;
+    if *kind != UserKind::Person
+        || *has_password
+        || profile.identity.is_some()
+        || profile.login_name.is_some()
+    {
+        return Err(refusal("an integration's users are persons without a password, login name or identity"));
+    }
+    Ok(())
+}
+
 fn refusal(detail: impl Into<String>) -> Refusal {
     Refusal::new(Code::IntegrationBoundary, detail)
 }
@@ -45,7 +78,7 @@ impl Sender<'_> {
     /// Checks a command on objects or grants; `None` for any other.
     fn sharing(&self, command: &Command) -> Option<Result<(), Refusal>> {
         Some(match command {
-            Command::CreateObject(it) => self.create_object(it),
+            Command::CreateObject(it) => self.parent(it.parent),
             Command::RenameObject(it) => self.below_folder(it.object),
             Command::DeleteObject(it) => self.below_folder(it.object),
             Command::SetInheritance(it) => self.below_folder(it.object),
@@ -70,12 +103,12 @@ impl Sender<'_> {
                 self.own_role(it.role).and(self.grantable("add", it.add.iter().map(|item| item.as_str())))
             }
             Command::DeleteRole(it) => self.own_role(it.role),
-            Command::CreateGroup(_) => self.within_quota("groups", |counts| counts.groups),
+            Command::CreateGroup(_) => Ok(()),
             Command::RenameGroup(it) => self.own_group(it.group),
             Command::DeleteGroup(it) => self.own_group(it.group),
             Command::AddMember(it) => self.own_group(it.group).and(self.known_user("user", it.user)),
             Command::RemoveMember(it) => self.own_group(it.group),
-            Command::RegisterUser(it) => self.register_user(it),
+            Command::RegisterUser(it) => require_plain_person(it),
             Command::EditUser(it) => self.own_user(it.user),
             Command::SuspendUser(it) => self.own_user(it.user),
             Command::ReactivateUser(it) => self.own_user(it.user),
@@ -84,11 +117,6 @@ impl Sender<'_> {
             Command::RenewToken(_) => Ok(()),
             _ => return None,
         })
-    }
-
-    fn create_object(&self, create: &CreateObject) -> Result<(), Refusal> {
-        self.parent(create.parent)?;
-        self.within_quota("objects", |counts| counts.objects)
     }
 
     fn issue_grant(&self, issue: &IssueGrant) -> Result<(), Refusal> {
@@ -106,7 +134,7 @@ impl Sender<'_> {
                 self.grantable("role", content.iter().map(|item| item.as_str()))?;
             }
         }
-        self.within_quota("grants", |counts| counts.grants)
+        Ok(())
     }
 
     /// A permission that applies to a type of another namespace would keep that one from being removed.
@@ -143,22 +171,7 @@ impl Sender<'_> {
             let detail = "an integration's roles are granted on objects: their scope must be `object`";
             return Err(Refusal::for_field(Code::IntegrationBoundary, "scope", detail));
         }
-        self.grantable("permissions", create.permissions.iter().map(|item| item.as_str()))?;
-        self.within_quota("roles", |counts| counts.roles)
-    }
-
-    fn register_user(&self, register: &RegisterUser) -> Result<(), Refusal> {
-        let RegisterUser { kind, profile, has_password, .. } = register;
-        if *kind != UserKind::Person
-            || *has_password
-            || profile.identity.is_some()
-            || profile.login_name.is_some()
-        {
-            return Err(refusal(
-                "an integration's users are persons without a password, login name or identity",
-            ));
-        }
-        self.within_quota("users", |counts| counts.users)
+        self.grantable("permissions", create.permissions.iter().map(|item| item.as_str()))
     }
 
     fn contains(&self, scope: Scope) -> bool {
@@ -215,15 +228,5 @@ impl Sender<'_> {
 
     fn is_this(&self, other: Option<&Integration>) -> bool {
         other.is_some_and(|it| it.service == self.integration.service)
-    }
-
-    fn within_quota(&self, what: &str, count: fn(&IntegrationCounts) -> u64) -> Result<(), Refusal> {
-        let maximum = count(&self.integration.quota);
-        if count(&self.integration.usage) < maximum {
-            return Ok(());
-        }
-        let detail =
-            format!("this integration may have {maximum} {what}: ask an administrator to raise its quota");
-        Err(Refusal::new(Code::QuotaExceeded, detail))
     }
 }

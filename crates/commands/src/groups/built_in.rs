@@ -5,7 +5,7 @@ use crate::{
     Context, Guard,
     authorize::core_key,
     core_catalog::parse_constant,
-    delegation::require_held,
+    delegation::not_held_refusal,
     refusal::{Code, Refusal},
 };
 use charter_events::{Effect, Event, GrantIssued, GroupBuiltInCreated, GroupId, Reach, Scope, Subject};
@@ -35,8 +35,8 @@ pub(crate) fn require_not_built_in(
     }
 }
 
-/// Checks a grant to a built-in group, beyond what every grant needs. Returns the event that has to precede the
-/// group's first grant, at which followers of earlier builds stop.
+/// Checks a grant to a built-in group, beyond what every grant needs. Returns the event of its first use, if this is
+/// that.
 pub(crate) fn prepare_grant(
     policy: &Policy,
     ctx: &Context<'_>,
@@ -52,17 +52,37 @@ pub(crate) fn prepare_grant(
         }
         Ok(())
     })?;
-    ctx.guard(Guard::ShareWithAllPeople, || {
-        let required = [core_key(SHARE_WITH_ALL)?.into()];
-        let duration = RequiredDuration::Until(grant.expires_at);
-        require_held(policy, ctx, &required, Scope::Global, Reach::ALL, duration).map_err(|refusal| {
-            let detail = format!("to share with all people you need `{SHARE_WITH_ALL}` platform-wide");
-            Refusal { field: Some("subject".to_owned()), ..refusal.describe_not_held(detail) }
-        })
-    })?;
-    if policy.group(group.id).is_some() {
-        return Ok(None);
+    if group.id == GroupId::ALL_PEOPLE {
+        ctx.guard(Guard::ShareWithAllPeople, || require_may_share_with_all(policy, ctx, grant))?;
     }
+    first_use(policy, group.id)
+}
+
+/// This asks the policy itself: in the other guards, an integration's folder stands for the platform.
+fn require_may_share_with_all(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    grant: &GrantIssued,
+) -> Result<(), Refusal> {
+    let required = [core_key(SHARE_WITH_ALL)?.into()];
+    let duration = RequiredDuration::Until(grant.expires_at);
+    policy.require_held(ctx.caller, &required, Scope::Global, Reach::ALL, duration, ctx.now).map_err(
+        |missing| {
+            let detail = format!("to share with all people you need `{SHARE_WITH_ALL}` platform-wide");
+            Refusal {
+                field: Some("subject".to_owned()),
+                ..not_held_refusal(&missing).describe_not_held(detail)
+            }
+        },
+    )
+}
+
+/// Returns the event that has to precede the first use of a built-in group, at which followers of earlier builds stop.
+/// `None` for one that is in the log, and for any other group.
+pub(crate) fn first_use(policy: &Policy, id: GroupId) -> Result<Option<Event>, Refusal> {
+    let Some(group) = policy.built_in_group(id).filter(|_| policy.group(id).is_none()) else {
+        return Ok(None);
+    };
     Ok(Some(GroupBuiltInCreated { group: group.id, name: parse_constant(&group.name)? }.into()))
 }
 

@@ -3,7 +3,7 @@
 //! Refusals: `not_held` or `outlives_holder` unless the caller is a permanent administrator; `not_found`; `stale`;
 //! `integration_boundary` for a group of an integration; `limit_exceeded`.
 
-use super::{find_integration, require_permanent_administrator, valid_groups};
+use super::{find_integration, first_uses, require_permanent_administrator, valid_groups};
 use crate::{CommandEvents, Context, Refusal, authorize::require_unchanged, command::Decide};
 use charter_events::{GroupId, IntegrationChanged, IntegrationCounts, Namespace};
 use charter_policy::Policy;
@@ -32,6 +32,8 @@ impl Decide for ChangeIntegration {
         if acts_for == integration.acts_for && quota == integration.quota {
             return Ok(CommandEvents::unchanged());
         }
-        Ok(CommandEvents::single(IntegrationChanged { integration: integration.service, acts_for, quota }))
+        let mut events = first_uses(policy, &acts_for)?;
+        events.push(IntegrationChanged { integration: integration.service, acts_for, quota }.into());
+        Ok(CommandEvents::new(events))
     }
 }

@@ -4,7 +4,7 @@
 //! a token; `reserved_name`; `name_taken`; `in_use` for the namespace of a module; `integration_boundary` for a folder
 //! that overlaps another integration's, or holds objects of other types; `limit_exceeded`; those of a catalog.
 
-use super::{INTEGRATIONS_MAX, require_permanent_administrator, valid_groups};
+use super::{INTEGRATIONS_MAX, first_uses, require_permanent_administrator, valid_groups};
 use crate::{
     ApplyCatalog, Code, CommandEvents, Context, Guard, IssueToken, Refusal, RegisterUser, command::Decide,
     confinement::require_content_fits, core_catalog::parse_constant, last_administrator::apply_events,
@@ -67,6 +67,7 @@ impl Decide for CreateIntegration {
                 folder
             }
         };
+        events.extend(first_uses(policy, &acts_for)?);
         let name = self.catalog.namespace.clone();
         events.push(Event::from(IntegrationCreated {
             integration: service,

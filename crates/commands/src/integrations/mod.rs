@@ -8,8 +8,8 @@ pub use change::ChangeIntegration;
 pub use create::CreateIntegration;
 pub use remove::RemoveIntegration;
 
-use crate::{Code, Context, Guard, Refusal, delegation::require_administrator};
-use charter_events::{GroupId, IntegrationCounts, Namespace};
+use crate::{Code, Context, Guard, Refusal, delegation::require_administrator, groups::built_in::first_use};
+use charter_events::{Event, GroupId, IntegrationCounts, Namespace};
 use charter_policy::{Integration, Policy, RequiredDuration};
 
 /// The largest number of integrations.
@@ -42,11 +42,11 @@ fn valid_groups(policy: &Policy, groups: &[GroupId]) -> Result<Vec<GroupId>, Ref
         return Err(Refusal::limit("acts_for", "groups that an integration acts for", ACTS_FOR_GROUPS_MAX));
     }
     for id in groups {
-        let group = policy
-            .group(*id)
-            .ok_or_else(|| Refusal::for_field(Code::NotFound, "acts_for", "no such group"))?;
+        if policy.group(*id).is_none() && policy.built_in_group(*id).is_none() {
+            return Err(Refusal::for_field(Code::NotFound, "acts_for", "no such group"));
+        }
         if let Some(owner) = policy.integration_of_group(*id) {
-            let detail = format!("the group `{}` belongs to the integration `{}`", group.slug, owner.name);
+            let detail = format!("one of these groups belongs to the integration `{}`", owner.name);
             return Err(Refusal::for_field(Code::IntegrationBoundary, "acts_for", detail));
         }
     }
@@ -54,4 +54,9 @@ fn valid_groups(policy: &Policy, groups: &[GroupId]) -> Result<Vec<GroupId>, Ref
     groups.sort();
     groups.dedup();
     Ok(groups)
+}
+
+/// Returns the events that bring the built-in ones among these groups into the log, which gives them their members.
+fn first_uses(policy: &Policy, groups: &[GroupId]) -> Result<Vec<Event>, Refusal> {
+    groups.iter().filter_map(|group| first_use(policy, *group).transpose()).collect()
 }

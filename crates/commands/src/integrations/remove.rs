@@ -13,8 +13,8 @@ use crate::{
     last_administrator::apply_events,
 };
 use charter_events::{
-    CredentialTokenRevoked, EndedBy, Event, GrantEnded, IntegrationRemovalStarted, IntegrationRemoved,
-    Namespace, ObjectDeleted, ObjectId, Offset, Scope, UserDeletionScheduled, UserId,
+    CredentialTokenRevoked, EndedBy, Event, GrantEnded, GroupDeleted, IntegrationRemovalStarted,
+    IntegrationRemoved, Namespace, ObjectDeleted, ObjectId, Offset, Scope, UserDeletionScheduled, UserId,
 };
 use charter_policy::{Integration, Policy};
 
@@ -125,6 +125,9 @@ fn erasure(policy: &Policy, user: UserId, ctx: &Context<'_>) -> Option<Event> {
 fn last_step(policy: &Policy, integration: &Integration, ctx: &Context<'_>) -> Result<Vec<Event>, Refusal> {
     require_namespace_unused(policy, integration)?;
     let mut events: Vec<Event> = deletion(policy, integration.folder).collect();
+    // Its users have left it with their deletion.
+    let all_users = policy.group(integration.all_users());
+    events.extend(all_users.map(|group| Event::from(GroupDeleted { group: group.id })));
     // The grants on the folder have ended by now, and must not be changed again with the catalog.
     let mut staged = policy.clone();
     apply_events(&mut staged, &events, ctx)?;

@@ -78,8 +78,8 @@ payload! {
 }
 
 payload! {
-    /// A built-in group got its first grant, which follows in the same command. Its members are all active people, now
-    /// and later, without an event for any of them.
+    /// A built-in group is used for the first time, by a later event of the same command. Its members are all active
+    /// people of the installation, or all active users of one integration: now and later, without an event for any.
     GroupBuiltInCreated {
         /// The id.
         group: GroupId,

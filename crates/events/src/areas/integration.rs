@@ -63,7 +63,7 @@ payload! {
 }
 
 payload! {
-    /// A user, group or role that the same command created belongs to an integration.
+    /// A user, group or role belongs to an integration. A later event of the same command creates it.
     IntegrationResourceAdded {
         /// The integration's service.
         integration: UserId,

@@ -28,26 +28,20 @@ impl Rows<'_> {
     /// Moves the user of an event into or out of a built-in group.
     pub(super) fn update_built_in_membership(&mut self, event: UserEvent<'_>) -> ApplyResult {
         let before = self.before;
-        if !before.has_built_in_groups() {
+        let user = user_of(event);
+        let group = before.built_in_group_open_to(user);
+        if before.group(group).is_none() {
             return Ok(());
         }
         let mut after = before.clone();
         after
             .apply(&self.recorded.stored.meta(), self.recorded.event)
             .map_err(|fault| ApplyError { why: fault.to_string() })?;
-        let user = user_of(event);
-        let left = before.built_in_group_for(user).filter(|group| before.group(*group).is_some());
-        let joined = after.built_in_group_for(user).filter(|group| before.group(*group).is_some());
-        if left == joined {
-            return Ok(());
+        match (before.is_member(group, user), after.is_member(group, user)) {
+            (true, false) => self.member_removed(&GroupMemberRemoved { group, user }),
+            (false, true) => self.member_added(&GroupMemberAdded { group, user }),
+            (true, true) | (false, false) => Ok(()),
         }
-        if let Some(group) = left {
-            self.member_removed(&GroupMemberRemoved { group, user })?;
-        }
-        if let Some(group) = joined {
-            self.member_added(&GroupMemberAdded { group, user })?;
-        }
-        Ok(())
     }
 }
 

@@ -290,7 +290,9 @@ impl World {
     }
 
     pub(super) fn addressed_to_group_of(&self, grant: &Grant, user: UserId) -> bool {
-        if grant.subject == Subject::Group(charter_events::GroupId::ALL_PEOPLE) {
+        let of_integration = self.users_of_integrations.iter().find(|(known, _)| *known == user);
+        let built_in = of_integration.map_or(charter_events::GroupId::ALL_PEOPLE, |(_, group)| *group);
+        if grant.subject == Subject::Group(built_in) {
             return self.users.iter().any(|known| known.id == user && known.is_person);
         }
         self.groups

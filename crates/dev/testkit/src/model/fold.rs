@@ -2,8 +2,8 @@
 
 use super::{Grant, Group, Mutation, Object, Role, User, World};
 use charter_events::{
-    Content, Effect, Event, GrantIssued, Pattern, PermissionKey, PermissionsRemoved, RoleCreated,
-    RolePermissionsChanged, UserId, UserKind,
+    Content, Effect, Event, GrantIssued, GroupId, IntegrationResource, Pattern, PermissionKey,
+    PermissionsRemoved, RoleCreated, RolePermissionsChanged, UserId, UserKind,
 };
 
 impl World {
@@ -32,6 +32,15 @@ impl World {
             Event::GrantRevoked(e) => self.grants.retain(|grant| grant.id != e.grant),
             Event::GrantEnded(e) => self.grants.retain(|grant| grant.id != e.grant),
             Event::GrantKeysRemoved(e) => self.strip_grant(e.grant, &e.keys),
+            Event::IntegrationResourceAdded(e) => {
+                if let IntegrationResource::User(user) = e.resource {
+                    self.users_of_integrations.push((user, GroupId::all_users_of(e.integration)));
+                }
+            }
+            Event::IntegrationRemoved(e) => {
+                self.users_of_integrations
+                    .retain(|(_, group)| *group != GroupId::all_users_of(e.integration));
+            }
             _ => self.apply_to_objects_and_users(event),
         }
     }

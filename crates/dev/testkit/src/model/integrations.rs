@@ -45,15 +45,21 @@ impl Integration {
 
     /// Whether a user or group is one of its own.
     pub fn owns(&self, subject: Subject) -> bool {
-        self.resources.contains(&match subject {
-            Subject::User(user) => IntegrationResource::User(user),
-            Subject::Group(group) => IntegrationResource::Group(group),
-        })
+        match subject {
+            Subject::User(user) => self.resources.contains(&IntegrationResource::User(user)),
+            Subject::Group(group) => {
+                group == GroupId::all_users_of(self.service)
+                    || self.resources.contains(&IntegrationResource::Group(group))
+            }
+        }
     }
 
     /// Whether it may act for a user.
     pub fn may_act_for(&self, world: &World, user: UserId) -> bool {
+        let is_among_people = world.users.iter().any(|known| known.id == user && known.is_person)
+            && world.users_of_integrations.iter().all(|(known, _)| *known != user);
         self.owns(Subject::User(user))
+            || (is_among_people && self.acts_for.contains(&GroupId::ALL_PEOPLE))
             || world
                 .groups
                 .iter()

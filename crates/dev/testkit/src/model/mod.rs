@@ -103,6 +103,8 @@ pub struct World {
     pub users: Vec<User>,
     /// All groups but the built-in ones.
     pub groups: Vec<Group>,
+    /// The users of integrations, each with the built-in group that they are in instead of that of all people.
+    pub users_of_integrations: Vec<(UserId, GroupId)>,
     /// All roles.
     pub roles: Vec<Role>,
     /// All objects.

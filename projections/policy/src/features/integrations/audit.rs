@@ -70,7 +70,7 @@ fn name(before: &Policy, event: IntegrationEvent<'_>) -> String {
 /// Names each group by its slug, or by its id if it was deleted.
 fn groups(before: &Policy, ids: &[GroupId]) -> Vec<String> {
     let name =
-        |id: &GroupId| before.group(*id).map_or_else(|| id.to_string(), |group| group.slug.to_string());
+        |id: &GroupId| before.group(*id).map_or_else(|| id.to_string(), |group| group.reference.to_owned());
     ids.iter().map(name).collect()
 }
 

@@ -101,9 +101,10 @@ impl Policy {
         self.integration_of_service(*self.features.integrations.users.get(&user)?)
     }
 
-    /// Returns the integration that a group belongs to.
+    /// Returns the integration that a group belongs to: one that it created, or the built-in one of its users.
     pub fn integration_of_group(&self, group: GroupId) -> Option<&Integration> {
-        self.integration_of_service(*self.features.integrations.groups.get(&group)?)
+        let creator = self.features.integrations.groups.get(&group).copied();
+        self.integration_of_service(creator.unwrap_or(group.service_of_all_users()))
     }
 
     /// Returns the integration that a user or group belongs to.
@@ -148,7 +149,7 @@ impl Policy {
         belonging_to(&self.features.integrations.users, service)
     }
 
-    /// Returns the groups of an integration, in the order of their ids.
+    /// Returns the groups that an integration created, in the order of their ids.
     pub fn groups_of_integration(&self, service: UserId) -> impl Iterator<Item = GroupId> {
         belonging_to(&self.features.integrations.groups, service)
     }
