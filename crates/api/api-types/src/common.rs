@@ -28,7 +28,8 @@ pub struct ProblemBody {
     pub title: String,
     /// The HTTP status code.
     pub status: u16,
-    /// The error code. It is stable, so programs can rely on it.
+    /// The error code. It is stable, so programs can rely on it. The API document lists the codes as `ProblemCode`. Later
+    /// versions and modules add others: treat one that you don't know by its status.
     pub code: String,
     /// What went wrong, as text for people. It may change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -69,6 +70,9 @@ pub struct UserRef {
     /// The display name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
+    /// The user's key in an application. Present only for the integration that the user belongs to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_id: Option<String>,
 }
 
 /// A group, with its names.

@@ -137,7 +137,7 @@ fn allowed_resources(
     search_page: &SearchPage,
 ) -> Result<SearchResults<FoundEntity>, Problem> {
     let ResourceSearch { subject, action, resource, .. } = search;
-    let question_subject = views::question_subject(request, Some(&subject.id), Scope::Global)?;
+    let question_subject = views::question_subject(request, Some(&subject.id), request.widest_scope())?;
     let key = names::permission(&request.policy, &resource.kind, &action.name);
     let key =
         key.filter(|_| names::is_user(&request.app.config, &subject.kind)).ok_or_else(Problem::not_found)?;

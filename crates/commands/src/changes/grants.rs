@@ -10,7 +10,7 @@ use crate::{
     refusal::{Code, Refusal},
 };
 use charter_events::{Content, GrantId, Scope, Subject};
-use charter_policy::{GrantView, RequiredDuration};
+use charter_policy::{Caller, GrantView, RequiredDuration};
 use uuid::Uuid;
 
 /// How the grants that exist differ from a goal.
@@ -61,7 +61,14 @@ impl StagedChanges<'_, '_> {
             self.require_may_know_missing(&name.object_type, "scope")?;
             return Ok(ItemResult::gone(false));
         }
-        let issue = self.to_command(goal);
+        let mut issue = self.to_command(goal);
+        // A group that an integration was given may have been taken from it since, and still have the grant.
+        if let SubjectName::Group(name) = &goal.subject
+            && self.policy().group_by_name(self.ctx.caller, name).is_none()
+            && let Some(group) = self.policy().group_by_name(&Caller::System, name)
+        {
+            issue.subject = Subject::Group(group);
+        }
         require_manage_over(self.policy(), self.ctx, issue.scope, goal.reach, RequiredDuration::Now)?;
         let alike: Vec<GrantId> = self.grants_like(&issue).iter().map(|grant| grant.id).collect();
         let existed = !alike.is_empty();

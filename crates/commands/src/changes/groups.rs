@@ -18,7 +18,7 @@ impl StagedChanges<'_, '_> {
         slug: &Slug,
         name: Option<&DisplayName>,
     ) -> Result<ItemResult, Refusal> {
-        let group = self.group_id(slug.as_str());
+        let group = self.own_group_id(slug);
         let exists = self.policy().group(group).is_some();
         let new_name = name.cloned().map_or_else(|| parse_constant(slug.as_str()), Ok)?;
         match self.send(CreateGroup { slug: slug.clone(), name: new_name }) {
@@ -36,7 +36,7 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn remove_group(&mut self, slug: &Slug) -> Result<ItemResult, Refusal> {
-        let group = self.group_id(slug.as_str());
+        let group = self.own_group_id(slug);
         let exists = self.policy().group(group).is_some();
         self.count_checked_grants(self.policy().grant_count_of(Subject::Group(group)))?;
         match self.send(DeleteGroup { group }) {

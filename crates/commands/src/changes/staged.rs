@@ -7,7 +7,7 @@ use crate::{
     batch::StagedPolicy,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, GroupId, ObjectId, ObjectType, Scope};
+use charter_events::{Event, GroupId, ObjectId, ObjectType, Scope, Slug};
 use charter_policy::{ObjectView, Policy};
 use uuid::Uuid;
 
@@ -54,13 +54,10 @@ impl<'a, 'c> StagedChanges<'a, 'c> {
         Ok(())
     }
 
-    /// Finds an object, whether or not the caller may see it. Its own id comes first.
+    /// Finds an object by the caller's name for it, whether or not they may see it. Its own id comes first.
     pub(super) fn find_object(&self, name: &ObjectName) -> Option<ObjectView<'_>> {
         let policy = self.policy();
-        let key = name.key.as_str();
-        let by_id = hyphenated_id(key).and_then(|id| policy.object(ObjectId::new(id)));
-        let by_key = || policy.object(policy.object_by_external_id(name.object_type.as_str(), key)?);
-        by_id.filter(|object| *object.object_type == name.object_type).or_else(by_key)
+        policy.object(policy.object_by_key(self.ctx.caller, name.object_type.as_str(), name.key.as_str())?)
     }
 
     /// Returns the id of an object. For a missing one it is an id that commands report as a hidden one is.
@@ -70,8 +67,15 @@ impl<'a, 'c> StagedChanges<'a, 'c> {
 
     /// Returns the id of a group, as [`Self::object_id`] does.
     pub(super) fn group_id(&self, name: &str) -> GroupId {
-        let by_id = hyphenated_id(name).map(GroupId::new);
-        by_id.or_else(|| self.policy().group_by_slug(name)).unwrap_or(GroupId::UNKNOWN)
+        self.policy().group_by_name(self.ctx.caller, name).unwrap_or(GroupId::UNKNOWN)
+    }
+
+    /// Returns the id of the group that the caller would create with this slug. An integration can name others too.
+    pub(super) fn own_group_id(&self, slug: &Slug) -> GroupId {
+        match self.policy().integration_of_caller(self.ctx.caller) {
+            Some(integration) => self.group_id(&integration.stored_slug(slug.as_str())),
+            None => self.group_id(slug.as_str()),
+        }
     }
 
     /// Requires that the caller may learn that no object has a key. Those who choose the keys of a type learn that
@@ -85,14 +89,10 @@ impl<'a, 'c> StagedChanges<'a, 'c> {
             let detail = format!("the catalog has no object type `{object_type}`");
             Refusal::for_field(Code::UnknownObjectType, field, detail)
         })?;
-        if has_permission(self.policy(), self.ctx, &known.definition.create, Scope::Global) {
-            return Ok(());
-        }
-        Err(Refusal::not_found(field))
+        let chooses_keys = match self.policy().integration_of_caller(self.ctx.caller) {
+            Some(integration) => object_type.is_folder() || *known.namespace == integration.name,
+            None => has_permission(self.policy(), self.ctx, &known.definition.create, Scope::Global),
+        };
+        if chooses_keys { Ok(()) } else { Err(Refusal::not_found(field)) }
     }
-}
-
-/// 32 hexadecimal digits without hyphens are no id: they may be an external id.
-fn hyphenated_id(text: &str) -> Option<Uuid> {
-    Uuid::try_parse(text).ok().filter(|_| text.len() == 36)
 }

@@ -133,8 +133,23 @@ impl Accounts {
             .flatten()
     }
 
+    /// Finds a user by external id only, in the caller's own space of names.
+    pub fn user_by_external_id_for(
+        &self,
+        policy: &Policy,
+        caller: &Caller,
+        external_id: &str,
+    ) -> Option<UserId> {
+        let Some(integration) = policy.integration_of_caller(caller) else {
+            return self.user_by_external_id(policy, external_id);
+        };
+        let tag = self.tag_for(integration, external_id);
+        let id = policy.user_by_tag(&tag)?;
+        (policy.user(id)?.profile?.external_id == Some(tag)).then_some(id)
+    }
+
     /// Finds a user by id, username or external id in the caller's own space of names only.
-    pub fn user_in_space(&self, policy: &Policy, caller: &Caller, name: &str) -> Option<UserId> {
+    fn user_in_space(&self, policy: &Policy, caller: &Caller, name: &str) -> Option<UserId> {
         let Some(integration) = policy.integration_of_caller(caller) else {
             return self.resolve_user(policy, name);
         };

@@ -9,7 +9,7 @@ use crate::{
 use charter_commands::{RegisterUser, changes::UserGoal};
 use charter_engine::Precondition;
 use charter_events::{DisplayName, ExternalId, Profile, Slug, UserId, UserKind};
-use charter_policy::Policy;
+use charter_policy::{Caller, Policy};
 use charter_store::SecretWrite;
 
 /// A user as they should be. A name that is `None` stays as it is.
@@ -32,14 +32,19 @@ pub struct PlannedUser {
 }
 
 impl Accounts {
-    /// Returns the item that makes a user as wanted. Nothing is written.
+    /// Returns the item that makes a user in the caller's space of names as wanted. Nothing is written.
     ///
     /// # Errors
     /// [`IdentityError`], for a name that is not valid or a profile that can't be read.
-    pub async fn plan_user(&self, policy: &Policy, wanted: WantedUser) -> Result<PlannedUser, IdentityError> {
-        let found = self.user_by_external_id(policy, wanted.external_id.as_str());
+    pub async fn plan_user(
+        &self,
+        policy: &Policy,
+        caller: &Caller,
+        wanted: WantedUser,
+    ) -> Result<PlannedUser, IdentityError> {
+        let found = self.user_by_external_id_for(policy, caller, wanted.external_id.as_str());
         let Some((user, profile)) = found.and_then(|user| Some((user, policy.user(user)?.profile?))) else {
-            return self.plan_new_user(wanted);
+            return self.plan_new_user(caller, wanted);
         };
         let display_name = wanted.display_name.map(Some);
         let patch = ProfilePatch { username: wanted.username, display_name, ..ProfilePatch::default() };
@@ -52,7 +57,7 @@ impl Accounts {
         Ok(PlannedUser { user, goal: UserGoal::Existing { user, compared, edit }, key: None })
     }
 
-    fn plan_new_user(&self, wanted: WantedUser) -> Result<PlannedUser, IdentityError> {
+    fn plan_new_user(&self, caller: &Caller, wanted: WantedUser) -> Result<PlannedUser, IdentityError> {
         // The external id may be an address, and a username is shown to all who share something.
         let username = wanted.username.map_or_else(|| unique_slug("user", "user"), Ok)?;
         let names = Profile {
@@ -63,7 +68,7 @@ impl Accounts {
             external_id: Some(wanted.external_id),
             identity: None,
         };
-        let PreparedUser { user, profile, key } = self.prepare_user(&names)?;
+        let PreparedUser { user, profile, key } = self.prepare_user_for(caller, &names)?;
         let register = RegisterUser { user, kind: UserKind::Person, profile, has_password: false };
         Ok(PlannedUser { user, goal: UserGoal::New(register), key: Some(key) })
     }

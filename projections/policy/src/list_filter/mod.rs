@@ -10,16 +10,17 @@ mod walk;
 
 pub use types::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
 
-use crate::{Policy, ancestry::Ancestry, index::ObjectIx, state::objects::Node};
+use crate::{Caller, Integration, Policy, ancestry::Ancestry, index::ObjectIx, state::objects::Node};
 use access::Access;
 use charter_events::{ObjectId, Timestamp, names::FOLDER};
-use std::collections::BTreeSet;
+use std::{borrow::Cow, collections::BTreeSet};
 use visibility::Visibility;
 use walk::Domain;
 
 impl Policy {
     /// Returns a filter that selects the same objects as [`Policy::allowed_objects`], as far as the reader may know
-    /// them. For callers who ask about themselves with a token that lacks the permission, it selects nothing.
+    /// them. For callers who ask about themselves with a token that lacks the permission, it selects nothing. For
+    /// the callers of an integration it selects only what lies in its folder.
     ///
     /// # Errors
     /// [`FilterError`] for an invalid query, or a filter with too many ids.
@@ -29,25 +30,32 @@ impl Policy {
         reader: FilterReader<'_>,
         now: Timestamp,
     ) -> Result<ListFilter, FilterError> {
-        let requested = self
+        let caller = match reader {
+            FilterReader::Caller(caller) => Some(caller),
+            FilterReader::Unrestricted => None,
+        };
+        let of_reader = caller.map_or(Cow::Borrowed(self), |caller| self.as_seen_by(caller));
+        let is_own_access = caller.is_some_and(|caller| caller.user() == Some(query.user));
+        let policy = if is_own_access { &*of_reader } else { self };
+        let requested = policy
             .registered_permission(query.permission)
             .ok_or_else(|| FilterError::UnknownPermission(query.permission.clone()))?;
-        let domain = self.filter_domain(query)?;
+        let domain =
+            self.filter_domain(query, caller.and_then(|caller| self.integration_of_caller(caller)))?;
         let empty = ListFilter::empty(self.version(), now);
-        let Some(principal) = self.active_principal(query.user) else { return Ok(empty) };
-        if let FilterReader::Caller(caller) = reader
-            && caller.user() == Some(query.user)
-            && !caller.token_allows(query.permission)
+        let Some(principal) = policy.active_principal(query.user) else { return Ok(empty) };
+        if let Some(caller) = caller
+            && (!self.is_in_service(caller) || (is_own_access && !caller.token_allows(query.permission)))
         {
             return Ok(empty);
         }
-        let access = Access { policy: self, principal, requested, now };
+        let access = Access { policy, principal, requested, now };
         let boundaries = self.grant_boundaries_after(principal, now, |scope| self.can_reach(scope, domain));
         let valid_until = boundaries.first().copied();
-        if query.within.is_none() && access.is_administrator() {
+        if domain.root == ObjectIx::NONE && access.is_administrator() {
             return Ok(ListFilter { all: true, valid_until, ..empty });
         }
-        let selection = walk::select(access, &Visibility::of(self, reader, query, now), domain)?;
+        let selection = walk::select(access, &Visibility::of(&of_reader, reader, query, now), domain)?;
         let ids = |objects: BTreeSet<ObjectIx>| objects.into_iter().map(|ix| self.object_id(ix)).collect();
         Ok(ListFilter {
             complete: !selection.has_omissions,
@@ -68,15 +76,31 @@ impl Policy {
         })
     }
 
-    fn filter_domain(&self, query: &FilterQuery<'_>) -> Result<Domain, FilterError> {
+    /// Like [`Policy::with_external_ids`], with the ids as the caller writes them.
+    pub fn with_keys_of(&self, caller: &Caller, filter: ListFilter) -> ListFilter<String> {
+        filter.map_ids(|id: ObjectId| {
+            let key = self.object(id).and_then(|object| self.key_of(caller, &object));
+            key.map_or_else(|| id.to_string(), str::to_owned)
+        })
+    }
+
+    fn filter_domain(
+        &self,
+        query: &FilterQuery<'_>,
+        integration: Option<&Integration>,
+    ) -> Result<Domain, FilterError> {
         let registered = self.object_type(query.object_type).and(self.catalog.type_ix(query.object_type));
         let object_type = registered.ok_or(FilterError::UnknownObjectType)?;
         let is_folder = |object: &ObjectIx| self.objects.node(*object).is_some_and(Node::is_folder);
-        let root = match query.within {
+        let root = match query.within.or(integration.map(|it| it.folder)) {
             None => ObjectIx::NONE,
+            Some(folder) if integration.is_some_and(|it| !self.lies_in(it, folder)) => {
+                return Err(FilterError::NotAFolder);
+            }
             Some(folder) => self.objects.find(folder).filter(is_folder).ok_or(FilterError::NotAFolder)?,
         };
-        Ok(Domain { object_type, is_folder_type: query.object_type == FOLDER, root })
+        let includes_root = integration.is_some() && query.within.is_none();
+        Ok(Domain { object_type, is_folder_type: query.object_type == FOLDER, root, includes_root })
     }
 
     /// Whether a grant at a scope can matter for a domain. The times of other grants are not the reader's concern.

@@ -41,7 +41,7 @@ pub struct ListFilter<Id = ObjectId> {
     /// Whether no object is left out because the reader may not read decisions on it.
     pub complete: bool,
     /// Whether every object of the type is selected. The lists are then empty. Never set with
-    /// [`FilterQuery::within`].
+    /// [`FilterQuery::within`], or for an integration.
     pub all: bool,
     /// Whether the objects in no folder are selected, except those in `deny`.
     pub top: bool,

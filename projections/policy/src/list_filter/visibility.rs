@@ -31,13 +31,20 @@ impl<'p> Visibility<'p> {
         let everything = Self { sees_all: true, ..Self::default() };
         let FilterReader::Caller(caller) = reader else { return everything };
         let Some(user) = caller.user() else { return everything };
+        let read_decisions = policy.permission(READ_DECISIONS).map(|known| known.key);
+        // The filter is confined to its folder, where it reads every decision without a grant.
+        if policy.integration_served_by(caller).is_some()
+            && read_decisions.is_some_and(|key| caller.token_allows(key))
+        {
+            return everything;
+        }
         let access_to = |key: &PermissionKey| {
             let principal = policy.active_principal(user)?;
             let requested = policy.registered_permission(key)?;
             caller.token_allows(key).then_some(Access { policy, principal, requested, now })
         };
         let read_access_to = |object_type: &str| access_to(&policy.object_type(object_type)?.definition.read);
-        let read_decisions = policy.permission(READ_DECISIONS).and_then(|known| access_to(known.key));
+        let read_decisions = read_decisions.and_then(access_to);
         Self {
             sees_all: read_decisions.is_some_and(|access| access.is_administrator()),
             is_own_access: user == query.user,

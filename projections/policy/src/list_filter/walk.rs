@@ -22,6 +22,8 @@ pub(super) struct Domain {
     pub(super) is_folder_type: bool,
     /// The folder that they lie below; [`ObjectIx::NONE`] is the top level.
     pub(super) root: ObjectIx,
+    /// Whether the root is one of them. That is so for the folder of an integration, which reaches nothing above it.
+    pub(super) includes_root: bool,
 }
 
 impl Domain {
@@ -80,8 +82,8 @@ pub(super) fn select(
             pending.extend(walk.visit(folder)?);
         }
     }
-    for object in with_allow {
-        walk.add_if_only_its_grants_allow(object)?;
+    for object in with_allow.into_iter().chain(domain.includes_root.then_some(domain.root)) {
+        walk.add_if_allowed_without_its_folder(object)?;
     }
     Ok(walk.selection)
 }
@@ -167,7 +169,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    fn add_if_only_its_grants_allow(&mut self, object: ObjectIx) -> Result<(), FilterError> {
+    fn add_if_allowed_without_its_folder(&mut self, object: ObjectIx) -> Result<(), FilterError> {
         let Some(node) = self.objects.node(object) else { return Ok(()) };
         if self.is_of_type(node)
             && !self.selection.has_parent(node.parent)

@@ -64,6 +64,13 @@ impl AuthenticatedRequest {
         self.integration().zip(owner).is_some_and(|(own, owner)| own.service == owner.service)
     }
 
+    /// Finds a user whose access is to end. An integration may no longer act for them, and must still be able to take
+    /// back what it gave. The result must not show whether they exist.
+    pub fn find_user_to_remove(&self, name: &str) -> Option<UserId> {
+        let of_installation = || self.app.control.accounts().resolve_user(&self.policy, name);
+        self.find_user(name).or_else(|| self.integration().and_then(|_| of_installation()))
+    }
+
     /// Finds an object of a type by id or external id, whether or not the caller may see it.
     pub fn resolve_object_of(&self, object_type: &str, name: &str) -> Option<ObjectId> {
         match self.integration() {

@@ -69,12 +69,13 @@ pub fn allowed_objects<'a>(
     let Some(user) = subject.user.filter(|_| token_allows) else {
         return AllowedObjectsPage { complete: true, all: false, objects: Vec::new(), next: None };
     };
+    let policy = subject.policy(request);
     let fetch = |after| {
         let request_page = Page { after, limit: page.limit.saturating_add(1) };
-        request.policy.allowed_objects(user, key, of, request.now, request_page)
+        policy.allowed_objects(user, key, of, request.now, request_page)
     };
     let first = fetch(page.after());
-    let all = first.all;
+    let all = first.all && request.reaches(Scope::Global);
     let mut first = Some(first);
     let mut last = None;
     let rows = std::iter::from_fn(|| {
@@ -88,6 +89,10 @@ pub fn allowed_objects<'a>(
     let views = rows.flatten().filter_map(|id| request.policy.object(id));
     let mut complete = true;
     let may_read_decisions = |view: &ObjectView<'a>| {
+        // For an integration, what lies outside its folder does not exist, and so is not left out.
+        if !request.reaches(Scope::Object(view.id)) {
+            return false;
+        }
         let may_read =
             subject.is_caller || request.has_core_permission("core.decision.read", Scope::Object(view.id));
         complete &= may_read;

@@ -11,7 +11,11 @@ use std::collections::HashMap;
 
 /// The profiles of all users in one response, loaded at once.
 #[derive(Debug, Default)]
-pub struct UserNames(HashMap<UserId, Profile>);
+pub struct UserNames {
+    profiles: HashMap<UserId, Profile>,
+    /// Those that belong to the integration that sent the request, sorted.
+    own_users: Vec<UserId>,
+}
 
 impl UserNames {
     /// Decrypts the names of these users.
@@ -19,19 +23,26 @@ impl UserNames {
         let mut ids: Vec<UserId> = users.into_iter().collect();
         ids.sort_unstable();
         ids.dedup();
-        Self(request.app.control.accounts().profiles(&ids).await)
+        let profiles = request.app.control.accounts().profiles(&ids).await;
+        ids.retain(|user| request.is_own_user(*user));
+        Self { profiles, own_users: ids }
     }
 
     /// Returns a user's names. An erased user has none.
     pub fn profile(&self, user: UserId) -> Option<&Profile> {
-        self.0.get(&user)
+        self.profiles.get(&user)
     }
 
     /// Names a user in another resource.
     pub fn user(&self, id: UserId) -> dto::UserRef {
         let profile = self.profile(id);
+        let is_own = self.own_users.binary_search(&id).is_ok();
         dto::UserRef {
             id,
+            external_id: profile
+                .filter(|_| is_own)
+                .and_then(|p| p.external_id.as_ref())
+                .map(ToString::to_string),
             username: profile.map(|p| p.username.to_string()),
             display_name: profile.and_then(|p| p.display_name.as_ref()).map(ToString::to_string),
         }
@@ -239,7 +250,14 @@ pub fn subject_ref(request: &AuthenticatedRequest, subject: Subject, names: &Use
     match subject {
         Subject::User(id) => dto::SubjectRef { user: Some(names.user(id)), group: None },
         Subject::Group(id) => {
-            dto::SubjectRef { user: None, group: request.policy.group(id).as_ref().map(group_ref) }
+            let unused = || {
+                let built_in = request.policy.built_in_group(id)?;
+                Some(dto::GroupRef { id, slug: built_in.reference, name: built_in.name })
+            };
+            dto::SubjectRef {
+                user: None,
+                group: request.policy.group(id).as_ref().map(group_ref).or_else(unused),
+            }
         }
     }
 }

@@ -7,7 +7,6 @@ use charter_api_types as dto;
 use charter_events::{Scope, Subject};
 use charter_http_core::{
     body::Body,
-    problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
@@ -55,7 +54,9 @@ pub(crate) async fn explain(
         .grants
         .iter()
         .filter_map(|id| request.policy.grant(*id))
-        .filter(|view| subject.is_caller || views::can_see_grant(&request, view))
+        .filter(|view| {
+            (subject.is_caller && request.reaches(view.scope)) || views::can_see_grant(&request, view)
+        })
         .collect();
     let known_user = subject.user.filter(|_| subject.may_see_accounts);
     let names = UserNames::of(&request, known_user).await;
@@ -156,7 +157,7 @@ pub(crate) async fn allowed_objects(
     let question = body.value;
     views::require_in_catalog(&request, &question.permission, "permission")?;
     let of = views::question_type(&request, &question.object_type)?;
-    let subject = views::question_subject(&request, question.user.as_deref(), Scope::Global)?;
+    let subject = views::question_subject(&request, question.user.as_deref(), request.widest_scope())?;
     let filter = [&format!("{:?}", subject.user), question.permission.as_str(), of.as_str()];
     let page = request.page_from_body(&filter, question.limit, question.cursor.as_deref())?;
     let found = views::allowed_objects(&request, &subject, &question.permission, of.as_str(), &page);

@@ -17,7 +17,8 @@ use charter_policy::{FilterError, FilterQuery, FilterReader};
 /// never cut: one with more than 100,000 ids is refused.
 ///
 /// For another user, the caller needs `core.decision.read` on `within`, or platform-wide. The filter selects only
-/// objects on which they have it, and `complete` says whether that leaves any out.
+/// objects on which they have it, and `complete` says whether that leaves any out. For an integration, it
+/// selects only what lies in its folder.
 #[utoipa::path(post, path = "/api/v1/filter", operation_id = "filter", tag = "questions",
     request_body = dto::FilterRequest,
     responses((status = 200, description = "The filter", body = dto::FilterResponse)))]
@@ -30,7 +31,7 @@ pub(crate) async fn filter(
     let object_type = views::question_type(&request, &question.object_type)?;
     let find_folder = |text| request.object_ref(text, "within", &RequiredPermission::None);
     let within = question.within.as_deref().map(find_folder).transpose()?;
-    let scope = within.map_or(Scope::Global, Scope::Object);
+    let scope = within.map_or(request.widest_scope(), Scope::Object);
     let subject = views::question_subject(&request, question.user.as_deref(), scope)?;
     let user = subject.user.unwrap_or(UserId::UNKNOWN);
     let permission = request.policy.permission(question.permission.as_str());
@@ -55,7 +56,7 @@ fn evaluate(
         FilterQuery { user, permission: &question.permission, object_type: &question.object_type, within };
     let filter =
         request.policy.list_filter(&query, reader_of(request, &query), request.now).map_err(problem_of)?;
-    let filter = request.policy.with_external_ids(filter);
+    let filter = request.policy.with_keys_of(&request.caller, filter);
     Ok(dto::FilterResponse {
         complete: filter.complete,
         all: filter.all,

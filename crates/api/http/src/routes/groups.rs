@@ -149,7 +149,8 @@ pub(crate) async fn remove_member(request: AuthenticatedRequest, body: NoBody) -
         request.require_for_directory("core.group.manage")?;
     }
     let group = group.ok_or_else(Problem::not_found)?;
-    let user = path_member(&request)?.unwrap_or(UserId::UNKNOWN);
+    let user = path_member(&request)?.or_else(|| present_member(&request, group, request.path_param("user")));
+    let user = user.unwrap_or(UserId::UNKNOWN);
     let receipt = request.submit(RemoveMember { group, user }, body.hash).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
@@ -176,7 +177,9 @@ pub(crate) async fn change_members(
         commands.push(AddMember { group, user: listed_member(&request, text, "add")? }.into());
     }
     for text in remove {
-        commands.push(RemoveMember { group, user: listed_member(&request, text, "remove")? }.into());
+        let listed = listed_member(&request, text, "remove");
+        let user = listed.or_else(|problem| present_member(&request, group, text).ok_or(problem))?;
+        commands.push(RemoveMember { group, user }.into());
     }
     let receipt = request.submit(CommandBatch::of(commands), body.hash).await?;
     Ok(ApiResponse::no_content(receipt.last))
@@ -194,6 +197,12 @@ fn listed_member(request: &AuthenticatedRequest, text: &str, field: &str) -> Res
         // A refusal names the user's id, so it has to be the same for one that exists.
         None => Ok(text.parse().unwrap_or(UserId::UNKNOWN)),
     }
+}
+
+/// Finds a member of an integration's group for whom it may no longer act.
+fn present_member(request: &AuthenticatedRequest, group: GroupId, text: &str) -> Option<UserId> {
+    request.integration()?;
+    request.find_user_to_remove(text).filter(|user| request.policy.is_member(group, *user))
 }
 
 fn path_member(request: &AuthenticatedRequest) -> Result<Option<UserId>, Problem> {

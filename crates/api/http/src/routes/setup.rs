@@ -47,6 +47,7 @@ pub(crate) async fn first_administrator(
         id,
         username: Some(input.username.to_string()),
         display_name: input.display_name.map(|name| name.to_string()),
+        external_id: None,
     };
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/users/{id}"), user))
 }

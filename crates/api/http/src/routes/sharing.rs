@@ -8,7 +8,7 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
-use charter_policy::{GroupView, RequiredDuration, RoleView};
+use charter_policy::{GroupView, Integration, RequiredDuration, RoleView};
 
 /// The most users, and the most groups, that one search returns.
 const SUBJECTS_MAX: usize = 20;
@@ -33,12 +33,13 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Sha
         policy.permissions().filter(|known| policy.permission_applies(known.key, scope)).collect();
     let can_grant = |role: &RoleView<'_>| {
         role.scope.allows(scope)
+            && counts_at(&request, policy.integration_of_role(role.id), scope)
             && role.seeded != Some(SeededRole::Owner)
             && role.permissions.iter().any(|item| applicable.iter().any(|known| item.matches(known.key)))
             && holds(role.permissions)
     };
     let roles: Vec<_> = policy.roles().filter(can_grant).take(PAGE_ROWS_MAX + 1).collect();
-    let (users, groups) = subjects(&request).await?;
+    let (users, groups) = subjects(&request, scope).await?;
     let names = UserNames::of(&request, users.iter().copied()).await;
     let options = dto::SharingOptions {
         more: roles.len() > PAGE_ROWS_MAX || users.len().max(groups.len()) > SUBJECTS_MAX,
@@ -55,7 +56,10 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Sha
 }
 
 /// Finds one more of each than is listed, to know whether there are more.
-async fn subjects(request: &AuthenticatedRequest) -> Result<(Vec<UserId>, Vec<dto::GroupRef>), Problem> {
+async fn subjects(
+    request: &AuthenticatedRequest,
+    scope: Scope,
+) -> Result<(Vec<UserId>, Vec<dto::GroupRef>), Problem> {
     let Some(text) = request.params.text("q").map(|text| search_key(text.trim())) else {
         return Ok((Vec::new(), Vec::new()));
     };
@@ -65,16 +69,28 @@ async fn subjects(request: &AuthenticatedRequest) -> Result<(Vec<UserId>, Vec<dt
     let users =
         request.app.control.accounts().suggest_users(&request.policy, &text, SUBJECTS_MAX + 1).await?;
     let is_named = |slug: &str, name: &str| slug.contains(&text) || search_key(name).contains(&text);
-    let is_offered =
-        |group: &GroupView<'_>| !group.is_built_in && is_named(group.reference, group.name.as_str());
-    let built_in = all_people(request).filter(|group| is_named(&group.slug, &group.name));
+    let is_offered = |group: &GroupView<'_>| {
+        !group.is_built_in
+            && is_named(group.reference, group.name.as_str())
+            && counts_at(request, request.policy.integration_of_group(group.id), scope)
+    };
+    let built_in = built_in_groups(request, scope).filter(|group| is_named(&group.slug, &group.name));
     let others = request.policy.groups().filter(is_offered).map(|group| views::group_ref(&group));
-    Ok((users, built_in.into_iter().chain(others).take(SUBJECTS_MAX + 1).collect()))
+    Ok((users, built_in.chain(others).take(SUBJECTS_MAX + 1).collect()))
 }
 
-/// Returns the group of all people, if the caller may share with it.
-fn all_people(request: &AuthenticatedRequest) -> Option<dto::GroupRef> {
-    let group = request.policy.built_in_group(GroupId::ALL_PEOPLE)?;
-    let offered = dto::GroupRef { id: group.id, slug: group.reference, name: group.name };
-    request.has_core_permission("core.grant.manage", Scope::Global).then_some(offered)
+/// Whether a role or group can be in a grant at a scope. Those of an integration count only in its folder.
+fn counts_at(request: &AuthenticatedRequest, owner: Option<&Integration>, scope: Scope) -> bool {
+    owner.is_none_or(|owner| {
+        request.policy.integration_of_scope(scope).is_some_and(|it| it.service == owner.service)
+    })
+}
+
+/// Returns the built-in groups that the caller may share with at a scope.
+fn built_in_groups(request: &AuthenticatedRequest, scope: Scope) -> impl Iterator<Item = dto::GroupRef> {
+    let all_users = request.policy.integration_of_scope(scope).map(Integration::all_users);
+    let all_people =
+        request.has_core_permission("core.grant.manage", Scope::Global).then_some(GroupId::ALL_PEOPLE);
+    let groups = all_users.into_iter().chain(all_people).filter_map(|id| request.policy.built_in_group(id));
+    groups.map(|group| dto::GroupRef { id: group.id, slug: group.reference, name: group.name })
 }

@@ -51,7 +51,7 @@ pub(super) async fn inactive_grants(
     let may_read = |it: &Inactive| {
         it.subject == Subject::User(request.user) || request.has_core_permission("core.grant.read", it.scope)
     };
-    found.retain(|it| user == request.user || may_read(it));
+    found.retain(|it| request.reaches(it.scope) && (user == request.user || may_read(it)));
     found.sort_by_key(|it| Reverse(it.at));
     let names = UserNames::of(request, found.iter().filter_map(|it| as_user(it.subject))).await;
     let to_response = |it: &Inactive| {

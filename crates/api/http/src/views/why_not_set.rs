@@ -63,7 +63,8 @@ pub(super) fn allowed_above(
 ) -> Option<Scope> {
     let parent = first_not_inheriting(request, scope)?.parent;
     let above = parent.map_or(Scope::Global, Scope::Object);
-    let may_ask = user == request.user || request.has_core_permission("core.decision.read", above);
+    let may_ask = (user == request.user && request.reaches(above))
+        || request.has_core_permission("core.decision.read", above);
     let can_see = parent.is_none_or(|id| request.policy.object(id).is_some_and(|it| request.can_see(&it)));
     (may_ask && can_see && request.policy.check(user, key, above, request.now).allowed()).then_some(above)
 }
@@ -77,7 +78,8 @@ pub(super) fn later_grant(
 ) -> Option<(Timestamp, GrantId)> {
     let grants = grants_reaching(request, Subject::User(user), scope);
     let known = grants.iter().filter(|grant| {
-        matches_key(request, grant, key, false) && (user == request.user || can_see_grant(request, grant))
+        let is_own = user == request.user && request.reaches(grant.scope);
+        matches_key(request, grant, key, false) && (is_own || can_see_grant(request, grant))
     });
     let (start, grant) = known
         .filter_map(|grant| Some((grant.not_before.filter(|start| *start > request.now)?, grant.id)))

@@ -12,13 +12,14 @@ use charter_commands::{
     changes::{Goal, GrantGoal, Membership, ObjectGoal, ObjectName, SubjectName},
 };
 use charter_control::{Request, RequestMeta, WantedUser};
-use charter_events::{Reach, Scope, UserId};
+use charter_events::{Reach, UserId};
 use charter_http_core::{
     config::DELETION_GRACE_MICROSECONDS,
     feature,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
 };
+use charter_policy::Caller;
 use charter_store::SecretWrite;
 use std::collections::HashMap;
 
@@ -50,6 +51,11 @@ impl<'a> Goals<'a> {
         if kinds_of(item).len() > 1 {
             return Err(not_one());
         }
+        let is_acting = matches!(self.request.caller, Caller::ActingFor { .. });
+        if is_acting && (item.user.is_some() || item.group.is_some() || item.member.is_some()) {
+            let detail = "an integration changes users, groups and members as itself, not for a user";
+            return Err(AuthenticatedRequest::boundary_problem(detail));
+        }
         let goal = match item {
             dto::ChangeItem { user: Some(user), remove: false, .. } => self.user(user).await?,
             dto::ChangeItem { user: Some(user), .. } => self.no_user(user),
@@ -58,11 +64,11 @@ impl<'a> Goals<'a> {
             }
             dto::ChangeItem { group: Some(group), .. } => Goal::NoGroup(group.slug.clone()),
             dto::ChangeItem { member: Some(member), remove: false, .. } => Goal::Member(self.member(member)?),
-            dto::ChangeItem { member: Some(member), .. } => Goal::NoMember(self.member(member)?),
+            dto::ChangeItem { member: Some(member), .. } => self.no_member(member)?,
             dto::ChangeItem { object: Some(object), remove: false, .. } => Goal::Object(self.object(object)?),
             dto::ChangeItem { object: Some(object), .. } => self.no_object(object).await?,
             dto::ChangeItem { grant: Some(grant), remove: false, .. } => Goal::Grant(self.grant(grant)?),
-            dto::ChangeItem { grant: Some(grant), .. } => Goal::NoGrant(self.grant(grant)?),
+            dto::ChangeItem { grant: Some(grant), .. } => self.no_grant(grant)?,
             _ => return Err(not_one()),
         };
         self.items.push(goal);
@@ -101,7 +107,7 @@ impl<'a> Goals<'a> {
 
     async fn user(&mut self, item: &dto::UserItem) -> Result<Goal, Problem> {
         // Names are read and compared next, which a caller without the permission must not cause.
-        self.request.require("core.user.create", Scope::Global)?;
+        self.request.require_for_directory("core.user.create")?;
         let dto::UserItem { external_id, username, display_name } = item.clone();
         if self.users.contains_key(external_id.as_str()) {
             return Err(Problem::invalid_member("duplicate", "external_id", "an earlier item has this user"));
@@ -109,7 +115,9 @@ impl<'a> Goals<'a> {
         let names: Vec<String> =
             username.iter().map(ToString::to_string).chain([external_id.to_string()]).collect();
         let wanted = WantedUser { external_id, username, display_name };
-        let planned = self.request.app.control.accounts().plan_user(&self.request.policy, wanted).await?;
+        let request = self.request;
+        let planned =
+            request.app.control.accounts().plan_user(&request.policy, &request.caller, wanted).await?;
         self.users.extend(names.into_iter().map(|name| (name, planned.user)));
         self.keys.extend(planned.key);
         Ok(Goal::User(planned.goal))
@@ -118,7 +126,8 @@ impl<'a> Goals<'a> {
     fn no_user(&self, item: &dto::UserItem) -> Goal {
         let request = self.request;
         let key = item.external_id.as_str();
-        let existing = request.app.control.accounts().user_by_external_id(&request.policy, key);
+        let existing =
+            request.app.control.accounts().user_by_external_id_for(&request.policy, &request.caller, key);
         let user = existing.or_else(|| self.users.get(key).copied()).unwrap_or(UserId::UNKNOWN);
         Goal::NoUser(ScheduleDeletion {
             user,
@@ -132,6 +141,24 @@ impl<'a> Goals<'a> {
             None => named_member(self.request, &item.user, "user")?.unwrap_or(UserId::UNKNOWN),
         };
         Ok(Membership { group: item.group.clone(), user })
+    }
+
+    fn no_member(&self, item: &dto::MemberItem) -> Result<Goal, Problem> {
+        let stated = self.member(item)?;
+        Ok(Goal::NoMember(Membership { user: self.user_to_remove(&item.user), ..stated }))
+    }
+
+    fn no_grant(&self, item: &dto::GrantCreate) -> Result<Goal, Problem> {
+        let mut goal = self.grant(item)?;
+        if let Some(name) = item.subject.strip_prefix("user:") {
+            goal.subject = SubjectName::User(self.user_to_remove(name));
+        }
+        Ok(Goal::NoGrant(goal))
+    }
+
+    fn user_to_remove(&self, name: &str) -> UserId {
+        let of_earlier_item = self.users.get(name).copied();
+        of_earlier_item.or_else(|| self.request.find_user_to_remove(name)).unwrap_or(UserId::UNKNOWN)
     }
 
     fn grant(&self, item: &dto::GrantCreate) -> Result<GrantGoal, Problem> {

@@ -163,7 +163,9 @@ impl<'a> Selector<'a> {
     ) -> dto::CountedUsers {
         let count = all.len() as u64;
         let named = all.filter(|user| may_name || *user == self.caller()).take(max);
-        let named = named.map(|id| dto::UserRef { id, username: None, display_name: None }).collect();
+        let named = named
+            .map(|id| dto::UserRef { id, username: None, display_name: None, external_id: None })
+            .collect();
         dto::CountedUsers { count, named }
     }
 

@@ -299,7 +299,7 @@ fn access_changes(before: &Policy, after: &Policy, diff: &Diff) -> Vec<AccessCha
         };
         Some(AccessChange {
             does_not_apply: !row.applies(before, after),
-            user: UserRef { id: row.user, username: None, display_name: None },
+            user: UserRef { id: row.user, username: None, display_name: None, external_id: None },
             permission: row.key.clone(),
             scope,
             change: match row.change {
