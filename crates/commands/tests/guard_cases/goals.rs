@@ -10,20 +10,20 @@ use charter_testkit::{History, at, history::parsed, ids};
 
 const READ: &str = "srv.server.read";
 
-fn named(reference: &str) -> ObjectName {
+pub(crate) fn named(reference: &str) -> ObjectName {
     let (object_type, key) = reference.split_once(':').unwrap_or_default();
     ObjectName { object_type: parsed(object_type), key: parsed(key) }
 }
 
-fn object(reference: &str) -> ObjectGoal {
+pub(crate) fn object(reference: &str) -> ObjectGoal {
     ObjectGoal { object: named(reference), name: None, parent: None, owner: None, inherits: None }
 }
 
-fn inside(folder: &str, reference: &str) -> ObjectGoal {
+pub(crate) fn inside(folder: &str, reference: &str) -> ObjectGoal {
     ObjectGoal { parent: Some(Some(named(folder))), ..object(reference) }
 }
 
-fn reader(subject: SubjectName, scope: &str) -> GrantGoal {
+pub(crate) fn reader(subject: SubjectName, scope: &str) -> GrantGoal {
     GrantGoal {
         subject,
         content: Content::Keys(vec![key(READ)]),
@@ -35,11 +35,11 @@ fn reader(subject: SubjectName, scope: &str) -> GrantGoal {
     }
 }
 
-fn changes(items: impl IntoIterator<Item = Goal>) -> ApplyChanges {
+pub(crate) fn changes(items: impl IntoIterator<Item = Goal>) -> ApplyChanges {
     ApplyChanges { items: items.into_iter().collect() }
 }
 
-fn outcomes(decided: &CommandEvents) -> Vec<ItemOutcome> {
+pub(crate) fn outcomes(decided: &CommandEvents) -> Vec<ItemOutcome> {
     decided.items.iter().map(|item| item.outcome).collect()
 }
 

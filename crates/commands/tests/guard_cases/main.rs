@@ -25,6 +25,8 @@ mod groups;
 mod identity;
 mod inherited_credentials;
 mod integration_fixture;
+mod integration_goals;
+mod integration_groups;
 mod integration_lifecycle;
 mod integrations;
 mod issuer_limit;
@@ -57,6 +59,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         groups::CASES,
         identity::CASES,
         inherited_credentials::CASES,
+        integration_groups::CASES,
         integration_lifecycle::CASES,
         integrations::CASES,
         issuer_limit::CASES,

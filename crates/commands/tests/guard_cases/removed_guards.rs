@@ -81,6 +81,9 @@ fn random_commands_detect_the_guards_of_integrations() {
         Guard::IntegrationCommands,
         Guard::IntegrationResourcesStayInside,
         Guard::HoldToIssue,
+        Guard::HoldToTransfer,
+        Guard::BuiltInGroupTakesAllows,
+        Guard::ShareWithAllPeople,
     ];
     for guard in guards {
         DISABLED_GUARDS.set(Guards::only(guard));

@@ -1,10 +1,13 @@
 //! Compares the tables after random histories with rows that are built from the policy.
 
 use crate::support::{Projected, fold};
-use charter_events::{Actor, Event, EventMeta, GroupId, Scope, Subject};
+use charter_events::{
+    Actor, Event, EventMeta, GroupBuiltInCreated, GroupId, IntegrationCounts, IntegrationCreated,
+    IntegrationResource, IntegrationResourceAdded, Scope, Subject,
+};
 use charter_policy::{ContentView, Policy};
 use charter_tables::{PROJECTIONS, Row, Value};
-use charter_testkit::random::History;
+use charter_testkit::{ids, random::History};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
@@ -13,7 +16,35 @@ fn histories() -> Vec<(String, Vec<(EventMeta, Event)>)> {
     let crowded = (0..4).map(|seed| (format!("crowded {seed}"), History::crowded(seed).events()));
     let long = (0..2).map(|seed| (format!("long {seed}"), History::long(seed, 1_500).events()));
     let shared = (0..40).map(|seed| (format!("all people {seed}"), History::with_all_people(seed).events()));
-    small.chain(crowded).chain(long).chain(shared).collect()
+    small
+        .chain(crowded)
+        .chain(long)
+        .chain(shared)
+        .chain([("integration".to_owned(), with_integration())])
+        .collect()
+}
+
+/// Users of an integration come and go, before and after both built-in groups are first used.
+fn with_integration() -> Vec<(EventMeta, Event)> {
+    let integration = ids::user("docs");
+    let add_user = |history: charter_testkit::History, name: &str| {
+        let resource = IntegrationResource::User(ids::user(name));
+        history.event(IntegrationResourceAdded { integration, resource }).user(name)
+    };
+    let first_use = |group| GroupBuiltInCreated { group, name: ids::shown("All") };
+    let created = IntegrationCreated {
+        integration,
+        name: "docs".parse().unwrap(),
+        folder: ids::folder("docs"),
+        acts_for: Vec::new(),
+        quota: IntegrationCounts::default(),
+    };
+    let history =
+        charter_testkit::History::new().user("ada").service("docs").folder("docs", None).event(created);
+    let history = add_user(add_user(history, "early"), "leaver")
+        .event(first_use(GroupId::ALL_PEOPLE))
+        .event(first_use(GroupId::all_users_of(integration)));
+    add_user(history, "late").suspended("leaver").user("bob").into_events()
 }
 
 fn uuid(id: Uuid) -> Value {
@@ -82,9 +113,10 @@ fn members(policy: &Policy, events: &[(EventMeta, Event)]) -> Vec<Row> {
         }
         let before = replayed.clone();
         replayed.apply(meta, event).unwrap();
-        let people = GroupId::ALL_PEOPLE;
-        for user in replayed.members(people).filter(|user| !before.is_member(people, *user)) {
-            added.insert((people, user), meta);
+        for group in [GroupId::ALL_PEOPLE, GroupId::all_users_of(ids::user("docs"))] {
+            for user in replayed.members(group).filter(|user| !before.is_member(group, *user)) {
+                added.insert((group, user), meta);
+            }
         }
     }
     let all = policy.groups().flat_map(|group| policy.members(group.id).map(move |user| (group.id, user)));

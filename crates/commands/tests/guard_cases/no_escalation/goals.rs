@@ -31,7 +31,7 @@ impl CommandGenerator {
         ApplyChanges { items }
     }
 
-    fn name_of(&self, object: ObjectId) -> ObjectName {
+    pub(super) fn name_of(&self, object: ObjectId) -> ObjectName {
         let object_type =
             self.world.policy.object(object).map_or(parsed("folder"), |it| it.object_type.clone());
         ObjectName { object_type, key: parsed(&object.to_string()) }

@@ -13,6 +13,7 @@ use crate::{
     undo::record_as,
 };
 use charter_commands::{Command, CreateObject, RenameObject};
+use charter_events::{Event, GroupId, ObjectCreated, Subject};
 use charter_policy::Caller;
 use charter_testkit::model::{Columns, Integration, World};
 
@@ -23,6 +24,23 @@ const COMMANDS_PER_WORLD: usize = 100;
 pub(crate) struct Accepted {
     of_service: usize,
     for_users: usize,
+    goals: usize,
+    grants_to_all_users: usize,
+}
+
+impl Accepted {
+    fn count(&mut self, caller: &Caller, command: &Command, events: &[Event]) {
+        let is_of_service = *caller == Caller::of(turns::service());
+        let is_for_user = matches!(caller, Caller::ActingFor { .. });
+        let all_users = Subject::Group(GroupId::all_users_of(turns::service()));
+        let is_to_all_users =
+            |event: &&Event| matches!(event, Event::GrantIssued(e) if e.subject == all_users);
+        self.of_service += usize::from(is_of_service);
+        self.for_users += usize::from(is_for_user);
+        self.goals +=
+            usize::from((is_of_service || is_for_user) && matches!(command, Command::ApplyChanges(_)));
+        self.grants_to_all_users += events.iter().filter(is_to_all_users).count();
+    }
 }
 
 /// 10,000 commands, and 200,000 with `CHARTER_TEST_FULL=1`.
@@ -32,8 +50,9 @@ fn no_integration_reaches_beyond_its_folder_and_no_user_gains_through_one() {
     let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 2_000 } else { 100 };
     let accepted = run_worlds(0..worlds).unwrap_or_else(|violation| panic!("{violation}"));
     println!("{accepted:?}");
+    let Accepted { of_service, for_users, goals, grants_to_all_users } = accepted;
     assert!(
-        accepted.of_service >= 500 && accepted.for_users >= 200,
+        of_service >= 500 && for_users >= 200 && goals >= 100 && grants_to_all_users >= 20,
         "too few to be conclusive: {accepted:?}"
     );
 }
@@ -75,7 +94,7 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
             now: generator.world.now,
         };
         let violation = oracle::violation(&integration, &act, &mut columns)
-            .or_else(|| refusal_without_integration(&mut generator, &caller, &command));
+            .or_else(|| refusal_without_integration(&mut generator, &caller, &command, &events));
         if let Some(violation) = violation {
             let given = format_events(generator.world.log());
             return Err(format!(
@@ -83,12 +102,13 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
                 format_events(&events)
             ));
         }
-        accepted.of_service += usize::from(caller == Caller::of(turns::service()));
-        accepted.for_users += usize::from(matches!(caller, Caller::ActingFor { .. }));
+        accepted.count(&caller, &command, &events);
         let actor = caller.attribution(&generator.world.policy);
         log.push(record_as(&mut generator.world, &actor, events));
         before = after;
-        if let Some(violation) = oracle::miscount(&integration, &before, &generator.world.policy) {
+        if let Some(violation) = oracle::miscount(&integration, &before, &generator.world.policy)
+            .or_else(|| oracle::wrong_group(&integration, &before, &generator.world.policy))
+        {
             return Err(format!("{violation} after {command:?}"));
         }
     }
@@ -100,12 +120,19 @@ fn refusal_without_integration(
     generator: &mut CommandGenerator,
     caller: &Caller,
     command: &Command,
+    events: &[Event],
 ) -> Option<String> {
     let Caller::ActingFor { user, .. } = caller else { return None };
-    let command = match command {
-        Command::CreateObject(it) => CreateObject { external_id: None, ..it.clone() }.into(),
-        Command::RenameObject(it) => RenameObject { external_id: None, ..it.clone() }.into(),
-        other => other.clone(),
+    let created = events.iter().find_map(|event| match event {
+        Event::ObjectCreated(e) => Some(e.clone()),
+        _ => None,
+    });
+    let command = match (created, command) {
+        (Some(ObjectCreated { object_type, name, parent, .. }), _) => {
+            CreateObject { object_type, external_id: None, name, parent }.into()
+        }
+        (None, Command::RenameObject(it)) => RenameObject { external_id: None, ..it.clone() }.into(),
+        (None, other) => other.clone(),
     };
     let refusal = generator.world.decide(&Caller::of(*user), command).err()?;
     Some(format!("the user could not do this themselves: {refusal}"))

@@ -1,7 +1,12 @@
 //! What must hold after every command beside an integration, by the naive model.
 
-use crate::no_escalation::gain_oracle::AcceptedCommand;
-use charter_events::{Area, Content, Event, IntegrationResource, ObjectId, Subject, UserId};
+use crate::{
+    fixture::user,
+    no_escalation::{all_people, gain_oracle::AcceptedCommand},
+};
+use charter_events::{
+    Area, Content, Effect, Event, GroupId, IntegrationResource, ObjectId, Scope, Subject, UserId,
+};
 use charter_policy::{Caller, Policy};
 use charter_testkit::model::{Columns, Integration, World};
 
@@ -12,17 +17,64 @@ pub(super) fn violation(
 ) -> Option<String> {
     let of_all_callers = resource_outside(integration, act)
         .or_else(|| credential_or_service(integration, act))
-        .or_else(|| crossing(integration, act));
+        .or_else(|| crossing(integration, act))
+        .or_else(|| broken_rule_of_built_in_group(integration, act));
     of_all_callers.or_else(|| match act.caller {
         Caller::ActingFor { user, .. } if !integration.may_act_for(act.before, *user) => {
             Some(format!("the integration acts for {user}"))
         }
         Caller::ActingFor { .. } => {
-            change_outside(integration, act, columns).or_else(|| act.violation(columns))
+            change_outside(integration, act, columns).or_else(|| gain_without_administration(act, columns))
         }
         caller if caller.user() == Some(integration.service) => change_outside(integration, act, columns),
         _ => None,
     })
+}
+
+/// No user gains what the acting one does not hold, even without their platform-wide wildcards.
+fn gain_without_administration(act: &AcceptedCommand<'_>, columns: &mut Columns) -> Option<String> {
+    let reduced = |world: &World| {
+        let has_wildcard = |content: &Content| {
+            let mut roles = world.roles.iter().filter(|role| *content == Content::Role(role.id));
+            roles.any(|role| role.permissions.iter().any(|item| item.is_wildcard()))
+        };
+        let mut rest = world.clone();
+        rest.grants.retain(|grant| {
+            grant.scope != Scope::Global
+                || !has_wildcard(&grant.content)
+                || grant.subject == Subject::User(user("root"))
+        });
+        rest
+    };
+    AcceptedCommand { before: &reduced(act.before), after: &reduced(act.after), ..*act }.violation(columns)
+}
+
+fn broken_rule_of_built_in_group(integration: &Integration, act: &AcceptedCommand<'_>) -> Option<String> {
+    let all_users = GroupId::all_users_of(integration.service);
+    let is_kept = |event: &&Event| match event {
+        Event::GrantIssued(e) if e.subject == Subject::Group(all_users) => e.effect == Effect::Allow,
+        Event::GroupMemberAdded(e) if e.group == all_users => false,
+        Event::GroupMemberRemoved(e) if e.group == all_users => false,
+        Event::GroupDeleted(e) if e.group == all_users => false,
+        other => all_people::keeps_its_rules(act, other),
+    };
+    act.events
+        .iter()
+        .find(|event| !is_kept(event))
+        .map(|event| format!("{event:?} breaks a rule of its group"))
+}
+
+/// Its built-in group has exactly its active users, and they are in no group of others.
+pub(super) fn wrong_group(integration: &Integration, world: &World, policy: &Policy) -> Option<String> {
+    let all_users = GroupId::all_users_of(integration.service);
+    let is_in_use = policy.group(all_users).is_some();
+    let is_right = |id: UserId, is_active: bool| {
+        let is_own = integration.owns(Subject::User(id));
+        policy.is_member(all_users, id) == (is_in_use && is_own && is_active)
+            && (!is_own || policy.groups_of(id).all(|group| integration.owns(Subject::Group(group))))
+    };
+    let wrong = world.users.iter().find(|it| !is_right(it.id, it.active))?;
+    Some(format!("{} is in the wrong groups", wrong.id))
 }
 
 /// No decision outside the folder changes, now or later, and no event concerns an account, group or role of others.
@@ -46,7 +98,7 @@ fn change_outside(
     // Standing wildcards match a new key, as they do for every namespace.
     let known_keys = columns.of(&act.before.keys);
     for time in act.times() {
-        for user in &act.before.users {
+        for user in &act.after.users {
             let before = act.before.answer_matrix(columns, user.id, time);
             let after = act.after.answer_matrix(columns, user.id, time);
             if let Some(target) = targets.iter().find(|it| before.at(**it) != after.at(**it) & known_keys) {
@@ -69,6 +121,7 @@ fn concerns_only(integration: &Integration, event: &Event) -> bool {
         Event::UserDeletionScheduled(e) => user(e.user),
         Event::UserDeletionCancelled(e) => user(e.user),
         Event::GroupCreated(e) => group(e.group),
+        Event::GroupBuiltInCreated(e) => group(e.group),
         Event::GroupRenamed(e) => group(e.group),
         Event::GroupMemberAdded(e) => group(e.group),
         Event::GroupMemberRemoved(e) => group(e.group),

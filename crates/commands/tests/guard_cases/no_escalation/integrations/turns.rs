@@ -3,14 +3,17 @@
 #![expect(clippy::unwrap_used, reason = "a mistake in the search's own data should stop it at once")]
 
 use crate::{
-    commands::new_role,
-    fixture::user,
+    commands::{issue, new_role, until},
+    fixture::{SOON, on_folder, user},
     integration_fixture::{catalog, new_integration, register},
     no_escalation::escalation_commands::FIXER,
     random_commands::{CommandGenerator, MODULE},
     undo::LoggedCommand,
 };
-use charter_commands::*;
+use charter_commands::{
+    changes::{Goal, GrantGoal, Membership, ObjectGoal, SubjectName},
+    *,
+};
 use charter_events::{Content, Effect, GroupId, ObjectId, RoleScope, Scope, Subject, UserId};
 use charter_policy::Caller;
 use charter_testkit::{history::parsed, ids};
@@ -23,11 +26,15 @@ pub(super) fn service() -> UserId {
 impl CommandGenerator {
     pub(super) fn with_integration(seed: u64) -> Self {
         let mut generator = Self::new(seed);
+        if generator.rng.percent(50) {
+            generator.share_with_all_people();
+        }
+        let given = if generator.rng.percent(30) { GroupId::ALL_PEOPLE } else { ids::group("g0") };
         let world = &mut generator.world;
         world.given(|h| h.role(FIXER, "both", ["srv.server.start"]));
         let create = CreateIntegration {
             catalog: catalog(MODULE, "server", &["delete", "start"]),
-            acts_for: vec![ids::group("g0")],
+            acts_for: vec![given],
             ..new_integration(MODULE, &ids::folder("f1").to_string())
         };
         world.ok("root", create);
@@ -35,10 +42,11 @@ impl CommandGenerator {
             world.ok(MODULE, register(name));
         }
         world.ok(MODULE, CreateGroup { slug: parsed("team"), name: ids::shown("Team") });
-        world.ok(
-            MODULE,
-            new_role("sharer", RoleScope::Object, &["srv.*", "core.grant.manage", "core.object.move"]),
-        );
+        let items = ["srv.*", "core.grant.manage", "core.object.move", "core.folder.create"];
+        let sharer = world.ok(MODULE, new_role("sharer", RoleScope::Object, &items)).created.unwrap();
+        // An editor for a time, who must not be able to stay.
+        let for_u1 = until(issue("u1", &[], on_folder("f1")), SOON);
+        world.ok(MODULE, IssueGrant { content: Content::Role(sharer.into()), ..for_u1 });
         world.given(|h| {
             h.object("folder", "inner", Some("f1"), Some("u0")).object(
                 "server",
@@ -55,14 +63,18 @@ impl CommandGenerator {
             self.world.wait(*self.rng.pick(&[1_800, 3_600, 129_600]));
         }
         let caller = match self.rng.below(100) {
-            0..30 => Caller::of(service()),
-            30..75 => Caller::of(service()).acting_for(self.user_beside_integration()).unwrap(),
-            75..90 => Caller::of(self.person()),
+            0..27 => Caller::of(service()),
+            27..78 => Caller::of(service()).acting_for(self.user_beside_integration()).unwrap(),
+            78..90 => Caller::of(self.person()),
             _ => Caller::of(user("root")),
         };
         // The administrator stays the only permanent one, and keeps the integration.
         let is_any = caller.user() != Some(user("root")) && self.rng.percent(35);
-        let command = if is_any { self.any_command(caller.user().unwrap(), log) } else { self.next().1 };
+        let command = match self.rng.below(100) {
+            _ if is_any => self.any_command(caller.user().unwrap(), log),
+            0..30 => self.goals().into(),
+            _ => self.next().1,
+        };
         let command = if self.rng.percent(75) { self.bend(command) } else { command };
         (caller, self.world.prepare(command))
     }
@@ -72,6 +84,10 @@ impl CommandGenerator {
         let object = self.object_inside();
         match command {
             Command::IssueGrant(it) => self.bend_grant(it, user, object).into(),
+            Command::ApplyChanges(it) => {
+                let items = it.items.into_iter().map(|goal| self.bend_goal(goal, user, object));
+                ApplyChanges { items: items.collect() }.into()
+            }
             Command::RevokeGrant(it) => {
                 let grants: Vec<_> =
                     self.world.policy.grants_at(Scope::Object(object)).map(|it| it.id).collect();
@@ -97,8 +113,7 @@ impl CommandGenerator {
     }
 
     fn bend_grant(&mut self, grant: IssueGrant, user: UserId, object: ObjectId) -> IssueGrant {
-        let groups: Vec<GroupId> = self.world.policy.groups_of_integration(service()).collect();
-        let group = self.rng.any(&groups).filter(|_| self.rng.percent(25));
+        let group = self.rng.percent(35).then(|| self.group_beside_integration());
         let roles: Vec<_> = self.world.policy.roles_of_integration(service()).collect();
         let role = self.rng.any(&roles).filter(|_| grant.effect == Effect::Allow && self.rng.percent(40));
         IssueGrant {
@@ -107,6 +122,44 @@ impl CommandGenerator {
             content: role.map_or(grant.content, Content::Role),
             ..grant
         }
+    }
+
+    fn bend_goal(&mut self, goal: Goal, user: UserId, object: ObjectId) -> Goal {
+        let inside = self.name_of(object);
+        let membership = Membership { group: self.group_beside_integration().to_string(), user };
+        match goal {
+            // Only the goal of a new object states all three.
+            Goal::Object(it) if it.parent.is_some() && it.inherits.is_some() => {
+                let owner = it.owner.map(|_| user);
+                Goal::Object(ObjectGoal { parent: Some(Some(inside)), owner, ..it })
+            }
+            Goal::Object(it) => {
+                let folder = self.object_inside();
+                let parent = it
+                    .parent
+                    .map(|other| if self.rng.percent(60) { Some(self.name_of(folder)) } else { other });
+                Goal::Object(ObjectGoal { object: inside, parent, owner: it.owner.map(|_| user), ..it })
+            }
+            Goal::Grant(it) => {
+                let subject = if self.rng.percent(35) {
+                    SubjectName::Group(membership.group)
+                } else {
+                    SubjectName::User(user)
+                };
+                Goal::Grant(GrantGoal { subject, scope: Some(inside), ..it })
+            }
+            Goal::Member(_) => Goal::Member(membership),
+            Goal::NoMember(_) => Goal::NoMember(membership),
+            other => other,
+        }
+    }
+
+    /// Returns one of its groups, or a built-in one.
+    fn group_beside_integration(&mut self) -> GroupId {
+        let built_in = [GroupId::all_users_of(service()), GroupId::ALL_PEOPLE];
+        let groups: Vec<GroupId> =
+            self.world.policy.groups_of_integration(service()).chain(built_in).collect();
+        *self.rng.pick(&groups)
     }
 
     fn user_beside_integration(&mut self) -> UserId {
