@@ -147,5 +147,9 @@ async fn batch_denies_an_unknown_or_hidden_object_in_its_row_on_request() {
     for path in ["/check/batch", "/check/batch/short"] {
         let refused = api.by(&bob, "POST", path, json!({"checks": checks})).await.refused(404, "not_found");
         assert_eq!(refused.body["field"], "checks[1].object");
+        let mistyped =
+            json!({"checks": [{"permission": READ, "object": "sever:s1"}], "deny_unknown_objects": true});
+        let refused = api.by(&bob, "POST", path, mistyped).await.refused(422, "unknown_object_type");
+        assert_eq!(refused.body["field"], "checks[0].object");
     }
 }

@@ -1,6 +1,6 @@
 //! Several checks for one user at one policy version, with their reasons or without.
 
-use crate::views::Questions;
+use crate::views::{self, Questions};
 use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
@@ -17,7 +17,7 @@ const BATCH_CHECKS_MAX: usize = 1_000;
 /// Checks several permissions of a user at the same policy version.
 ///
 /// If one of the checks is invalid, the whole request is refused. So it is for an unknown object, unless
-/// `deny_unknown_objects` is set.
+/// `deny_unknown_objects` is set. An unknown type is refused then too.
 #[utoipa::path(post, path = "/api/v1/check/batch", operation_id = "check_batch", tag = "questions",
     request_body = dto::CheckBatchRequest,
     responses((status = 200, description = "The decisions, in the order of the checks",
@@ -30,7 +30,7 @@ pub(crate) async fn decisions(
     let questions = prepare(&request, &batch)?;
     let mut results = Vec::with_capacity(batch.checks.len());
     for (index, item) in batch.checks.iter().enumerate() {
-        results.push(match evaluate(&questions, &batch, index, item)? {
+        results.push(match evaluate(&request, &questions, &batch, index, item)? {
             Some((scope, decision)) => questions.to_response(&decision, &item.permission, scope),
             None => unknown_object(&request),
         });
@@ -54,7 +54,7 @@ pub(crate) async fn short(
     let mut allowed = Vec::with_capacity(batch.checks.len());
     let mut unknown_objects = Vec::new();
     for (index, item) in batch.checks.iter().enumerate() {
-        let evaluated = evaluate(&questions, &batch, index, item)?;
+        let evaluated = evaluate(&request, &questions, &batch, index, item)?;
         if evaluated.is_none() {
             unknown_objects.push(index as u64);
         }
@@ -83,6 +83,7 @@ fn prepare<'a>(
 
 /// Returns `None` for an object that does not exist or that the caller may not know, if the batch accepts those.
 fn evaluate(
+    request: &AuthenticatedRequest,
     questions: &Questions<'_>,
     batch: &dto::CheckBatchRequest,
     index: usize,
@@ -92,7 +93,12 @@ fn evaluate(
         |problem: &Problem| problem.code() == "not_found" && problem.field() == Some("object");
     match questions.evaluate(&item.permission, item.object.as_deref()) {
         Ok((_, scope, decision)) => Ok(Some((scope, decision))),
-        Err(problem) if batch.deny_unknown_objects && is_unknown_object(&problem) => Ok(None),
+        Err(problem) if batch.deny_unknown_objects && is_unknown_object(&problem) => {
+            // No object of a mistyped type will ever be mirrored, so that must not read as a denial.
+            let object_type = item.object.iter().flat_map(|text| text.split(':')).next().unwrap_or_default();
+            let known = views::question_type(request, object_type);
+            known.map(|_| None).map_err(|problem| in_batch(problem.with_field("object"), index))
+        }
         Err(problem) => Err(in_batch(problem, index)),
     }
 }
