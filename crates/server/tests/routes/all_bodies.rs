@@ -9,8 +9,10 @@ use serde_json::{Value, json};
 
 /// Returns each route that takes a body, with a well-formed one.
 fn bodies() -> Vec<(&'static str, &'static str, Value)> {
+    // The type of an object is looked up before the body is read, so those routes are listed with a real one.
     let documented = access_table()
         .iter()
+        .filter(|row| !row.path.contains("{type}"))
         .filter_map(|row| Some((row.method, row.path.strip_prefix("/api/v1")?, documented_body(row)?)));
     undocumented_bodies().into_iter().chain(documented).collect()
 }
@@ -69,7 +71,6 @@ fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/check", json!({"permission": "a.b.c"})),
         ("POST", "/check/batch", json!({"checks": []})),
         ("POST", "/check/batch/short", json!({"checks": []})),
-        ("POST", "/changes", json!({"changes": []})),
         ("POST", "/explain", json!({"permission": "a.b.c"})),
         ("POST", "/effective", json!({})),
         ("POST", "/allowed-objects", json!({"permission": "a.b.c", "type": "server"})),

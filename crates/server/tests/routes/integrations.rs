@@ -7,7 +7,7 @@ use crate::{
 use charter_http::RouteRule;
 use serde_json::{Value, json};
 
-const READ: &str = "docs.doc.read";
+pub(crate) const READ: &str = "docs.doc.read";
 
 fn empty(name: &str) -> Value {
     json!({"name": name, "folder": name, "catalog": {}})
@@ -15,7 +15,17 @@ fn empty(name: &str) -> Value {
 
 /// Creates an integration without permissions, and returns its token.
 pub(crate) async fn create_empty(api: &Api, name: &str) -> String {
-    api.admin("POST", "/integrations", empty(name)).await.ok(201).body["secret"].as_str().unwrap().to_owned()
+    create_empty_in_session(api, &api.admin, name).await
+}
+
+async fn create_empty_in_session(api: &Api, session: &str, name: &str) -> String {
+    let created = api.by(session, "POST", "/integrations", empty(name)).await.ok(201);
+    created.body["secret"].as_str().unwrap().to_owned()
+}
+
+/// The administrator of the fixture has a token, which can't issue another one.
+async fn create_in_fixture(fixture: &RouteFixture, name: &str) -> String {
+    create_empty_in_session(&fixture.api, &fixture.new_session("ada").await.0, name).await
 }
 
 /// Prepares a request to one of the routes that manage integrations.
@@ -27,7 +37,7 @@ pub(crate) async fn prepare(
 ) -> PreparedRequest {
     let name = format!("i{}", prepared.n);
     if row.path.contains("{name}") {
-        create_empty(&fixture.api, &name).await;
+        create_in_fixture(fixture, &name).await;
         prepared.set("{name}", &name);
     }
     prepared.body = match (row.method, row.path.ends_with("/remove")) {
@@ -45,13 +55,13 @@ pub(crate) async fn prepare(
 
 /// The integration `docs`, with the users `alice` and `bob`, the role `editor`, and Alice's `doc:plan` in its folder
 /// `eu`. It also acts for the group `staff`, with `ada`.
-struct Docs {
-    api: Api,
+pub(crate) struct Docs {
+    pub(crate) api: Api,
     token: String,
 }
 
 impl Docs {
-    async fn new() -> Self {
+    pub(crate) async fn new() -> Self {
         let api = Api::populated().await;
         api.admin("POST", "/groups", json!({"slug": "staff"})).await.ok(201);
         api.admin("PUT", "/groups/staff/members/ada", Value::Null).await.ok(204);
@@ -79,11 +89,11 @@ impl Docs {
         docs
     }
 
-    async fn send(&self, method: &str, path: &str, body: Value) -> Reply {
+    pub(crate) async fn send(&self, method: &str, path: &str, body: Value) -> Reply {
         self.api.by(&self.token, method, path, body).await
     }
 
-    async fn send_for(&self, user: &str, method: &str, path: &str, body: Value) -> Reply {
+    pub(crate) async fn send_for(&self, user: &str, method: &str, path: &str, body: Value) -> Reply {
         let call = self.api.call(method, path).by(&self.token).header("charter-acting-for", user);
         if body.is_null() { call.send().await } else { call.json(&body).send().await }
     }
@@ -148,6 +158,11 @@ async fn administrator_shows_nothing_of_their_own_through_an_integration() {
     let listed = docs.send_for("ada", "POST", "/allowed-objects", own).await.ok(200);
     assert_eq!((&listed.body["all"], &listed.body["objects"]), (&json!(false), &json!([])));
     docs.send_for("ada", "POST", "/grants", make_editor("bob")).await.refused(404, "not_found");
+
+    docs.api.grant("group:staff", &[READ], "global").await;
+    let question = json!({"permission": READ, "object": "doc:plan"});
+    let explained = docs.send_for("ada", "POST", "/explain", question).await.ok(200).body;
+    assert!(explained["decision"]["allowed"] == true && explained["grants"] == json!([]), "{explained}");
 }
 
 #[tokio::test]
@@ -204,7 +219,7 @@ async fn key_of_one_user_does_not_answer_for_another() {
 #[tokio::test]
 async fn no_route_lets_an_integration_change_what_is_not_its_own() {
     let mut fixture = RouteFixture::new().await;
-    let token = create_empty(&fixture.api, "outside").await;
+    let token = create_in_fixture(&fixture, "outside").await;
     let is_quick = |row: &&RouteRule| {
         ["/projections/", "/operations/", "/apps/"].iter().all(|part| !row.path.contains(part))
     };
@@ -246,4 +261,13 @@ async fn removal_takes_the_name_and_the_version_of_its_preview() {
 
     api.admin("GET", "/integrations/docs", Value::Null).await.refused(404, "not_found");
     api.admin("GET", "/objects/folder/docs", Value::Null).await.refused(404, "not_found");
+}
+
+#[tokio::test]
+async fn integration_renews_its_token_and_issues_no_other() {
+    let docs = Docs::new().await;
+    docs.send("POST", "/user/me/tokens", json!({"name": "more"})).await.refused(403, "integration_boundary");
+    let renewed = docs.send("POST", "/user/me/tokens/renew", Value::Null).await.ok(200);
+    docs.send("GET", "/objects", Value::Null).await.refused(401, "invalid_token");
+    docs.api.by(renewed.body["secret"].as_str().unwrap(), "GET", "/objects", Value::Null).await.ok(200);
 }
