@@ -7,7 +7,7 @@ use crate::{
     help, variables,
 };
 use charter_server::settings::{ReadError, SettingsFile};
-use clap::{ArgMatches, Command, FromArgMatches};
+use clap::{ArgMatches, Command, FromArgMatches, parser::ValueSource};
 use std::path::{Path, PathBuf};
 
 /// The verbs on the host that read the file, because they share options with the server.
@@ -18,6 +18,11 @@ const VERBS: [&str; 7] = ["serve", "migrate", "doctor", "recover-admin", "backup
 pub(crate) fn parse_command_line() -> Outcome<Cli> {
     let mut matches = help::parse(help::command());
     if matches.subcommand_matches("serve").is_some_and(|serve| serve.get_flag("dev")) {
+        if matches.value_source("config") == Some(ValueSource::CommandLine) {
+            return Err(
+                Failure::usage("`--dev` reads no configuration file").hint("give its settings as flags")
+            );
+        }
         matches = help::parse(help::command().mut_subcommand("serve", with_flags_only));
     } else if let Some((verb, verb_matches)) = matches.subcommand()
         && VERBS.contains(&verb)
@@ -35,7 +40,7 @@ pub(crate) fn parse_command_line() -> Outcome<Cli> {
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| Failure::usage(error.to_string()))
 }
 
-/// The variables of a developer's shell may name a real database, stream or mail server, and the usual port may be taken.
+/// The variables of a developer's shell may name a real database, stream or mail server, and the usual port be taken.
 fn with_flags_only(serve: Command) -> Command {
     serve.mut_args(|arg| arg.env(None::<&str>)).mut_arg("listen", |arg| arg.default_value("127.0.0.1:0"))
 }

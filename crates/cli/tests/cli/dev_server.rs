@@ -69,6 +69,10 @@ fn temporary_installation_takes_no_real_store() {
     let refused = finish(&mut command, "");
     assert!(refused.code == 2 && refused.stderr.contains("`--data`"), "{}", refused.stderr);
     assert!(!home.path("real").exists());
+
+    let mut command = home.command_of_this_build();
+    command.args(["serve", "--dev", "--catalog", &catalog, "--config", "real.toml"]);
+    finish(&mut command, "").fails(2, "reads no configuration file");
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! `charter serve --dev`: a temporary installation for an application's development and tests. It is the real server, set
-//! up through its own API.
+//! `charter serve --dev`: a temporary installation for an application's development and tests. It is the real server,
+//! set up through its own API.
 
 use crate::{
     app::App,

@@ -16,8 +16,8 @@ use std::{
 pub(crate) struct Args {
     #[command(flatten)]
     options: Options,
-    /// Run a temporary installation with one integration, on a free port, and print its address and token as one line of
-    /// JSON. Variables and the configuration file are not read
+    /// Run a temporary installation with one integration, on a free port, and print its address and token as one line
+    /// of JSON. Variables and the configuration file are not read
     #[arg(long, requires = "catalog")]
     dev: bool,
     /// With `--dev`: YAML or JSON file with the permissions and object types of the integration

@@ -234,7 +234,8 @@ async fn create(app: &App, client: &Client, args: Create) -> Outcome<()> {
     };
     let response = client.post("/users", &body).await?;
     app.report_change("User", "created", &USER, &response.body)?;
-    if body.password.is_none() && body.kind == Some(UserKind::Person) && app.out.format() == Format::Table {
+    let can_sign_in = body.kind == Some(UserKind::Person) && response.body.get("integration").is_none();
+    if can_sign_in && body.password.is_none() && app.out.format() == Format::Table {
         let name = body.username;
         app.out.note(&format!("To let them choose a password, run `charter user reset-link {name}`."));
     }
