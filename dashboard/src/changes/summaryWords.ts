@@ -1,7 +1,7 @@
 // Says the parts of a summary in words: who gains and loses what, where, when, and why.
 
 import type { Schema } from "../api/types";
-import { grantContent, onScope, scopeName, subjectName, userName } from "../components/names";
+import { grantContent, groupName, onScope, scopeName, subjectName, userName } from "../components/names";
 import { fullTime } from "../i18n/format";
 import { t, type Text } from "../i18n/texts";
 
@@ -57,8 +57,8 @@ export function who(line: Line, max = NAMES_SHOWN): string {
   const { group, users: all } = line;
   if (all.count <= max || all.named.length === 0) return users(all, max);
   if (!group) return `${userCount(all.count)}: ${users(all, max)}`;
-  if (group.except.count === 0) return `${userCount(all.count)}: ${group.group.name}`;
-  const values = { group: group.group.name, names: users(group.except, Math.min(max, 4)) };
+  if (group.except.count === 0) return `${userCount(all.count)}: ${groupName(group.group)}`;
+  const values = { group: groupName(group.group), names: users(group.except, Math.min(max, 4)) };
   return `${userCount(all.count)}: ${t("{group} except {names}", values)}`;
 }
 

@@ -137,7 +137,7 @@ function sentenceOf(entry: AuditEntry, hasActor: boolean): Text | undefined {
 export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (key: string) => string }) {
   const after: Members = entry.new ?? {};
   const user = entry.user && <UserLink user={entry.user} />;
-  const group = named(entry.group, (it) => <GroupLink group={it} />);
+  const group = named(entry.group, ({ id, name, reference }) => <GroupLink group={{ id, name, slug: reference }} />);
   const role = named(entry.role, (it) => <RoleLink role={it} />);
   const object = named(entry.object, ({ id, name, reference }) => (
     <Link to={objectPage({ ...parseReference(reference), id })}>{name}</Link>

@@ -8,7 +8,7 @@ import { t } from "../i18n/texts";
 import { useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
 import { useSharingOptions } from "./catalog";
-import { objectName, objectPath, userName } from "./names";
+import { groupName, isBuiltIn, objectName, objectPath, userName } from "./names";
 import type { Choice, Choices } from "./Picker";
 
 export const PLATFORM: Choice = { id: "global", name: t("Platform"), hint: t("everything that inherits") };
@@ -63,7 +63,8 @@ export const userChoice = (user: Schema<"UserRef">): Choice => ({
   name: userName(user),
   hint: user.username ?? undefined,
 });
-const groupChoice = (group: Schema<"GroupRef">): Choice => ({ id: group.id, name: group.name, hint: t("group") });
+type Group = Schema<"GroupRef">;
+const groupChoice = (group: Group): Choice => ({ id: group.id, name: groupName(group), hint: t("group") });
 
 export function useUsers(text: string, object?: CharterObject): Choices {
   const search = useSearch(text);
@@ -76,13 +77,30 @@ export function useUsers(text: string, object?: CharterObject): Choices {
   return { choices: (shared.data?.users ?? []).map(userChoice), isLoading: shared.isFetching, error: shared.error };
 }
 
-export function useGroups(text: string, object?: CharterObject): Choices {
+function useGroupsThat(fit: (group: Group) => boolean, text: string, object?: CharterObject): Choices {
   const search = useSearch(text);
   const mayRead = useCaller().canRead("core.group.read");
   const all = useRead(mayRead && get("/groups", { query: search.query }), KEEP);
   const shared = useSharingOptions(mayRead ? undefined : object, text);
-  if (mayRead) return search.result(all, groupChoice);
-  return { choices: (shared.data?.groups ?? []).map(groupChoice), isLoading: shared.isFetching, error: shared.error };
+  const data = all.data && { ...all.data, items: all.data.items.filter(fit) };
+  if (mayRead) return search.result({ data, isFetching: all.isFetching, error: all.error }, groupChoice);
+  const choices = (shared.data?.groups ?? []).filter(fit).map(groupChoice);
+  return { choices, isLoading: shared.isFetching, error: shared.error };
+}
+
+export function useGroups(text: string): Choices {
+  return useGroupsThat(() => true, text);
+}
+
+/** Leaves out the built-in groups, which take no members, approve nothing and are never eligible. */
+export function useOrdinaryGroups(text: string, object?: CharterObject): Choices {
+  return useGroupsThat((group) => !isBuiltIn(group), text, object);
+}
+
+/** Returns those that the caller may share an object with. They are searched here, by their translated names. */
+function useBuiltInGroups(text: string, object?: CharterObject): Choices {
+  const { data, isLoading, error } = useSharingOptions(object, "@");
+  return { choices: matching((data?.groups ?? []).filter(isBuiltIn).map(groupChoice), text), isLoading, error };
 }
 
 export function prefixed(prefix: string, { choices, ...rest }: Choices): Choices {
@@ -99,8 +117,14 @@ export function joined(...all: Choices[]): Choices {
   };
 }
 
-export function useSubjects(text: string, object?: CharterObject): Choices {
-  return joined(prefixed("group:", useGroups(text, object)), prefixed("user:", useUsers(text, object)));
+export function useSubjects(text: string): Choices {
+  return joined(prefixed("group:", useGroups(text)), prefixed("user:", useUsers(text)));
+}
+
+/** Returns who can get access. A built-in group can only on an object. */
+export function useRecipients(text: string, object?: CharterObject): Choices {
+  const groups = joined(useOrdinaryGroups(text, object), useBuiltInGroups(text, object));
+  return joined(prefixed("group:", groups), prefixed("user:", useUsers(text, object)));
 }
 
 /** Returns the words that objects are searched by, if the text has any. */

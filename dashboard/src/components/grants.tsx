@@ -11,7 +11,7 @@ import { Link, useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
 import { usePermissions, useSharingOptions } from "./catalog";
 import { About, ChangeEnd } from "./ChangeEnd";
-import { permissionChoices, useRoles, useScopes, useSubjects } from "./choices";
+import { permissionChoices, useRecipients, useRoles, useScopes } from "./choices";
 import { State, stateOfGrant } from "./decisions";
 import { useObject } from "./filters";
 import { Field, SelectField } from "./form";
@@ -142,7 +142,7 @@ export function AddGrant({
               name="subject"
               label={t("Person or group")}
               useChoices={function useChoices(text) {
-                return useSubjects(text, object);
+                return useRecipients(text, object);
               }}
             />
           )}

@@ -7,11 +7,23 @@ import { Link } from "../shell/address";
 import { useCaller } from "../shell/caller";
 
 type AnyUser = Pick<UserRef, "id" | "username" | "display_name">;
+type AnyGroup = Schema<"GroupRef">;
 type AnyObject = Pick<ObjectRef, "type" | "id">;
 
 export const userName = (user: AnyUser) =>
   user.display_name ?? user.username ?? t("User {id}", { id: user.id.slice(-6) });
-export const subjectName = ({ user, group }: SubjectRef) => (user ? userName(user) : (group?.name ?? ""));
+
+/** Whether a group's members follow from the accounts, so that it can't be changed. No slug begins with `@`. */
+export const isBuiltIn = (group: { slug: string }) => group.slug.startsWith("@");
+
+/** The server names the built-in groups in English. */
+export function groupName({ slug, name }: Omit<AnyGroup, "id">): string {
+  if (slug === "@people") return t("All people");
+  const integration = /^@(.+)\.users$/.exec(slug)?.[1];
+  return integration ? t("All users of {integration}", { integration }) : name;
+}
+
+export const subjectName = ({ user, group }: SubjectRef) => (user ? userName(user) : group ? groupName(group) : "");
 export const objectPage = (object: AnyObject) => `/objects/${object.type}/${encodeURIComponent(object.id)}`;
 
 /** Returns the folders above an object, such as "Europe / Production". Those that the caller can't see are "…". */
@@ -56,8 +68,8 @@ export function UserLink({ user }: { user: AnyUser }) {
   return <Name name={userName(user)} to={`/people/${user.id}`} needs="core.user.read" />;
 }
 
-export function GroupLink({ group }: { group: { id: string; name: string } }) {
-  return <Name name={group.name} to={`/groups/${group.id}`} needs="core.group.read" />;
+export function GroupLink({ group }: { group: AnyGroup }) {
+  return <Name name={groupName(group)} to={`/groups/${group.id}`} needs="core.group.read" />;
 }
 
 export function RoleLink({ role }: { role: { id: string; name: string } }) {
@@ -74,6 +86,3 @@ export function ScopeLink({ scope }: { scope: ScopeRef }) {
     <Link to={scope.kind === "object" ? `${objectPage(scope.object)}/sharing` : "/objects"}>{scopeName(scope)}</Link>
   );
 }
-
-/** Whether a group's members follow from the accounts, so that it can't be changed. No slug begins with `@`. */
-export const isBuiltIn = (group: { slug: string }) => group.slug.startsWith("@");

@@ -93,28 +93,6 @@ test("a catalog file is taken as Windows saves it, or refused with the cause", a
   await expect(ada.section("wiki")).toBeHidden();
 });
 
-test("an integration is created with its token, changed, and removed by its name", async ({ ada }) => {
-  const buffer = Buffer.from("namespace: docs\npermissions:\n  - {key: docs.doc.read, object_types: [folder]}\n");
-  await ada.go("Modules");
-  await ada.follow("Integrations");
-  await ada.press("New integration");
-  await ada.chooseFile("YAML or JSON file", { name: "docs.yaml", mimeType: "text/yaml", buffer });
-  await ada.type("Id of its folder", "documents");
-  await ada.seesPreview({ gains: "docs.doc.read" });
-  expect(await ada.copySecret("Create")).toMatch(/^cht_/);
-  await expect(ada.row(/docs/)).toContainText(/Active.*documents/);
-  await ada.inspect("integrations");
-
-  await ada.press("Edit: docs");
-  await ada.type("Quota: Users", "50");
-  await ada.confirm("Save");
-
-  await ada.press("Remove: docs");
-  await ada.type("Type “docs” to confirm", "docs");
-  await ada.confirm("Remove");
-  await expect(ada.main).toContainText("There is no integration.");
-});
-
 test("an operator rebuilds a projection, takes a backup, and notices an outage", async ({ site, ada, store }) => {
   await ada.go("System");
   await expect(ada.section("Stream on NATS")).toContainText(

@@ -176,9 +176,11 @@ export class Installation {
     path: string,
     body?: unknown,
     session = this.session,
+    further: Record<string, string> = {},
   ): Promise<Response> {
     const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
     const headers = {
+      ...further,
       "if-match": "*",
       ...(body ? { "content-type": type } : {}),
       ...(session ? { authorization: `Bearer ${session}` } : {}),

@@ -39,6 +39,7 @@ const COLUMNS: Record<string, (entry: AuditEntry) => Cell> = {
   after: (entry) => json(entry.new),
   reason: (entry) => entry.reason,
   command_id: (entry) => entry.command_id,
+  through: (entry) => entry.actor.through,
 };
 
 export async function auditExport(filter: AuditFilter): Promise<Export> {

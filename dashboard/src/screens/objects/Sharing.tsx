@@ -5,7 +5,7 @@ import { useAll, usePages } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { CharterObject, Grant } from "../../api/types";
 import { usePermissions } from "../../components/catalog";
-import { useSubjects } from "../../components/choices";
+import { useRecipients } from "../../components/choices";
 import { EligibleAccess } from "../../components/eligibilities";
 import { AddGrant, Grants } from "../../components/grants";
 import { DenyMark } from "../../components/grantWords";
@@ -70,7 +70,7 @@ export function Sharing({ object }: { object: CharterObject }) {
     (cursor) => get("/grants", { query: { scope, subject, as_of, cursor, limit: 500 } }),
     subject !== undefined,
   );
-  const useChoices = (text: string) => useSubjects(text, object);
+  const useChoices = (text: string) => useRecipients(text, object);
   return (
     <Loaded query={access}>
       {({ pages }) => {

@@ -13,7 +13,7 @@ import { origin, type Outcome, SHAPES, State, stateName, toStops, Track, TrackHe
 import { useNow } from "../../components/hooks";
 import { Icon, Mark } from "../../components/Icon";
 import { Section } from "../../components/layout";
-import { PermissionKey, subjectName } from "../../components/names";
+import { isBuiltIn, PermissionKey, subjectName } from "../../components/names";
 import { CantSeeNote, readKeysFor } from "../../components/seeing";
 import { Loaded, Note } from "../../components/states";
 import { fromLocalInput } from "../../i18n/format";
@@ -29,6 +29,7 @@ function ThreeWay(props: {
   label: string;
   value: PermissionState;
   disabled: boolean;
+  takesDeny: boolean;
   onChange: (state: PermissionState) => void;
 }) {
   return (
@@ -39,7 +40,7 @@ function ThreeWay(props: {
             type="radio"
             name={props.name}
             checked={props.value === state}
-            disabled={props.disabled}
+            disabled={props.disabled || (state === "denied" && !props.takesDeny)}
             onChange={() => props.onChange(state)}
           />
           <Mark name={SHAPES[state]} />
@@ -103,6 +104,7 @@ function Editor({
     of.permissions.some((it) => it.source) ? (access.scopes ?? []) : [],
     rows.map((row) => row.outcome),
   );
+  const takesDeny = !of.subject.group || !isBuiltIn(of.subject.group);
   const title = t("What {subject} may do on {object}", { subject: subjectName(of.subject), object: object.name });
 
   const readKeysOf = (key: string) => {
@@ -148,7 +150,14 @@ function Editor({
         </th>
         <td className="here">
           {grantable.size > 0 ? (
-            <ThreeWay name={key} label={describe(key)} value={edit?.to ?? here} disabled={isLocked} onChange={choose} />
+            <ThreeWay
+              name={key}
+              label={describe(key)}
+              value={edit?.to ?? here}
+              disabled={isLocked}
+              takesDeny={takesDeny}
+              onChange={choose}
+            />
           ) : (
             <State state={here} />
           )}
@@ -168,11 +177,11 @@ function Editor({
     );
   };
 
+  const aboutGroup = takesDeny
+    ? t("Members may have more or less through other grants.")
+    : t("This group also has those who join later. It takes no deny.");
   return (
-    <Section
-      title={title}
-      actions={of.subject.group && <p className="small">{t("Members may have more or less through other grants.")}</p>}
-    >
+    <Section title={title} actions={of.subject.group && <p className="small">{aboutGroup}</p>}>
       <table className="grid" aria-label={title}>
         <thead>
           <tr>

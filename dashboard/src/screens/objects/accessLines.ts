@@ -4,7 +4,7 @@ import { read } from "../../api/client";
 import { scopeReference } from "../../api/references";
 import { post } from "../../api/requests";
 import type { Schema, UserRef } from "../../api/types";
-import { onScope, userName } from "../../components/names";
+import { groupName, onScope, userName } from "../../components/names";
 import { list } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 
@@ -44,7 +44,7 @@ export async function readAnswer(
   return { ...details, total, users, eligibilities: first.eligibilities };
 }
 
-const groupsOf = ({ through = [] }: UserAccess) => list(through.map((group) => group.name));
+const groupsOf = ({ through = [] }: UserAccess) => list(through.map(groupName));
 
 /** Says by what a user is allowed or denied, without the scope. */
 export function source(access: UserAccess): string {

@@ -8,7 +8,7 @@ import { Field, SlugField, slugOf } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
 import { type Column, Heading, PagedTable, Resource, Section, Tabs } from "../../components/layout";
 import { type ExportColumns, ListExport } from "../../components/ListExport";
-import { GroupLink, isBuiltIn, UserLink, userName } from "../../components/names";
+import { GroupLink, groupName, isBuiltIn, UserLink, userName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -201,11 +201,11 @@ export function GroupPage() {
     <Resource title={t("Group")} query={useRead(get("/groups/{id}", { path: { id }, query: { as_of } }))}>
       {(group) => (
         <>
-          <Heading title={group.name} beside={<p className="beside">{group.slug}</p>}>
+          <Heading title={groupName(group)} beside={<p className="beside">{group.slug}</p>}>
             {!isBuiltIn(group) && <GroupActions group={group} />}
           </Heading>
           <Tabs
-            label={group.name}
+            label={groupName(group)}
             tabs={[[page, t("Members and grants")], caller.can("core.audit.read") && [`${page}/history`, t("History")]]}
           />
           {tab === "history" ? <AuditList filter={{ subject: `group:${group.id}` }} /> : <Members group={group} />}

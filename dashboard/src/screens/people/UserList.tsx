@@ -158,7 +158,7 @@ export function UserList({ label, given, empty, columns, actions }: UserListProp
                 )}
                 <div>
                   <UserLink user={user} />
-                  <small className="key">{user.username}</small>
+                  <small className="key">{[user.integration, user.username].filter(Boolean).join(":")}</small>
                 </div>
               </div>
             ),

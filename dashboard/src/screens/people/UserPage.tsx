@@ -6,7 +6,7 @@ import { get, post, put } from "../../api/requests";
 import type { CharterObject, Schema, User } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { usePermissions } from "../../components/catalog";
-import { useGroups } from "../../components/choices";
+import { useOrdinaryGroups } from "../../components/choices";
 import { origin, State } from "../../components/decisions";
 import { EligibilityTable } from "../../components/eligibilities";
 import { PermissionFilter, ScopeFilter, useObject } from "../../components/filters";
@@ -56,7 +56,7 @@ function Access({ user }: { user: User }) {
       submit={t("Add")}
       done={t("The member is added.")}
       required={["group"]}
-      fields={<PickerField name="group" label={t("Group")} useChoices={useGroups} />}
+      fields={<PickerField name="group" label={t("Group")} useChoices={useOrdinaryGroups} />}
       request={({ group }) => put("/groups/{id}/members/{user}", { path: { id: group, user: user.id } })}
     />
   );
@@ -222,6 +222,7 @@ export function UserPage() {
         const facts = [
           user.username,
           user.kind === "service" && t("Service"),
+          user.integration && t("User of {integration}", { integration: user.integration }),
           user.administrator && t("Administrator"),
           user.status !== "active" && STATUS_NAMES[user.status],
         ];
@@ -239,7 +240,7 @@ export function UserPage() {
               tabs={[
                 [page, t("Access")],
                 caller.canRead("core.decision.read") && [`${page}/permissions`, t("What they may do")],
-                !as_of && caller.can("core.user.edit") && [`${page}/tokens`, t("Tokens")],
+                !as_of && !user.integration && caller.can("core.user.edit") && [`${page}/tokens`, t("Tokens")],
                 caller.can("core.audit.read") && [`${page}/history`, t("History")],
                 [`${page}/settings`, t("Account")],
               ]}

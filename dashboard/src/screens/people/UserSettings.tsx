@@ -163,7 +163,7 @@ export function UserSettings({ user }: { user: User }) {
       >
         {mayEdit && <Profile user={user} />}
       </Option>
-      {user.kind === "person" && <SignInMethods user={user} mayEdit={mayEdit} />}
+      {user.kind === "person" && !user.integration && <SignInMethods user={user} mayEdit={mayEdit} />}
       <Option title={t("Status")} about={STATUS_NAMES[status]}>
         {maySuspend && status === "active" && (
           <Change

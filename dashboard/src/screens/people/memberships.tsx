@@ -3,7 +3,7 @@
 import { post, put } from "../../api/requests";
 import type { Schema, User } from "../../api/types";
 import { Change } from "../../changes/Change";
-import { useGroups, useUsers } from "../../components/choices";
+import { useOrdinaryGroups, useUsers } from "../../components/choices";
 import { userName } from "../../components/names";
 import { ManyPickerField, PickerField } from "../../components/PickerField";
 import { t } from "../../i18n/texts";
@@ -47,7 +47,7 @@ export function AddToGroup({ users, onDone }: Selection) {
       submit={t("Add")}
       done={t("The members are added.")}
       required={["group"]}
-      fields={<PickerField name="group" label={t("Group")} useChoices={useGroups} />}
+      fields={<PickerField name="group" label={t("Group")} useChoices={useOrdinaryGroups} />}
       request={({ group }) => changeMembers(group, { add: idsOf(users) })}
       onDone={onDone}
     />

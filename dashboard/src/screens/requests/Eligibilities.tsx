@@ -5,7 +5,7 @@ import { usePages } from "../../api/queries";
 import { get, post, remove } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { Change, ChangeDialog, DialogButton } from "../../changes/Change";
-import { useGroups, useRoles, useScopes, useSubjects } from "../../components/choices";
+import { useOrdinaryGroups, useRecipients, useRoles, useScopes } from "../../components/choices";
 import { conditions } from "../../components/eligibilities";
 import { CheckField, Field } from "../../components/form";
 import { PickerField } from "../../components/PickerField";
@@ -56,7 +56,7 @@ function NewEligibility() {
       initial={{ max_seconds: "60" }}
       fields={
         <>
-          <PickerField name="subject" label={t("Person or group")} useChoices={useSubjects} />
+          <PickerField name="subject" label={t("Person or group")} useChoices={useRecipients} />
           <div className="pair">
             <PickerField name="role" label={t("Role")} useChoices={useRoles} />
             <PickerField name="scope" label={t("Scope")} useChoices={useScopes} />
@@ -67,7 +67,7 @@ function NewEligibility() {
             <PickerField
               name="approvers"
               label={!way || needsApproval ? t("Group that approves") : t("Group that oversees")}
-              useChoices={useGroups}
+              useChoices={useOrdinaryGroups}
             />
             <Field name="extensions" type="number" min={0} label={t("Extensions")} placeholder="0" />
             <MinutesField name="cooldown_seconds" label={t("Pause afterwards, in minutes")} />
