@@ -73,7 +73,7 @@ pub(crate) enum Verb {
     /// List the permissions and object types in the catalog
     #[command(subcommand, display_order = MANAGE)]
     Permission(cmd::manage::permission::Verb),
-    /// Register the permissions and object types of a module
+    /// Register the permissions and object types of a module, or print them as source code
     #[command(subcommand, display_order = MANAGE)]
     Catalog(cmd::manage::catalog::Verb),
     /// Connect applications that keep their users and sharing in Charter

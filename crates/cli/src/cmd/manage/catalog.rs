@@ -1,12 +1,16 @@
-//! `charter catalog`: registers the permissions and object types of a module from one document.
+//! `charter catalog`: registers the permissions and object types of a module from one document, and prints
+//! them as source code.
 
+use super::catalog_types::{Language, Names, parse_go_package};
 use crate::{
     app::App,
     client::{Client, route},
     cmd::shared::{args::ConfirmArgs, documents::read_document, values::counted},
+    example::example,
     exit::{Exit, Failure, Outcome},
 };
-use charter_api_types::{CatalogApplied, CatalogDocument};
+use charter_api_types::{CatalogApplied, CatalogDocument, Permissions};
+use charter_events::{Namespace, PermissionKey};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -20,6 +24,12 @@ pub(crate) enum Verb {
         /// YAML or JSON file with the `namespace`; `-` reads stdin
         file: PathBuf,
     },
+    /// Print the permissions and object types of a namespace as source code, so that a mistyped key fails a type check
+    #[command(after_help = example(&[
+        "charter catalog types python docs.yaml",
+        "charter catalog types go --namespace docs --package access",
+    ]))]
+    Types(TypesArgs),
     /// Remove a namespace that has no objects; roles and grants lose its permissions
     Rm {
         /// The namespace
@@ -29,9 +39,25 @@ pub(crate) enum Verb {
     },
 }
 
+#[derive(Debug, clap::Args)]
+pub(crate) struct TypesArgs {
+    /// The language to print
+    language: Language,
+    /// YAML or JSON file with the `namespace`; `-` reads stdin. No server is asked
+    #[arg(required_unless_present = "namespace")]
+    file: Option<PathBuf>,
+    /// Read this namespace from the server instead, without its deprecated permissions
+    #[arg(long, conflicts_with = "file")]
+    namespace: Option<Namespace>,
+    /// For Go: the name of the package
+    #[arg(long, value_name = "NAME", default_value = "permissions", value_parser = parse_go_package)]
+    package: String,
+}
+
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     match verb {
         Verb::Apply { file } => apply_file(app, &file).await,
+        Verb::Types(args) => print_types(app, args).await,
         Verb::Rm { namespace, confirm } => {
             app.confirm(confirm.yes, "remove the namespace from the catalog, roles and grants", &namespace)?;
             app.client()?.send(reqwest::Method::DELETE, &route(&["catalog", &namespace])?).await?;
@@ -39,6 +65,42 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             Ok(Exit::Done)
         }
     }
+}
+
+async fn print_types(app: &App, args: TypesArgs) -> Outcome {
+    let names = match (&args.file, &args.namespace) {
+        (Some(file), _) => names_in_file(file)?,
+        (None, Some(namespace)) => names_at_server(&app.client()?, namespace).await?,
+        (None, None) => return Err(Failure::usage("name a file, or add `--namespace`")),
+    };
+    app.out.text(&names.to_source(args.language, &args.package)?)?;
+    Ok(Exit::Done)
+}
+
+fn names_in_file(file: &Path) -> Outcome<Names> {
+    let document = parse(file, &read_document(file)?)?;
+    let keys: Vec<_> = document.permissions.into_iter().map(|permission| permission.key).collect();
+    let is_inside =
+        |key: &&PermissionKey| document.namespace.as_ref().is_some_and(|namespace| key.is_in(namespace));
+    if let Some(key) = keys.iter().find(|key| !is_inside(key)) {
+        return Err(Failure::usage(format!("`{key}` is outside the namespace of `{}`", file.display())));
+    }
+    let types: Vec<_> = document.object_types.into_iter().map(|object_type| object_type.name).collect();
+    Ok(Names::new(&keys, &types))
+}
+
+async fn names_at_server(client: &Client, namespace: &Namespace) -> Outcome<Names> {
+    let query = [("namespace", namespace.to_string()), ("shape", "tree".to_owned())];
+    let catalog: Permissions = client.get("/permissions", &query).await?.parse()?;
+    let resources = catalog.tree.into_iter().flatten().flat_map(|node| node.resources);
+    let permissions = resources.flat_map(|resource| resource.permissions);
+    let keys: Vec<_> = permissions.filter(|it| !it.deprecated).map(|it| it.key).collect();
+    if keys.is_empty() {
+        return Err(Failure::error(format!("the catalog has no permission in the namespace `{namespace}`"))
+            .hint("`charter permission ls` lists all permissions"));
+    }
+    let own_types = catalog.object_types.into_iter().filter(|it| it.namespace == *namespace);
+    Ok(Names::new(&keys, &own_types.map(|it| it.name).collect::<Vec<_>>()))
 }
 
 async fn apply_file(app: &App, file: &Path) -> Outcome {
