@@ -199,7 +199,7 @@ impl Client {
 
     /// Sends any request, and returns the body of its response as it is.
     pub async fn send_for_bytes(&self, request: Request) -> Result<Response<Vec<u8>>, Error> {
-        let response = self.prepare(request).send().await.map_err(|error| self.unreachable(&error))?;
+        let response = self.begin(request).await?;
         let metadata = Metadata::of(response.headers());
         // A refusal may be outdated too, so this comes before the status.
         if let Some(seconds) = metadata.stale_seconds.filter(|_| !self.allows_stale) {
@@ -216,6 +216,11 @@ impl Client {
             observer(&metadata);
         }
         Ok(Response { body: self.read_body(response).await?, metadata })
+    }
+
+    /// Sends a request, and returns its response before the body is read.
+    pub(crate) async fn begin(&self, request: Request) -> Result<reqwest::Response, Error> {
+        self.prepare(request).send().await.map_err(|error| self.unreachable(&error))
     }
 
     fn prepare(&self, request: Request) -> reqwest::RequestBuilder {
@@ -243,7 +248,7 @@ impl Client {
         }
     }
 
-    async fn read_body(&self, mut response: reqwest::Response) -> Result<Vec<u8>, Error> {
+    pub(crate) async fn read_body(&self, mut response: reqwest::Response) -> Result<Vec<u8>, Error> {
         let mut bytes = Vec::new();
         while let Some(chunk) = response.chunk().await.map_err(|error| self.unreachable(&error))? {
             if bytes.len() + chunk.len() > RESPONSE_MEBIBYTES_MAX * 1024 * 1024 {

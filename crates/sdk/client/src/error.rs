@@ -12,6 +12,9 @@ pub enum BuildError {
     /// The address begins with neither `http://` nor `https://`.
     #[error("`{0}` is not the URL of a server")]
     InvalidUrl(String),
+    /// The token is empty, or has a character that no token has.
+    #[error("the token is empty, or has a space, a line break or a character outside ASCII")]
+    InvalidToken,
     /// The text of the authorities has no certificate.
     #[error("the authorities contain no PEM certificate")]
     NoAuthority,

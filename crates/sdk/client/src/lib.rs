@@ -1,5 +1,7 @@
 //! A client of Charter's HTTP API. Requests and responses have the [`types`] that the server uses.
 //!
+//! An application with its own users and objects begins with [`application`]. [`Client`] reaches every route:
+//!
 //! ```no_run
 //! use charter_client::{Client, types::{CheckRequest, Secret}};
 //!
@@ -19,7 +21,7 @@
 //! # }
 //! ```
 //!
-//! These rules hold for every request:
+//! These rules hold for every request of a [`Client`]:
 //!
 //! - A response with `Policy-Stale` is an error, unless [`ClientBuilder::allow_stale`] is set.
 //! - The system's authorities are trusted, or only those of [`ClientBuilder::authorities`].
@@ -28,6 +30,7 @@
 //! - A body of more than [`RESPONSE_MEBIBYTES_MAX`] MiB is an error.
 #![warn(missing_docs)]
 
+pub mod application;
 mod client;
 pub mod contexts;
 mod error;

@@ -1,6 +1,7 @@
 //! The client with the server's real API, and with servers that respond as Charter never does.
 #![expect(clippy::unwrap_used, reason = "tests")]
 
+mod application;
 mod other_servers;
 mod requests;
 mod server;

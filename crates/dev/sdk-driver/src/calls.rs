@@ -1,0 +1,156 @@
+//! The calls of the cases, and their outcomes as JSON.
+
+use charter_client::application::{Access, Charter, Error, Filter, Timestamp};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+#[derive(Deserialize)]
+#[serde(tag = "call", rename_all = "snake_case")]
+pub(crate) enum Call {
+    Can { user: String, permission: String, object: String },
+    Require { user: String, permission: String, object: String },
+    CanEach { user: String, checks: Vec<Check> },
+    Filter(FilterCall),
+    Create { object: String, parent: String, name: Option<String> },
+    Move { object: String, parent: String },
+    Delete { object: String },
+    Share(Sharing),
+    Unshare(Sharing),
+    Apply { changes: Vec<Value>, dry_run: Option<bool> },
+    PutRole { slug: String, permissions: Vec<String> },
+    Grants { object: String },
+    Version,
+    Observe { version: u64 },
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Check {
+    permission: String,
+    object: String,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct FilterCall {
+    user: String,
+    permission: String,
+    #[serde(rename = "type")]
+    object_type: String,
+    within: Option<String>,
+    #[serde(default)]
+    rows: Vec<Row>,
+}
+
+#[derive(Deserialize)]
+struct Row {
+    id: String,
+    folder: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Sharing {
+    object: String,
+    subject: String,
+    role: Option<String>,
+    permissions: Option<Vec<String>>,
+    expires_at: Option<Timestamp>,
+}
+
+impl Sharing {
+    fn access(&self) -> Result<Access, Failure> {
+        match (&self.role, &self.permissions) {
+            (Some(role), None) => Ok(Access::role(role)),
+            (None, Some(permissions)) => Ok(Access::permissions(permissions)),
+            _ => Err(Failure::Inexpressible),
+        }
+    }
+}
+
+pub(crate) enum Failure {
+    Client(Error),
+    /// The client's types have no value for an argument.
+    Inexpressible,
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        Self::Client(error)
+    }
+}
+
+impl Failure {
+    pub(crate) fn to_json(&self) -> Value {
+        let Self::Client(error) = self else { return json!({"kind": "Invalid", "code": "invalid_argument"}) };
+        json!({
+            "kind": format!("{:?}", error.kind()),
+            "code": error.code(),
+            "status": error.status().map(|status| status.as_u16()),
+            "field": error.field(),
+            "resource": error.resource(),
+            "missing": error.missing(),
+            "retry_after": error.retry_after().map(|pause| pause.as_secs()),
+        })
+    }
+}
+
+impl Call {
+    /// Makes the call. As JSON, `()` is null.
+    pub(crate) async fn make(self, client: &Charter) -> Result<Value, Failure> {
+        Ok(match self {
+            Self::Can { user, permission, object } => client.can(&user, permission, &object).await?.into(),
+            Self::Require { user, permission, object } => {
+                client.require(&user, permission, &object).await?.into()
+            }
+            Self::CanEach { user, checks } => {
+                let pairs: Vec<_> =
+                    checks.into_iter().map(|check| (check.permission, check.object)).collect();
+                client.can_each(&user, &pairs).await?.into()
+            }
+            Self::Filter(call) => {
+                let filter =
+                    client.filter(&call.user, call.permission, call.object_type, call.within.as_deref());
+                applied_to(&filter.await?, &call.rows)
+            }
+            Self::Create { object, parent, name } => {
+                client.create(&object, &parent, name.as_deref()).await?.into()
+            }
+            Self::Move { object, parent } => client.move_to(&object, &parent).await?.into(),
+            Self::Delete { object } => client.delete(&object).await?.into(),
+            Self::Share(call) => {
+                client.share(&call.object, &call.subject, &call.access()?, call.expires_at).await?.into()
+            }
+            Self::Unshare(call) => client.unshare(&call.object, &call.subject, &call.access()?).await?.into(),
+            Self::Apply { changes, dry_run } => {
+                let results = match dry_run {
+                    Some(true) => client.dry_run(&changes).await?,
+                    Some(false) | None => client.apply(&changes).await?,
+                };
+                results.iter().map(|result| json!(result.outcome)).collect()
+            }
+            Self::PutRole { slug, permissions } => client.put_role(&slug, &permissions).await?.into(),
+            Self::Grants { object } => grant_ids(client, &object).await?.into(),
+            Self::Version => client.version().into(),
+            Self::Observe { version } => {
+                client.observe(version);
+                Value::Null
+            }
+        })
+    }
+}
+
+fn applied_to(filter: &Filter, rows: &[Row]) -> Value {
+    let Filter { all, top, parents, allow, deny, complete, .. } = filter;
+    let selected: Vec<bool> = rows.iter().map(|row| filter.selects(&row.id, row.folder.as_deref())).collect();
+    json!({
+        "all": all, "top": top, "parents": parents, "allow": allow, "deny": deny, "complete": complete,
+        "selected": selected,
+    })
+}
+
+async fn grant_ids(client: &Charter, object: &str) -> Result<Vec<String>, Error> {
+    let mut grants = client.grants(object);
+    let mut ids = Vec::new();
+    while let Some(grant) = grants.try_next().await? {
+        ids.push(grant.id.to_string());
+    }
+    Ok(ids)
+}

@@ -1,0 +1,30 @@
+//! Checks the arguments of a call before anything is sent.
+
+use super::error::Error;
+
+/// An object that was written as `type:id`.
+pub(super) struct ObjectName<'a> {
+    pub(super) object_type: &'a str,
+    pub(super) id: &'a str,
+}
+
+impl<'a> ObjectName<'a> {
+    /// An id may contain colons.
+    pub(super) fn parse(text: &'a str) -> Result<Self, Error> {
+        match text.split_once(':') {
+            Some((object_type, id)) if !object_type.is_empty() && !id.is_empty() => {
+                Ok(Self { object_type, id })
+            }
+            _ => Err(Error::invalid_argument(format!("`{text}` is no object: write `type:id`"))),
+        }
+    }
+}
+
+pub(super) fn require_user(user: &str) -> Result<(), Error> {
+    if user.is_empty() { Err(Error::invalid_argument("the user is empty")) } else { Ok(()) }
+}
+
+/// Builds a path whose segments can't change it.
+pub(super) fn path(segments: &[&str]) -> Result<String, Error> {
+    crate::request::route(segments).map_err(Error::invalid_argument)
+}

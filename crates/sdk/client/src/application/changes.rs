@@ -1,0 +1,151 @@
+//! What an application changes: objects, sharing and roles.
+
+use super::{
+    arguments::{ObjectName, path},
+    charter::Charter,
+    error::Error,
+};
+use crate::request::Request;
+use charter_api_types::ItemResult;
+use charter_events::Timestamp;
+use reqwest::{Method, header::CONTENT_TYPE};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+/// What a grant gives.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Access {
+    /// The role with this slug or id.
+    Role(String),
+    /// These permissions.
+    Permissions(Vec<String>),
+}
+
+impl Access {
+    /// Returns the access of a role.
+    pub fn role(slug: impl Into<String>) -> Self {
+        Self::Role(slug.into())
+    }
+
+    /// Returns the access of single permissions.
+    pub fn permissions(keys: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        Self::Permissions(keys.into_iter().map(|key| key.as_ref().to_owned()).collect())
+    }
+}
+
+#[derive(Serialize)]
+struct GrantItem<'a> {
+    subject: &'a str,
+    scope: &'a str,
+    #[serde(flatten)]
+    access: &'a Access,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expires_at: Option<Timestamp>,
+}
+
+#[derive(Serialize)]
+struct Changes<'a, Item> {
+    changes: &'a [Item],
+    dry_run: bool,
+}
+
+#[derive(Deserialize)]
+struct Results {
+    results: Vec<ItemResult>,
+}
+
+/// An object or a role in a response.
+#[derive(Deserialize)]
+struct Resource {
+    id: String,
+}
+
+impl Charter {
+    /// Creates an object in a folder. A user who is acted for owns it. A name stays in the log as plain text.
+    pub async fn create(&self, object: &str, parent: &str, name: Option<&str>) -> Result<(), Error> {
+        let ObjectName { object_type, id } = ObjectName::parse(object)?;
+        ObjectName::parse(parent)?;
+        let body = json!({"type": object_type, "external_id": id, "parent": parent, "name": name});
+        self.change(post("/objects", &body)?).await
+    }
+
+    /// Moves an object to another folder.
+    pub async fn move_to(&self, object: &str, parent: &str) -> Result<(), Error> {
+        let ObjectName { object_type, id } = ObjectName::parse(object)?;
+        ObjectName::parse(parent)?;
+        let path = path(&["objects", object_type, id, "move"])?;
+        self.change(post(&path, &json!({"parent": parent}))?.if_match("*")).await
+    }
+
+    /// Deletes an object with its grants.
+    pub async fn delete(&self, object: &str) -> Result<(), Error> {
+        let ObjectName { object_type, id } = ObjectName::parse(object)?;
+        self.apply_one(json!({"object": {"type": object_type, "external_id": id}, "remove": true})).await
+    }
+
+    /// Allows a subject some access to an object, or changes the end of the same grant.
+    pub async fn share(
+        &self,
+        object: &str,
+        subject: &str,
+        access: &Access,
+        expires_at: Option<Timestamp>,
+    ) -> Result<(), Error> {
+        ObjectName::parse(object)?;
+        self.apply_one(json!({"grant": GrantItem { subject, scope: object, access, expires_at }})).await
+    }
+
+    /// Revokes the grant with exactly this access, if it exists.
+    pub async fn unshare(&self, object: &str, subject: &str, access: &Access) -> Result<(), Error> {
+        ObjectName::parse(object)?;
+        let grant = GrantItem { subject, scope: object, access, expires_at: None };
+        self.apply_one(json!({"grant": grant, "remove": true})).await
+    }
+
+    /// States 1 to 1,000 items, all or none, and returns what became of each. An item is a
+    /// [`ChangeItem`](crate::types::ChangeItem), or anything with the same JSON.
+    pub async fn apply(&self, changes: &[impl Serialize]) -> Result<Vec<ItemResult>, Error> {
+        self.send_changes(Changes { changes, dry_run: false }).await
+    }
+
+    /// Returns what [`Self::apply`] would do, and changes nothing.
+    pub async fn dry_run(&self, changes: &[impl Serialize]) -> Result<Vec<ItemResult>, Error> {
+        self.send_changes(Changes { changes, dry_run: true }).await
+    }
+
+    /// Makes a role for objects have these permissions, whether or not it exists.
+    pub async fn put_role(&self, slug: &str, permissions: &[impl AsRef<str>]) -> Result<(), Error> {
+        let path = path(&["roles", slug])?;
+        let permissions: Vec<&str> = permissions.iter().map(AsRef::as_ref).collect();
+        let role = json!({"slug": slug, "scope": "object", "permissions": permissions});
+        match self.change(post("/roles", &role)?).await {
+            Err(error) if error.code() == "name_taken" => {
+                let patch =
+                    Request::new(Method::PATCH, &path).header(CONTENT_TYPE, "application/merge-patch+json");
+                self.change(patch.body(json!({"permissions": permissions}).to_string()).if_match("*")).await
+            }
+            created => created,
+        }
+    }
+
+    async fn change(&self, request: Request) -> Result<(), Error> {
+        let fits = |resource: &Resource| !resource.id.is_empty();
+        self.transport.send(request, self.acts_for.as_deref(), fits).await.map(drop)
+    }
+
+    async fn apply_one(&self, item: Value) -> Result<(), Error> {
+        self.apply(&[item]).await.map(drop)
+    }
+
+    async fn send_changes(&self, body: Changes<'_, impl Serialize>) -> Result<Vec<ItemResult>, Error> {
+        let count = body.changes.len();
+        let request = post("/changes", &body)?;
+        let fits = |response: &Results| response.results.len() == count;
+        Ok(self.transport.send(request, self.acts_for.as_deref(), fits).await?.results)
+    }
+}
+
+fn post(path: &str, body: &impl Serialize) -> Result<Request, Error> {
+    Request::new(Method::POST, path).json(body).map_err(Error::invalid_argument)
+}

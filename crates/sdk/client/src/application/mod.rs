@@ -1,0 +1,37 @@
+//! The client of an application that keeps its users, objects and sharing in Charter as an integration. It has the
+//! surface of the SDKs for other languages.
+//!
+//! ```no_run
+//! use charter_client::application::{Access, Charter};
+//!
+//! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+//! let token = std::env::var("CHARTER_TOKEN")?;
+//! let charter = Charter::builder("https://charter.example.org", token).build()?;
+//!
+//! let alice = charter.acting_for("alice")?;
+//! alice.create("doc:42", "folder:docs", None).await?;
+//! alice.share("doc:42", "user:bob", &Access::permissions(["docs.doc.read"]), None).await?;
+//!
+//! // An outage is an error, and never an answer.
+//! assert!(charter.can("bob", "docs.doc.read", "doc:42").await?);
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! A user is an external id, a username or an id. An object is `type:id`, and a subject `user:…` or `group:…`. A
+//! permission is a text, or the type that `charter catalog types rust` prints.
+
+mod arguments;
+mod changes;
+mod charter;
+mod error;
+mod grants;
+mod questions;
+mod transport;
+
+pub use changes::Access;
+pub use charter::{Charter, CharterBuilder};
+pub use charter_events::Timestamp;
+pub use error::{Error, ErrorKind};
+pub use grants::Grants;
+pub use questions::Filter;

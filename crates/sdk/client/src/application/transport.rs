@@ -1,0 +1,127 @@
+//! Sends the requests of an application: retries, idempotency keys and the policy version.
+
+use super::error::{Error, ErrorKind};
+use crate::{client::Client, error::Error as ClientError, request::Request, response::Metadata};
+use reqwest::header::{HeaderName, RETRY_AFTER};
+use serde::de::DeserializeOwned;
+use std::{
+    sync::atomic::{AtomicU64, Ordering},
+    time::Duration,
+};
+use uuid::Uuid;
+
+const FIRST_PAUSE: Duration = Duration::from_millis(100);
+const ACTING_FOR: HeaderName = HeaderName::from_static("charter-acting-for");
+const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
+const POLICY_VERSION_MIN: HeaderName = HeaderName::from_static("policy-version-min");
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Retries {
+    /// The attempts after the first.
+    pub(super) count: u32,
+    pub(super) max_wait: Duration,
+}
+
+impl Retries {
+    /// Returns the pause before the next attempt, or `None` if there is to be none.
+    fn pause(self, error: &Error, earlier_retries: u32) -> Option<Duration> {
+        if error.kind() != ErrorKind::Unavailable || earlier_retries >= self.count {
+            return None;
+        }
+        if let Some(asked) = error.retry_after() {
+            return (asked <= self.max_wait).then_some(asked);
+        }
+        let longest = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(earlier_retries)).min(self.max_wait);
+        // The random part keeps clients that failed together from returning together.
+        let [random, ..] = Uuid::new_v4().into_bytes();
+        Some(longest - longest / 512 * u32::from(random))
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Transport {
+    client: Client,
+    retries: Retries,
+    allows_stale: bool,
+    version: AtomicU64,
+}
+
+impl Transport {
+    pub(super) const fn new(client: Client, retries: Retries, allows_stale: bool) -> Self {
+        Self { client, retries, allows_stale, version: AtomicU64::new(0) }
+    }
+
+    pub(super) fn version(&self) -> u64 {
+        self.version.load(Ordering::SeqCst)
+    }
+
+    pub(super) fn observe(&self, version: u64) {
+        self.version.fetch_max(version, Ordering::SeqCst);
+    }
+
+    /// Sends a request until it has an outcome. A success for which `fits` is false is a bad response.
+    pub(super) async fn send<T: DeserializeOwned>(
+        &self,
+        mut request: Request,
+        acts_for: Option<&str>,
+        fits: impl Fn(&T) -> bool,
+    ) -> Result<T, Error> {
+        if let Some(user) = acts_for {
+            request = request.header(ACTING_FOR, user);
+        }
+        if request.is_change {
+            request = request.header(IDEMPOTENCY_KEY, Uuid::new_v4().to_string());
+        }
+        let mut retries = 0;
+        loop {
+            let error = match self.attempt(request.clone(), &fits).await {
+                Ok(body) => return Ok(body),
+                Err(error) => error,
+            };
+            let Some(pause) = self.retries.pause(&error, retries) else { return Err(error) };
+            tokio::time::sleep(pause).await;
+            retries += 1;
+        }
+    }
+
+    async fn attempt<T: DeserializeOwned>(
+        &self,
+        mut request: Request,
+        fits: &impl Fn(&T) -> bool,
+    ) -> Result<T, Error> {
+        let version = self.version();
+        if version > 0 {
+            request = request.header(POLICY_VERSION_MIN, version.to_string());
+        }
+        let accepts_stale = request.is_change || self.allows_stale;
+        let response = self.client.begin(request).await.map_err(without_response)?;
+        let status = response.status();
+        let metadata = Metadata::of(response.headers());
+        let retry_after =
+            response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
+        let body = self.client.read_body(response).await.map_err(without_response)?;
+        let is_too_old = metadata.stale_seconds.is_some() && !accepts_stale;
+        if !status.is_success() {
+            let error = Error::of_response(status, &body, retry_after.map(Duration::from_secs));
+            // A refusal may be outdated too.
+            let is_outdated = is_too_old && error.kind() != ErrorKind::Unavailable;
+            return Err(if is_outdated { Error::stale_answer() } else { error });
+        }
+        if is_too_old {
+            return Err(Error::stale_answer());
+        }
+        let body = serde_json::from_slice(&body).map_err(Error::bad_response)?;
+        if !fits(&body) {
+            return Err(Error::bad_response("it does not fit the request"));
+        }
+        self.observe(metadata.policy_version.unwrap_or_default());
+        Ok(body)
+    }
+}
+
+fn without_response(error: ClientError) -> Error {
+    match error {
+        ClientError::TooLarge { .. } => Error::bad_response(error),
+        _ => Error::unreachable(error),
+    }
+}
