@@ -71,7 +71,7 @@ CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust \
   go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
-  lint-python fuzz fmt schemas dashboard pictures guests \
+  lint-python generated-clients fuzz fmt schemas dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
 
 help: ## what there is
@@ -129,9 +129,9 @@ $(CERBOS):
 test: need-cargo need-cc ## set up the tools, and run every test and linter
 	@tests/run.sh $(if $(SKIP_UNCHANGED),--skip-unchanged)
 
-test-long: ## `make test` with the full counts of its searches, then `compat` and `oldest-rust`
+test-long: ## `make test` with the full counts of its searches, then `compat`, `oldest-rust` and `generated-clients`
 	CHARTER_TEST_FULL=1 $(MAKE) test
-	$(MAKE) compat oldest-rust
+	$(MAKE) compat oldest-rust generated-clients
 
 setup: need-cargo need-cc ## put the tools that the tests need into target/tools, without root
 	$(SETUP)
@@ -173,6 +173,9 @@ packages:
 
 compat: setup test-programs ## run the programs of earlier releases against this server
 	tests/compat/run.sh
+
+generated-clients: build ## generate clients in Go and TypeScript from the API's document, and try them; needs Java
+	tests/generated-clients/run.sh $(BUILT)/debug/charter
 
 fuzz: need-cargo need-cc ## search for input that breaks a parser: TARGET=acl SECONDS=600
 	$(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) tests/fuzz/run.sh "$(TARGET)" "$(SECONDS)"

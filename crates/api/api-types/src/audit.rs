@@ -65,11 +65,11 @@ pub struct AuditEntry {
     pub scope: Option<String>,
     /// The changed values, before the change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>)]
+    #[schema(value_type = Option<std::collections::BTreeMap<String, serde_json::Value>>)]
     pub old: Option<serde_json::Value>,
     /// The changed values, after the change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>)]
+    #[schema(value_type = Option<std::collections::BTreeMap<String, serde_json::Value>>)]
     pub new: Option<serde_json::Value>,
     /// Whether an undo of its command is worth offering: the change can be reversed, is still in effect, and the caller
     /// has the permission for its kind. Guards and later changes can still refuse it, as its preview shows.

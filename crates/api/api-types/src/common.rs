@@ -28,8 +28,8 @@ pub struct ProblemBody {
     pub title: String,
     /// The HTTP status code.
     pub status: u16,
-    /// The error code. It is stable, so programs can rely on it. The API document lists the codes as `ProblemCode`. Later
-    /// versions and modules add others: treat one that you don't know by its status.
+    /// The error code. It is stable, so programs can rely on it. The API document lists the codes as `ProblemCode`.
+    /// Later versions and modules add others: treat one that you don't know by its status.
     pub code: String,
     /// What went wrong, as text for people. It may change.
     #[serde(default, skip_serializing_if = "Option::is_none")]

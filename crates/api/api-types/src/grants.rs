@@ -2,7 +2,7 @@
 
 use crate::{
     common::{RoleRef, ScopeRef, SubjectRef},
-    schema::{AffectsSchema, ChildTypesSchema, EffectSchema},
+    schema::{AffectsSchema, ChildTypesSchema, EffectSchema, IssuerSchema},
 };
 use charter_events::{Actor, Affects, ChildTypes, Effect, GrantId, Offset, PermissionKey, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -53,8 +53,8 @@ pub struct Grant {
     /// When the grant was issued.
     #[schema(value_type = String, format = DateTime)]
     pub issued_at: Timestamp,
-    /// Who issued the grant, such as `{"kind": "user", "id": …}`.
-    #[schema(value_type = Object)]
+    /// Who issued the grant.
+    #[schema(value_type = IssuerSchema)]
     pub issued_by: Actor,
     /// The policy version of the last change. It is also the `ETag`.
     #[schema(value_type = u64)]

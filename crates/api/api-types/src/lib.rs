@@ -102,7 +102,8 @@ pub use questions::{
 };
 pub use roles::{Role, RoleCreate, RolePatch};
 pub use schema::{
-    AffectsSchema, ChildTypesSchema, EffectSchema, RoleScopeSchema, SeededRoleSchema, UserKindSchema,
+    AffectsSchema, ChildTypesSchema, EffectSchema, IssuerSchema, RoleScopeSchema, SeededRoleSchema,
+    UserKindSchema,
 };
 pub use scim::{
     ScimEmail, ScimError, ScimGroup, ScimList, ScimMeta, ScimName, ScimOperation, ScimPatch, ScimRef,

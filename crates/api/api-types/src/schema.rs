@@ -38,3 +38,14 @@ documented! {
     /// The kind of account: of a person, or of a program (a service).
     UserKindSchema as UserKind { Person, Service }
 }
+
+/// Who issued a grant.
+#[derive(Debug, Clone, Serialize, ToSchema)]
+#[schema(as = Issuer)]
+pub struct IssuerSchema {
+    /// `user`, `service`, `module` or `system`.
+    pub kind: String,
+    /// The id of the user or service, or the name of the module. Absent for the system.
+    #[schema(nullable = false)]
+    pub id: Option<String>,
+}

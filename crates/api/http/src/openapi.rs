@@ -1,6 +1,7 @@
 //! The OpenAPI 3.1 document. Bodies and responses come from the handlers. Query parameters, headers, security and
 //! problems come from the access table. So the document matches what the server does.
 
+mod generators;
 mod query_parameters;
 
 use crate::middleware::{ACTING_FOR, can_be_sent_for_user};
@@ -113,6 +114,8 @@ pub(crate) fn complete_document(mut document: Document, rules: &[RouteRule]) -> 
     document.tags = Some(tags.into_iter().map(Tag::new).collect());
     if let Some(components) = &mut document.components {
         renamed::describe_old_names(components);
+        generators::list_problem_codes(components);
+        generators::name_constants(components);
     }
     document
 }

@@ -19,7 +19,7 @@ pub(crate) fn assert_matches_committed(path: &str, text: &str) {
     );
 }
 
-fn document() -> Value {
+pub(crate) fn document() -> Value {
     serde_json::from_str(&charter_http::openapi(charter_server::FEATURES).to_json().unwrap()).unwrap()
 }
 

@@ -1,0 +1,78 @@
+//! What the generators of clients need in the OpenAPI document. `make generated-clients` runs two real ones.
+
+use crate::openapi::document;
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+fn texts(list: &Value) -> Vec<&str> {
+    list.as_array().into_iter().flatten().map(|value| value.as_str().unwrap()).collect()
+}
+
+#[test]
+fn each_value_of_an_enumeration_has_a_name_of_its_own() {
+    let document = document();
+    let schemas = document["components"]["schemas"].as_object().unwrap();
+    let mut taken: BTreeSet<&str> = schemas.keys().map(String::as_str).collect();
+    for (name, schema) in schemas {
+        let constants = texts(&schema["x-enum-varnames"]);
+        assert_eq!(constants.len(), texts(&schema["enum"]).len(), "{name}");
+        for constant in constants {
+            assert!(constant.chars().all(|c| c.is_ascii_alphanumeric()), "{constant}");
+            assert!(taken.insert(constant), "{constant} is declared twice");
+        }
+    }
+    assert!(taken.contains("EffectAllow"));
+}
+
+/// Collects the places of the object schemas that name no member and allow none. They become empty types.
+fn collect_empty_objects(value: &Value, place: &str, found: &mut Vec<String>) {
+    let is_object = value["type"] == "object"
+        || value["type"].as_array().is_some_and(|types| types.iter().any(|name| name == "object"));
+    let has_members = value["properties"].as_object().is_some_and(|members| !members.is_empty());
+    if is_object && !has_members && value.get("additionalProperties").is_none() {
+        found.push(place.to_owned());
+    }
+    for (name, member) in
+        value.as_object().into_iter().flatten().filter(|(name, _)| !name.starts_with("example"))
+    {
+        collect_empty_objects(member, &format!("{place}/{name}"), found);
+    }
+    for item in value.as_array().into_iter().flatten() {
+        collect_empty_objects(item, place, found);
+    }
+}
+
+#[test]
+fn no_object_is_an_empty_type() {
+    let mut found = Vec::new();
+    collect_empty_objects(&document(), "", &mut found);
+    assert_eq!(found, Vec::<String>::new());
+}
+
+/// Returns the codes of the manual's rows that have a status.
+fn codes_in(page: &str) -> BTreeSet<&str> {
+    let rows = page.lines().filter_map(|line| match line.split('|').map(str::trim).collect::<Vec<_>>()[..] {
+        ["", _status, codes, _meaning, ""] => Some(codes),
+        _ => None,
+    });
+    rows.flat_map(|codes| codes.split('`').skip(1).step_by(2)).collect()
+}
+
+#[test]
+fn codes_of_problems_are_listed_and_a_later_one_is_valid() {
+    let document = document();
+    let listed: BTreeSet<&str> =
+        texts(&document["components"]["schemas"]["ProblemCode"]["enum"]).into_iter().collect();
+    let page =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/errors.md"))
+            .unwrap();
+    let documented = codes_in(&page);
+    let differing: Vec<_> = listed.symmetric_difference(&documented).collect();
+    assert!(
+        differing.is_empty(),
+        "`errors.md` and `openapi/problem_codes.txt` of charter-http differ in {differing:?}"
+    );
+
+    let code = &document["components"]["schemas"]["ProblemBody"]["properties"]["code"];
+    assert!(code["type"] == "string" && code.get("enum").is_none(), "{code}");
+}
