@@ -2,8 +2,8 @@
 
 use crate::{
     Limits, Purpose, RecordedReason,
-    changes::ItemResult,
     guard::Guard,
+    item_result::ItemResult,
     refusal::{Code, Refusal},
 };
 use charter_events::{Event, Offset, Timestamp};

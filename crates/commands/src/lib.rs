@@ -30,6 +30,7 @@ pub mod history;
 pub mod installation;
 pub mod integrations;
 mod issuer_limit;
+mod item_result;
 mod last_administrator;
 mod limits;
 pub mod modules;

@@ -1,10 +1,9 @@
-//! What the items of a request say should hold, and what became of each.
+//! What the items of a request say should hold.
 
 use crate::{EditUser, RegisterUser, ScheduleDeletion};
 use charter_events::{
     Content, DisplayName, Effect, ExternalId, ObjectType, Reach, Sealed, Slug, Timestamp, UserId,
 };
-use uuid::Uuid;
 
 /// An object by its type and its id or external id. It is looked up when its item is decided, so an earlier item may
 /// have created it.
@@ -86,41 +85,4 @@ pub enum Goal {
     User(UserGoal),
     /// The user is deleted, or awaits that.
     NoUser(ScheduleDeletion),
-}
-
-/// What an item did.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ItemOutcome {
-    Created,
-    Changed,
-    Removed,
-    Unchanged,
-}
-
-/// What became of an item.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ItemResult {
-    pub outcome: ItemOutcome,
-    /// The id of the user, group, object or grant, if it exists now.
-    pub id: Option<Uuid>,
-    /// The members of the item that differed.
-    pub changed: Vec<&'static str>,
-}
-
-impl ItemResult {
-    pub(super) const fn created(id: Option<Uuid>) -> Self {
-        Self { outcome: ItemOutcome::Created, id, changed: Vec::new() }
-    }
-
-    /// The result for what existed before. It is unchanged if no member differed.
-    pub(super) fn updated(id: Option<Uuid>, changed: Vec<&'static str>) -> Self {
-        let outcome = if changed.is_empty() { ItemOutcome::Unchanged } else { ItemOutcome::Changed };
-        Self { outcome, id, changed }
-    }
-
-    /// The result for what does not exist afterwards.
-    pub(super) const fn gone(existed: bool) -> Self {
-        let outcome = if existed { ItemOutcome::Removed } else { ItemOutcome::Unchanged };
-        Self { outcome, id: None, changed: Vec::new() }
-    }
 }

@@ -1,12 +1,13 @@
 //! Brings a grant to its goal. A grant is known by its subject, content, scope, effect and reach.
 
 use super::{
-    goals::{GrantGoal, ItemResult, SubjectName},
+    goals::{GrantGoal, SubjectName},
     staged::StagedChanges,
 };
 use crate::{
     IssueGrant, RevokeGrant,
     grants::require_manage_over,
+    item_result::ItemResult,
     refusal::{Code, Refusal},
 };
 use charter_events::{Content, GrantId, Scope, Subject};

@@ -1,13 +1,11 @@
 //! Brings groups and memberships to their goals. The command is sent even where nothing has to change, so that only a
 //! caller who could make the change learns that.
 
-use super::{
-    goals::{ItemResult, Membership},
-    staged::StagedChanges,
-};
+use super::{goals::Membership, staged::StagedChanges};
 use crate::{
     AddMember, CreateGroup, DeleteGroup, RemoveMember, RenameGroup,
     core_catalog::parse_constant,
+    item_result::ItemResult,
     refusal::{Code, Refusal},
 };
 use charter_events::{DisplayName, Slug, Subject};

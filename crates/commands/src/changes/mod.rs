@@ -13,9 +13,8 @@ mod objects;
 mod staged;
 mod users;
 
-pub use goals::{
-    Goal, GrantGoal, ItemOutcome, ItemResult, Membership, ObjectGoal, ObjectName, SubjectName, UserGoal,
-};
+pub use crate::item_result::{ItemOutcome, ItemResult};
+pub use goals::{Goal, GrantGoal, Membership, ObjectGoal, ObjectName, SubjectName, UserGoal};
 
 use crate::{
     CommandEvents, Context,

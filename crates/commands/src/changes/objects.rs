@@ -1,12 +1,13 @@
 //! Brings an object to its goal.
 
 use super::{
-    goals::{ItemResult, ObjectGoal, ObjectName},
+    goals::{ObjectGoal, ObjectName},
     staged::StagedChanges,
 };
 use crate::{
     CreateObject, DeleteObject, MoveObject, RenameObject, SetInheritance, TransferObject,
     authorize::{can_see, has_permission, require_unchanged, type_definition},
+    item_result::ItemResult,
     refusal::{Code, Refusal},
 };
 use charter_events::{DisplayName, EndedBy, Event, GrantId, ObjectCreated, ObjectId, Scope};

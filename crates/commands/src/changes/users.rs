@@ -1,12 +1,10 @@
 //! Brings a user to their goal.
 
-use super::{
-    goals::{ItemResult, UserGoal},
-    staged::StagedChanges,
-};
+use super::{goals::UserGoal, staged::StagedChanges};
 use crate::{
     EditUser, ScheduleDeletion,
     authorize::require_global,
+    item_result::ItemResult,
     refusal::{Code, Refusal},
     users::{find_existing_user, invalid_state},
 };
