@@ -21,8 +21,8 @@ pub(crate) fn require_not_an_id(ctx: &Context<'_>, field: &str, name: &str) -> R
     })
 }
 
-/// An application's keys may be UUIDs. An object's own id is looked up first, so only one that is known here is refused.
-/// That includes deleted objects: what still names one must not come to mean another.
+/// An application's keys may be UUIDs. An object's own id is looked up first, so only one that is known here is
+/// refused. That includes deleted objects: what still names one must not come to mean another.
 pub(crate) fn require_no_object_id(
     policy: &Policy,
     ctx: &Context<'_>,

@@ -41,7 +41,8 @@ impl Caller {
         Self::User { id, ceiling: None, token: None }
     }
 
-    /// Returns the caller that this service is when it acts for a user; `None` if it is no user, or acts for one already.
+    /// Returns the caller that this service is when it acts for a user; `None` if it is no user, or acts for one
+    /// already.
     pub fn acting_for(&self, user: UserId) -> Option<Self> {
         let Self::User { id, ceiling, token } = self else { return None };
         Some(Self::ActingFor { user, service: *id, ceiling: ceiling.clone(), token: *token })

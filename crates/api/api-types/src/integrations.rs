@@ -156,7 +156,8 @@ pub struct IntegrationPatch {
 pub struct IntegrationRemove {
     /// The name of the integration, once more.
     pub name: String,
-    /// The `policy_version` of the integration as it was shown. If it has gained anything since, the removal is refused.
+    /// The `policy_version` of the integration as it was shown. If it has gained anything since, the removal is
+    /// refused.
     #[schema(value_type = u64)]
     pub policy_version: Offset,
 }

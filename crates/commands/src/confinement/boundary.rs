@@ -1,8 +1,8 @@
 //! The rules for what belongs to an integration, whichever caller changes it. They judge events, so they hold for every
 //! command.
 //!
-//! Refusals: `integration_boundary`; `not_held` or `outlives_holder` for a change of its service, unless the caller is a
-//! permanent administrator; `in_use`; `reserved_name`.
+//! Refusals: `integration_boundary`; `not_held` or `outlives_holder` for a change of its service, unless the caller is
+//! a permanent administrator; `in_use`; `reserved_name`.
 
 use super::folders;
 use crate::{Code, Context, Guard, Refusal, delegation::require_administrator};

@@ -1,9 +1,9 @@
 //! Removes an integration with its folder, objects, roles, groups, users, catalog and service. One command takes one
 //! step, so that a large integration does not block the writer. The caller repeats it until the integration is gone.
 //!
-//! Refusals: `not_held` or `outlives_holder` unless the caller is a permanent administrator; `not_found`; `stale` if more
-//! would go than the preview showed; `in_use` while objects of its types lie outside its folder, or another namespace
-//! needs them.
+//! Refusals: `not_held` or `outlives_holder` unless the caller is a permanent administrator; `not_found`; `stale` if
+//! more would go than the preview showed; `in_use` while objects of its types lie outside its folder, or another
+//! namespace needs them.
 
 use super::{find_integration, require_permanent_administrator};
 use crate::{

@@ -1,7 +1,7 @@
 //! The accounts of integrations: the service with its first token, and the space of names of an integration's users.
 //!
-//! Their names get tags that depend on the integration. So they collide with no other user's, and no sign-in, gateway or
-//! directory finds them.
+//! Their names get tags that depend on the integration. So they collide with no other user's, and no sign-in, gateway
+//! or directory finds them.
 
 use crate::{
     accounts::Accounts,

@@ -1,6 +1,6 @@
 //! Resolves references: the texts with which callers name resources. A reference is looked up as a UUID, then as a
-//! name, then as an external id. No name parses as a UUID, and no external id is the id of an object, so no text has two
-//! meanings.
+//! name, then as an external id. No name parses as a UUID, and no external id is the id of an object, so no text has
+//! two meanings.
 
 use crate::control::ControlPlane;
 use charter_accounts::{REFERENCE_BYTES_MAX, parse_id};

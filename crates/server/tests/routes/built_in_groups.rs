@@ -32,6 +32,6 @@ async fn directory_does_not_see_the_group_of_all_people() {
 
     assert_eq!(provider.call("GET", "/Groups").send().await.ok(200).body["totalResults"], 0);
     provider.call("GET", &format!("/Groups/{}", charter_events::GroupId::ALL_PEOPLE)).send().await.ok(404);
-    let alice = provider.call("GET", &format!("/Users/{user}")).send().await.ok(200);
+    let alice = api.admin("GET", &format!("/scim/v2/Users/{user}"), Value::Null).await.ok(200);
     assert!(alice.body["groups"].is_null(), "{}", alice.text);
 }

@@ -54,6 +54,7 @@ mod old_names;
 mod openapi;
 mod pages;
 mod preview;
+mod preview_visibility;
 mod projections;
 mod protocol_bodies;
 mod question_details;

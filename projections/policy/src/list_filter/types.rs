@@ -30,10 +30,7 @@ pub enum FilterReader<'a> {
 }
 
 /// A condition on an object's id and folder that holds exactly where a user has a permission:
-///
-/// ```text
-/// all OR id IN allow OR ((folder IN parents OR (top AND folder IS NULL)) AND id NOT IN deny)
-/// ```
+/// `all OR id IN allow OR ((folder IN parents OR (top AND folder IS NULL)) AND id NOT IN deny)`.
 ///
 /// Each list is in the order in which its objects were created.
 #[derive(Debug, Clone, PartialEq, Eq)]

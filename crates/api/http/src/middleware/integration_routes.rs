@@ -1,5 +1,5 @@
-//! The routes that an integration may call, and the header with which it acts for a user. A route that is not listed here
-//! is closed to integrations: its handler may show users what is their own, also outside the integration's folder.
+//! The routes that an integration may call, and the header with which it acts for a user. A route that is not listed
+//! here is closed to integrations: its handler may show users what is their own, also outside the integration's folder.
 
 use charter_http_core::{
     problem::Problem,
@@ -67,8 +67,8 @@ pub(crate) fn can_be_sent_for_user(route: &RouteRule) -> bool {
     is_among(FOR_USERS, route)
 }
 
-/// Returns the request as that of the user whom its header names, and refuses what no integration may send. The header of
-/// any other caller is refused too, because ignoring it would decide the request with the wrong user's permissions.
+/// Returns the request as that of the user whom its header names, and refuses what no integration may send. The header
+/// of any other caller is refused too, because ignoring it would decide the request with the wrong user's permissions.
 pub(super) fn admit(request: AuthenticatedRequest) -> Result<AuthenticatedRequest, Problem> {
     let route = request.route;
     let Some(value) = single_header(&request.headers, ACTING_FOR)? else {

@@ -15,7 +15,8 @@ pub const FOLDER_PERMISSIONS: &[&str] = &[
     "core.object.transfer",
 ];
 
-/// The platform-wide permissions that commands ask for when an integration manages its catalog, users, groups and roles.
+/// The platform-wide permissions that commands ask for when an integration manages its catalog, users, groups and
+/// roles.
 const MANAGEMENT_PERMISSIONS: &[&str] = &[
     "core.group.create",
     "core.group.delete",

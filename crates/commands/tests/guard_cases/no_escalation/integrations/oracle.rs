@@ -143,7 +143,10 @@ fn concerns_only(integration: &Integration, event: &Event) -> bool {
 /// What the integration controls has no grant outside its folder, and its users are in no group of others.
 fn resource_outside(integration: &Integration, act: &AcceptedCommand<'_>) -> Option<String> {
     let world = act.after;
-    let is_own_role = |content: &Content| matches!(content, Content::Role(id) if integration.resources.contains(&IntegrationResource::Role(*id)));
+    let is_own_role = |content: &Content| match content {
+        Content::Role(id) => integration.resources.contains(&IntegrationResource::Role(*id)),
+        Content::Keys(_) => false,
+    };
     let mut own_grants =
         world.grants.iter().filter(|it| integration.owns(it.subject) || is_own_role(&it.content));
     if let Some(grant) = own_grants.find(|grant| !integration.contains_scope(world, grant.scope)) {
