@@ -47,6 +47,9 @@ test("the history finds people, authors, inherited changes and deleted objects, 
   await ada.confirm("Undo");
   await expect(ada.notice).toContainText("Ada added Ольга Петрова to Operations");
   await ada.open("/history?type=group.member_added");
+  // The list and its export drop the search a moment after the address.
+  const others = ada.row(/ added /).filter({ hasNotText: "Ольга" });
+  await expect(others.first()).toBeVisible();
   const history = await exported(ada);
   const [newest] = (await site.api<{ items: { offset: number }[] }>("GET", "/audit?limit=1")).items;
   expect(history.name).toMatch(new RegExp(`^history_\\d{4}-\\d\\d-\\d\\dT\\d{6}Z_v${newest?.offset}\\.csv$`));
