@@ -64,7 +64,8 @@ pub struct UserRef {
     /// The id of the user.
     #[schema(value_type = Uuid)]
     pub id: UserId,
-    /// The username. Absent for an erased user, and for callers who may not read it.
+    /// The username. Absent for an erased user, and for callers who may not read it. Outside their integration, a user
+    /// of one has its name in front: `docs:alice`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub username: Option<String>,
     /// The display name.

@@ -61,7 +61,7 @@ pub(crate) fn subject_id(names: &UserNames, user: UserId) -> String {
     let profile = names.profile(user);
     let external = profile.and_then(|profile| profile.external_id.as_ref()).map(ToString::to_string);
     let username = || profile.map(|profile| profile.username.to_string());
-    external.or_else(username).unwrap_or_else(|| user.to_string())
+    external.or_else(username).map_or_else(|| user.to_string(), |name| names.as_written(user, &name))
 }
 
 #[cfg(test)]

@@ -138,8 +138,9 @@ fn attributes(request: &AuthenticatedRequest) -> Result<AttributeSelection, Prob
 fn path_group<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<GroupView<'a>, Problem> {
     request.require(key, Scope::Global)?;
     let id = exact_id(request.path_param("id")).map(GroupId::new);
-    // A directory neither sees nor changes a built-in group.
-    id.and_then(|id| request.policy.group(id)).filter(|view| !view.is_built_in).ok_or_else(Problem::not_found)
+    id.and_then(|id| request.policy.group(id))
+        .filter(|view| crate::user::is_directory_group(&request.policy, view))
+        .ok_or_else(Problem::not_found)
 }
 
 /// Returns the group of the path for a change. The response contains the group, so reading it must be allowed too.

@@ -163,8 +163,10 @@ async fn matching_rows(
 }
 
 fn groups(policy: &Policy, filter: Option<&Filter>, sort: Option<Field>) -> Vec<(SortKey, Row)> {
-    let resources =
-        policy.groups().filter(|view| !view.is_built_in).map(|view| GroupResource { view, policy });
+    let resources = policy
+        .groups()
+        .filter(|view| crate::user::is_directory_group(policy, view))
+        .map(|view| GroupResource { view, policy });
     let matching = resources.filter(|resource| filter.is_none_or(|filter| matches(filter, resource)));
     matching
         .map(|resource| {

@@ -49,7 +49,8 @@ impl<'a> UserResource<'a> {
         groups: bool,
     ) -> Self {
         let groups = if groups {
-            policy.joined_groups_of(view.id).filter_map(|group: GroupId| policy.group(group)).collect()
+            let all = policy.groups_of(view.id).filter_map(|group: GroupId| policy.group(group));
+            all.filter(|group| is_directory_group(policy, group)).collect()
         } else {
             Vec::new()
         };
@@ -197,4 +198,9 @@ impl Filterable for Membership<'_> {
 /// Returns whether the caller may see who is in which group.
 pub(crate) fn sees_groups(request: &AuthenticatedRequest) -> bool {
     request.has_core_permission("core.group.read", Scope::Global)
+}
+
+/// Whether a directory sees a group. It matches groups by name, so it must not find a built-in one or an integration's.
+pub(crate) fn is_directory_group(policy: &Policy, group: &GroupView<'_>) -> bool {
+    !group.is_built_in && policy.integration_of_group(group.id).is_none()
 }

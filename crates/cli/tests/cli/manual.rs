@@ -110,5 +110,5 @@ fn later_person_gets_what_all_people_have_as_printed() {
 fn integration_shares_for_its_users_as_printed() {
     let terminal = after_setup();
     save_files(&read_page("integrate/first-app.md"), terminal.folder());
-    assert!(run_page_in(&terminal, "integrate/integrations.md").contains("\nalice, through docs\n"));
+    assert!(run_page_in(&terminal, "integrate/integrations.md").contains("\ndocs:alice, through docs\n"));
 }

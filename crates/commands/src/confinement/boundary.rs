@@ -5,7 +5,7 @@
 //! a permanent administrator; `in_use`; `reserved_name`.
 
 use super::folders;
-use crate::{Code, Context, Guard, Refusal, delegation::require_administrator};
+use crate::{Code, Command, Context, Guard, Refusal, delegation::require_administrator};
 use charter_events::{
     Area, Content, Eligibility, Event, GrantIssued, GroupMemberAdded, ProfileField, Scope, Slug, Subject,
     UserId, UserKind, UserProfileChanged,
@@ -31,6 +31,26 @@ pub(super) fn require_respected(policy: &Policy, events: &[Event], ctx: &Context
         })?;
     }
     Ok(())
+}
+
+/// Judges what events don't tell: a reset link writes none, and other commands revoke tokens as a consequence.
+pub(super) fn require_credentials_respected(
+    policy: &Policy,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    match command {
+        Command::SendResetLink(it) => {
+            ctx.guard(Guard::IntegrationResourcesStayInside, || require_no_own_user(policy, it.user))
+        }
+        Command::RevokeToken(it) => {
+            let integration =
+                policy.token(it.token).and_then(|token| policy.integration_of_service(token.user));
+            integration
+                .map_or(Ok(()), |integration| require_administrator_for_service(policy, integration, ctx))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn refusal(field: &str, detail: String) -> Refusal {
@@ -76,18 +96,27 @@ fn require_may_change_service(policy: &Policy, event: &Event, ctx: &Context<'_>)
     };
     let Some(integration) = policy.integration_of_service(user) else { return Ok(()) };
     let name = &integration.name;
-    ctx.guard(Guard::AdministratorForIntegration, || {
-        require_administrator(policy, ctx, RequiredDuration::Until(None)).map_err(|refusal| {
-            let detail =
-                format!("only a permanent administrator changes the service of the integration `{name}`");
-            Refusal { detail, ..refusal }
-        })
-    })?;
+    require_administrator_for_service(policy, integration, ctx)?;
     if ends_service && !integration.is_being_removed {
         let detail = format!("this is the service of the integration `{name}`: remove that");
         return Err(Refusal::for_field(Code::InUse, "user", detail));
     }
     Ok(())
+}
+
+fn require_administrator_for_service(
+    policy: &Policy,
+    integration: &Integration,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    ctx.guard(Guard::AdministratorForIntegration, || {
+        require_administrator(policy, ctx, RequiredDuration::Until(None)).map_err(|refusal| {
+            let name = &integration.name;
+            let detail =
+                format!("only a permanent administrator changes the service of the integration `{name}`");
+            Refusal { detail, ..refusal }
+        })
+    })
 }
 
 fn require_grant_inside(policy: &Policy, grant: &GrantIssued, events: &[Event]) -> Result<(), Refusal> {

@@ -4,7 +4,9 @@
 //! is a permanent administrator; `in_use`; `reserved_name`; `name_taken`.
 
 use crate::{Code, Context, Guard, Refusal, delegation::require_administrator};
-use charter_events::{ExternalId, Namespace, ObjectEvent, ObjectId, ObjectMoved, ObjectType, Scope};
+use charter_events::{
+    ExternalId, Namespace, ObjectEvent, ObjectId, ObjectMoved, ObjectType, Scope, names::FOLDER,
+};
 use charter_policy::{ContentView, GrantView, Integration, Policy, RequiredDuration};
 
 pub(super) fn require_respected(
@@ -57,7 +59,30 @@ pub(crate) fn require_content_fits(
         return Err(Refusal::new(Code::IntegrationBoundary, detail));
     }
     let mut types = with_subtree(policy, object).filter_map(|id| policy.type_of_object(id));
-    types.try_for_each(|object_type| require_type_fits(policy, name, object_type))
+    types.try_for_each(|object_type| require_type_fits(policy, name, object_type))?;
+    require_distinct_keys(policy, name, object)
+}
+
+/// The integration `hr` knows both `acme` and `hr:acme` as `acme`. With both in its folder, a filter that names one
+/// would select the content of the other.
+fn require_distinct_keys(policy: &Policy, name: &Namespace, object: ObjectId) -> Result<(), Refusal> {
+    let prefix = format!("{name}:");
+    let will_be_inside = |other: ObjectId| {
+        other == object
+            || policy.is_below(other, object)
+            || policy.integration(name.as_str()).is_some_and(|it| policy.lies_in(it, other))
+    };
+    let folders = with_subtree(policy, object).filter_map(|id| policy.object(id)).filter(|it| it.is_folder);
+    for stored in folders.filter_map(|folder| folder.external_id).map(ExternalId::as_str) {
+        let twin = stored.strip_prefix(&prefix).map_or_else(|| format!("{prefix}{stored}"), str::to_owned);
+        if policy.object_by_external_id(FOLDER, &twin).is_some_and(will_be_inside) {
+            let detail = format!(
+                "the integration would know the folders `{stored}` and `{twin}` by one id: change one"
+            );
+            return Err(Refusal::new(Code::NameTaken, detail));
+        }
+    }
+    Ok(())
 }
 
 fn with_subtree(policy: &Policy, object: ObjectId) -> impl Iterator<Item = ObjectId> {

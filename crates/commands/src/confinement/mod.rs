@@ -32,6 +32,7 @@ pub(crate) fn decide_confined(
         None => command.decide(policy, ctx)?,
     };
     boundary::require_respected(policy, &decided.events, ctx)?;
+    boundary::require_credentials_respected(policy, command, ctx)?;
     Ok(decided)
 }
 

@@ -94,6 +94,14 @@ impl CreateIntegration {
                 format!("there is already an integration `{name}`"),
             ));
         }
+        if policy
+            .user_by_tag(&self.profile.username)
+            .is_some_and(|user| policy.is_of_removed_integration(user))
+        {
+            let detail =
+                format!("the service of the removed integration `{name}` is not erased yet: try again later");
+            return Err(Refusal::for_field(Code::NameTaken, "name", detail));
+        }
         if policy.module(name.as_str()).is_some() {
             return Err(Refusal::for_field(
                 Code::InUse,

@@ -14,7 +14,8 @@ use crate::{
 };
 use charter_events::{
     CredentialTokenRevoked, EndedBy, Event, GrantEnded, GroupDeleted, IntegrationRemovalStarted,
-    IntegrationRemoved, Namespace, ObjectDeleted, ObjectId, Offset, Scope, UserDeletionScheduled, UserId,
+    IntegrationRemoved, Namespace, ObjectDeleted, ObjectId, Offset, Scope, UserDeletionCancelled,
+    UserDeletionScheduled, UserId,
 };
 use charter_policy::{Integration, Policy};
 
@@ -49,7 +50,8 @@ impl Decide for RemoveIntegration {
         }
         if events.is_empty() {
             let users = policy.users_of_integration(integration.service);
-            events.extend(users.filter_map(|user| erasure(policy, user, ctx)).take(events_max));
+            let erasures = users.map(|user| erasure(policy, user, ctx)).filter(|events| !events.is_empty());
+            events.extend(erasures.take(events_max).flatten());
         }
         if events.is_empty() {
             events = last_step(policy, integration, ctx)?;
@@ -117,9 +119,13 @@ fn next_role_or_groups(
 }
 
 /// Nothing is left that a restored account could use, so the erasure waits for no grace period.
-fn erasure(policy: &Policy, user: UserId, ctx: &Context<'_>) -> Option<Event> {
-    let is_scheduled = policy.user(user)?.erase_at.is_some();
-    (!is_scheduled).then(|| UserDeletionScheduled { user, erase_at: ctx.now }.into())
+fn erasure(policy: &Policy, user: UserId, ctx: &Context<'_>) -> Vec<Event> {
+    let at_once = UserDeletionScheduled { user, erase_at: ctx.now }.into();
+    match policy.user(user).map(|account| account.erase_at) {
+        Some(None) => vec![at_once],
+        Some(Some(erase_at)) if erase_at > ctx.now => vec![UserDeletionCancelled { user }.into(), at_once],
+        Some(Some(_)) | None => Vec::new(),
+    }
 }
 
 fn last_step(policy: &Policy, integration: &Integration, ctx: &Context<'_>) -> Result<Vec<Event>, Refusal> {

@@ -6,8 +6,11 @@
 
 use super::{find_user, invalid_state, require_may_restore};
 use crate::{
-    CommandEvents, Context, authorize::require_global, command::Decide, delegation::require_lasting_way_in,
-    refusal::Refusal,
+    CommandEvents, Context,
+    authorize::require_global,
+    command::Decide,
+    delegation::require_lasting_way_in,
+    refusal::{Code, Refusal},
 };
 use charter_events::{UserDeletionCancelled, UserId};
 use charter_policy::{Policy, UserStatus};
@@ -26,6 +29,10 @@ impl Decide for CancelDeletion {
         require_may_restore(policy, ctx, user.id)?;
         if user.status != UserStatus::AwaitingDeletion {
             return Err(invalid_state(&user));
+        }
+        if policy.is_of_removed_integration(user.id) {
+            let detail = "this account is erased with its integration, and can't be restored";
+            return Err(Refusal::for_field(Code::InvalidState, "user", detail));
         }
         require_lasting_way_in(policy, ctx, "core.user.delete", None)?;
         Ok(CommandEvents::single(UserDeletionCancelled { user: user.id }))

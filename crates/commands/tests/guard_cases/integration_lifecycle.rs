@@ -16,7 +16,8 @@ cases! {
         w.given(|h| h.grant("t", to_user("a").role("administrator").until(SOON)));
         w.given(|h| allow(h, "c", &["core.user.edit", "core.user.suspend"]));
         let change = ChangeIntegration { name: parsed("docs"), acts_for: Some(Vec::new()), quota: None };
-        let commands: [Command; 5] = [
+        let commands: [Command; 6] = [
+            RevokeToken { token: ids::token("docs") }.into(),
             new_integration("wikis", "wikis").into(),
             change.into(),
             removal(&w).into(),
@@ -59,6 +60,29 @@ cases! {
         w.ok("root", new_integration("wikis", &folder_of("empty")));
         w.refused("root", move_to(ids::folder("top"), Some("empty")), Code::IntegrationBoundary);
         w.refused("root", DeleteObject { object: ids::folder("empty") }, Code::InUse);
+    }
+
+    fn no_folder_enters_with_a_key_that_the_integration_uses() {
+        let (mut w, docs) = Docs::new();
+        w.accepts("root", MoveObject { object: ids::folder("other"), parent: Some(docs.folder) });
+        w.ok("docs", new_object("folder", "other", docs.folder));
+        w.refused("root", MoveObject { object: ids::folder("other"), parent: Some(docs.folder) }, Code::NameTaken);
+    }
+
+    fn no_account_outlives_its_integration() {
+        let (mut w, _) = Docs::new();
+        w.ok("docs", schedule("bob", "2026-04-01T00:00:00Z"));
+        let confirmed = removal(&w);
+        while w.policy.integration("docs").is_some() {
+            w.ok("root", confirmed.clone());
+        }
+        let again = CreateIntegration { service: user("next"), ..new_integration("docs", "docs") };
+        w.refused("root", again, Code::NameTaken);
+        for name in ["alice", "bob", "docs"] {
+            w.refused("root", CancelDeletion { user: user(name) }, Code::InvalidState);
+            w.ok("system", EraseUser { user: user(name) });
+            assert!(!w.policy.is_of_removed_integration(user(name)));
+        }
     }
 
     fn removal_deletes_in_steps_what_the_preview_showed_and_nothing_else() {

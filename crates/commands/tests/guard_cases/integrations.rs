@@ -131,6 +131,7 @@ cases! {
     fn users_of_an_integration_get_no_way_to_sign_in() {
         let (mut w, _) = Docs::new();
         w.refused("root", reset("alice"), Code::IntegrationBoundary);
+        w.refused("root", SendResetLink { user: user("alice"), show_link: true }, Code::IntegrationBoundary);
         w.refused("root", link("alice", Some("alice")), Code::IntegrationBoundary);
         w.refused("system", token("alice", None, None), Code::IntegrationBoundary);
         let address = EditUser { changed: vec![ProfileField::Email], ..edit("alice", ids::profile("alice")) };

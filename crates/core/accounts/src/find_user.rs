@@ -5,7 +5,7 @@ use charter_events::{
     Identity, NameTag, SealedProfile, UserId,
     unicode::{composed, decomposed},
 };
-use charter_policy::Policy;
+use charter_policy::{Caller, Policy};
 use uuid::Uuid;
 
 /// The longest reference that is looked up, in bytes: a type, a colon and an external id.
@@ -87,7 +87,8 @@ impl Accounts {
         let now = self.engine.policy();
         let existed = |user: &UserId| historical.user(*user).is_some();
         let has_name = |user: &UserId| now.user(*user).is_some_and(|view| view.profile.is_some());
-        let by_present_name = self.resolve_user(&now, text).filter(existed);
-        by_present_name.or_else(|| self.resolve_user(historical, text).filter(has_name))
+        // No integration asks about the past, so names are those of the installation.
+        let find_in = |policy: &Policy| self.resolve_user_for(policy, &Caller::System, text);
+        find_in(&now).filter(existed).or_else(|| find_in(historical).filter(has_name))
     }
 }

@@ -124,7 +124,7 @@ async fn user_shares_under_the_guards_and_the_history_names_both() {
     for entry in entries.body["items"].as_array().unwrap() {
         assert_eq!(
             (&entry["actor"]["user"]["username"], &entry["actor"]["through"]),
-            (&json!("alice"), &json!("docs"))
+            (&json!("docs:alice"), &json!("docs"))
         );
     }
     docs.send("POST", "/grants", make_editor("alice")).await.ok(201);
@@ -270,4 +270,30 @@ async fn integration_renews_its_token_and_issues_no_other() {
     let renewed = docs.send("POST", "/user/me/tokens/renew", Value::Null).await.ok(200);
     docs.send("GET", "/objects", Value::Null).await.refused(401, "invalid_token");
     docs.api.by(renewed.body["secret"].as_str().unwrap(), "GET", "/objects", Value::Null).await.ok(200);
+}
+
+#[tokio::test]
+async fn others_name_a_user_with_their_integration_also_in_the_past() {
+    let docs = Docs::new().await;
+    let api = &docs.api;
+    let owner = |reply: Reply| reply.ok(200).body["owner"]["username"].clone();
+    assert_eq!(owner(docs.send("GET", "/objects/doc/plan", Value::Null).await), "alice");
+    assert_eq!(owner(api.admin("GET", "/objects/doc/plan", Value::Null).await), "docs:alice");
+    let check = json!({"user": "docs:alice", "permission": READ, "object": "doc:plan"});
+    let past = api.admin("POST", &format!("/check?as_of={}", api.head()), check).await.ok(200);
+    assert_eq!(past.body["allowed"], true);
+}
+
+#[tokio::test]
+async fn directory_sees_no_group_of_an_integration_and_that_sees_no_other_types() {
+    let docs = Docs::new().await;
+    let team = docs.send("POST", "/groups", json!({"slug": "team"})).await.ok(201);
+    let listed = docs.api.admin("GET", "/scim/v2/Groups", Value::Null).await.ok(200);
+    assert_eq!(listed.texts("Resources", "displayName"), ["staff"]);
+    let path = format!("/scim/v2/Groups/{}", team.body["id"].as_str().unwrap());
+    docs.api.admin("DELETE", &path, Value::Null).await.ok(404);
+
+    let mut types = docs.send("GET", "/user/me", Value::Null).await.ok(200).texts("object_types", "name");
+    types.sort();
+    assert_eq!(types, ["doc", "folder"]);
 }

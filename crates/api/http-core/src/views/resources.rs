@@ -2,7 +2,7 @@
 
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
-use charter_events::{Effect, GrantId, Profile, Scope, Subject, UserId};
+use charter_events::{Effect, GrantId, Namespace, Profile, Scope, Subject, UserId};
 use charter_policy::{
     AccessControl, ContentView, EffectiveState, GrantView, GroupView, ObjectView, PermissionView, RoleView,
     UserStatus, UserView,
@@ -15,6 +15,8 @@ pub struct UserNames {
     profiles: HashMap<UserId, Profile>,
     /// Those that belong to the integration that sent the request, sorted.
     own_users: Vec<UserId>,
+    /// The integration of each user who belongs to another one.
+    integrations: HashMap<UserId, Namespace>,
 }
 
 impl UserNames {
@@ -24,8 +26,18 @@ impl UserNames {
         ids.sort_unstable();
         ids.dedup();
         let profiles = request.app.control.accounts().profiles(&ids).await;
-        ids.retain(|user| request.is_own_user(*user));
-        Self { profiles, own_users: ids }
+        let (own_users, others): (Vec<UserId>, Vec<UserId>) =
+            ids.into_iter().partition(|user| request.is_own_user(*user));
+        let with_integration = |user| Some((user, request.policy.integration_of_user(user)?.name.clone()));
+        Self { profiles, own_users, integrations: others.into_iter().filter_map(with_integration).collect() }
+    }
+
+    /// Returns a username or external id as the caller has to write it. Outside its integration that is `docs:alice`,
+    /// because `alice` may be another user.
+    pub fn as_written(&self, user: UserId, name: &str) -> String {
+        self.integrations
+            .get(&user)
+            .map_or_else(|| name.to_owned(), |integration| format!("{integration}:{name}"))
     }
 
     /// Returns a user's names. An erased user has none.
@@ -43,7 +55,7 @@ impl UserNames {
                 .filter(|_| is_own)
                 .and_then(|p| p.external_id.as_ref())
                 .map(ToString::to_string),
-            username: profile.map(|p| p.username.to_string()),
+            username: profile.map(|p| self.as_written(id, p.username.as_str())),
             display_name: profile.and_then(|p| p.display_name.as_ref()).map(ToString::to_string),
         }
     }

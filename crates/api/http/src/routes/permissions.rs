@@ -149,6 +149,11 @@ pub(super) fn object_types(request: &AuthenticatedRequest) -> Vec<dto::ObjectTyp
     request
         .policy
         .object_types()
+        .filter(|view| {
+            request
+                .integration()
+                .is_none_or(|it| view.definition.name.is_folder() || *view.namespace == it.name)
+        })
         .map(|view| dto::ObjectTypeInfo {
             name: view.definition.name.clone(),
             namespace: view.namespace.clone(),

@@ -35,7 +35,8 @@ impl Integrations {
                 let folder = self.existing(e.integration, context)?.folder;
                 self.by_service.remove(&e.integration);
                 self.folders.remove(&folder);
-                forget(&mut self.users, e.integration);
+                // Its accounts stay known until they are erased, so that none can be restored.
+                self.users.insert(e.integration, e.integration);
                 forget(&mut self.groups, e.integration);
                 forget(&mut self.roles, e.integration);
             }

@@ -101,6 +101,13 @@ impl Policy {
         self.integration_of_service(*self.features.integrations.users.get(&user)?)
     }
 
+    /// Whether an account belongs to an integration whose removal has begun or ended. It only awaits its erasure.
+    pub fn is_of_removed_integration(&self, user: UserId) -> bool {
+        let service = self.features.integrations.users.get(&user);
+        service
+            .is_some_and(|service| self.integration_of_service(*service).is_none_or(|it| it.is_being_removed))
+    }
+
     /// Returns the integration that a group belongs to: one that it created, or the built-in one of its users.
     pub fn integration_of_group(&self, group: GroupId) -> Option<&Integration> {
         let creator = self.features.integrations.groups.get(&group).copied();

@@ -26,7 +26,7 @@ fn combine(one: IntegrationCounts, other: IntegrationCounts, by: fn(u64, u64) ->
 impl Policy {
     /// Counts an event of the core before it is applied, while what it removes is still known.
     pub(crate) fn count_for_integrations(&mut self, event: &Event, offset: Offset) {
-        if !self.has_integrations() {
+        if !self.has_integrations() && self.features.integrations.users.is_empty() {
             return;
         }
         let one_object = IntegrationCounts { objects: 1, ..NONE };
