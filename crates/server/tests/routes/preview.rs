@@ -121,15 +121,15 @@ async fn assert_preview_agrees(api: &Api, secret: &str, method: &str, path: &str
     made.body
 }
 
-/// Changes that an administrator makes in this order: method, path, route if it differs from the path, and body.
-fn changes() -> Vec<(&'static str, &'static str, &'static str, Value)> {
-    let mut more = catalog();
-    more["permissions"]
-        .as_array_mut()
-        .unwrap()
-        .push(json!({"key": "minecraft.server.stop", "description": "Stop", "object_types": ["server"]}));
-    let server =
-        |name: &str| json!({"type": "server", "name": name, "external_id": name, "parent": "folder:eu"});
+/// A method, a path, the route if it differs from the path, and a body.
+type Change = (&'static str, &'static str, &'static str, Value);
+
+/// Changes that an administrator makes in this order.
+fn changes() -> Vec<Change> {
+    [changes_of_accounts(), changes_of_access()].concat()
+}
+
+fn changes_of_accounts() -> Vec<Change> {
     vec![
         ("POST", "/users", "", json!({"username": "alice", "password": PASSWORD})),
         ("POST", "/users", "", json!({"username": "robot", "kind": "service"})),
@@ -156,6 +156,18 @@ fn changes() -> Vec<(&'static str, &'static str, &'static str, Value)> {
         ("POST", "/invitations", "", json!({"username": "guest"})),
         ("POST", "/invitations/guest/resend", "/invitations/{id}/resend", Value::Null),
         ("DELETE", "/invitations/guest", "/invitations/{id}", Value::Null),
+    ]
+}
+
+fn changes_of_access() -> Vec<Change> {
+    let mut more = catalog();
+    more["permissions"]
+        .as_array_mut()
+        .unwrap()
+        .push(json!({"key": "minecraft.server.stop", "description": "Stop", "object_types": ["server"]}));
+    let server =
+        |name: &str| json!({"type": "server", "name": name, "external_id": name, "parent": "folder:eu"});
+    vec![
         ("PUT", "/catalog/minecraft", "/catalog/{namespace}", more),
         (
             "POST",

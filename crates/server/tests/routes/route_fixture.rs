@@ -243,11 +243,7 @@ impl RouteFixture {
                 prepared.set("{name}", "idle");
                 prepared.set("{*path}", "things");
             }
-            "catalog" if row.method == "DELETE" => {
-                let catalog = json!({"permissions": [{"key": "typo.thing.read"}]});
-                self.api.admin("PUT", "/catalog/typo", catalog).await.ok(200);
-                prepared.set("{namespace}", "typo");
-            }
+            "catalog" if row.method == "DELETE" => self.prepare_spare_namespace(&mut prepared).await,
             "catalog" => prepared.set("{namespace}", "minecraft"),
             "assets" => prepared.set("{file}", "icon.svg"),
             "log" => prepared.set("{*tile}", "0/000.p/1"),
@@ -266,6 +262,12 @@ impl RouteFixture {
         };
         prepared.body = self.body(row, prepared.n).await;
         prepared
+    }
+
+    async fn prepare_spare_namespace(&self, prepared: &mut PreparedRequest) {
+        let catalog = json!({"permissions": [{"key": "typo.thing.read"}]});
+        self.api.admin("PUT", "/catalog/typo", catalog).await.ok(200);
+        prepared.set("{namespace}", "typo");
     }
 
     async fn prepare_node(&self, area: &str, prepared: &mut PreparedRequest) {
