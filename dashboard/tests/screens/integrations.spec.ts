@@ -31,7 +31,7 @@ test("an integration is created, acts for its user, and is changed and removed",
   await ada.inspect("integrations");
 
   await ada.open("/objects/doc/42/history");
-  await expect(ada.main).toContainText("alice, through docs created");
+  await expect(ada.main).toContainText("docs:alice, through docs created");
   await ada.inspect("history-through");
   await ada.follow("Sharing");
   await ada.pick("Add a person or group", "All users of docs");
@@ -39,7 +39,7 @@ test("an integration is created, acts for its user, and is changed and removed",
   await ada.press("Save 1 change");
   await expect(ada.notice).toContainText("1 change saved.");
   await ada.follow("All grants here");
-  await ada.follow("alice", ada.row(/alice/));
+  await ada.follow("docs:alice", ada.row(/alice/));
   await expect(ada.main).toContainText("User of docs");
 
   await ada.open("/integrations");

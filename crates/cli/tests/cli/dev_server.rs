@@ -49,7 +49,13 @@ fn temporary_installation_prints_one_line_and_leaves_nothing() {
         finish(client.args(args.split(' ')), "").done()
     };
 
-    run("token", "user create alice");
+    assert!(!run("token", "user create alice").stderr.contains("password"));
+    let exported = run("admin_token", "export users");
+    assert!(
+        !exported.stdout.contains("alice") && exported.stderr.contains("leaves out 1 user "),
+        "{exported:?}"
+    );
+    assert!(run("admin_token", "audit --subject docs:alice").stdout.contains("user.registered"));
     let shown = run("admin_token", "-o json integration show docs").json();
     assert_eq!((&shown["usage"]["users"], &ready["folder"]), (&Value::from(1), &Value::from("folder:docs")));
 

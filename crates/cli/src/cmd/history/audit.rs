@@ -54,7 +54,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let client = app.client()?;
     let subject = match args.subject {
         Some(text) if text.starts_with("group:") => Some(group_subject(&client, text).await?),
-        Some(text) if text.contains(':') => Some(text),
+        Some(text) if text.starts_with("user:") => Some(text),
         Some(text) => Some(format!("user:{}", user_name(&client, &text).await?)),
         None => None,
     };

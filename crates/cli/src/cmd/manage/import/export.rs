@@ -6,7 +6,10 @@ use crate::{
     client::{Client, route},
     cmd::{
         manage::grant::note_hidden_grants,
-        shared::{table_layouts::USER_REF, values::is_true},
+        shared::{
+            table_layouts::USER_REF,
+            values::{counted, is_true},
+        },
     },
     example::example,
     exit::{Exit, Failure, Outcome},
@@ -56,7 +59,7 @@ const GRANTS: TableLayout = TableLayout {
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = example(&["charter export users", "charter export grants -o json"]))]
 pub(crate) enum Verb {
-    /// Export the users that are not deleted, without passwords, identities and tokens
+    /// Export the users that are neither deleted nor an integration's, without passwords, identities and tokens
     Users,
     /// Export the groups with their members
     Groups,
@@ -67,7 +70,7 @@ pub(crate) enum Verb {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     let (layout, rows) = match verb {
-        Verb::Users => (USERS, lines(&client, "/users", listed::user).await?),
+        Verb::Users => (USERS, users(app, &client).await?),
         Verb::Groups => (GROUPS, groups(&client).await?),
         Verb::Grants => {
             note_hidden_grants(app, &client).await?;
@@ -101,6 +104,18 @@ async fn lines(
         }
     }
     Ok(lines)
+}
+
+/// An import would make an integration's users people of the installation.
+async fn users(app: &App, client: &Client) -> Outcome<Vec<Members>> {
+    let all = lines(client, "/users", listed::user).await?;
+    let (left_out, own): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|user| user.contains_key("integration"));
+    if !left_out.is_empty() {
+        let count = counted(left_out.len(), "user");
+        app.out.warn(&format!("the export leaves out {count} of integrations, which mirror their own"));
+    }
+    Ok(own)
 }
 
 async fn groups(client: &Client) -> Outcome<Vec<Members>> {
