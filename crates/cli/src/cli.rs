@@ -73,10 +73,10 @@ pub(crate) enum Verb {
     /// List the permissions and object types in the catalog
     #[command(subcommand, display_order = MANAGE)]
     Permission(cmd::manage::permission::Verb),
-    /// Register the permissions and object types of a module, or print them as source code
+    /// Register permissions and object types, or print them as code
     #[command(subcommand, display_order = MANAGE)]
     Catalog(cmd::manage::catalog::Verb),
-    /// Connect applications that keep their users and sharing in Charter
+    /// Connect applications that have users of their own
     #[command(subcommand, display_order = MANAGE)]
     Integration(cmd::manage::integration::Verb),
     /// Install, upgrade, uninstall and call modules

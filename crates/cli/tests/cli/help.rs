@@ -29,6 +29,7 @@ fn examples_work_as_printed() {
     let home = server.set_up();
     home.run("demo").done();
     home.file("users.csv", "username\nnew-user\n");
+    home.file("docs.yaml", "namespace: docs\npermissions: [{key: docs.doc.read, object_types: [folder]}]\n");
     home.file("event.tlog-proof", &home.run("log prove 3").done().stdout);
     let key = home.run("log show -o json").done().json()["verifier_key"].as_str().unwrap().to_owned();
     let overview = home.run("--help").done().stdout;

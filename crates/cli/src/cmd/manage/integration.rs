@@ -57,7 +57,7 @@ pub(crate) enum Verb {
         name: String,
     },
     /// Change for whom an integration acts, or its quota
-    #[command(after_help = example(&["charter integration edit docs --acts-for staff --max-objects 2000000"]))]
+    #[command(after_help = example(&["charter integration edit docs --acts-for ops --max-objects 2000000"]))]
     Edit {
         /// The integration
         name: String,
