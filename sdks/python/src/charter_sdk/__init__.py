@@ -1,0 +1,22 @@
+"""Checks, sharing and filtered lists with Charter."""
+
+from .async_client import AsyncCharter
+from .client import Charter
+from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unauthenticated, Unavailable
+from .filter import Filter
+from .items import Change, ChangeResult
+
+__all__ = [
+    "AsyncCharter",
+    "Change",
+    "ChangeResult",
+    "Charter",
+    "CharterError",
+    "Conflict",
+    "Denied",
+    "Filter",
+    "Invalid",
+    "NotFound",
+    "Unauthenticated",
+    "Unavailable",
+]

@@ -1,0 +1,46 @@
+"""The methods of both clients that send nothing."""
+
+import copy
+from typing import TYPE_CHECKING, Generic, Self
+
+from ._calls import is_header_value
+from ._session import Session
+from .errors import invalid_argument
+
+# Type variables have defaults only from Python 3.13, and type checkers bring `typing_extensions` with them.
+if TYPE_CHECKING:
+    from typing_extensions import TypeVar
+
+    Permission = TypeVar("Permission", bound=str, default=str)
+else:
+    from typing import TypeVar
+
+    Permission = TypeVar("Permission", bound=str)
+
+__all__ = ["BaseClient", "Permission"]
+
+
+class BaseClient(Generic[Permission]):
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._acting_for: str | None = None
+
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({self._session.url!r})"
+
+    def acting_for(self, user: str) -> Self:
+        """Returns a client whose changes are this user's. It shares the connections and the version with this one."""
+        if not is_header_value(user):
+            raise invalid_argument("user", "must be printable ASCII, without a space at either end")
+        client = copy.copy(self)
+        client._acting_for = user
+        return client
+
+    @property
+    def version(self) -> int:
+        """The highest policy version that this client has seen. No server answers it from an earlier one."""
+        return self._session.version
+
+    def observe(self, version: int) -> None:
+        """Takes the `version` of another process, so that this client sees that one's changes."""
+        self._session.observe(version)

@@ -1,0 +1,157 @@
+"""The request of each call, and how its response is read. Both clients send these, so this file has no I/O."""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from functools import partial
+from typing import Generic, TypeVar
+from urllib.parse import quote, urlencode
+from uuid import uuid4
+
+from . import _replies
+from .errors import Denied, invalid_argument
+from .filter import Filter
+from .items import Change, ChangeResult, GrantItem, ObjectItem
+
+T = TypeVar("T")
+
+CHECKS_MAX = 1000
+PAGE_ROWS = 500
+ANY_VERSION = {"If-Match": "*"}
+
+
+@dataclass(frozen=True)
+class Call(Generic[T]):
+    method: str
+    path: str
+    body: Mapping[str, object] | None
+    read: Callable[[object], T]
+    headers: Mapping[str, str] = field(default_factory=dict)
+    # A question names its user in the body, and is never sent for the user who is acted for.
+    is_question: bool = False
+
+
+def is_header_value(text: object) -> bool:
+    """Says whether a header carries the text as it is. HTTP drops spaces at the ends."""
+    return isinstance(text, str) and text != "" and text.isascii() and text.isprintable() and text == text.strip()
+
+
+def named_user(user: object) -> str:
+    # Without a user, Charter would answer about the application itself.
+    if not isinstance(user, str) or not user:
+        raise invalid_argument("user", "must be a text that is not empty")
+    return user
+
+
+def object_item(reference: object) -> ObjectItem:
+    object_type, _, key = reference.partition(":") if isinstance(reference, str) else ("", "", "")
+    if not object_type or not key:
+        raise invalid_argument("object", "must be written as `type:id`")
+    return {"type": object_type, "external_id": key}
+
+
+def named_object(reference: str) -> str:
+    object_item(reference)
+    return reference
+
+
+def path_segment(name: str, text: str) -> str:
+    if text in ("", ".", ".."):
+        raise invalid_argument(name, "can't be empty, `.` or `..` in a path")
+    return quote(text, safe="", errors="surrogatepass")
+
+
+def key_list(permissions: Sequence[str]) -> list[str]:
+    if isinstance(permissions, str):
+        raise invalid_argument("permissions", "must be a list of keys")
+    return list(permissions)
+
+
+def change_headers(key: str | None = None) -> dict[str, str]:
+    if key is not None and not is_header_value(key):
+        raise invalid_argument("idempotency_key", "must be printable ASCII")
+    return {"Idempotency-Key": key or uuid4().hex}
+
+
+def checks(user: str, pairs: Iterable[tuple[str, str]]) -> list[Call[list[bool]]]:
+    named_user(user)
+    rows = [{"permission": permission, "object": named_object(reference)} for permission, reference in pairs]
+    calls = []
+    for first in range(0, len(rows), CHECKS_MAX):
+        batch = rows[first : first + CHECKS_MAX]
+        body = {"user": user, "checks": batch, "deny_unknown_objects": True}
+        read = partial(_replies.one_for_each, name="allowed", kind=bool, count=len(batch))
+        calls.append(Call("POST", "check/batch/short", body, read, is_question=True))
+    return calls
+
+
+def denial(permission: str) -> Denied:
+    return Denied("denied", f"the user lacks `{permission}`", missing=[permission])
+
+
+def filter(user: str, permission: str, object_type: str, within: str | None) -> Call[Filter]:
+    body = {"user": named_user(user), "permission": permission, "type": object_type}
+    if within is not None:
+        body["within"] = within
+    return Call("POST", "filter", body, _replies.filter, is_question=True)
+
+
+def create(reference: str, parent: str, name: str | None) -> Call[None]:
+    body = {**object_item(reference), "parent": named_object(parent)}
+    if name is not None:
+        body["name"] = name
+    return Call("POST", "objects", body, _replies.resource, change_headers())
+
+
+def move(reference: str, parent: str) -> Call[None]:
+    item = object_item(reference)
+    path = f"objects/{path_segment('object', item['type'])}/{path_segment('object', item['external_id'])}/move"
+    return Call("POST", path, {"parent": named_object(parent)}, _replies.resource, change_headers() | ANY_VERSION)
+
+
+def apply(changes: Iterable[Change], dry_run: bool = False, key: str | None = None) -> Call[list[ChangeResult]]:
+    items = list(changes)
+    read = partial(_replies.change_results, count=len(items))
+    return Call("POST", "changes", {"changes": items, "dry_run": dry_run}, read, change_headers(key))
+
+
+def delete(reference: str) -> Call[list[ChangeResult]]:
+    return apply([{"object": object_item(reference), "remove": True}])
+
+
+def grant_item(
+    reference: str,
+    subject: str,
+    role: str | None,
+    permissions: Sequence[str] | None,
+    expires_at: datetime | None = None,
+) -> GrantItem:
+    if (role is None) == (permissions is None):
+        raise invalid_argument("role", "give either `role` or `permissions`")
+    grant: GrantItem = {"subject": subject, "scope": named_object(reference)}
+    if role is not None:
+        grant["role"] = role
+    if permissions is not None:
+        grant["permissions"] = key_list(permissions)
+    if expires_at is not None:
+        if expires_at.utcoffset() is None:
+            raise invalid_argument("expires_at", "must have a time zone")
+        grant["expires_at"] = expires_at.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    return grant
+
+
+def create_role(slug: str, permissions: Sequence[str]) -> Call[None]:
+    body = {"slug": slug, "scope": "object", "permissions": key_list(permissions)}
+    return Call("POST", "roles", body, _replies.resource, change_headers())
+
+
+def edit_role(slug: str, permissions: Sequence[str]) -> Call[None]:
+    body = {"permissions": key_list(permissions)}
+    return Call("PATCH", f"roles/{path_segment('slug', slug)}", body, _replies.resource, change_headers() | ANY_VERSION)
+
+
+def page(route: str, query: Mapping[str, str], cursor: str | None) -> Call[_replies.Page]:
+    parameters = {**query, "limit": str(PAGE_ROWS)}
+    if cursor is not None:
+        parameters["cursor"] = cursor
+    return Call("GET", f"{route}?{urlencode(parameters, quote_via=quote, errors='surrogatepass')}", None, _replies.page)

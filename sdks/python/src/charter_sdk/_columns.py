@@ -1,0 +1,70 @@
+"""How the keys of a filter become one parameter of a query, whatever their number. The adapters share it."""
+
+import json
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Literal
+from uuid import UUID
+
+from .filter import Filter
+
+KeyType = Literal["text", "bigint", "uuid"]
+Database = Literal["postgresql", "sqlite"]
+
+
+@dataclass(frozen=True)
+class Lists:
+    """The lists of a filter, without the keys that their columns can't hold, such as `docs` for a number."""
+
+    allow: list[str]
+    parents: list[str]
+    deny: list[str]
+
+    @staticmethod
+    def of(filter: Filter, id_type: KeyType, folder_type: KeyType) -> "Lists":
+        # `07` is another object than `7`, so it allows no row. It does deny the row, in case it was meant for it.
+        return Lists(
+            allow=[key for key in filter.allow if as_printed(key, id_type) == key],
+            parents=[key for key in filter.parents if as_printed(key, folder_type) == key],
+            deny=[printed for key in filter.deny if (printed := as_printed(key, id_type)) is not None],
+        )
+
+
+def as_printed(key: str, key_type: KeyType) -> str | None:
+    """Returns the key as `str` prints the column's value, or None if it is no such value."""
+    try:
+        if key_type == "bigint":
+            return str(int(key)) if -(2**63) <= int(key) < 2**63 else None
+        return str(UUID(key)) if key_type == "uuid" else key
+    except ValueError:
+        return None
+
+
+def parameter(keys: Iterable[str], key_type: KeyType, database: Database) -> str:
+    """Returns the keys as one text, which every driver can bind: an array for PostgreSQL, and JSON for SQLite."""
+    if database == "postgresql":
+        escaped = (key.replace("\\", "\\\\").replace('"', '\\"') for key in keys)
+        return "{" + ",".join(f'"{key}"' for key in escaped) + "}"
+    if key_type == "bigint":
+        return json.dumps([int(key) for key in keys])
+    if key_type == "uuid":
+        # SQLAlchemy and Django store a UUID without hyphens, and other programs with them.
+        return json.dumps([form for key in keys for form in (key, UUID(key).hex)])
+    return json.dumps(list(keys))
+
+
+def rows_of(placeholder: str, key_type: KeyType, database: Database) -> str:
+    """Returns the subquery for `IN` that lists the keys of a `parameter`."""
+    if key_type not in ("text", "bigint", "uuid"):
+        raise ValueError("the type of a key is `text`, `bigint` or `uuid`")
+    if database == "postgresql":
+        return f"(SELECT unnest(CAST(CAST({placeholder} AS text) AS {key_type}[])))"
+    return f"(SELECT value FROM json_each({placeholder}))"
+
+
+def database_named(name: str) -> Database:
+    if name == "postgresql":
+        return "postgresql"
+    if name == "sqlite":
+        return "sqlite"
+    raise NotImplementedError(f"filters work on PostgreSQL and SQLite, and not on {name}")

@@ -1,0 +1,180 @@
+"""The client for asyncio. client.py has the same calls."""
+
+import asyncio
+import itertools
+import ssl
+from collections.abc import AsyncIterator, Coroutine, Generator, Iterable, Sequence
+from contextlib import aclosing
+from datetime import datetime
+from typing import Any, NoReturn, Self, TypeVar
+
+import httpx
+
+from . import _calls
+from ._base import BaseClient, Permission
+from ._session import Session, append, unreachable
+from .errors import Conflict, Unavailable
+from .filter import Filter
+from .items import Change, ChangeResult
+
+T = TypeVar("T")
+
+
+class AsyncCharter(BaseClient[Permission]):
+    """A client of Charter. Create one, and share it between the tasks of one event loop. Times are in seconds."""
+
+    def __init__(
+        self,
+        url: str,
+        token: str,
+        *,
+        timeout: float = 5,
+        retries: int = 3,
+        max_wait: float = 5,
+        allow_stale: bool = False,
+        ssl_context: ssl.SSLContext | None = None,
+    ) -> None:
+        super().__init__(Session(url, token, timeout, retries, max_wait, allow_stale))
+        self._http = httpx.AsyncClient(**self._session.http_options(ssl_context))
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()
+
+    async def aclose(self) -> None:
+        """Closes the connections, also those of the clients from `acting_for`."""
+        await self._http.aclose()
+
+    def can(self, user: str, permission: Permission, object: str) -> Coroutine[Any, Any, bool]:
+        """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`."""
+        return PendingAnswer(self._can(user, permission, object))
+
+    async def _can(self, user: str, permission: Permission, object: str) -> bool:
+        answers = await self.can_each(user, [(permission, object)])
+        return answers[0]
+
+    async def require(self, user: str, permission: Permission, object: str) -> None:
+        """Raises `Denied` unless the user has the permission on the object."""
+        if not await self.can(user, permission, object):
+            raise _calls.denial(permission)
+
+    async def can_each(self, user: str, checks: Iterable[tuple[Permission, str]]) -> list[bool]:
+        """Answers each pair of a permission and an object, with one request for each 1,000."""
+        return [allowed for call in _calls.checks(user, checks) for allowed in await self._send(call)]
+
+    async def filter(self, user: str, permission: Permission, type: str, *, within: str | None = None) -> Filter:
+        """Returns the condition for the rows of a type on which the user has the permission."""
+        return await self._send(_calls.filter(user, permission, type, within))
+
+    async def create(self, object: str, parent: str, *, name: str | None = None) -> None:
+        """Creates an object in a folder, such as `folder:acme`. A user who is acted for owns it."""
+        await self._send(_calls.create(object, parent, name))
+
+    async def move(self, object: str, parent: str) -> None:
+        """Moves an object to another folder."""
+        await self._send(_calls.move(object, parent))
+
+    async def delete(self, object: str) -> None:
+        """Deletes an object with its grants."""
+        await self._send(_calls.delete(object))
+
+    async def share(
+        self,
+        object: str,
+        subject: str,
+        *,
+        role: str | None = None,
+        permissions: Sequence[Permission] | None = None,
+        expires_at: datetime | None = None,
+    ) -> None:
+        """Gives a role or permissions to a subject, such as `user:bob`, or changes the end of the same grant."""
+        await self.apply([{"grant": _calls.grant_item(object, subject, role, permissions, expires_at)}])
+
+    async def unshare(
+        self, object: str, subject: str, *, role: str | None = None, permissions: Sequence[Permission] | None = None
+    ) -> None:
+        """Revokes what `share` gave with the same arguments, if it exists."""
+        await self.apply([{"grant": _calls.grant_item(object, subject, role, permissions), "remove": True}])
+
+    async def apply(
+        self, changes: Iterable[Change], *, dry_run: bool = False, idempotency_key: str | None = None
+    ) -> list[ChangeResult]:
+        """Makes 1 to 1,000 items hold, all or none."""
+        return await self._send(_calls.apply(changes, dry_run, idempotency_key))
+
+    async def put_role(self, slug: str, permissions: Sequence[str]) -> None:
+        """Makes a role for objects have these permissions, which may include wildcards and keys of `core`."""
+        try:
+            await self._send(_calls.create_role(slug, permissions))
+        except Conflict as error:
+            if error.code != "name_taken":
+                raise
+            await self._send(_calls.edit_role(slug, permissions))
+
+    def grants(self, object: str) -> AsyncIterator[dict[str, Any]]:
+        """Iterates over the grants on an object, as the API describes them."""
+        return self._rows("grants", {"scope": _calls.named_object(object)})
+
+    def objects(self, type: str) -> AsyncIterator[dict[str, Any]]:
+        """Iterates over the objects of a type, as the API describes them."""
+        return self._rows("objects", {"type": type})
+
+    async def _rows(self, route: str, query: dict[str, str]) -> AsyncIterator[dict[str, Any]]:
+        cursor = None
+        while True:
+            page = await self._send(_calls.page(route, query, cursor))
+            for item in page.items:
+                yield item
+            cursor = page.next
+            if cursor is None:
+                return
+
+    async def _send(self, call: _calls.Call[T]) -> T:
+        attempts = itertools.count()
+        while True:
+            try:
+                return await self._attempt(call)
+            except Unavailable as error:
+                pause = self._session.pause_after(error, next(attempts))
+                if pause is None:
+                    raise
+            await asyncio.sleep(pause)
+
+    async def _attempt(self, call: _calls.Call[T]) -> T:
+        request = self._session.request(call, self._acting_for)
+        content = bytearray()
+        try:
+            async with (
+                asyncio.timeout(self._session.timeout),
+                aclosing(await self._http.send(request, stream=True)) as response,
+            ):
+                async for chunk in response.aiter_raw():
+                    append(content, chunk)
+        except (httpx.TransportError, TimeoutError) as error:
+            raise unreachable(error) from error
+        return self._session.read(call, response, content)
+
+
+class PendingAnswer(Coroutine[Any, Any, bool]):
+    """A coroutine that is not true. An ordinary one is, so `if charter.can(…)` without `await` would allow all."""
+
+    def __init__(self, answer: Coroutine[Any, Any, bool]) -> None:
+        self._answer = answer
+
+    def __bool__(self) -> NoReturn:
+        self.close()
+        raise TypeError("`can` of AsyncCharter needs `await`")
+
+    def __await__(self) -> Generator[Any, None, bool]:
+        return self._answer.__await__()
+
+    def send(self, value: object) -> object:
+        return self._answer.send(value)
+
+    def throw(self, *error: Any) -> object:  # noqa: ANN401 - the overloads of `Coroutine.throw`
+        return self._answer.throw(*error)
+
+    def close(self) -> None:
+        self._answer.close()

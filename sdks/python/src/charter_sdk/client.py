@@ -1,0 +1,153 @@
+"""The client for code that blocks. async_client.py has the same calls."""
+
+import itertools
+import ssl
+import time
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import closing
+from datetime import datetime
+from typing import Any, Self, TypeVar
+
+import httpx
+
+from . import _calls
+from ._base import BaseClient, Permission
+from ._session import Session, append, unreachable
+from .errors import Conflict, Unavailable
+from .filter import Filter
+from .items import Change, ChangeResult
+
+T = TypeVar("T")
+
+
+class Charter(BaseClient[Permission]):
+    """A client of Charter. Create one, and share it between threads. Times are in seconds."""
+
+    def __init__(
+        self,
+        url: str,
+        token: str,
+        *,
+        timeout: float = 5,
+        retries: int = 3,
+        max_wait: float = 5,
+        allow_stale: bool = False,
+        ssl_context: ssl.SSLContext | None = None,
+    ) -> None:
+        super().__init__(Session(url, token, timeout, retries, max_wait, allow_stale))
+        self._http = httpx.Client(**self._session.http_options(ssl_context))
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes the connections, also those of the clients from `acting_for`."""
+        self._http.close()
+
+    def can(self, user: str, permission: Permission, object: str) -> bool:
+        """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`."""
+        return self.can_each(user, [(permission, object)])[0]
+
+    def require(self, user: str, permission: Permission, object: str) -> None:
+        """Raises `Denied` unless the user has the permission on the object."""
+        if not self.can(user, permission, object):
+            raise _calls.denial(permission)
+
+    def can_each(self, user: str, checks: Iterable[tuple[Permission, str]]) -> list[bool]:
+        """Answers each pair of a permission and an object, with one request for each 1,000."""
+        return [allowed for call in _calls.checks(user, checks) for allowed in self._send(call)]
+
+    def filter(self, user: str, permission: Permission, type: str, *, within: str | None = None) -> Filter:
+        """Returns the condition for the rows of a type on which the user has the permission."""
+        return self._send(_calls.filter(user, permission, type, within))
+
+    def create(self, object: str, parent: str, *, name: str | None = None) -> None:
+        """Creates an object in a folder, such as `folder:acme`. A user who is acted for owns it."""
+        self._send(_calls.create(object, parent, name))
+
+    def move(self, object: str, parent: str) -> None:
+        """Moves an object to another folder."""
+        self._send(_calls.move(object, parent))
+
+    def delete(self, object: str) -> None:
+        """Deletes an object with its grants."""
+        self._send(_calls.delete(object))
+
+    def share(
+        self,
+        object: str,
+        subject: str,
+        *,
+        role: str | None = None,
+        permissions: Sequence[Permission] | None = None,
+        expires_at: datetime | None = None,
+    ) -> None:
+        """Gives a role or permissions to a subject, such as `user:bob`, or changes the end of the same grant."""
+        self.apply([{"grant": _calls.grant_item(object, subject, role, permissions, expires_at)}])
+
+    def unshare(
+        self, object: str, subject: str, *, role: str | None = None, permissions: Sequence[Permission] | None = None
+    ) -> None:
+        """Revokes what `share` gave with the same arguments, if it exists."""
+        self.apply([{"grant": _calls.grant_item(object, subject, role, permissions), "remove": True}])
+
+    def apply(
+        self, changes: Iterable[Change], *, dry_run: bool = False, idempotency_key: str | None = None
+    ) -> list[ChangeResult]:
+        """Makes 1 to 1,000 items hold, all or none."""
+        return self._send(_calls.apply(changes, dry_run, idempotency_key))
+
+    def put_role(self, slug: str, permissions: Sequence[str]) -> None:
+        """Makes a role for objects have these permissions, which may include wildcards and keys of `core`."""
+        try:
+            self._send(_calls.create_role(slug, permissions))
+        except Conflict as error:
+            if error.code != "name_taken":
+                raise
+            self._send(_calls.edit_role(slug, permissions))
+
+    def grants(self, object: str) -> Iterator[dict[str, Any]]:
+        """Iterates over the grants on an object, as the API describes them."""
+        return self._rows("grants", {"scope": _calls.named_object(object)})
+
+    def objects(self, type: str) -> Iterator[dict[str, Any]]:
+        """Iterates over the objects of a type, as the API describes them."""
+        return self._rows("objects", {"type": type})
+
+    def _rows(self, route: str, query: dict[str, str]) -> Iterator[dict[str, Any]]:
+        cursor = None
+        while True:
+            page = self._send(_calls.page(route, query, cursor))
+            yield from page.items
+            cursor = page.next
+            if cursor is None:
+                return
+
+    def _send(self, call: _calls.Call[T]) -> T:
+        attempts = itertools.count()
+        while True:
+            try:
+                return self._attempt(call)
+            except Unavailable as error:
+                pause = self._session.pause_after(error, next(attempts))
+                if pause is None:
+                    raise
+            time.sleep(pause)
+
+    def _attempt(self, call: _calls.Call[T]) -> T:
+        deadline = time.monotonic() + self._session.timeout
+        request = self._session.request(call, self._acting_for)
+        content = bytearray()
+        try:
+            with closing(self._http.send(request, stream=True)) as response:
+                for chunk in response.iter_raw():
+                    append(content, chunk)
+                    # httpx limits each wait, and not their sum.
+                    if time.monotonic() > deadline:
+                        raise TimeoutError
+        except (httpx.TransportError, TimeoutError) as error:
+            raise unreachable(error) from error
+        return self._session.read(call, response, content)

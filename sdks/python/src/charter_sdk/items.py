@@ -1,0 +1,61 @@
+"""The items that `apply` takes, and what it returns. docs/integrate/mirroring.md explains their members."""
+
+from dataclasses import dataclass
+from typing import Literal, Required, TypedDict
+
+
+class UserItem(TypedDict, total=False):
+    external_id: Required[str]
+    username: str
+    display_name: str
+
+
+class GroupItem(TypedDict, total=False):
+    slug: Required[str]
+    name: str
+
+
+class MemberItem(TypedDict):
+    group: str
+    user: str
+
+
+class ObjectItem(TypedDict, total=False):
+    type: Required[str]
+    external_id: Required[str]
+    name: str
+    parent: str | None
+    owner: str
+    inherits: bool
+
+
+class GrantItem(TypedDict, total=False):
+    subject: Required[str]
+    scope: Required[str]
+    role: str
+    permissions: list[str]
+    effect: Literal["allow", "deny"]
+    affects: str
+    child_types: str
+    not_before: str
+    expires_at: str
+
+
+class Change(TypedDict, total=False):
+    """One thing that should exist as described, or with `remove` should not exist."""
+
+    user: UserItem
+    group: GroupItem
+    member: MemberItem
+    object: ObjectItem
+    grant: GrantItem
+    remove: bool
+
+
+@dataclass(frozen=True)
+class ChangeResult:
+    """What became of an item: `created`, `changed`, `removed`, `unchanged` or `repeated`."""
+
+    outcome: str
+    id: str | None
+    changed: list[str]

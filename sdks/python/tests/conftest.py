@@ -1,0 +1,65 @@
+import os
+import socket
+from pathlib import Path
+from uuid import uuid4
+
+import psycopg
+import pytest
+import sqlalchemy as sa
+
+from charter_sdk import Charter
+from charter_sdk.testing import dev_server
+
+CATALOG = Path(__file__).parents[2] / "cases/catalog.yaml"
+
+
+@pytest.fixture
+def charter_catalog():
+    return CATALOG
+
+
+@pytest.fixture(scope="module")
+def shared_server():
+    with dev_server(CATALOG) as server:
+        yield server
+
+
+@pytest.fixture(scope="module")
+def shared(shared_server):
+    with Charter(shared_server.url, shared_server.token, timeout=60) as client:
+        client.put_role("viewer", ["docs.doc.read"])
+        yield client
+
+
+@pytest.fixture
+def closed_url():
+    """An address that refuses connections, and that no other program can take."""
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        yield f"http://127.0.0.1:{closed.getsockname()[1]}"
+
+
+@pytest.fixture(scope="module")
+def postgres_url():
+    server_url = os.environ["CHARTER_TEST_POSTGRES_URL"]
+    name = f"python_sdk_{uuid4().hex}"
+    with psycopg.connect(server_url, autocommit=True) as connection:
+        connection.execute(f"CREATE DATABASE {name}")
+        yield sa.make_url(server_url).set(drivername="postgresql", database=name).render_as_string(hide_password=False)
+        connection.execute(f"DROP DATABASE {name} WITH (FORCE)")
+
+
+@pytest.fixture(scope="module")
+def engines(postgres_url, tmp_path_factory):
+    engines = {
+        "postgresql": sa.create_engine(sa.make_url(postgres_url).set(drivername="postgresql+psycopg")),
+        "sqlite": sa.create_engine(f"sqlite:///{tmp_path_factory.mktemp('sqlite')}/app.db?timeout=60"),
+    }
+    yield engines
+    for engine in engines.values():
+        engine.dispose()
+
+
+@pytest.fixture(params=["postgresql", "sqlite"])
+def engine(request, engines):
+    return engines[request.param]

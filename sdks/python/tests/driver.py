@@ -1,0 +1,72 @@
+"""The driver of sdks/cases. With `--async`, it uses the client for asyncio."""
+
+import asyncio
+import inspect
+import json
+import sys
+from datetime import datetime
+from typing import Any
+
+from charter_sdk import AsyncCharter, Charter, CharterError, Filter
+
+Client = Charter | AsyncCharter
+
+
+def connect(call: dict[str, Any]) -> Client:
+    kind = AsyncCharter if "--async" in sys.argv else Charter
+    return kind(
+        call["url"],
+        call["token"],
+        timeout=call["timeout_ms"] / 1000,
+        retries=call["retries"],
+        max_wait=call["max_wait_ms"] / 1000,
+        allow_stale=call["allow_stale"],
+    )
+
+
+def describe(filter: Filter, rows: list[dict[str, Any]]) -> dict[str, object]:
+    lists = {name: sorted(getattr(filter, name)) for name in ("parents", "allow", "deny")}
+    selected = [filter.selects(row["id"], row["folder"]) for row in rows]
+    return {"all": filter.all, "top": filter.top, "complete": filter.complete, "selected": selected, **lists}
+
+
+async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
+    if "acting_for" in arguments:
+        client = client.acting_for(arguments.pop("acting_for"))
+    if name == "version":
+        return client.version
+    if "checks" in arguments:
+        arguments["checks"] = [(check["permission"], check["object"]) for check in arguments["checks"]]
+    if "expires_at" in arguments:
+        arguments["expires_at"] = datetime.fromisoformat(arguments["expires_at"])
+    rows = arguments.pop("rows", [])
+    result = getattr(client, name)(**arguments)
+    if inspect.isawaitable(result):
+        result = await result
+    if inspect.isasyncgen(result):
+        result = [row async for row in result]
+    if name == "filter":
+        return describe(result, rows)
+    if name == "apply":
+        return [row.outcome for row in result]
+    if name == "grants":
+        return [row["id"] for row in result]
+    return result
+
+
+async def main() -> None:
+    for line in sys.stdin:
+        call = json.loads(line)
+        name = call.pop("call")
+        reply: dict[str, object] = {"ok": None}
+        try:
+            if name == "connect":
+                client = connect(call)
+            else:
+                reply = {"ok": await make(client, name, call)}
+        except CharterError as error:
+            reply = {"error": {"kind": type(error).__name__, **vars(error)}}
+        print(json.dumps(reply), flush=True)
+
+
+asyncio.run(main())

@@ -1,0 +1,179 @@
+"""Each adapter selects exactly the rows that Charter allows, on both databases and for each type of key."""
+
+import random
+from dataclasses import dataclass, replace
+from uuid import UUID
+
+import django
+import pytest
+import sqlalchemy as sa
+from django.conf import settings
+from django.db import connections, models
+
+from charter_sdk import Filter, sql
+from charter_sdk import django as django_adapter
+from charter_sdk import sqlalchemy as sqlalchemy_adapter
+
+READ = "docs.doc.read"
+USERS = [f"user{number}" for number in range(8)]
+NOTHING = Filter(False, False, frozenset(), frozenset(), frozenset(), complete=True, policy_version=1)
+ODD_TEXTS = ["'", '"', "\\", "a,b", "{c}", "%s", "?", ":x", "') OR 1=1 --", "a b"]
+KEY = {
+    "text": lambda number: f"{ODD_TEXTS[number % len(ODD_TEXTS)]}{number}",
+    "bigint": lambda number: 2**40 + number,
+    "uuid": lambda number: UUID(int=2**127 + 0xABCDEF000000 + number),
+}
+COLUMN = {"text": sa.String(40), "bigint": sa.BigInteger, "uuid": sa.Uuid}
+FIELD = {"text": models.TextField, "bigint": models.BigIntegerField, "uuid": models.UUIDField}
+
+
+@dataclass
+class World:
+    key_type: str
+    table: sa.Table
+    model: type[models.Model]
+    # the folder of each document, or None for the integration's own
+    rows: dict
+
+
+@pytest.fixture(scope="module")
+def django_databases(engines):
+    url = engines["postgresql"].url
+    postgres = {
+        "NAME": url.database,
+        "USER": url.username,
+        "PASSWORD": url.password,
+        "HOST": url.host,
+        "PORT": url.port,
+    }
+    databases = {
+        "default": {},
+        "postgresql": {"ENGINE": "django.db.backends.postgresql", **postgres},
+        "sqlite": {"ENGINE": "django.db.backends.sqlite3", "NAME": engines["sqlite"].url.database},
+    }
+    settings.configure(DATABASES=databases)
+    django.setup()
+    yield
+    connections.close_all()
+
+
+def django_model(key_type):
+    def model(name, table, **fields):
+        meta = type("Meta", (), {"app_label": key_type, "db_table": table})
+        members = {"__module__": __name__, "Meta": meta, "id": FIELD[key_type](primary_key=True), **fields}
+        return type(name, (models.Model,), members)
+
+    folder = models.ForeignKey(model("Folder", "unused"), models.CASCADE, null=True)
+    return model("Doc", f"docs_{key_type}", folder=folder)
+
+
+def random_items(key_type):
+    """Returns nested folders and documents, some without inheritance, with allows and denies. user0 has no grant."""
+    chance = random.Random(key_type)
+    folders = [KEY[key_type](number) for number in range(1000, 1008)]
+    rows = {KEY[key_type](number): chance.choice([None, *folders]) for number in range(60)}
+    parents = {folder: chance.choice([None, *folders[:place]]) for place, folder in enumerate(folders)}
+    items = [{"user": {"external_id": user}} for user in USERS]
+    for kind, objects in [("folder", parents), ("doc", rows)]:
+        for key, parent in objects.items():
+            item = {"type": kind, "external_id": str(key), "parent": f"folder:{parent or 'docs'}"}
+            items.append({"object": {**item, "inherits": chance.random() > 0.15}})
+    scopes = [f"folder:{key}" for key in folders] + [f"doc:{key}" for key in list(rows)[:20]]
+    for user in USERS[1:]:
+        effects = {scope: chance.choice(["allow", "allow", "deny"]) for scope in chance.sample(scopes, 9)}
+        if user == "user1":
+            effects["folder:docs"] = "allow"
+        for scope, effect in effects.items():
+            items.append(
+                {"grant": {"subject": f"user:{user}", "permissions": [READ], "scope": scope, "effect": effect}}
+            )
+    return rows, items
+
+
+@pytest.fixture(scope="module", params=KEY)
+def world(request, shared, engines, django_databases):
+    key_type = request.param
+    rows, items = random_items(key_type)
+    shared.apply(items)
+    columns = [sa.Column("id", COLUMN[key_type], primary_key=True), sa.Column("folder_id", COLUMN[key_type])]
+    table = sa.Table(f"docs_{key_type}", sa.MetaData(), *columns)
+    for engine in engines.values():
+        with engine.begin() as connection:
+            table.create(connection)
+            connection.execute(table.insert(), [{"id": key, "folder_id": folder} for key, folder in rows.items()])
+    return World(key_type, table, django_model(key_type), rows)
+
+
+def by_sqlalchemy(world, engine, filter, has_folder):
+    columns = world.table.c
+    condition = sqlalchemy_adapter.allowed(filter, columns.id, columns.folder_id if has_folder else None)
+    with engine.connect() as connection:
+        assert not connection.scalars(sa.select(columns.id).where(condition, columns.id.is_(None))).all()
+        return set(connection.scalars(sa.select(columns.id).where(condition)))
+
+
+def by_django(world, engine, filter, has_folder):
+    rows = world.model.objects.using(engine.name).filter(django_adapter.allowed(filter, "pk", has_folder and "folder"))
+    assert not rows.filter(pk__isnull=True).exists()
+    return set(rows.values_list("pk", flat=True))
+
+
+def by_sql(world, engine, filter, has_folder):
+    folder = has_folder and sql.Column("folder_id", world.key_type)
+    condition = getattr(sql, engine.name)(filter, sql.Column("id", world.key_type), folder)
+    query = f"SELECT id FROM {world.table.name} WHERE {condition.sql}"
+    with engine.connect() as connection:
+        cursor = connection.connection.cursor()
+        assert not cursor.execute(f"{query} AND id IS NULL", condition.parameters).fetchall()
+        keys = [key for (key,) in cursor.execute(query, condition.parameters)]
+    return {UUID(str(key)) if world.key_type == "uuid" else key for key in keys}
+
+
+@pytest.fixture(params=[by_sqlalchemy, by_django, by_sql])
+def select(request, world, engine):
+    """Each adapter also checks that a further condition with AND applies to all of the filter."""
+    return lambda filter, has_folder=True: request.param(world, engine, filter, has_folder or None)
+
+
+def test_rows_are_those_that_single_checks_allow(select, world, shared):
+    filters = {user: shared.filter(user, READ, "doc").rooted_at("docs") for user in USERS}
+    assert all(any(getattr(it, name) for it in filters.values()) for name in ["top", "parents", "allow", "deny"])
+    for user, filter in filters.items():
+        answers = shared.can_each(user, [(READ, f"doc:{key}") for key in world.rows])
+        expected = {key for key, is_allowed in zip(world.rows, answers, strict=True) if is_allowed}
+        assert select(filter) == expected, user
+        assert {key for key, folder in world.rows.items() if filter.selects(key, folder)} == expected
+
+
+def test_empty_lists_select_nothing_and_all_selects_everything(select, world):
+    assert select(NOTHING) == set()
+    assert select(replace(NOTHING, all=True)) == set(world.rows)
+
+
+def test_table_without_folders_follows_top(select, world):
+    first, *others = world.rows
+    assert select(replace(NOTHING, top=True, deny=frozenset([str(first)])), has_folder=False) == set(others)
+    assert select(replace(NOTHING, allow=frozenset([str(first)])), has_folder=False) == {first}
+
+
+def test_more_ids_than_a_driver_takes_as_parameters(select, world):
+    # PostgreSQL takes 65,535, and SQLite 32,766 by default.
+    keys = [str(KEY[world.key_type](number)) for number in range(30, 66_000)]
+    expected = {key for key in world.rows if str(key) in keys[:30]}
+    assert len(expected) == 30
+    assert select(replace(NOTHING, allow=frozenset(keys))) == expected
+
+
+def test_key_that_the_column_cannot_hold_allows_nothing(select, world):
+    key = next(key for key, folder in world.rows.items() if folder is None)
+    other_spelling = {"text": f"{key} ", "bigint": f"0{key}", "uuid": str(key).upper()}[world.key_type]
+    strangers = frozenset(["docs", "NULL", "9" * 30, other_spelling])
+    assert select(replace(NOTHING, allow=strangers, parents=strangers)) == set()
+    assert (key in select(replace(NOTHING, top=True, deny=strangers))) == (world.key_type == "text")
+
+
+def test_other_types_of_keys_are_refused():
+    with pytest.raises(TypeError, match="not a Float"):
+        sqlalchemy_adapter.allowed(NOTHING, sa.column("id", sa.Float), None)
+    with pytest.raises(ValueError, match="type of a key"):
+        sql.postgresql(NOTHING, sql.Column("id", "text[])) OR (TRUE"), None)

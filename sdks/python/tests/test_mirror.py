@@ -1,0 +1,51 @@
+from charter_sdk.mirror import BATCH_ITEMS, Mirror
+
+
+def item(kind, key, parent="docs", **members):
+    return {"object": {"type": kind, "external_id": key, "parent": f"folder:{parent}", **members}}
+
+
+def summary(differences):
+    return [(difference.outcome, difference.change["object"]["external_id"]) for difference in differences]
+
+
+def test_preview_changes_nothing_and_repair_fills_charter_over_several_requests(charter):
+    charter.apply([item("doc", "old")])
+    items = [{"user": {"external_id": "alice"}}, {"group": {"slug": "team"}}, item("folder", "plans")]
+    items += [item("doc", f"d{number}", "plans") for number in range(BATCH_ITEMS + 10)]
+    items += [
+        item("folder", "late", "plans"),
+        item("doc", "old", "late"),
+        {"member": {"group": "team", "user": "alice"}},
+        {"grant": {"subject": "group:team", "scope": "folder:late", "permissions": ["docs.doc.read"]}},
+    ]
+    mirror = Mirror(charter, lambda: items, ["doc", "folder"])
+    version = charter.version
+    preview = mirror.preview()
+    assert charter.version == version
+    assert [difference.change for difference in preview] == items
+    assert summary(it for it in preview if it.outcome != "created") == [("changed", "old")]
+    assert mirror.repair(preview) == preview
+    assert charter.can("alice", "docs.doc.read", "doc:old")
+    assert mirror.preview() == []
+
+
+def test_objects_that_only_charter_has_are_removed_deepest_first(charter):
+    outer = item("folder", "outer")
+    charter.apply([outer, item("folder", "inner", "outer"), item("doc", "lost", "inner"), item("doc", "kept", "inner")])
+    assert summary(Mirror(charter, lambda: [item("doc", "kept")]).preview()) == [("changed", "kept")]
+    mirror = Mirror(charter, lambda: [item("doc", "kept")], ["folder", "doc"])
+    repaired = mirror.repair(mirror.preview())
+    assert summary(repaired) == [("changed", "kept"), ("removed", "lost"), ("removed", "inner"), ("removed", "outer")]
+    assert mirror.preview() == []
+
+
+def test_repair_makes_only_what_was_previewed_and_is_still_needed(charter):
+    charter.apply([item("doc", "committed-later")])
+    items = [item("doc", "missing"), item("doc", "renamed", name="Old")]
+    mirror = Mirror(charter, lambda: items, ["doc"])
+    preview = mirror.preview()
+    assert summary(preview) == [("created", "missing"), ("created", "renamed"), ("removed", "committed-later")]
+    items[1:] = [item("doc", "renamed", name="New"), item("doc", "committed-later")]
+    assert summary(mirror.repair(preview)) == [("created", "missing")]
+    assert summary(mirror.preview()) == [("created", "renamed")]

@@ -1,0 +1,24 @@
+"""Only mypy reads this. With `--strict` it also fails if a line that is marked as wrong is accepted."""
+
+from typing import Literal, assert_type
+
+from charter_sdk import AsyncCharter, Charter
+from charter_sdk.fastapi import Guard
+
+Permission = Literal["docs.doc.edit", "docs.doc.read"]
+
+
+async def mistyped_keys_fail(charter: Charter[Permission], other: AsyncCharter[Permission]) -> None:
+    assert_type(charter.can("alice", "docs.doc.read", "doc:1"), bool)
+    assert_type(await other.can("alice", "docs.doc.read", "doc:1"), bool)
+    charter.can("alice", "docs.doc.raed", "doc:1")  # type: ignore[arg-type]
+    charter.can_each("alice", [("docs.doc.raed", "doc:1")])  # type: ignore[list-item]
+    charter.acting_for("alice").share("doc:1", "user:bob", permissions=["docs.doc.raed"])  # type: ignore[list-item]
+    await other.filter("alice", "docs.doc.raed", "doc")  # type: ignore[arg-type]
+    guard = Guard(charter, user=lambda: "alice")
+    guard.require("docs.doc.read", "doc:{id}")
+    guard.require("docs.doc.raed", "doc:{id}")  # type: ignore[arg-type]
+
+
+def any_key_passes_without_a_type() -> None:
+    Charter("http://127.0.0.1:7400", "token").can("alice", "any.key.works", "doc:1")
