@@ -1,0 +1,111 @@
+"""A proxy on loopback between an SDK and the server. It records each request, and makes the faults of a step."""
+
+import json
+import threading
+import time
+from collections import deque
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+from server import WAIT_SECONDS_MAX, Response, Server
+
+Fault = str | dict[str, Any]
+
+HEADERS_OF_ONE_CONNECTION = {"connection", "content-length", "host", "keep-alive", "transfer-encoding"}
+
+
+@dataclass
+class Request:
+    headers: dict[str, str]
+    arrived: float
+    # of the response, if one was sent
+    retry_after: int = 0
+
+
+class Proxy(ThreadingHTTPServer):
+    def __init__(self, server: Server) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.upstream = server
+        self.begin_step([])
+
+    def begin_step(self, faults: list[Fault]) -> None:
+        self.faults = deque(faults)
+        self.requests: list[Request] = []
+        self.step_ended = threading.Event()
+
+
+class Handler(BaseHTTPRequestHandler):
+    """Closes each connection: on one that is used again, some HTTP libraries repeat a request by themselves."""
+
+    server: Proxy
+
+    def serve(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        headers = {name.lower(): value for name, value in self.headers.items()}
+        request = Request(headers, time.monotonic())
+        self.server.requests.append(request)
+        step_ended = self.server.step_ended
+        fault = self.server.faults.popleft() if self.server.faults else "pass"
+        if fault == "hang":
+            step_ended.wait(WAIT_SECONDS_MAX)
+        if fault in ("drop", "hang"):
+            return
+        response = self.response_with(fault, request, body)
+        if fault == "lose":
+            return
+        request.retry_after = int(response.headers.get("retry-after", 0))
+        # A client that has timed out is gone.
+        with suppress(ConnectionError):
+            self.send_head(response)
+            if fault == "drip":
+                self.drip(response.body, step_ended)
+            else:
+                self.wfile.write(response.body[: len(response.body) // 2] if fault == "cut" else response.body)
+
+    do_GET = do_POST = do_PATCH = do_PUT = do_DELETE = serve
+
+    def response_with(self, fault: Fault, request: Request, body: bytes) -> Response:
+        if fault == "rate_limit":
+            return self.server.upstream.use_up_rate_limit()
+        if isinstance(fault, dict) and "status" in fault:
+            content = fault["text"] if "text" in fault else json.dumps(fault["json"])
+            kind = "application/json" if fault["status"] < 300 else "application/problem+json"
+            headers = {"content-type": "text/html" if "text" in fault else kind, **fault.get("headers", {})}
+            return Response(fault["status"], headers, content.encode())
+        passed = {name: value for name, value in request.headers.items() if name not in HEADERS_OF_ONE_CONNECTION}
+        response = self.server.upstream.send(self.command, self.path, passed, body)
+        if isinstance(fault, dict):
+            response.headers.update(fault["headers"])
+        elif fault not in ("pass", "lose", "cut", "drip"):
+            raise ValueError(f"there is no fault `{fault}`")
+        return response
+
+    def send_head(self, response: Response) -> None:
+        self.send_response_only(response.status)
+        for name, value in response.headers.items():
+            if name not in HEADERS_OF_ONE_CONNECTION:
+                self.send_header(name, value)
+        self.send_header("Content-Length", str(len(response.body)))
+        self.send_header("Connection", "close")
+        self.end_headers()
+
+    def drip(self, body: bytes, step_ended: threading.Event) -> None:
+        for byte in body:
+            if step_ended.wait(0.1):
+                return
+            self.wfile.write(bytes([byte]))
+
+
+@contextmanager
+def proxy_of(server: Server) -> Iterator[Proxy]:
+    with Proxy(server) as proxy:
+        threading.Thread(target=proxy.serve_forever, args=[0.05], daemon=True).start()
+        try:
+            yield proxy
+        finally:
+            proxy.step_ended.set()
+            proxy.shutdown()
