@@ -1,0 +1,14 @@
+export { Charter } from "./client.js";
+export type { Dialect } from "./condition.js";
+export {
+  CharterError,
+  ConflictError,
+  DeniedError,
+  InvalidError,
+  NotFoundError,
+  UnauthenticatedError,
+  UnavailableError,
+} from "./errors.js";
+export { Filter, type RowKey } from "./filter.js";
+export { sqlFilter, type SqlOptions } from "./sql.js";
+export type * from "./types.js";

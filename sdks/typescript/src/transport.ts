@@ -1,0 +1,124 @@
+// Sends requests: timeouts, retries, idempotency keys, and the policy version that has been seen.
+
+import { apiAddress, headerValue, wholeNumber } from "./arguments.js";
+import { badResponse, CharterError, UnavailableError } from "./errors.js";
+import { readProblem } from "./responses.js";
+import type { CharterOptions } from "./types.js";
+
+const BODY_BYTES_MAX = 64 * 1024 * 1024;
+const FIRST_PAUSE_MS = 100;
+const RETRIES_MAX = 100;
+const HOUR_MS = 3_600_000;
+
+export interface Call<Answer> {
+  method: "GET" | "POST" | "PATCH";
+  path: string;
+  /** A change gets an idempotency key. The answer to a question must not be stale. */
+  kind: "question" | "change";
+  body?: unknown;
+  actingFor?: string | undefined;
+  /** Whether to send `If-Match: *`. */
+  overwrites?: boolean;
+  read: (body: unknown) => Answer;
+}
+
+export class Transport {
+  readonly #address: string;
+  readonly #token: string;
+  readonly #timeoutMs: number;
+  readonly #retries: number;
+  readonly #maxWaitMs: number;
+  readonly #allowStale: boolean;
+  #version = 0;
+
+  constructor(options: CharterOptions) {
+    this.#address = apiAddress(options.url);
+    this.#token = headerValue("token", options.token);
+    this.#timeoutMs = wholeNumber("timeoutMs", options.timeoutMs ?? 5000, 1, HOUR_MS);
+    this.#retries = wholeNumber("retries", options.retries ?? 3, 0, RETRIES_MAX);
+    this.#maxWaitMs = wholeNumber("maxWaitMs", options.maxWaitMs ?? 5000, 0, HOUR_MS);
+    this.#allowStale = options.allowStale === true;
+  }
+
+  get version(): number {
+    return this.#version;
+  }
+
+  observe(version: number): void {
+    this.#version = Math.max(this.#version, wholeNumber("version", version, 0, Number.MAX_SAFE_INTEGER));
+  }
+
+  async send<Answer>(call: Call<Answer>): Promise<Answer> {
+    const headers = new Headers({ Authorization: `Bearer ${this.#token}` });
+    if (call.body !== undefined) headers.set("Content-Type", "application/json");
+    if (call.kind === "change") headers.set("Idempotency-Key", crypto.randomUUID());
+    if (call.actingFor !== undefined) headers.set("Charter-Acting-For", call.actingFor);
+    if (call.overwrites) headers.set("If-Match", "*");
+    const body = call.body === undefined ? null : JSON.stringify(call.body);
+
+    for (let attempt = 0; ; attempt++) {
+      try {
+        return await this.#attempt(call, headers, body);
+      } catch (error) {
+        if (!(error instanceof UnavailableError) || attempt >= this.#retries) throw error;
+        const pauseMs = error.retryAfter === undefined ? this.#backoffMs(attempt) : error.retryAfter * 1000;
+        if (pauseMs > this.#maxWaitMs) throw error;
+        await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      }
+    }
+  }
+
+  #backoffMs(attempt: number): number {
+    return Math.min(FIRST_PAUSE_MS * 2 ** attempt, this.#maxWaitMs) * (1 - Math.random() / 2);
+  }
+
+  async #attempt<Answer>(call: Call<Answer>, headers: Headers, body: string | null): Promise<Answer> {
+    if (this.#version > 0) headers.set("Policy-Version-Min", String(this.#version));
+    const { response, json } = await this.#exchange(call.path, { method: call.method, headers, body });
+    if (!response.ok) throw readProblem(json, response.status, numberIn(response, "Retry-After"));
+    if (call.kind === "question" && response.headers.has("Policy-Stale") && !this.#allowStale) {
+      throw new UnavailableError({ code: "stale_answer", detail: "the server has lost its database" });
+    }
+    const answer = call.read(json);
+    this.observe(numberIn(response, "Policy-Version") ?? 0);
+    return answer;
+  }
+
+  async #exchange(path: string, request: RequestInit): Promise<{ response: Response; json: unknown }> {
+    const timeout = new AbortController();
+    const timer = setTimeout(() => timeout.abort(), this.#timeoutMs);
+    try {
+      const response = await fetch(this.#address + path, { ...request, redirect: "manual", signal: timeout.signal });
+      return { response, json: await jsonOf(response) };
+    } catch (cause) {
+      if (cause instanceof CharterError) throw cause;
+      const what = timeout.signal.aborted ? `no response within ${this.#timeoutMs} ms` : "the connection failed";
+      throw new UnavailableError({ code: "unreachable", detail: `${this.#address}: ${what}`, cause });
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
+
+function numberIn(response: Response, header: string): number | undefined {
+  const value = response.headers.get(header) ?? "";
+  return /^\d{1,15}$/.test(value) ? Number(value) : undefined;
+}
+
+/** Returns `undefined` for a body that is no JSON, which every reader then refuses. */
+async function jsonOf(response: Response): Promise<unknown> {
+  const decoder = new TextDecoder();
+  const chunks: AsyncIterable<Uint8Array> | Uint8Array[] = response.body ?? [];
+  let text = "";
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > BODY_BYTES_MAX) throw badResponse("the response has more than 64 MiB");
+    text += decoder.decode(chunk, { stream: true });
+  }
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

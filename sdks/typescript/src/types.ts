@@ -1,0 +1,100 @@
+/** The options of a client. */
+export interface CharterOptions {
+  /** The server's address, without `/api/v1`. `undefined` is an error, so a variable can be passed as it is. */
+  url: string | undefined;
+  /** The integration's token. `undefined` is an error too. */
+  token: string | undefined;
+  /** The limit of one attempt, including the response's body. The default is 5,000. */
+  timeoutMs?: number;
+  /** The attempts after the first. The default is 3. */
+  retries?: number;
+  /** The longest pause before an attempt. The default is 5,000. */
+  maxWaitMs?: number;
+  /** Whether to accept answers of a server that has lost its database. The default is false. */
+  allowStale?: boolean;
+}
+
+/** An object as `type:id`, such as `doc:42`. */
+export type ObjectKey<Type extends string = string> = `${Type}:${string}`;
+
+/** A folder as `folder:id`. */
+export type FolderKey = ObjectKey<"folder">;
+
+/** Whom a grant is for. */
+export type Subject = `user:${string}` | `group:${string}`;
+
+/** What roles and grants can hold: the application's permissions, and some of Charter's own. */
+export type Grantable<Permission extends string> =
+  | Permission
+  | `core.grant.${"manage" | "read"}`
+  | "core.decision.read"
+  | `core.object.${"move" | "transfer"}`
+  | `core.folder.${"create" | "read" | "manage"}`;
+
+/** What a grant gives: a role, or single permissions. */
+export type Access<Permission extends string = string> =
+  { role: string; permissions?: never } | { permissions: readonly Grantable<Permission>[]; role?: never };
+
+/** One question of `canEach`. */
+export interface Check<Permission extends string = string, Type extends string = string> {
+  permission: Permission;
+  object: ObjectKey<Type>;
+}
+
+/** An object as it should be. An absent member stays as it is. */
+export interface ObjectItem<Type extends string = string> {
+  type: Type | "folder";
+  external_id: string;
+  name?: string;
+  parent?: FolderKey;
+  owner?: string;
+  inherits?: boolean;
+}
+
+/** A grant as it should be. */
+export type GrantItem<Permission extends string = string, Type extends string = string> = Access<Permission> & {
+  subject: Subject;
+  scope: ObjectKey<Type | "folder">;
+  effect?: "allow" | "deny";
+  not_before?: Date | string;
+  expires_at?: Date | string;
+  affects?: "all" | "self_only" | "children_only" | "direct_children_only" | "self_and_direct_children";
+  child_types?: "all" | "containers" | "objects";
+};
+
+/** Something that should exist or, with `remove`, should not. Its members are spelled as in the API. */
+export type Change<Permission extends string = string, Type extends string = string> = { remove?: boolean } & (
+  | { user: { external_id: string; username?: string; display_name?: string } }
+  | { group: { slug: string; name?: string } }
+  | { member: { group: string; user: string } }
+  | { object: ObjectItem<Type> }
+  | { grant: GrantItem<Permission, Type> }
+);
+
+/** What became of a change. */
+export interface ChangeResult {
+  /** `repeated` if an earlier attempt made the change, and its response was lost. */
+  outcome: "created" | "changed" | "removed" | "unchanged" | "repeated";
+  /** Charter's id of the user, group, object or grant, if the response has it. */
+  id: string | undefined;
+  /** The members that differed. */
+  changed: string[];
+}
+
+/** A grant, spelled as in the API. It has the further members that the API document lists. */
+export interface Grant {
+  id: string;
+  subject: {
+    user?: { id: string; external_id?: string; username?: string; display_name?: string };
+    group?: { id: string; slug: string; name: string };
+  };
+  role?: { id: string; slug: string; name: string };
+  permissions?: string[];
+  effect: "allow" | "deny";
+  not_before?: string;
+  expires_at?: string;
+  /** Whether it applies now. */
+  live: boolean;
+  /** Whether it is the owner's, which can't be revoked. */
+  owner_grant: boolean;
+}

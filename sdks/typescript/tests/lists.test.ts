@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { mysqlTable, text } from "drizzle-orm/mysql-core";
+import { drizzleFilter } from "../src/drizzle.js";
+import { type Change, Charter, type Dialect, Filter, InvalidError, sqlFilter } from "../src/index.js";
+import { openDatabases, type Row } from "./databases.js";
+import { startServer } from "./world.js";
+
+const READ = "docs.doc.read";
+const TEXT = { postgresql: "text", sqlite: "text COLLATE NOCASE" };
+
+const databases = await openDatabases();
+after(async () => {
+  for (const database of databases) await database.close();
+});
+
+function filterOf(members: Partial<Omit<Filter, "selects">>): Filter {
+  const nothing = { all: false, top: false, parents: [], allow: [], deny: [] };
+  return new Filter({ ...nothing, complete: true, policyVersion: 1, validUntil: undefined, ...members });
+}
+
+async function assertSelects(filter: Filter, rows: Row[], ids: string[], types: Record<Dialect, string> = TEXT) {
+  const expected = ids.toSorted();
+  const inMemory = rows.filter((row) => filter.selects(row.id, row.folder)).map((row) => row.id);
+  assert.deepEqual(inMemory.sort(), expected);
+  for (const database of databases) {
+    await database.fill(types[database.dialect], rows);
+    for (const [adapter, selected] of Object.entries(await database.select(filter))) {
+      assert.deepEqual(selected.map(String).sort(), expected, `${adapter} on ${database.name}`);
+    }
+  }
+}
+
+test("a server's filter selects the rows that its checks allow", async (t) => {
+  const server = await startServer();
+  t.after(server.stop);
+  const charter = new Charter(server);
+  const names = ["plan", "PLAN", "it's", 'a"b\\c', "{x,y}", "$1?", "größe", "a:b", "NULL"];
+  const rows = ["docs", "team", "inner", "board"].flatMap((folder) =>
+    names.map((name) => ({ id: `${folder}-${name}`, folder })),
+  );
+  const grant = (user: string, scope: `${string}:${string}`, effect: "allow" | "deny"): Change => ({
+    grant: { subject: `user:${user}`, scope, effect, permissions: [READ] },
+  });
+  await charter.apply([
+    ...["alice", "bob", "carol"].map((external_id) => ({ user: { external_id } })),
+    { object: { type: "folder", external_id: "team", parent: "folder:docs" } },
+    { object: { type: "folder", external_id: "inner", parent: "folder:team" } },
+    { object: { type: "folder", external_id: "board", parent: "folder:docs" } },
+    ...rows.map((row): Change => ({ object: { type: "doc", external_id: row.id, parent: `folder:${row.folder}` } })),
+    { object: { type: "doc", external_id: "inner-plan", inherits: false } },
+    grant("alice", "folder:team", "allow"),
+    grant("bob", "folder:docs", "allow"),
+    grant("bob", "folder:board", "deny"),
+    ...names
+      .slice(1)
+      .flatMap((name) => [grant("alice", `doc:team-${name}`, "deny"), grant("alice", `doc:board-${name}`, "allow")]),
+  ]);
+
+  for (const [user, count] of Object.entries({ alice: 17, bob: 26, carol: 0 })) {
+    const checks = rows.map((row) => ({ permission: READ, object: `doc:${row.id}` as const }));
+    const answers = await charter.canEach(user, checks);
+    const allowed = rows.filter((_, place) => answers[place]).map((row) => row.id);
+    assert.equal(allowed.length, count);
+    await assertSelects(await charter.filter(user, READ, "doc"), rows, allowed);
+  }
+});
+
+test("each member counts, and empty lists select nothing", async () => {
+  const rows = [
+    { id: "a", folder: "f" },
+    { id: "b", folder: "f" },
+    { id: "c", folder: null },
+    { id: "d", folder: null },
+  ];
+  await assertSelects(filterOf({}), rows, []);
+  await assertSelects(filterOf({ all: true }), rows, ["a", "b", "c", "d"]);
+  await assertSelects(filterOf({ top: true, deny: ["d"] }), rows, ["c"]);
+  await assertSelects(filterOf({ parents: ["f"] }), rows, ["a", "b"]);
+  await assertSelects(filterOf({ parents: ["F"], allow: ["A", "c"] }), rows, ["c"]);
+});
+
+test("each list may have more ids than a driver takes as parameters", async () => {
+  const many = (prefix: string) => Array.from({ length: 66_000 }, (_, place) => `${prefix}${place}`);
+  const rows = [
+    { id: "a65999", folder: "other" },
+    { id: "a66000", folder: "other" },
+    { id: "d65999", folder: "f65999" },
+    { id: "d66000", folder: "f65999" },
+  ];
+  const filter = filterOf({ allow: many("a"), parents: many("f"), deny: many("d") });
+  await assertSelects(filter, rows, ["a65999", "d66000"]);
+});
+
+test("columns may be numbers or UUIDs, beside keys that are not", async () => {
+  const keyTypes = [
+    { types: { postgresql: "bigint", sqlite: "integer" }, key: (n: number) => `${n}` },
+    { types: { postgresql: "uuid", sqlite: "text" }, key: (n: number) => `abcdef00-0000-4000-8000-00000000000${n}` },
+  ];
+  for (const { types, key } of keyTypes) {
+    const rows = [1, 2, 3, 4].map((n) => ({ id: key(n), folder: key(n < 3 ? 8 : 9) }));
+    const filter = filterOf({ parents: ["docs", key(8)], deny: [key(2)], allow: [key(3), `0${key(4)}`] });
+    await assertSelects(filter, rows, [key(1), key(3)], types);
+  }
+});
+
+test("what is no filter, column or key is refused", () => {
+  const options = { dialect: "sqlite", id: "id", folder: "folder" } as const;
+  const filter = filterOf({ parents: ["f"] });
+  const onMysql = mysqlTable("docs", { id: text(), folder: text() });
+  assert.throws(() => sqlFilter(Promise.resolve(filter) as never, options), { field: "filter" });
+  assert.throws(() => sqlFilter(filter, { ...options, id: "id OR 1" }), { field: "id" });
+  assert.throws(() => sqlFilter(filter, { ...options, dialect: "mysql" as never }), { field: "dialect" });
+  assert.throws(() => drizzleFilter(filter, onMysql), InvalidError);
+  assert.throws(() => filter.selects(undefined as never, "f"), InvalidError);
+});

@@ -1,0 +1,33 @@
+// What the tests share: the README's files, and a server with its catalog.
+
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { type DevServer, startDevServer } from "../src/testing.js";
+
+export const SDK_FOLDER = fileURLToPath(new URL("../..", import.meta.url));
+
+export async function readmeBlocks(): Promise<string[]> {
+  const readme = await readFile(join(SDK_FOLDER, "README.md"), "utf8");
+  return Array.from(readme.matchAll(/^```\w+\n(.*?)^```$/gms), (match) => match[1] ?? "");
+}
+
+/** Writes each block of the README that begins with a file's name into a new folder. */
+export async function folderWithExample(): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), "charter-sdk-"));
+  for (const block of await readmeBlocks()) {
+    const name = /^(?:\/\/|#) ([\w.]+)\n/.exec(block)?.[1];
+    if (name !== undefined) await writeFile(join(folder, name), block);
+  }
+  return folder;
+}
+
+export async function startServer(): Promise<DevServer> {
+  const folder = await folderWithExample();
+  try {
+    return await startDevServer({ catalog: join(folder, "docs.yaml") });
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
