@@ -1,0 +1,93 @@
+package charter
+
+import (
+	"net/url"
+	"reflect"
+	"strings"
+	"unicode/utf8"
+)
+
+func checkNotEmpty(field, value string) error {
+	if value == "" {
+		return invalidArgument(field, "must not be empty")
+	}
+	return nil
+}
+
+func checkHeaderValue(field, value string) error {
+	isUnprintable := func(r rune) bool { return r < ' ' || r > '~' }
+	if strings.IndexFunc(value, isUnprintable) >= 0 || strings.TrimSpace(value) != value {
+		return invalidArgument(field, "must be printable ASCII, without a space at either end")
+	}
+	return checkNotEmpty(field, value)
+}
+
+func checkPathSegment(field, value string) error {
+	// A proxy may resolve these even if they are encoded, and the request would reach another route.
+	if value == "." || value == ".." {
+		return invalidArgument(field, "can't be `.` or `..`")
+	}
+	return checkNotEmpty(field, value)
+}
+
+func splitObject(field, object string) (objectType, id string, err error) {
+	objectType, id, _ = strings.Cut(object, ":")
+	if objectType == "" || id == "" {
+		return "", "", invalidArgument(field, "must be `type:id`, such as `doc:42`")
+	}
+	return objectType, id, nil
+}
+
+func checkObject(field, object string) error {
+	_, _, err := splitObject(field, object)
+	return err
+}
+
+// apiAddress returns the address of the API, with a slash at its end.
+func apiAddress(address string) (string, error) {
+	parsed, err := url.Parse(address)
+	isHTTP := err == nil && (parsed.Scheme == "http" || parsed.Scheme == "https") && parsed.Host != ""
+	if !isHTTP || parsed.User != nil || strings.ContainsAny(address, "?#") {
+		return "", invalidArgument("url", "must begin with http:// or https://, and have no password, query or fragment")
+	}
+	return strings.TrimSuffix(address, "/") + "/api/v1/", nil
+}
+
+// isUTF8 reports whether each string in a request's body is valid. encoding/json replaces invalid bytes in silence, so
+// that different keys would name one user or object.
+func isUTF8(value reflect.Value) bool {
+	switch value.Kind() {
+	case reflect.String:
+		return utf8.ValidString(value.String())
+	case reflect.Pointer, reflect.Interface:
+		return isUTF8(value.Elem())
+	case reflect.Slice:
+		for i := 0; i < value.Len(); i++ {
+			if !isUTF8(value.Index(i)) {
+				return false
+			}
+		}
+	case reflect.Map:
+		for members := value.MapRange(); members.Next(); {
+			if !isUTF8(members.Value()) {
+				return false
+			}
+		}
+	case reflect.Struct:
+		for i := 0; i < value.NumField(); i++ {
+			if value.Type().Field(i).IsExported() && !isUTF8(value.Field(i)) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func firstError(errs ...error) error {
+	for _, err := range errs {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

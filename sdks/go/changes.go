@@ -1,0 +1,152 @@
+package charter
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+// NewObject describes an object to create.
+type NewObject struct {
+	// Parent is its folder, such as "folder:acme".
+	Parent string
+	// Name is optional. It stays in Charter's log as plain text.
+	Name string
+}
+
+// Access is what a grant gives: either Role or Permissions.
+type Access struct {
+	Role        string
+	Permissions []string
+	// ExpiresAt is the grant's end. With zero it has none.
+	ExpiresAt time.Time
+}
+
+// Create creates an object in a folder. A user who is acted for owns it.
+func (c *Client) Create(ctx context.Context, object string, details NewObject) error {
+	objectType, id, err := splitObject("object", object)
+	if err := firstError(err, checkObject("parent", details.Parent)); err != nil {
+		return err
+	}
+	body := members{"type": objectType, "external_id": id, "parent": details.Parent}
+	if details.Name != "" {
+		body["name"] = details.Name
+	}
+	return c.change(ctx, call{method: http.MethodPost, path: "objects", body: body, read: hasID})
+}
+
+// Move moves an object to another folder.
+func (c *Client) Move(ctx context.Context, object, parent string) error {
+	objectType, id, err := splitObject("object", object)
+	err = firstError(err, checkPathSegment("object", objectType), checkPathSegment("object", id))
+	if err := firstError(err, checkObject("parent", parent)); err != nil {
+		return err
+	}
+	path := "objects/" + url.PathEscape(objectType) + "/" + url.PathEscape(id) + "/move"
+	body := members{"parent": parent}
+	return c.change(ctx, call{method: http.MethodPost, path: path, body: body, overwrites: true, read: hasID})
+}
+
+// Delete deletes an object with its grants.
+func (c *Client) Delete(ctx context.Context, object string) error {
+	objectType, id, err := splitObject("object", object)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(ctx, Change{Object: &ObjectItem{Type: objectType, ExternalID: id}, Remove: true})
+	return err
+}
+
+// Share gives a subject a role or permissions on an object. If it has that grant already, only the end changes.
+func (c *Client) Share(ctx context.Context, object, subject string, access Access) error {
+	grant, err := grantOf(object, subject, access)
+	if err != nil {
+		return err
+	}
+	if !access.ExpiresAt.IsZero() {
+		grant.ExpiresAt = &access.ExpiresAt
+	}
+	_, err = c.Apply(ctx, Change{Grant: grant})
+	return err
+}
+
+// Unshare revokes the grant with exactly this role or these permissions, if it exists, whatever its end.
+func (c *Client) Unshare(ctx context.Context, object, subject string, access Access) error {
+	grant, err := grantOf(object, subject, access)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(ctx, Change{Grant: grant, Remove: true})
+	return err
+}
+
+// Apply states 1 to 1,000 things that should hold. All of them are made so, or none.
+func (c *Client) Apply(ctx context.Context, changes ...Change) ([]Result, error) {
+	return c.apply(ctx, changes, members{})
+}
+
+// DryRun returns what Apply would, and changes nothing.
+func (c *Client) DryRun(ctx context.Context, changes ...Change) ([]Result, error) {
+	return c.apply(ctx, changes, members{"dry_run": true})
+}
+
+// PutRole makes a role for objects have exactly these permissions, and creates it if need be.
+func (c *Client) PutRole(ctx context.Context, slug string, permissions ...string) error {
+	if err := checkPathSegment("slug", slug); err != nil {
+		return err
+	}
+	neverNull := append([]string{}, permissions...)
+	body := members{"slug": slug, "scope": "object", "permissions": neverNull}
+	err := c.change(ctx, call{method: http.MethodPost, path: "roles", body: body, read: hasID})
+	var refusal *Error
+	if !errors.As(err, &refusal) || refusal.Code != "name_taken" {
+		return err
+	}
+	path := "roles/" + url.PathEscape(slug)
+	patch := members{"permissions": neverNull}
+	return c.change(ctx, call{method: http.MethodPatch, path: path, body: patch, overwrites: true, read: hasID})
+}
+
+func (c *Client) apply(ctx context.Context, changes []Change, body members) ([]Result, error) {
+	body["changes"] = append([]Change{}, changes...)
+	var results []Result
+	read := func(body []byte) bool {
+		var answer struct{ Results []Result }
+		if json.Unmarshal(body, &answer) != nil || len(answer.Results) != len(changes) {
+			return false
+		}
+		for _, result := range answer.Results {
+			if !result.Outcome.isKnown() {
+				return false
+			}
+		}
+		results = answer.Results
+		return true
+	}
+	err := c.change(ctx, call{method: http.MethodPost, path: "changes", body: body, read: read})
+	return results, err
+}
+
+func (c *Client) change(ctx context.Context, change call) error {
+	change.isChange = true
+	change.actingFor = c.actingFor
+	return c.send(ctx, change)
+}
+
+func grantOf(object, subject string, access Access) (*GrantItem, error) {
+	if (access.Role == "") == (len(access.Permissions) == 0) {
+		return nil, invalidArgument("access", "must have either Role or Permissions")
+	}
+	if err := checkObject("object", object); err != nil {
+		return nil, err
+	}
+	return &GrantItem{Subject: subject, Scope: object, Role: access.Role, Permissions: access.Permissions}, nil
+}
+
+func hasID(body []byte) bool {
+	var answer struct{ ID string }
+	return json.Unmarshal(body, &answer) == nil && answer.ID != ""
+}

@@ -1,0 +1,174 @@
+package e2e
+
+import (
+	"database/sql"
+	"errors"
+	"fmt"
+	"os"
+	"sort"
+	"testing"
+
+	"charter.example/charter"
+	_ "github.com/lib/pq"
+	_ "github.com/mattn/go-sqlite3"
+)
+
+type row struct{ id, folder string }
+
+type columnTypes struct{ postgresql, sqlite string }
+
+var (
+	text    = columnTypes{postgresql: "text", sqlite: "text COLLATE NOCASE"}
+	columns = charter.Columns{ID: "d.id", Folder: `d."Folder"`}
+)
+
+// table has the same rows in memory and in both databases. There each has a twin, which a query's own condition hides.
+type table struct {
+	rows               []row
+	postgresql, sqlite *sql.DB
+}
+
+func newTable(t *testing.T, types columnTypes, rows []row) table {
+	url := os.Getenv("CHARTER_TEST_POSTGRES_URL")
+	if url == "" {
+		t.Fatal("CHARTER_TEST_POSTGRES_URL names no PostgreSQL")
+	}
+	t.Setenv("PGSSLMODE", "disable")
+	open := func(driver, source, columnType string) *sql.DB {
+		db, err := sql.Open(driver, source)
+		must(t, err)
+		t.Cleanup(func() { must(t, db.Close()) })
+		db.SetMaxOpenConns(1)
+		_, err = db.Exec(fmt.Sprintf(`CREATE TEMP TABLE docs (id %s, "Folder" %[1]s, twin integer)`, columnType))
+		must(t, err)
+		for _, row := range rows {
+			folder := sql.NullString{String: row.folder, Valid: row.folder != ""}
+			_, err = db.Exec("INSERT INTO docs VALUES ($1, $2, 0), ($1, $2, 1)", row.id, folder)
+			must(t, err)
+		}
+		return db
+	}
+	return table{rows, open("postgres", url, types.postgresql), open("sqlite3", ":memory:", types.sqlite)}
+}
+
+func (table table) expectSelected(t *testing.T, filter *charter.Filter, want ...string) {
+	t.Helper()
+	var inMemory []string
+	for _, row := range table.rows {
+		if filter.Selects(row.id, row.folder) {
+			inMemory = append(inMemory, row.id)
+		}
+	}
+	expect(t, "in memory", sorted(inMemory), sorted(want))
+	where, err := filter.PostgreSQL(columns, 2)
+	must(t, err)
+	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), sorted(want))
+	where, err = filter.SQLite(columns)
+	must(t, err)
+	expect(t, "in SQLite", selectIDs(t, table.sqlite, "twin <> ?", where), sorted(want))
+}
+
+func selectIDs(t *testing.T, db *sql.DB, noTwin string, where charter.Condition) (ids []string) {
+	rows, err := db.Query("SELECT id FROM docs d WHERE "+noTwin+" AND "+where.SQL, append([]any{1}, where.Args...)...)
+	must(t, err)
+	for rows.Next() {
+		var id string
+		must(t, rows.Scan(&id))
+		ids = append(ids, id)
+	}
+	must(t, rows.Err())
+	return sorted(ids)
+}
+
+func sorted(ids []string) []string {
+	sort.Strings(ids)
+	return ids
+}
+
+func TestServersFilterSelectsTheRowsThatItsChecksAllow(t *testing.T) {
+	client := startServer(t).Client
+	names := []string{"plan", "PLAN", "it's", `a"b\c`, "{x,y}", "$1?", "größe", "<a&b>", "NULL"}
+	changes := []charter.Change{
+		object("folder", "team", "docs"), object("folder", "inner", "team"), object("folder", "board", "docs"),
+		grant("allow", "alice", "folder:team"), grant("allow", "bob", "folder:docs"), grant("deny", "bob", "folder:board"),
+	}
+	var rows []row
+	var checks []charter.Check
+	for _, folder := range []string{"docs", "team", "inner", "board"} {
+		for _, name := range names {
+			id := folder + "-" + name
+			rows = append(rows, row{id, folder})
+			checks = append(checks, charter.Check{Permission: read, Object: "doc:" + id})
+			changes = append(changes, object("doc", id, folder))
+		}
+	}
+	for _, name := range names[1:] {
+		changes = append(changes, grant("deny", "alice", "doc:team-"+name), grant("allow", "alice", "doc:board-"+name))
+	}
+	sealed := charter.ObjectItem{Type: "doc", ExternalID: "inner-plan", Inherits: new(bool)}
+	apply(t, client, append(changes, charter.Change{Object: &sealed})...)
+
+	table := newTable(t, text, rows)
+	for user, count := range map[string]int{"alice": 17, "bob": 26, "carol": 0} {
+		answers, err := client.CanEach(ctx, user, checks)
+		must(t, err)
+		var allowed []string
+		for place, row := range rows {
+			if answers[place] {
+				allowed = append(allowed, row.id)
+			}
+		}
+		expect(t, user, len(allowed), count)
+		filter, err := client.Filter(ctx, user, read, "doc")
+		must(t, err)
+		table.expectSelected(t, filter, allowed...)
+	}
+}
+
+func TestEachMemberCountsAndEmptyListsSelectNothing(t *testing.T) {
+	table := newTable(t, text, []row{{"a", "f"}, {"b", "f"}, {"c", ""}, {"d", ""}})
+	table.expectSelected(t, &charter.Filter{})
+	table.expectSelected(t, &charter.Filter{All: true}, "a", "b", "c", "d")
+	table.expectSelected(t, &charter.Filter{Top: true, Deny: []string{"d"}}, "c")
+	table.expectSelected(t, &charter.Filter{Parents: []string{"f"}}, "a", "b")
+	table.expectSelected(t, &charter.Filter{Parents: []string{"F"}, Allow: []string{"A", "c"}}, "c")
+}
+
+func TestEachListMayHaveMoreIDsThanADriverTakesAsParameters(t *testing.T) {
+	many := func(prefix string) (keys []string) {
+		for place := 0; place < 66_000; place++ {
+			keys = append(keys, fmt.Sprint(prefix, place))
+		}
+		return keys
+	}
+	rows := []row{{"a65999", "other"}, {"a66000", "other"}, {"d65999", "f65999"}, {"d66000", "f65999"}}
+	filter := &charter.Filter{Allow: many("a"), Parents: many("f"), Deny: many("d")}
+	newTable(t, text, rows).expectSelected(t, filter, "a65999", "d66000")
+}
+
+func TestColumnsMayBeNumbersOrUUIDsBesideKeysThatAreNot(t *testing.T) {
+	for prefix, types := range map[string]columnTypes{
+		"":                                    {postgresql: "bigint", sqlite: "integer"},
+		"abcdef00-0000-4000-8000-00000000000": {postgresql: "uuid", sqlite: "text"},
+	} {
+		key := func(n int) string { return fmt.Sprint(prefix, n) }
+		table := newTable(t, types, []row{{key(1), key(8)}, {key(2), key(8)}, {key(3), key(9)}, {key(4), key(9)}})
+		filter := &charter.Filter{
+			Parents: []string{"docs", key(8)},
+			Deny:    []string{key(2)},
+			Allow:   []string{key(3), "0" + key(4)},
+		}
+		table.expectSelected(t, filter, key(1), key(3))
+	}
+}
+
+func TestWhatIsNoFilterOrColumnIsRefused(t *testing.T) {
+	var none *charter.Filter
+	_, withoutFilter := none.SQLite(columns)
+	_, withExpression := new(charter.Filter).SQLite(charter.Columns{ID: "id OR 1", Folder: "folder"})
+	_, withoutFolder := new(charter.Filter).SQLite(charter.Columns{ID: "id"})
+	_, fromZero := new(charter.Filter).PostgreSQL(columns, 0)
+	for place, err := range []error{withoutFilter, withExpression, withoutFolder, fromZero} {
+		expect(t, fmt.Sprint("call ", place), errors.Is(err, charter.ErrInvalid), true)
+	}
+}

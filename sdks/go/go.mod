@@ -1,0 +1,3 @@
+module charter.example/charter
+
+go 1.19

@@ -1,0 +1,181 @@
+// Driver makes the calls of the shared cases. sdks/cases/README.md has the protocol.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"time"
+
+	"charter.example/charter"
+)
+
+// call has the members of all calls. Each has some of them.
+type call struct {
+	Call, URL, Token            string
+	User, Permission, Object    string
+	Type, Parent, Name, Subject string
+	Role, Slug                  string
+	Within                      *string
+	Permissions                 []string
+	Checks                      []charter.Check
+	Changes                     []charter.Change
+	Rows                        []struct{ ID, Folder string }
+	Retries                     int
+	Version                     uint64
+
+	TimeoutMs  time.Duration `json:"timeout_ms"`
+	MaxWaitMs  time.Duration `json:"max_wait_ms"`
+	AllowStale bool          `json:"allow_stale"`
+	ActingFor  *string       `json:"acting_for"`
+	ExpiresAt  time.Time     `json:"expires_at"`
+	DryRun     bool          `json:"dry_run"`
+}
+
+type members map[string]any
+
+var kindNames = map[error]string{
+	charter.ErrDenied:          "Denied",
+	charter.ErrNotFound:        "NotFound",
+	charter.ErrConflict:        "Conflict",
+	charter.ErrUnauthenticated: "Unauthenticated",
+	charter.ErrInvalid:         "Invalid",
+	charter.ErrUnavailable:     "Unavailable",
+}
+
+func main() {
+	input := json.NewDecoder(os.Stdin)
+	output := json.NewEncoder(os.Stdout)
+	var client *charter.Client
+	for {
+		var c call
+		err := input.Decode(&c)
+		if err == io.EOF {
+			return
+		}
+		var result any
+		switch {
+		case err != nil:
+			log.Fatal(err)
+		case c.Call == "connect":
+			client, err = connect(c)
+		case c.ActingFor != nil:
+			result, err = perform(client.ActingFor(*c.ActingFor), c)
+		default:
+			result, err = perform(client, c)
+		}
+		if err := output.Encode(answer(result, err)); err != nil {
+			log.Fatal(err)
+		}
+	}
+}
+
+func connect(c call) (*charter.Client, error) {
+	return charter.New(c.URL, c.Token,
+		charter.WithTimeout(c.TimeoutMs*time.Millisecond),
+		charter.WithRetries(c.Retries),
+		charter.WithMaxWait(c.MaxWaitMs*time.Millisecond),
+		charter.WithAllowStale(c.AllowStale))
+}
+
+func answer(result any, err error) members {
+	if err == nil {
+		return members{"ok": result}
+	}
+	var refusal *charter.Error
+	if !errors.As(err, &refusal) {
+		log.Fatal(err)
+	}
+	return members{"error": members{
+		"kind":        kindNames[refusal.Kind],
+		"code":        refusal.Code,
+		"status":      refusal.Status,
+		"field":       refusal.Field,
+		"resource":    refusal.Resource,
+		"missing":     refusal.Missing,
+		"retry_after": refusal.RetryAfter.Seconds(),
+	}}
+}
+
+func perform(client *charter.Client, c call) (any, error) {
+	ctx := context.Background()
+	access := charter.Access{Role: c.Role, Permissions: c.Permissions, ExpiresAt: c.ExpiresAt}
+	switch c.Call {
+	case "can":
+		return client.Can(ctx, c.User, c.Permission, c.Object)
+	case "require":
+		return nil, client.Require(ctx, c.User, c.Permission, c.Object)
+	case "can_each":
+		return client.CanEach(ctx, c.User, c.Checks)
+	case "filter":
+		return filter(ctx, client, c)
+	case "create":
+		return nil, client.Create(ctx, c.Object, charter.NewObject{Parent: c.Parent, Name: c.Name})
+	case "move":
+		return nil, client.Move(ctx, c.Object, c.Parent)
+	case "delete":
+		return nil, client.Delete(ctx, c.Object)
+	case "share":
+		return nil, client.Share(ctx, c.Object, c.Subject, access)
+	case "unshare":
+		return nil, client.Unshare(ctx, c.Object, c.Subject, access)
+	case "apply":
+		return apply(ctx, client, c)
+	case "put_role":
+		return nil, client.PutRole(ctx, c.Slug, c.Permissions...)
+	case "grants":
+		return grantIDs(client.Grants(ctx, c.Object))
+	case "version":
+		return client.Version(), nil
+	case "observe":
+		client.Observe(c.Version)
+		return nil, nil
+	default:
+		return nil, fmt.Errorf("can't make the call %q", c.Call)
+	}
+}
+
+func filter(ctx context.Context, client *charter.Client, c call) (result members, err error) {
+	var f *charter.Filter
+	if c.Within == nil {
+		f, err = client.Filter(ctx, c.User, c.Permission, c.Type)
+	} else {
+		f, err = client.FilterWithin(ctx, c.User, c.Permission, c.Type, *c.Within)
+	}
+	if err != nil {
+		return nil, err
+	}
+	selected := []bool{}
+	for _, row := range c.Rows {
+		selected = append(selected, f.Selects(row.ID, row.Folder))
+	}
+	return members{
+		"all": f.All, "top": f.Top, "parents": f.Parents, "allow": f.Allow, "deny": f.Deny,
+		"complete": f.Complete, "selected": selected,
+	}, nil
+}
+
+func apply(ctx context.Context, client *charter.Client, c call) ([]charter.Outcome, error) {
+	send := client.Apply
+	if c.DryRun {
+		send = client.DryRun
+	}
+	results, err := send(ctx, c.Changes...)
+	outcomes := []charter.Outcome{}
+	for _, result := range results {
+		outcomes = append(outcomes, result.Outcome)
+	}
+	return outcomes, err
+}
+
+func grantIDs(grants *charter.Grants) ([]string, error) {
+	ids := []string{}
+	for grants.Next() {
+		ids = append(ids, grants.Grant().ID)
+	}
+	return ids, grants.Err()
+}

@@ -1,0 +1,102 @@
+package charter
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// Change is something that should exist or, with Remove, should not. Set exactly one of its pointers.
+type Change struct {
+	User   *UserItem   `json:"user,omitempty"`
+	Group  *GroupItem  `json:"group,omitempty"`
+	Member *MemberItem `json:"member,omitempty"`
+	Object *ObjectItem `json:"object,omitempty"`
+	Grant  *GrantItem  `json:"grant,omitempty"`
+	Remove bool        `json:"remove,omitempty"`
+}
+
+// UserItem is a user as they should be, known by ExternalID. An empty name stays as it is.
+type UserItem struct {
+	ExternalID  string `json:"external_id"`
+	Username    string `json:"username,omitempty"`
+	DisplayName string `json:"display_name,omitempty"`
+}
+
+// GroupItem is a group as it should be, known by Slug. An empty Name stays as it is.
+type GroupItem struct {
+	Slug string `json:"slug"`
+	Name string `json:"name,omitempty"`
+}
+
+// MemberItem is a user in a group.
+type MemberItem struct {
+	Group string `json:"group"`
+	User  string `json:"user"`
+}
+
+// ObjectItem is an object as it should be, known by Type and ExternalID. An empty field stays as it is.
+type ObjectItem struct {
+	Type       string `json:"type"`
+	ExternalID string `json:"external_id"`
+	Name       string `json:"name,omitempty"`
+	// Parent is a folder, such as "folder:acme". A new object needs one.
+	Parent   string `json:"parent,omitempty"`
+	Owner    string `json:"owner,omitempty"`
+	Inherits *bool  `json:"inherits,omitempty"`
+}
+
+// GrantItem is a grant as it should be, known by all but its times. It has either Role or Permissions.
+type GrantItem struct {
+	Subject string `json:"subject"`
+	// Scope is an object, such as "doc:42".
+	Scope       string   `json:"scope"`
+	Role        string   `json:"role,omitempty"`
+	Permissions []string `json:"permissions,omitempty"`
+	// Effect is "allow", which is the default, or "deny".
+	Effect     string     `json:"effect,omitempty"`
+	NotBefore  *time.Time `json:"not_before,omitempty"`
+	ExpiresAt  *time.Time `json:"expires_at,omitempty"`
+	Affects    string     `json:"affects,omitempty"`
+	ChildTypes string     `json:"child_types,omitempty"`
+}
+
+// MarshalJSON rounds the times down to microseconds, because Charter refuses finer ones.
+func (g GrantItem) MarshalJSON() ([]byte, error) {
+	type withoutMethods GrantItem
+	g.NotBefore = inMicroseconds(g.NotBefore)
+	g.ExpiresAt = inMicroseconds(g.ExpiresAt)
+	return json.Marshal(withoutMethods(g))
+}
+
+func inMicroseconds(exact *time.Time) *time.Time {
+	if exact == nil {
+		return nil
+	}
+	rounded := exact.UTC().Truncate(time.Microsecond)
+	return &rounded
+}
+
+// Outcome says what a change did.
+type Outcome string
+
+// The outcomes. With Repeated, an earlier attempt made the change, and its response was lost.
+const (
+	Created   Outcome = "created"
+	Changed   Outcome = "changed"
+	Removed   Outcome = "removed"
+	Unchanged Outcome = "unchanged"
+	Repeated  Outcome = "repeated"
+)
+
+// Result says what became of a change.
+type Result struct {
+	Outcome Outcome `json:"outcome"`
+	// ID is Charter's id of the user, group, object or grant, if the response has it.
+	ID string `json:"id"`
+	// Changed has the members that differed.
+	Changed []string `json:"changed"`
+}
+
+func (o Outcome) isKnown() bool {
+	return o == Created || o == Changed || o == Removed || o == Unchanged || o == Repeated
+}

@@ -1,0 +1,122 @@
+package charter
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+)
+
+const batchChecksMax = 1000
+
+// Check is one question of [Client.CanEach].
+type Check struct {
+	Permission string `json:"permission"`
+	Object     string `json:"object"`
+}
+
+// Can reports whether the user has the permission on the object. With an error it returns false, which is then no
+// answer. An object that Charter doesn't know is denied.
+func (c *Client) Can(ctx context.Context, user, permission, object string) (bool, error) {
+	allowed, err := c.CanEach(ctx, user, []Check{{Permission: permission, Object: object}})
+	if err != nil {
+		return false, err
+	}
+	return allowed[0], nil
+}
+
+// Require returns nil only if the user has the permission on the object. A no is ErrDenied, with the code "denied".
+func (c *Client) Require(ctx context.Context, user, permission, object string) error {
+	allowed, err := c.Can(ctx, user, permission, object)
+	if err != nil || allowed {
+		return err
+	}
+	return denied(permission)
+}
+
+// CanEach answers each check, in their order. Each 1,000 are one request, at one policy version.
+func (c *Client) CanEach(ctx context.Context, user string, checks []Check) ([]bool, error) {
+	if err := checkNotEmpty("user", user); err != nil {
+		return nil, err
+	}
+	for _, check := range checks {
+		if err := checkObject("object", check.Object); err != nil {
+			return nil, err
+		}
+	}
+	answers := make([]bool, 0, len(checks))
+	for len(answers) < len(checks) {
+		batch := checks[len(answers):]
+		if len(batch) > batchChecksMax {
+			batch = batch[:batchChecksMax]
+		}
+		allowed, err := c.checkBatch(ctx, user, batch)
+		if err != nil {
+			return nil, err
+		}
+		answers = append(answers, allowed...)
+	}
+	return answers, nil
+}
+
+func (c *Client) checkBatch(ctx context.Context, user string, checks []Check) ([]bool, error) {
+	var allowed []bool
+	body := members{"user": user, "checks": checks, "deny_unknown_objects": true}
+	err := c.ask(ctx, "check/batch/short", body, func(body []byte) bool {
+		var answer struct{ Allowed []*bool }
+		if json.Unmarshal(body, &answer) != nil {
+			return false
+		}
+		allowed = withoutNulls(answer.Allowed)
+		return len(allowed) == len(checks)
+	})
+	return allowed, err
+}
+
+// Filter returns the condition that selects the objects of a type on which the user has the permission.
+func (c *Client) Filter(ctx context.Context, user, permission, objectType string) (*Filter, error) {
+	return c.filter(ctx, user, members{"permission": permission, "type": objectType})
+}
+
+// FilterWithin is Filter for what lies below a folder, such as "folder:acme", at any depth.
+func (c *Client) FilterWithin(ctx context.Context, user, permission, objectType, folder string) (*Filter, error) {
+	if err := checkObject("within", folder); err != nil {
+		return nil, err
+	}
+	return c.filter(ctx, user, members{"permission": permission, "type": objectType, "within": folder})
+}
+
+func (c *Client) filter(ctx context.Context, user string, body members) (*Filter, error) {
+	if err := checkNotEmpty("user", user); err != nil {
+		return nil, err
+	}
+	body["user"] = user
+	var filter *Filter
+	err := c.ask(ctx, "filter", body, func(body []byte) bool {
+		filter = readFilter(body)
+		return filter != nil
+	})
+	return filter, err
+}
+
+func (c *Client) ask(ctx context.Context, path string, body members, read func([]byte) bool) error {
+	return c.send(ctx, call{method: http.MethodPost, path: path, body: body, read: read})
+}
+
+func denied(permission string) *Error {
+	return &Error{Kind: ErrDenied, Code: "denied", Detail: "the user lacks " + permission, Missing: []string{permission}}
+}
+
+// withoutNulls returns nil if the list is null or has a null, which encoding/json would read as false or "".
+func withoutNulls[T any](list []*T) []T {
+	if list == nil {
+		return nil
+	}
+	values := make([]T, len(list))
+	for i, value := range list {
+		if value == nil {
+			return nil
+		}
+		values[i] = *value
+	}
+	return values
+}

@@ -1,0 +1,211 @@
+package charter
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"reflect"
+	"strconv"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	bodyBytesMax = 64 << 20
+	firstPause   = 100 * time.Millisecond
+)
+
+// transport sends requests: timeouts, retries, idempotency keys, and the policy version that has been seen.
+type transport struct {
+	address string
+	// A function, so that no verb of fmt prints the token.
+	authorize  func(http.Header)
+	timeout    time.Duration
+	retries    int
+	maxWait    time.Duration
+	allowStale bool
+	http       http.Client
+	version    atomic.Uint64
+}
+
+type members map[string]any
+
+type call struct {
+	method string
+	path   string
+	body   members
+	// A change gets an idempotency key. The answer to anything else must not be stale.
+	isChange  bool
+	actingFor string
+	// Whether to send `If-Match: *`.
+	overwrites bool
+	// read takes the body of a success, and reports whether it is a whole answer.
+	read func(body []byte) bool
+}
+
+func (c *Client) send(ctx context.Context, call call) error {
+	if c.unusable != nil {
+		return c.unusable
+	}
+	return c.transport.send(ctx, call)
+}
+
+func (t *transport) send(ctx context.Context, call call) error {
+	body, err := encode(call.body)
+	if err != nil {
+		return err
+	}
+	header := t.header(call)
+	backoff := firstPause
+	for attempt := 0; ; attempt++ {
+		failure := t.attempt(ctx, call, header, body)
+		if failure == nil {
+			return nil
+		}
+		if failure.Kind != ErrUnavailable || attempt >= t.retries || failure.RetryAfter > t.maxWait {
+			return failure
+		}
+		if backoff > t.maxWait {
+			backoff = t.maxWait
+		}
+		pause := failure.RetryAfter
+		if pause == 0 {
+			pause = backoff - backoff/512*time.Duration(randomBytes(1)[0])
+		}
+		if err := sleep(ctx, pause); err != nil {
+			failure.cause = err
+			return failure
+		}
+		backoff *= 2
+	}
+}
+
+func (t *transport) header(call call) http.Header {
+	header := http.Header{}
+	t.authorize(header)
+	if call.body != nil {
+		header.Set("Content-Type", "application/json")
+	}
+	if call.isChange {
+		header.Set("Idempotency-Key", hex.EncodeToString(randomBytes(16)))
+	}
+	if call.actingFor != "" {
+		header.Set("Charter-Acting-For", call.actingFor)
+	}
+	if call.overwrites {
+		header.Set("If-Match", "*")
+	}
+	return header
+}
+
+func (t *transport) attempt(ctx context.Context, call call, header http.Header, body []byte) *Error {
+	ctx, cancel := context.WithTimeout(ctx, t.timeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, call.method, t.address+call.path, bytes.NewReader(body))
+	if err != nil {
+		return invalidArgument("url", "gives no request: "+err.Error())
+	}
+	// With it, net/http repeats a request that has an idempotency key, whatever the number of retries.
+	request.GetBody = nil
+	request.Header = header.Clone()
+	if version := t.version.Load(); version > 0 {
+		request.Header.Set("Policy-Version-Min", strconv.FormatUint(version, 10))
+	}
+	response, err := t.http.Do(request)
+	if err != nil {
+		return unreachable(err)
+	}
+	defer response.Body.Close()
+	return t.receive(call, response)
+}
+
+func (t *transport) receive(call call, response *http.Response) *Error {
+	body, err := io.ReadAll(io.LimitReader(response.Body, bodyBytesMax+1))
+	isStale := len(response.Header.Values("Policy-Stale")) > 0
+	switch {
+	case err != nil:
+		return unreachable(err)
+	case len(body) > bodyBytesMax:
+		return badResponse("the response has more than 64 MiB")
+	case response.StatusCode/100 != 2:
+		return readProblem(response, body)
+	case isStale && !call.isChange && !t.allowStale:
+		return &Error{Kind: ErrUnavailable, Code: "stale_answer", Detail: "the server has lost its database"}
+	case !call.read(body):
+		return badResponse("the response lacks a member or an answer, or has one of another type")
+	}
+	if version, err := strconv.ParseUint(response.Header.Get("Policy-Version"), 10, 64); err == nil {
+		t.observe(version)
+	}
+	return nil
+}
+
+func (t *transport) observe(version uint64) {
+	for {
+		seen := t.version.Load()
+		if version <= seen || t.version.CompareAndSwap(seen, version) {
+			return
+		}
+	}
+}
+
+func readProblem(response *http.Response, body []byte) *Error {
+	var problem struct {
+		Code, Detail, Field, Resource string
+		Missing                       []string
+	}
+	failure := badResponse(fmt.Sprintf("the response has the status %d, and is not Charter's", response.StatusCode))
+	if response.StatusCode >= 400 && json.Unmarshal(body, &problem) == nil && problem.Code != "" {
+		failure = &Error{
+			Kind:     kindOfStatus(response.StatusCode),
+			Code:     problem.Code,
+			Detail:   problem.Detail,
+			Field:    problem.Field,
+			Resource: problem.Resource,
+			Missing:  problem.Missing,
+		}
+	}
+	failure.Status = response.StatusCode
+	if seconds, err := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 32); err == nil {
+		failure.RetryAfter = time.Duration(seconds) * time.Second
+	}
+	return failure
+}
+
+func encode(body members) ([]byte, error) {
+	if body == nil {
+		return nil, nil
+	}
+	if !isUTF8(reflect.ValueOf(body)) {
+		return nil, invalidArgument("text", "must be valid UTF-8")
+	}
+	encoded, err := json.Marshal(body)
+	if err != nil {
+		return nil, invalidArgument("request", "can't be written as JSON: "+err.Error())
+	}
+	return encoded, nil
+}
+
+func sleep(ctx context.Context, pause time.Duration) error {
+	timer := time.NewTimer(pause)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+	case <-timer.C:
+	}
+	return ctx.Err()
+}
+
+func randomBytes(count int) []byte {
+	random := make([]byte, count)
+	if _, err := rand.Read(random); err != nil {
+		// Since Go 1.24, rand.Read itself ends the program then.
+		panic("charter: the system gives no random bytes: " + err.Error())
+	}
+	return random
+}
