@@ -73,6 +73,16 @@ done
 
 [[ $(dpkg-deb --field "$work"/charter_*-1_*.deb Depends) == *'libc6 (>= '*systemd-sysusers* ]]
 
+echo "pip installs the program from the wheel, and removes it"
+wheel=$(python3 crates/cli/deploy/build_wheel.py "$1" "$work")
+python3 -m venv --without-pip "$work/venv"
+pip=(python3 -m pip --python "$work/venv/bin/python" --quiet --disable-pip-version-check --no-cache-dir)
+"${pip[@]}" install --no-index "$wheel"
+[ "$("$work/venv/bin/charter" --version)" = "$("$1" --version)" ]
+"$work/venv/bin/charter" test --quiet tests/decisions/precedence.yaml
+"${pip[@]}" uninstall --yes charter-server
+[ ! -e "$work/venv/bin/charter" ]
+
 echo "systemd accepts the unit, which is confined and filters no callers"
 install -D /bin/true "$root/bin/kill"
 printf '[Unit]\n' >"$root/usr/lib/systemd/system/sysinit.target"
