@@ -44,6 +44,11 @@ def test_only_an_allowed_user_passes(shared_server, kind):
         assert app.state.served == ["plan"]
 
 
+def test_unknown_user_is_denied_also_with_a_token_that_reads_all_users(shared_server):
+    browser = TestClient(application(Charter(shared_server.url, shared_server.admin_token)))
+    assert browser.get("/doc/plan", headers={"user": "nobody"}).status_code == 403
+
+
 def test_outage_and_faults_of_the_application_let_nobody_pass(shared, shared_server, closed_url):
     for app, status in [
         (application(Charter(closed_url, "token", retries=0)), 503),
