@@ -11,6 +11,8 @@ SERVE ?=
 STORE ?= sqlite
 # what it publishes on: none or nats
 BUS ?= none
+# where `make example` listens
+PORT ?= 8000
 # how many compilers at once; cargo decides when it is empty
 JOBS ?=
 # the tests' profile in .config/nextest.toml
@@ -66,11 +68,15 @@ ROOM := crates/deploys/actors/examples/room
 GO_MODULE := $(BUILT)/debug/charter-module-echo
 CERBOS := target/tools/cerbos/node_modules/@cerbos/cerbos-linux-x64/cerbos-linux-x64
 DASHBOARD := npm --prefix dashboard run --silent
+# runs the cases of all SDKs, for the drivers that follow
+SDK_CASES := python3 sdks/cases/run.py
 CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust \
   go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
+  example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
+  lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   lint-python generated-clients fuzz fmt schemas dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
 
@@ -111,12 +117,23 @@ actors: need-cargo need-cc ## build the node that runs actors, beside the progra
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
 	@$(SERVICES)
 
-package: need-cargo need-cc ## build Debian packages and archives, in target/packages
+example: need-cargo need-cc need-postgres ## start examples/documents, with a throw-away Charter and PostgreSQL
+	$(CARGO) build $(FLAGS) --profile quick --package charter-cli
+	CHARTER_PROGRAM=$(abspath $(BUILT))/quick/charter $(SERVICES) --without-nats run -- \
+	  env -u DATABASE_URL examples/documents/run.sh --port $(PORT)
+
+package: need-cargo need-cc ## build Debian packages, archives and a wheel of the program, in target/packages
 	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest --package charter-agent \
 	  --package charter-kubernetes --package charter-acl-agent --package charter-actors
 	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
 	crates/modules/agent/deploy/package.sh $(BUILT)/dist/charter target/packages
 	crates/escalation/kubernetes/deploy/package.sh $(BUILT)/dist/charter target/packages
+	$(SETUP) python
+	python3 crates/cli/deploy/build_wheel.py $(BUILT)/dist/charter target/packages
+
+package-sdks: ## build the packages of the SDKs, in target/packages
+	$(SETUP) python node sdk-typescript
+	for sdk in python typescript go; do sdks/$$sdk/check.sh package $(CURDIR)/target/packages; done
 
 bench: need-cargo need-cc ## measure against the goals and the peers; writes target/bench/report.md
 	@$(MAKE) --no-print-directory --silent $(CERBOS) || echo "NOT MEASURED: Cerbos, which needs npm and Linux on x86-64"
@@ -167,6 +184,21 @@ doc-tests:
 
 browser: ## drive the built programs in Chromium; TESTS="sharing --project mouse" selects some tests
 	$(SHARED_SERVICES) $(DASHBOARD) test -- $(TESTS)
+
+sdks: sdk-python sdk-typescript sdk-go sdk-rust ## test the SDKs and the example, on the programs that are built
+
+sdk-python sdk-typescript sdk-go sdk-rust: export CHARTER_PROGRAM := $(abspath $(BUILT))/debug/charter
+
+sdk-python:
+	$(SDK_CASES) --driver 'python=sdks/python/check.sh driver' --driver 'asyncio=sdks/python/check.sh driver --async'
+	$(BUILT)/debug/charter-services --without-nats run -- sdks/python/check.sh test
+
+sdk-typescript sdk-go: sdk-%:
+	$(SDK_CASES) --driver '$*=sdks/$*/check.sh driver'
+	$(BUILT)/debug/charter-services --without-nats run -- sdks/$*/check.sh test
+
+sdk-rust:
+	$(SDK_CASES) --driver 'rust=$(BUILT)/debug/charter-sdk-driver'
 
 packages:
 	tests/package.sh $(BUILT)/debug/charter
@@ -235,7 +267,13 @@ lint-api:
 
 lint-shell:
 	shellcheck --external-sources .ci/run tests/*.sh tests/*/*.sh crates/cli/deploy/*.sh crates/cli/deploy/debian/* \
-	  crates/*/*/deploy/*.sh crates/*/*/deploy/debian/* crates/cli/tests/cli/transcripts/company.sh
+	  crates/*/*/deploy/*.sh crates/*/*/deploy/debian/* crates/cli/tests/cli/transcripts/company.sh \
+	  sdks/*/*.sh examples/*/*.sh
+
+lint-sdks: lint-sdk-python lint-sdk-typescript lint-sdk-go ## lint the SDKs and the example, and check their types
+
+lint-sdk-python lint-sdk-typescript lint-sdk-go: lint-sdk-%:
+	sdks/$*/check.sh lint
 
 # mypy takes the types of the NATS client from the Python that runs the example.
 lint-python:

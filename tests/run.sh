@@ -54,6 +54,9 @@ lint() {
   step lint-api node-tools
   step lint-shell shellcheck
   step lint-python componentize api-clients
+  step lint-sdk-python componentize sdk-python
+  step lint-sdk-typescript sdk-typescript
+  step lint-sdk-go go sdk-go-drivers
   step lint-dependencies cargo-deny
   step lint-guests guest-compiler
 }
@@ -78,7 +81,13 @@ if [ -e "$run/short/browser" ]; then
   export TESTS
 fi
 step browser dashboard-tools node-tools chromium postgres nats minetest caddy
-step packages packaging
+step sdk-rust python
+if [ ! -e "$run/short/sdks" ]; then
+  step sdk-python sdk-python postgres utilities
+  step sdk-typescript python sdk-typescript postgres
+  step sdk-go python go sdk-go-drivers postgres
+fi
+step packages packaging python
 finish_job
 
 echo

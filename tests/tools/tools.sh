@@ -87,6 +87,13 @@ install_componentize() {
   expose bin/ruff
 }
 
+tool sdk-python 'install Python with pip' tests/tools/sdk-python.txt examples/documents/requirements.txt
+works_sdk-python() { python-with-frameworks -c 'import flit_core, httpx'; }
+install_sdk-python() {
+  from_pypi --requirement "$checkout/tests/tools/sdk-python.txt"
+  expose_python_as python-with-frameworks
+}
+
 tool node 'install Node.js 20.19, 22.12 or newer, with npm; or install micromamba'
 works_node() { npm --version && node -e 'process.exit(process.features.require_module ? 0 : 1)'; }
 install_node() {
@@ -102,6 +109,10 @@ install_node-tools() { from_npm tests/tools; }
 tool dashboard-tools 'install Node.js with npm' dashboard/package{,-lock}.json
 works_dashboard-tools() { [ -d "$folder" ] && works_node && [ -x dashboard/node_modules/.bin/vite ]; }
 install_dashboard-tools() { from_npm dashboard; }
+
+tool sdk-typescript 'install Node.js with npm' sdks/typescript/package{,-lock}.json
+works_sdk-typescript() { [ -d "$folder" ] && works_node && [ -x sdks/typescript/node_modules/.bin/tsc ]; }
+install_sdk-typescript() { from_npm sdks/typescript; }
 
 tool chromium 'install Chromium, or set CHARTER_TEST_CHROMIUM to it'
 works_chromium() {
@@ -138,6 +149,10 @@ install_go() {
   variables+=("GOPATH=$checkout/target/go:$folder/usr/share/gocode:/usr/share/gocode")
   expose usr/lib/go/bin/{go,gofmt} usr/bin/{protoc,protoc-gen-go}
 }
+
+tool sdk-go-drivers "use Debian, which packages Go's drivers for PostgreSQL and SQLite"
+works_sdk-go-drivers() { [ -d "$folder/usr/share/gocode/src/github.com/lib/pq" ]; }
+install_sdk-go-drivers() { from_debian golang-github-{lib-pq,mattn-go-sqlite3}-dev libsqlite3-{0,dev}; }
 
 tool minetest 'install the server of Minetest'
 works_minetest() { minetestserver --version; }
