@@ -75,7 +75,7 @@ class Handler(BaseHTTPRequestHandler):
             content = fault["text"] if "text" in fault else json.dumps(fault["json"])
             kind = "application/json" if fault["status"] < 300 else "application/problem+json"
             headers = {"content-type": "text/html" if "text" in fault else kind, **fault.get("headers", {})}
-            return Response(fault["status"], headers, content.encode())
+            return Response(fault["status"], headers, content.encode() + b" " * fault.get("spaces", 0))
         passed = {name: value for name, value in request.headers.items() if name not in HEADERS_OF_ONE_CONNECTION}
         response = self.server.upstream.send(self.command, self.path, passed, body)
         if isinstance(fault, dict):

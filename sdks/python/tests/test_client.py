@@ -1,11 +1,13 @@
 """What only Python's clients have. sdks/cases has the rest."""
 
 import asyncio
+import ssl
+import subprocess
 from datetime import datetime
 
 import pytest
 
-from charter_sdk import AsyncCharter, Charter, Invalid
+from charter_sdk import AsyncCharter, Charter, Invalid, Unavailable
 from charter_sdk.testing import dev_server
 
 
@@ -60,6 +62,22 @@ def test_mistake_that_python_permits_is_refused(shared, call):
     with pytest.raises(Invalid) as refusal:
         call(shared)
     assert refusal.value.code == "invalid_argument"
+
+
+def test_private_authority_is_trusted_only_if_it_is_given(charter_catalog, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=charter -keyout key.pem"
+    command += " -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE -out certificate.pem"
+    subprocess.run(command.split(), check=True, capture_output=True)
+    # The server sets itself up through its own API.
+    monkeypatch.setenv("SSL_CERT_FILE", "certificate.pem")
+    with dev_server(charter_catalog, "--tls-certificate=certificate.pem", "--tls-key=key.pem") as server:
+        monkeypatch.delenv("SSL_CERT_FILE")
+        with pytest.raises(Unavailable) as refusal:
+            Charter(server.url, server.token, retries=0).can("alice", "docs.doc.read", "doc:1")
+        assert refusal.value.code == "unreachable"
+        trusting = Charter(server.url, server.token, ssl_context=ssl.create_default_context(cafile="certificate.pem"))
+        assert trusting.can("alice", "docs.doc.read", "doc:1") is False
 
 
 def test_server_that_does_not_start_says_why(tmp_path):
