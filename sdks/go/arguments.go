@@ -2,9 +2,7 @@ package charter
 
 import (
 	"net/url"
-	"reflect"
 	"strings"
-	"unicode/utf8"
 )
 
 func checkNotEmpty(field, value string) error {
@@ -51,36 +49,6 @@ func apiAddress(address string) (string, error) {
 		return "", invalidArgument("url", "must begin with http:// or https://, and have no password, query or fragment")
 	}
 	return strings.TrimSuffix(address, "/") + "/api/v1/", nil
-}
-
-// isUTF8 reports whether each string in a request's body is valid. encoding/json replaces invalid bytes in silence, so
-// that different keys would name one user or object.
-func isUTF8(value reflect.Value) bool {
-	switch value.Kind() {
-	case reflect.String:
-		return utf8.ValidString(value.String())
-	case reflect.Pointer, reflect.Interface:
-		return isUTF8(value.Elem())
-	case reflect.Slice:
-		for i := 0; i < value.Len(); i++ {
-			if !isUTF8(value.Index(i)) {
-				return false
-			}
-		}
-	case reflect.Map:
-		for members := value.MapRange(); members.Next(); {
-			if !isUTF8(members.Value()) {
-				return false
-			}
-		}
-	case reflect.Struct:
-		for i := 0; i < value.NumField(); i++ {
-			if value.Type().Field(i).IsExported() && !isUTF8(value.Field(i)) {
-				return false
-			}
-		}
-	}
-	return true
 }
 
 func firstError(errs ...error) error {

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"reflect"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -180,9 +179,6 @@ func readProblem(response *http.Response, body []byte) *Error {
 func encode(body members) ([]byte, error) {
 	if body == nil {
 		return nil, nil
-	}
-	if !isUTF8(reflect.ValueOf(body)) {
-		return nil, invalidArgument("text", "must be valid UTF-8")
 	}
 	encoded, err := json.Marshal(body)
 	if err != nil {

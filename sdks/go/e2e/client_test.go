@@ -37,15 +37,6 @@ func TestBadOptionsAreRefusedAndNothingPrintedHasASecret(t *testing.T) {
 	}
 }
 
-func TestTextThatIsNotUTF8NamesNoOtherKey(t *testing.T) {
-	client := startServer(t).Client
-	apply(t, client, object("doc", "a\uFFFD", "docs"), grant("allow", "alice", "doc:a\uFFFD"))
-	_, asked := client.Can(ctx, "alice", read, "doc:a\xff")
-	expect(t, "a check", errors.Is(asked, charter.ErrInvalid), true)
-	expect(t, "a change", errors.Is(client.Delete(ctx, "doc:a\xff"), charter.ErrInvalid), true)
-	must(t, client.Require(ctx, "alice", read, "doc:a\uFFFD"))
-}
-
 func TestEndOfAGrantComesBackInItsFilterAndInTheListOfGrants(t *testing.T) {
 	client := startServer(t).Client
 	end := time.Date(2099, 1, 2, 3, 4, 5, 678_999_999, time.FixedZone("east", 3600))

@@ -54,12 +54,15 @@ func TestGuard(t *testing.T) {
 		route := newGuarded(client)
 		expect(t, "no user", route.status("", read, "plan"), 401)
 		expect(t, "an unknown user", route.status("stranger", read, "plan"), 403)
+		// Only an integration gets a no for an unknown user.
+		administrator, err := charter.New(server.URL, server.AdminToken)
+		must(t, err)
+		expect(t, "a user who is not found", newGuarded(administrator).status("stranger", read, "plan"), 403)
 		expect(t, "no grant", route.status("bob", read, "plan"), 403)
-		for _, id := range []string{"unknown", strings.Repeat("x", 300), "%00", "%20plan"} {
+		for _, id := range []string{"unknown", strings.Repeat("x", 300), "%00", "%20plan", "%ff"} {
 			expect(t, "the id "+id, route.status("alice", read, id), 403)
 		}
 		expect(t, "no id", route.status("alice", read, ""), 400)
-		expect(t, "no UTF-8", route.status("alice", read, "%ff"), 400)
 		expect(t, "served", route.served, 0)
 		expect(t, "a grant", route.status("alice", read, "plan"), 200)
 		expect(t, "served", route.served, 1)

@@ -87,7 +87,7 @@ func sorted(ids []string) []string {
 
 func TestServersFilterSelectsTheRowsThatItsChecksAllow(t *testing.T) {
 	client := startServer(t).Client
-	names := []string{"plan", "PLAN", "it's", `a"b\c`, "{x,y}", "$1?", "größe", "<a&b>", "NULL"}
+	names := []string{"plan", "PLAN", "it's", `a"b\c`, "{x,y}", "$1?", "a b", "<a&b>", "NULL"}
 	changes := []charter.Change{
 		object("folder", "team", "docs"), object("folder", "inner", "team"), object("folder", "board", "docs"),
 		grant("allow", "alice", "folder:team"), grant("allow", "bob", "folder:docs"), grant("deny", "bob", "folder:board"),

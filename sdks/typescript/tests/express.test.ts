@@ -40,6 +40,10 @@ async function serve(t: TestContext, charter: Charter) {
     await client.create(`doc:${request.params.id}`, { parent: "folder:docs" });
     response.end();
   });
+  app.get("/move/:id", async (request, response) => {
+    await charter.move(`doc:${request.params.id}`, "folder:docs");
+    response.end();
+  });
   app.use(refusals({ onOutage }));
 
   const listener = app.listen(0, "127.0.0.1");
@@ -54,6 +58,9 @@ test("a guard passes only who is allowed", async (t) => {
   const { served, get, status } = await serve(t, new Charter(server));
   assert.equal(await status("", "/docs/plan"), 401);
   assert.equal(await status("stranger", "/docs/plan"), 403);
+  // Only an integration gets a no for an unknown user.
+  const administrator = await serve(t, new Charter({ url: server.url, token: server.adminToken }));
+  assert.equal(await administrator.status("stranger", "/docs/plan"), 403);
   for (const id of ["unknown", "x".repeat(300), "%00", "%20plan"]) {
     assert.equal(await status("alice", `/docs/${id}`), 403, id);
   }
@@ -79,7 +86,8 @@ test("a fault of the application is 500, and not the user's", async (t) => {
 test("a refused change gets the status of its kind", async (t) => {
   const { status } = await serve(t, new Charter(server));
   assert.equal(await status("", "/create/new"), 400);
-  assert.equal(await status("stranger", "/create/new"), 404);
+  assert.equal(await status("stranger", "/create/new"), 403);
+  assert.equal(await status("", "/move/unknown"), 404);
   assert.equal(await status("", "/create/plan?itself=1"), 409);
 });
 

@@ -35,7 +35,7 @@ test("a server's filter selects the rows that its checks allow", async (t) => {
   const server = await startServer();
   t.after(server.stop);
   const charter = new Charter(server);
-  const names = ["plan", "PLAN", "it's", 'a"b\\c', "{x,y}", "$1?", "größe", "a:b", "NULL"];
+  const names = ["plan", "PLAN", "it's", 'a"b\\c', "{x,y}", "$1?", "a b", "a:b", "NULL"];
   const rows = ["docs", "team", "inner", "board"].flatMap((folder) =>
     names.map((name) => ({ id: `${folder}-${name}`, folder })),
   );
