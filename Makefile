@@ -73,10 +73,10 @@ SDK_CASES := python3 sdks/cases/run.py
 CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
-  test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust \
-  go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
   lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
+  test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust \
+  go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   lint-python generated-clients fuzz fmt schemas dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
 
