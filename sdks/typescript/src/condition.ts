@@ -10,8 +10,8 @@ export type Dialect = "postgresql" | "sqlite";
 export type Piece = string | { column: "id" | "folder" } | { parameter: string };
 
 // Columns are compared as text and byte by byte, as Charter compares keys. So a column may have any type or collation,
-// and a key that doesn't fit its type is no error. A list is one parameter of JSON, however long it is. Its cast to text
-// keeps drivers from encoding it a second time.
+// and a key that doesn't fit its type is no error. A list is one parameter of JSON, however long it is. Its cast to
+// text keeps drivers from encoding it a second time.
 const DIALECTS = {
   postgresql: { collation: '"C"', before: "jsonb_array_elements_text(CAST(CAST(", after: " AS text) AS jsonb))" },
   sqlite: { collation: "BINARY", before: "value FROM json_each(", after: ")" },
