@@ -14,14 +14,15 @@ def plan_of_alice(shared):
     shared.apply([{"user": {"external_id": "alice"}}, {"user": {"external_id": "bob"}}, {"object": plan}])
 
 
-def application(charter, permission="docs.doc.read"):
+def application(charter, permission="docs.doc.read", object="doc:{id}"):
     def current_user(user: Annotated[str | None, Header()] = None):
         return user
 
     app = FastAPI()
+    handle_errors(app)
     app.state.served = []
 
-    @app.get("/doc/{id}", dependencies=[Guard(charter, user=current_user).require(permission, "doc:{id}")])
+    @app.get("/doc/{id}", dependencies=[Guard(charter, user=current_user).require(permission, object)])
     def show(id: str):
         app.state.served.append(id)
 
@@ -54,6 +55,7 @@ def test_outage_and_faults_of_the_application_let_nobody_pass(shared, shared_ser
         (application(Charter(closed_url, "token", retries=0)), 503),
         (application(Charter(shared_server.url, "wrong")), 500),
         (application(shared, "docs.doc.raed"), 500),
+        (application(shared, object="doc:"), 400),
     ]:
         browser = TestClient(app, raise_server_exceptions=False)
         assert browser.get("/doc/plan", headers={"user": "alice"}).status_code == status
@@ -62,6 +64,7 @@ def test_outage_and_faults_of_the_application_let_nobody_pass(shared, shared_ser
 
 def test_refusals_in_a_route_become_responses(shared, closed_url):
     calls = {
+        400: lambda: shared.share("doc:plan", "bob", role="viewer"),
         403: lambda: shared.require("bob", "docs.doc.read", "doc:plan"),
         404: lambda: shared.share("doc:other", "user:bob", role="viewer"),
         409: lambda: shared.create("doc:plan", "folder:docs"),

@@ -11,11 +11,17 @@ from fastapi.concurrency import run_in_threadpool
 from ._base import Permission
 from .async_client import AsyncCharter
 from .client import Charter
-from .errors import CharterError, Conflict, Denied, NotFound, Unavailable
+from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unavailable
 
 _logger = logging.getLogger("charter_sdk")
 
-_STATUS_BY_ERROR: dict[type[Exception], int] = {Denied: 403, NotFound: 404, Conflict: 409, Unavailable: 503}
+_STATUS_BY_ERROR: dict[type[Exception], int] = {
+    Invalid: 400,
+    Denied: 403,
+    NotFound: 404,
+    Conflict: 409,
+    Unavailable: 503,
+}
 
 
 class Guard(Generic[Permission]):
@@ -62,14 +68,19 @@ class Guard(Generic[Permission]):
                 raise HTTPException(403, {"code": "denied", "missing": [permission]}) from error
             except (Denied, Unavailable) as error:
                 raise _response_to(error) from error
+            except Invalid as error:
+                if error.code == "invalid_argument":
+                    raise _response_to(error) from error
+                # A mistyped permission is not the user's fault, so `handle_errors` must not make it a 400.
+                raise RuntimeError(f"Charter refused the guard's check: {error}") from error
 
         return params.Depends(check)
 
 
 def handle_errors(app: FastAPI) -> None:
-    """Answers `Denied`, `NotFound`, `Conflict` and `Unavailable` from any route with 403, 404, 409 and 503.
+    """Answers `Invalid`, `Denied`, `NotFound`, `Conflict` and `Unavailable` with 400, 403, 404, 409 and 503.
 
-    The other errors are faults of the application, and stay 500.
+    `Unauthenticated` is a fault of the application, and stays 500.
     """
 
     async def respond(request: Request, error: Exception) -> Response:
