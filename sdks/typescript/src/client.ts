@@ -60,19 +60,19 @@ export class Charter<Permission extends string = string, Type extends string = s
   }
 
   /** Whether the user has the permission on the object. **Await it**: a promise is truthy. An outage rejects. */
-  async can(user: string, permission: Permission, object: ObjectKey<Type | "folder">): Promise<boolean> {
+  async can(user: string, permission: Grantable<Permission>, object: ObjectKey<Type | "folder">): Promise<boolean> {
     const [allowed] = await this.canEach(user, [{ permission, object }]);
     return allowed === true;
   }
 
   /** Rejects with a `DeniedError` unless the user has the permission on the object. **Await it.** */
-  async require(user: string, permission: Permission, object: ObjectKey<Type | "folder">): Promise<void> {
+  async require(user: string, permission: Grantable<Permission>, object: ObjectKey<Type | "folder">): Promise<void> {
     if (await this.can(user, permission, object)) return;
     throw denied(permission);
   }
 
   /** Answers each check, in their order. Each 1,000 are one request, at one policy version. */
-  async canEach(user: string, checks: readonly Check<Permission, Type | "folder">[]): Promise<boolean[]> {
+  async canEach(user: string, checks: readonly Check<Grantable<Permission>, Type | "folder">[]): Promise<boolean[]> {
     nonEmpty("user", user);
     const items = checks.map((check) => ({ permission: check.permission, object: objectKey("object", check.object) }));
     const answers: boolean[] = [];
@@ -87,7 +87,7 @@ export class Charter<Permission extends string = string, Type extends string = s
   /** Returns the condition that selects the objects of a type on which the user has the permission. */
   async filter(
     user: string,
-    permission: Permission,
+    permission: Grantable<Permission>,
     type: Type | "folder",
     options: { within?: FolderKey } = {},
   ): Promise<Filter> {

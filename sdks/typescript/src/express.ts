@@ -9,7 +9,7 @@ import {
   UnauthenticatedError,
   UnavailableError,
 } from "./errors.js";
-import type { ObjectKey } from "./types.js";
+import type { Grantable, ObjectKey } from "./types.js";
 
 type MaybeAsync<T> = T | Promise<T>;
 
@@ -21,7 +21,7 @@ export type GuardedRequest = Request<Record<string, string>>;
 
 /** Returns a middleware that passes a request only if its user has the permission on the object. */
 export type Guard<Permission extends string, Type extends string> = (
-  permission: Permission,
+  permission: Grantable<Permission>,
   object: (request: GuardedRequest) => MaybeAsync<ObjectKey<Type | "folder">>,
 ) => Middleware;
 

@@ -23,7 +23,7 @@ export type FolderKey = ObjectKey<"folder">;
 /** Whom a grant is for. */
 export type Subject = `user:${string}` | `group:${string}`;
 
-/** What roles and grants can hold: the application's permissions, and some of Charter's own. */
+/** What roles, grants and questions can name: the application's permissions, and some of Charter's own. */
 export type Grantable<Permission extends string> =
   | Permission
   | `core.grant.${"manage" | "read"}`

@@ -45,6 +45,16 @@ test("the end of a grant comes back in its filter and in the list of grants", as
   assert.deepEqual(grants, [{ user: "alice", end: expiresAt.toISOString(), live: true }]);
 });
 
+test("users get folders of their own, which are checked and listed with Charter's permissions", async () => {
+  const grant = { subject: "group:@users", permissions: ["core.folder.create"], scope: "folder:docs" } as const;
+  await charter.apply([{ user: { external_id: "bob" } }, { grant: { ...grant, affects: "self_only" } }]);
+  await charter.actingFor("bob").create("folder:acme", { parent: "folder:docs" });
+  await assert.rejects(charter.actingFor("alice").create("folder:x", { parent: "folder:acme" }), { status: 404 });
+  assert.equal(await charter.can("bob", "core.grant.manage", "folder:acme"), true);
+  assert.equal((await charter.filter("bob", "core.folder.read", "folder")).selects("acme", "docs"), true);
+  assert.equal((await charter.filter("alice", "core.folder.read", "folder")).selects("acme", "docs"), false);
+});
+
 test("bad options are refused, and nothing printed has a secret", () => {
   const faults = [
     { url: undefined },
