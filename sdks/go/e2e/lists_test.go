@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"sort"
+	"strings"
 	"testing"
 
 	"charter.example/charter"
@@ -160,6 +161,52 @@ func TestColumnsMayBeNumbersOrUUIDsBesideKeysThatAreNot(t *testing.T) {
 		}
 		table.expectSelected(t, filter, key(1), key(3))
 	}
+}
+
+func TestExceptionHidesItsRowHoweverItsNumberIsSpelled(t *testing.T) {
+	rows := []row{{"7", "1"}, {"8", "1"}, {"10", "1"}, {"31", "1"}, {"-5", "1"}, {"1000", "1"}, {"9007199254740993", "1"}}
+	deny := []string{"007", "+010", "0x1F", "-05", "1e3", "09007199254740993", "8.5", "NaN", "Inf", "draft"}
+	table := newTable(t, columnTypes{postgresql: "bigint", sqlite: "integer"}, rows)
+	table.expectSelected(t, &charter.Filter{Parents: []string{"1"}, Deny: deny}, "8")
+}
+
+func TestExceptionHidesItsRowHoweverItsUUIDIsSpelled(t *testing.T) {
+	key := func(n int) string { return fmt.Sprint("abcdef00-0000-4000-8000-00000000000", n) }
+	rows := []row{{key(1), ""}, {key(2), ""}, {key(3), ""}, {key(4), ""}}
+	deny := []string{strings.ToUpper(key(1)), strings.ReplaceAll(key(2), "-", ""), "{" + key(3) + "}"}
+	filter := &charter.Filter{Top: true, Deny: deny}
+	where, err := filter.PostgreSQL(columns, 2)
+	must(t, err)
+	table := newTable(t, columnTypes{postgresql: "uuid", sqlite: "text"}, rows)
+	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), []string{key(4)})
+	expect(t, "in memory", filter.Selects(key(1), ""), false)
+}
+
+func TestTextColumnKeepsSpellingsApart(t *testing.T) {
+	table := newTable(t, text, []row{{"007", ""}, {"7", ""}})
+	filter := &charter.Filter{Top: true, Deny: []string{"007"}}
+	where, err := filter.PostgreSQL(columns, 2)
+	must(t, err)
+	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), []string{"7"})
+	where, err = filter.SQLite(columns)
+	must(t, err)
+	expect(t, "in SQLite", selectIDs(t, table.sqlite, "twin <> ?", where), []string{"7"})
+}
+
+func TestIDColumnOfAnotherTypeFailsTheQuery(t *testing.T) {
+	table := newTable(t, columnTypes{postgresql: "numeric(5, 2)", sqlite: "real"}, []row{{"7", ""}})
+	filter := &charter.Filter{Top: true, Deny: []string{"7"}}
+	expectFailure := func(db *sql.DB, where charter.Condition) {
+		var id string
+		err := db.QueryRow("SELECT id FROM docs d WHERE "+where.SQL, where.Args...).Scan(&id)
+		expect(t, fmt.Sprint(err), strings.Contains(fmt.Sprint(err), "must be text, an integer or a UUID"), true)
+	}
+	where, err := filter.PostgreSQL(columns, 1)
+	must(t, err)
+	expectFailure(table.postgresql, where)
+	where, err = filter.SQLite(columns)
+	must(t, err)
+	expectFailure(table.sqlite, where)
 }
 
 func TestWhatIsNoFilterOrColumnIsRefused(t *testing.T) {

@@ -1,6 +1,8 @@
 """Each adapter selects exactly the rows that Charter allows, on both databases and for each type of key."""
 
 import random
+import sqlite3
+from contextlib import closing
 from dataclasses import dataclass, replace
 from uuid import UUID
 
@@ -170,6 +172,30 @@ def test_key_that_the_column_cannot_hold_allows_nothing(select, world):
     strangers = frozenset(["docs", "NULL", "9" * 30, other_spelling])
     assert select(replace(NOTHING, allow=strangers, parents=strangers)) == set()
     assert (key in select(replace(NOTHING, top=True, deny=strangers))) == (world.key_type == "text")
+    assert replace(NOTHING, top=True, deny=strangers).selects(key, None) == (world.key_type == "text")
+
+
+@pytest.mark.parametrize(
+    ("declared", "id", "stored", "lists", "is_selected"),
+    [
+        ("integer", "id", 7, {"allow": ["007"]}, False),
+        ("integer", "id", 7, {"allow": ["7"]}, True),
+        ("integer", "id", 7, {"deny": ["007"]}, False),
+        ("", "id", 7, {"deny": ["7"]}, False),
+        ("text", "id", "7", {"deny": ["007"]}, True),
+        ("integer", sql.Column("id", "bigint"), 1000, {"deny": ["1e3"]}, False),
+        ("integer", sql.Column("id", "bigint"), 31, {"deny": ["0x1F"]}, False),
+        ("text", sql.Column("id", "uuid"), "AB" * 16, {"deny": ["AB" * 16]}, False),
+    ],
+)
+def test_spelling_in_sqlite_never_widens_a_list(declared, id, stored, lists, is_selected):
+    filter = replace(NOTHING, top="deny" in lists, **{name: frozenset(keys) for name, keys in lists.items()})
+    condition = sql.sqlite(filter, id, None)
+    with closing(sqlite3.connect(":memory:")) as database:
+        database.execute(f"CREATE TABLE docs (id {declared})")
+        database.execute("INSERT INTO docs VALUES (?)", [stored])
+        rows = database.execute(f"SELECT id FROM docs WHERE {condition.sql}", condition.parameters).fetchall()
+    assert bool(rows) == is_selected
 
 
 def test_other_types_of_keys_are_refused():

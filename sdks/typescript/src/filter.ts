@@ -1,4 +1,5 @@
 import { invalidArgument } from "./errors.js";
+import { printedForms } from "./spellings.js";
 
 /** A key of a row. It is compared as text. */
 export type RowKey = string | number | bigint;
@@ -34,9 +35,16 @@ export class Filter {
     this.validUntil = members.validUntil;
   }
 
-  /** Whether the filter selects a row, given its id and that of its folder, or `null` for no folder. */
+  /**
+   * Whether the filter selects a row, given its id and that of its folder, or `null` for no folder. It can't know the
+   * column's type, so an exception such as `007` also hides the row `7`.
+   */
   selects(id: RowKey, folder: RowKey | null): boolean {
-    this.#sets ??= { parents: new Set(this.parents), allow: new Set(this.allow), deny: new Set(this.deny) };
+    this.#sets ??= {
+      parents: new Set(this.parents),
+      allow: new Set(this.allow),
+      deny: new Set(this.deny.flatMap((key) => [key, ...printedForms(key)])),
+    };
     const key = textOf("id", id);
     const folderAllows = folder === null ? this.top : this.#sets.parents.has(textOf("folder", folder));
     return this.all || this.#sets.allow.has(key) || (folderAllows && !this.#sets.deny.has(key));

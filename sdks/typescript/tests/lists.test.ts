@@ -23,8 +23,19 @@ async function assertSelects(filter: Filter, rows: Row[], ids: string[], types: 
   const expected = ids.toSorted();
   const inMemory = rows.filter((row) => filter.selects(row.id, row.folder)).map((row) => row.id);
   assert.deepEqual(inMemory.sort(), expected);
+  await assertDatabasesSelect(filter, rows, expected, types);
+}
+
+async function assertDatabasesSelect(
+  filter: Filter,
+  rows: Row[],
+  expected: string[],
+  types: Partial<Record<Dialect, string>>,
+) {
   for (const database of databases) {
-    await database.fill(types[database.dialect], rows);
+    const type = types[database.dialect];
+    if (type === undefined) continue;
+    await database.fill(type, rows);
     for (const [adapter, selected] of Object.entries(await database.select(filter))) {
       assert.deepEqual(selected.map(String).sort(), expected, `${adapter} on ${database.name}`);
     }
@@ -101,6 +112,38 @@ test("columns may be numbers or UUIDs, beside keys that are not", async () => {
     const rows = [1, 2, 3, 4].map((n) => ({ id: key(n), folder: key(n < 3 ? 8 : 9) }));
     const filter = filterOf({ parents: ["docs", key(8)], deny: [key(2)], allow: [key(3), `0${key(4)}`] });
     await assertSelects(filter, rows, [key(1), key(3)], types);
+  }
+});
+
+const inNoFolder = (ids: string[]) => ids.map((id) => ({ id, folder: null }));
+
+test("an exception hides its row, however its number is spelled", async () => {
+  const rows = inNoFolder(["0", "7", "8", "10", "31", "-5", "1000"]);
+  const deny = ["007", "+010", "0x1F", "-05", "1e3", "8.5", "8th", "_", "Infinity"];
+  await assertSelects(filterOf({ top: true, deny }), rows, ["0", "8"], { postgresql: "bigint", sqlite: "integer" });
+  const long = filterOf({ top: true, deny: ["09007199254740993"] });
+  assert.deepEqual([long.selects(9007199254740992n, null), long.selects(9007199254740993n, null)], [true, false]);
+});
+
+test("an exception hides its row, however its UUID is spelled", async () => {
+  const key = (n: number) => `abcdef00-0000-4000-8000-00000000000${n}`;
+  const filter = filterOf({ top: true, deny: [key(1).toUpperCase(), key(2).replaceAll("-", ""), `{${key(3)}}`] });
+  await assertDatabasesSelect(filter, inNoFolder([1, 2, 3, 4].map(key)), [key(4)], { postgresql: "uuid" });
+  assert.equal(filter.selects(key(1), null), false);
+});
+
+test("a text column keeps spellings apart", async () => {
+  const filter = filterOf({ top: true, deny: ["007"] });
+  // The last one is a domain.
+  for (const postgresql of ["text", "varchar(9)", "information_schema.character_data"]) {
+    await assertDatabasesSelect(filter, inNoFolder(["007", "7"]), ["7"], { ...TEXT, postgresql });
+  }
+});
+
+test("an id column of another type fails the query", async () => {
+  for (const database of databases) {
+    await database.fill({ postgresql: "numeric(5, 2)", sqlite: "real" }[database.dialect], inNoFolder(["7"]));
+    await assert.rejects(database.select(filterOf({ top: true, deny: ["7"] })), /must be text, an integer or a UUID/);
   }
 });
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Literal
 from uuid import UUID
 
+from ._spellings import as_integer, as_uuid
 from .filter import Filter
 
 KeyType = Literal["text", "bigint", "uuid"]
@@ -32,12 +33,13 @@ class Lists:
 
 def as_printed(key: str, key_type: KeyType) -> str | None:
     """Returns the key as `str` prints the column's value, or None if it is no such value."""
-    try:
-        if key_type == "bigint":
-            return str(int(key)) if -(2**63) <= int(key) < 2**63 else None
-        return str(UUID(key)) if key_type == "uuid" else key
-    except ValueError:
-        return None
+    if key_type == "bigint":
+        integer = as_integer(key)
+        return str(integer) if integer is not None and -(2**63) <= integer < 2**63 else None
+    if key_type == "uuid":
+        uuid = as_uuid(key)
+        return None if uuid is None else str(uuid)
+    return key
 
 
 def parameter(keys: Iterable[str], key_type: KeyType, database: Database) -> str:
@@ -50,7 +52,9 @@ def parameter(keys: Iterable[str], key_type: KeyType, database: Database) -> str
     if key_type == "uuid":
         # SQLAlchemy and Django store a UUID without hyphens, and other programs with them.
         return json.dumps([form for key in keys for form in (key, UUID(key).hex)])
-    return json.dumps(list(keys))
+    # A column without a type may hold the key as an integer, and then doesn't convert a text.
+    texts = list(keys)
+    return json.dumps([*texts, *(int(key) for key in texts if as_printed(key, "bigint") == key)])
 
 
 def rows_of(placeholder: str, key_type: KeyType, database: Database) -> str:
@@ -59,7 +63,9 @@ def rows_of(placeholder: str, key_type: KeyType, database: Database) -> str:
         raise ValueError("the type of a key is `text`, `bigint` or `uuid`")
     if database == "postgresql":
         return f"(SELECT unnest(CAST(CAST({placeholder} AS text) AS {key_type}[])))"
-    return f"(SELECT value FROM json_each({placeholder}))"
+    # SQLite keeps a UUID as text, in the case that it was written in.
+    collation = " COLLATE NOCASE" if key_type == "uuid" else ""
+    return f"(SELECT value{collation} FROM json_each({placeholder}))"
 
 
 def database_named(name: str) -> Database:

@@ -43,7 +43,8 @@ def condition(
     folders = rows_of(placeholder, folder.type, database)
     everything = "TRUE OR " if filter.all else ""
     top = f" OR {folder.name} IS NULL" if filter.top else ""
-    sql = f"({everything}{id.name} IN {ids} OR (({folder.name} IN {folders}{top}) AND {id.name} NOT IN {ids}))"
+    folder_allows = f"{_as_spelled(folder, database)} IN {folders}{top}"
+    sql = f"({everything}{_as_spelled(id, database)} IN {ids} OR (({folder_allows}) AND {id.name} NOT IN {ids}))"
     lists = Lists.of(filter, id.type, folder.type)
     parameters = [
         parameter(lists.allow, id.type, database),
@@ -51,3 +52,8 @@ def condition(
         parameter(lists.deny, id.type, database),
     ]
     return Condition(sql, parameters)
+
+
+def _as_spelled(column: Column, database: Database) -> str:
+    # If a column of integers is taken for text, PostgreSQL refuses the query. SQLite would let `007` allow the row 7.
+    return f"CAST({column.name} AS text)" if database == "sqlite" and column.type == "text" else column.name

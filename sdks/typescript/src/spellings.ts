@@ -1,0 +1,22 @@
+// A column of UUIDs or integers doesn't keep the spelling of a key: `007` comes back as `7`.
+
+const UUID_DIGITS = /^([0-9a-f]{8})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{12})$/;
+
+/** Returns the key as a database prints it if it is a UUID, and if it is an integer. */
+export function printedForms(key: string): string[] {
+  return [asUuid(key), asInteger(key)].filter((form) => form !== undefined);
+}
+
+function asUuid(key: string): string | undefined {
+  const digits = key.toLowerCase().replace(/^urn:uuid:|[{} -]/g, "");
+  return UUID_DIGITS.exec(digits)?.slice(1).join("-");
+}
+
+// PostgreSQL also reads `0x1F` and `1_000`, and SQLite `7.0` and `1e3`.
+function asInteger(key: string): string | undefined {
+  const text = key.trim().replaceAll("_", "");
+  const [, sign, digits] = /^([+-]?)(\d+|0x[0-9a-f]+|0o[0-7]+|0b[01]+)$/i.exec(text) ?? [];
+  if (digits !== undefined) return String(sign === "-" ? -BigInt(digits) : BigInt(digits));
+  const number = Number.parseFloat(text);
+  return Number.isInteger(number) && number === Number(text) ? String(BigInt(number)) : undefined;
+}
