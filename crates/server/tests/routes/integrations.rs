@@ -133,6 +133,19 @@ async fn user_shares_under_the_guards_and_the_history_names_both() {
 }
 
 #[tokio::test]
+async fn history_of_an_integration_has_what_it_sent_for_users() {
+    let docs = Docs::new().await;
+    docs.send_for("alice", "POST", "/grants", make_editor("bob")).await.ok(201);
+    docs.send("POST", "/grants", make_editor("alice")).await.ok(201);
+    docs.api.admin("POST", "/groups", json!({"slug": "later", "name": r#""through":"docs""#})).await.ok(201);
+
+    let entries = docs.api.admin("GET", "/audit?actor=docs&limit=3", Value::Null).await.ok(200);
+    assert_eq!(entries.texts("items", "type"), ["grant.issued", "grant.issued", "integration.acted"]);
+    assert_eq!(entries.body["items"][0]["actor"]["through"], Value::Null);
+    assert_eq!(entries.body["items"][1]["actor"]["through"], "docs");
+}
+
+#[tokio::test]
 async fn service_sees_behind_inheritance_that_is_off_and_only_its_folder() {
     let docs = Docs::new().await;
     docs.send_for("alice", "POST", "/objects/doc/plan/inheritance", json!({"inherits": false})).await.ok(200);

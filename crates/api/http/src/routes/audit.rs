@@ -41,10 +41,12 @@ const UNKNOWN_ID: Uuid = Uuid::nil();
 /// `core.audit.read` is needed platform-wide. With `object`, it is enough to have it on that object, except for `q` and
 /// `inherited`, which also find hidden folders.
 ///
-/// `actor` also finds what the system did at a user's request. `q` searches types, permission keys, reasons, the names
-/// of roles, groups and objects, and the current usernames and display names of the actor and the affected user. With
-/// more than 200,000 users, it finds a user only by their whole username. `from` and `to` are included. A `from` in the
-/// future is refused with `beyond_head`, and one after `to` with `invalid_range`.
+/// `actor` also finds what the system did at a user's request, and what an integration sent for its users.
+///
+/// `q` searches types, permission keys, reasons, the names of roles, groups and objects, and the current usernames and
+/// display names of the actor and the affected user. With more than 200,000 users, it finds a user only by their whole
+/// username. `from` and `to` are included. A `from` in the future is refused with `beyond_head`, and one after `to` with
+/// `invalid_range`.
 ///
 /// `inherited` adds the changes that reached the object while they applied to it: of grants and escalations on its
 /// folders and the platform, of the members and roles of its grants, and moves and inheritance of its folders. A page
@@ -60,11 +62,12 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     let inherited = inherited_history(&request, object).await?;
     let own = object.filter(|_| inherited.is_none());
     let mut filters: Vec<Filter> = own.iter().map(|id| Filter::Is("object_id", Value::Uuid(*id))).collect();
-    filters.extend(actor_filter(&request)?);
+    let actors = actor_filters(&request)?;
     filters.extend(subject_filter(&request)?);
     filters.extend(type_filter(&request)?);
     filters.extend(range_filters(&request).await?);
-    let selection = Selection::of(filters).and_any_of(&text_filters(&request, may_read_all).await?);
+    let texts = text_filters(&request, may_read_all).await?;
+    let selection = Selection::of(filters).and_any_of(&actors).and_any_of(&texts);
     let found = match inherited {
         Some(history) => read_inherited(&request, &page, &history.narrow(selection), &history).await?,
         None => read_page(&request, &page, &selection).await?,
@@ -157,23 +160,32 @@ fn object_filter(request: &AuthenticatedRequest) -> Result<(Option<Uuid>, bool),
     }
 }
 
-fn actor_filter(request: &AuthenticatedRequest) -> Result<Option<Filter>, Problem> {
-    let Some(text) = request.params.text("actor") else { return Ok(None) };
-    let user = |name| {
-        Ok(Filter::Is("asked_by_id", id_value(filters::user(request, "actor", name)?.map(UserId::as_uuid))))
-    };
-    let filter = match text.split_once(':') {
-        None if text == "system" => Ok(Filter::Is("actor_kind", Value::text("system"))),
+/// Returns the alternatives for the actor.
+fn actor_filters(request: &AuthenticatedRequest) -> Result<Vec<Vec<Filter>>, Problem> {
+    let Some(text) = request.params.text("actor") else { return Ok(vec![Vec::new()]) };
+    match text.split_once(':') {
+        None if text == "system" => Ok(vec![vec![Filter::Is("actor_kind", Value::text("system"))]]),
         Some(("module", name)) => {
             let named: Result<Namespace, _> = name.parse();
             let name = named.map_err(|error| Problem::invalid_parameter("actor", error.to_string()))?;
             filters::require_namespace(request, "actor", &name)?;
-            Ok(Filter::Is("actor_module", Value::text(name.as_str())))
+            Ok(vec![vec![Filter::Is("actor_module", Value::text(name.as_str()))]])
         }
-        Some(("user", name)) => user(name),
-        None | Some(_) => user(text),
-    };
-    filter.map(Some)
+        Some(("user", name)) => acting_user_filters(request, name),
+        None | Some(_) => acting_user_filters(request, text),
+    }
+}
+
+/// Returns the alternatives for what a user did. The service of an integration also did what it sent for its users.
+fn acting_user_filters(request: &AuthenticatedRequest, name: &str) -> Result<Vec<Vec<Filter>>, Problem> {
+    let user = filters::user(request, "actor", name)?;
+    let mut alternatives = vec![vec![Filter::Is("asked_by_id", id_value(user.map(UserId::as_uuid)))]];
+    if let Some(integration) = user.and_then(|user| request.policy.integration_of_service(user)) {
+        // No name of a resource can contain this, because JSON escapes its quotes.
+        let member = format!(r#""through":"{}""#, integration.name);
+        alternatives.push(vec![Filter::Contains(vec!["names"], member)]);
+    }
+    Ok(alternatives)
 }
 
 fn id_value(found: Option<Uuid>) -> Value {
