@@ -4,7 +4,7 @@ use anyhow::Context;
 use std::path::{Path, PathBuf};
 
 /// Folders with built or downloaded files.
-const SKIPPED_FOLDERS: &[&str] = &["target", "node_modules", ".git", "dist", "generated", "test-results"];
+const SKIPPED_FOLDERS: &[&str] = &["target", "node_modules", "dist", "generated", "test-results"];
 /// The largest file that is read as text, in bytes.
 const TEXT_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
@@ -44,6 +44,10 @@ impl Tree {
             let name = entry.file_name().to_string_lossy().into_owned();
             let path = if prefix.is_empty() { name.clone() } else { format!("{prefix}/{name}") };
             let kind = entry.file_type()?;
+            // In a linked work tree, `.git` is a file.
+            if name == ".git" {
+                continue;
+            }
             if kind.is_dir() {
                 if !SKIPPED_FOLDERS.contains(&name.as_str()) {
                     self.walk(&entry.path(), &path)?;
