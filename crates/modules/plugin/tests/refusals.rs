@@ -73,14 +73,16 @@ fn open_descriptors() -> usize {
     fs::read_dir("/proc/self/fd").unwrap().count()
 }
 
+/// 500 starts, and 10,000 with `CHARTER_TEST_FULL=1`.
 #[tokio::test]
-async fn ten_thousand_failed_starts_name_their_reason_and_leak_nothing() {
+async fn failed_starts_name_their_reason_and_leak_nothing() {
+    let starts = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 10_000 } else { 500 };
     let home = tempfile::tempdir().unwrap();
     let cases = cases().await;
     // The first start opens what the runtime keeps.
     refusal(home.path(), "exit 0", PATIENT).await;
     let before = open_descriptors();
-    for (script, reason) in cases.iter().cycle().take(10_000) {
+    for (script, reason) in cases.iter().cycle().take(starts) {
         let refusal = refusal(home.path(), script, PATIENT).await;
         assert!(refusal.contains(reason), "{script}: {refusal}");
     }
