@@ -4,7 +4,7 @@ use anyhow::Context;
 use std::path::{Path, PathBuf};
 
 /// Folders with built or downloaded files.
-const SKIPPED_FOLDERS: &[&str] = &["target", "node_modules", "dist", "generated", "test-results"];
+const SKIPPED_FOLDERS: &[&str] = &["target", "node_modules", "build", "dist", "generated", "test-results"];
 /// The largest file that is read as text, in bytes.
 const TEXT_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
