@@ -45,8 +45,8 @@ const UNKNOWN_ID: Uuid = Uuid::nil();
 ///
 /// `q` searches types, permission keys, reasons, the names of roles, groups and objects, and the current usernames and
 /// display names of the actor and the affected user. With more than 200,000 users, it finds a user only by their whole
-/// username. `from` and `to` are included. A `from` in the future is refused with `beyond_head`, and one after `to` with
-/// `invalid_range`.
+/// username. `from` and `to` are included. A `from` in the future is refused with `beyond_head`, and one after `to`
+/// with `invalid_range`.
 ///
 /// `inherited` adds the changes that reached the object while they applied to it: of grants and escalations on its
 /// folders and the platform, of the members and roles of its grants, and moves and inheritance of its folders. A page
