@@ -367,7 +367,14 @@ fn unsent_canaries(installation: &Installation) -> Vec<Canary> {
     canaries
 }
 
-/// Sends every secret to every route, searches each response for secrets, and returns all responses.
+/// Whether a route gets a secret. With `CHARTER_TEST_FULL=1` it gets all. Otherwise it gets the password, which no
+/// prefix marks as a secret, and one of the others in turn.
+fn is_sent(route: usize, position: usize, sent: &[(&'static str, String, Canary)]) -> bool {
+    let is_full = std::env::var_os("CHARTER_TEST_FULL").is_some();
+    is_full || sent[position].1 == PASSWORD || position == route % sent.len()
+}
+
+/// Sends secrets to every route, searches each response for secrets, and returns all responses.
 async fn responses_to_secrets(
     admin: &Caller,
     sent: &[(&'static str, String, Canary)],
@@ -375,8 +382,11 @@ async fn responses_to_secrets(
 ) -> String {
     let mut statuses = std::collections::BTreeMap::<u16, usize>::new();
     let mut responses = String::new();
-    for (method, path) in routes(admin).await {
-        for (name, secret, _) in sent {
+    for (route, (method, path)) in routes(admin).await.into_iter().enumerate() {
+        for (position, (name, secret, _)) in sent.iter().enumerate() {
+            if !is_sent(route, position, sent) {
+                continue;
+            }
             for (status, body) in send_to_every_part(admin, &method, &path, secret).await {
                 *statuses.entry(status).or_default() += 1;
                 // An error may repeat an unknown name to the caller that sent it.
