@@ -202,6 +202,13 @@ install_kubernetes() {
   expose usr/bin/etcd
 }
 
+tool helm 'install Helm, or micromamba'
+works_helm() { helm version; }
+install_helm() {
+  from_conda kubernetes-helm=4
+  expose bin/helm
+}
+
 # Another compiler gives other bytes. Without dependencies, conda's C compiler is left out: the system's links macros.
 tool guest-compiler 'install micromamba'
 works_guest-compiler() { "$folder/bin/rustc" --version; }

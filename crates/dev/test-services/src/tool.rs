@@ -20,6 +20,7 @@ impl Tool {
     pub const COMPONENTIZE: Self = Self("componentize");
     pub const FAKETIME: Self = Self("faketime");
     pub const GO: Self = Self("go");
+    pub const HELM: Self = Self("helm");
     pub const KUBERNETES: Self = Self("kubernetes");
     pub const MINETEST: Self = Self("minetest");
     pub const MOUNT: Self = Self("mount");
