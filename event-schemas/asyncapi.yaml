@@ -456,6 +456,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/escalation.clamped.v1'
+  escalation.cluster_linked:
+    address: charter.{log}.escalation.cluster_linked
+    title: escalation.cluster_linked
+    description: "A user stated the name by which a cluster knows them. It replaces their earlier one there."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.cluster_linked.v1'
   escalation.denied:
     address: charter.{log}.escalation.denied
     title: escalation.denied
@@ -468,6 +480,30 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/escalation.denied.v1'
+  escalation.direct_ended:
+    address: charter.{log}.escalation.direct_ended
+    title: escalation.direct_ended
+    description: "A cluster reported that the binding of a direct escalation is gone."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.direct_ended.v1'
+  escalation.direct_reported:
+    address: charter.{log}.escalation.direct_reported
+    title: escalation.direct_reported
+    description: "A cluster reported that a user took a role there without Charter. This is a record, and grants nothing."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.direct_reported.v1'
   escalation.eligibility_given:
     address: charter.{log}.escalation.eligibility_given
     title: escalation.eligibility_given
@@ -492,6 +528,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/escalation.eligibility_withdrawn.v1'
+  escalation.end_confirmed:
+    address: charter.{log}.escalation.end_confirmed
+    title: escalation.end_confirmed
+    description: "A cluster confirmed that it has no binding of a revoked escalation."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/escalation.end_confirmed.v1'
   escalation.expired:
     address: charter.{log}.escalation.expired
     title: escalation.expired
@@ -1509,6 +1557,14 @@ operations:
       $ref: '#/channels/escalation.clamped'
     messages:
       - $ref: '#/channels/escalation.clamped/messages/v1'
+  escalation.cluster_linked:
+    action: send
+    summary: Charter publishes each `escalation.cluster_linked`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.cluster_linked'
+    messages:
+      - $ref: '#/channels/escalation.cluster_linked/messages/v1'
   escalation.denied:
     action: send
     summary: Charter publishes each `escalation.denied`.
@@ -1517,6 +1573,22 @@ operations:
       $ref: '#/channels/escalation.denied'
     messages:
       - $ref: '#/channels/escalation.denied/messages/v1'
+  escalation.direct_ended:
+    action: send
+    summary: Charter publishes each `escalation.direct_ended`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.direct_ended'
+    messages:
+      - $ref: '#/channels/escalation.direct_ended/messages/v1'
+  escalation.direct_reported:
+    action: send
+    summary: Charter publishes each `escalation.direct_reported`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.direct_reported'
+    messages:
+      - $ref: '#/channels/escalation.direct_reported/messages/v1'
   escalation.eligibility_given:
     action: send
     summary: Charter publishes each `escalation.eligibility_given`.
@@ -1533,6 +1605,14 @@ operations:
       $ref: '#/channels/escalation.eligibility_withdrawn'
     messages:
       - $ref: '#/channels/escalation.eligibility_withdrawn/messages/v1'
+  escalation.end_confirmed:
+    action: send
+    summary: Charter publishes each `escalation.end_confirmed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/escalation.end_confirmed'
+    messages:
+      - $ref: '#/channels/escalation.end_confirmed/messages/v1'
   escalation.expired:
     action: send
     summary: Charter publishes each `escalation.expired`.
@@ -3357,6 +3437,45 @@ components:
             charter-hash: "3ddbe126cd68bc5a73e9cc2092cbeb4bc96dc897d3644fa63a37ed43eebabc36"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.clamped","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","seconds":3600},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"3ddbe126cd68bc5a73e9cc2092cbeb4bc96dc897d3644fa63a37ed43eebabc36"}
+    escalation.cluster_linked.v1:
+      name: escalation.cluster_linked.v1
+      title: escalation.cluster_linked, version 1
+      summary: "A user stated the name by which a cluster knows them. It replaces their earlier one there."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.cluster_linked.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.cluster_linked
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.cluster_linked.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.cluster_linked.v1"
+            charter-hash: "79913aa75d048153456bf9918e29bb34c6c07dae660e0645324c19574a3a1fbe"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.cluster_linked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"019b0000-0000-7000-8000-0000000000e3","cluster":"019b0000-0000-7000-8000-0000000000e5","tag":"5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"79913aa75d048153456bf9918e29bb34c6c07dae660e0645324c19574a3a1fbe"}
     escalation.denied.v1:
       name: escalation.denied.v1
       title: escalation.denied, version 1
@@ -3396,6 +3515,84 @@ components:
             charter-hash: "61884b499260566d2074f46ea45c233859d1e3ee7f85e7c6b88155a512f60c4f"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.denied","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","by":"019b0000-0000-7000-8000-0000000000e3","reason":"confirmed by phone","is_final":false},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"61884b499260566d2074f46ea45c233859d1e3ee7f85e7c6b88155a512f60c4f"}
+    escalation.direct_ended.v1:
+      name: escalation.direct_ended.v1
+      title: escalation.direct_ended, version 1
+      summary: "A cluster reported that the binding of a direct escalation is gone."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.direct_ended.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.direct_ended
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.direct_ended.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.direct_ended.v1"
+            charter-hash: "f7d33587fd2e6ab8ece1763675116482a7e8e77923da6a6813c0a63090f8a5cc"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.direct_ended","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e9","ended_at":"2026-01-01T03:40:00Z"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"f7d33587fd2e6ab8ece1763675116482a7e8e77923da6a6813c0a63090f8a5cc"}
+    escalation.direct_reported.v1:
+      name: escalation.direct_reported.v1
+      title: escalation.direct_reported, version 1
+      summary: "A cluster reported that a user took a role there without Charter. This is a record, and grants nothing."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.direct_reported.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.direct_reported
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.direct_reported.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.direct_reported.v1"
+            charter-hash: "a62acb5b272dc64bdd3422a0350b8b927c619249af445587c568489a68a90dd6"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.direct_reported","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e9","record":"6f1c2a9e-3b7d-4c58-9a10-5d2e8f4b7c31","place":"namespace:prod/payments","object":"019b0000-0000-7000-8000-0000000000e4","user":"019b0000-0000-7000-8000-0000000000e3","cluster_user":null,"role":"edit","reason":"payments fail, and Charter is down","began_at":"2026-01-01T03:00:00Z","expires_at":"2026-01-01T04:00:00Z"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"a62acb5b272dc64bdd3422a0350b8b927c619249af445587c568489a68a90dd6"}
     escalation.eligibility_given.v1:
       name: escalation.eligibility_given.v1
       title: escalation.eligibility_given, version 1
@@ -3474,6 +3671,45 @@ components:
             charter-hash: "9b51c381607d10a303d872bd6c15cdee640fb360417e8c2516ae94b83bc8aa10"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.eligibility_withdrawn","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"eligibility":"019b0000-0000-7000-8000-0000000000e2"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"9b51c381607d10a303d872bd6c15cdee640fb360417e8c2516ae94b83bc8aa10"}
+    escalation.end_confirmed.v1:
+      name: escalation.end_confirmed.v1
+      title: escalation.end_confirmed, version 1
+      summary: "A cluster confirmed that it has no binding of a revoked escalation."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.escalation.end_confirmed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: escalation.end_confirmed
+              schema:
+                const: 1
+              payload:
+                $ref: './escalation.end_confirmed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.escalation.end_confirmed.v1"
+            charter-hash: "47ae73fc6a00edcdbb3db9704b50153004340d8d08b44b444f2bf637bccf48f7"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.end_confirmed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"47ae73fc6a00edcdbb3db9704b50153004340d8d08b44b444f2bf637bccf48f7"}
     escalation.expired.v1:
       name: escalation.expired.v1
       title: escalation.expired, version 1

@@ -12,7 +12,7 @@ use std::str::FromStr;
 
 /// The revision of this catalog. Raise it by one with every change below, so that an older build never overwrites a
 /// newer catalog.
-pub const REVISION: u32 = 5;
+pub const REVISION: u32 = 6;
 
 /// The scopes besides the platform where a key can be granted directly.
 #[derive(Clone, Copy)]
@@ -48,6 +48,7 @@ const PERMISSIONS: &[(&str, On, &str)] = &[
     ("core.escalation.approve", On::Any, "Approve escalations"),
     ("core.escalation.configure", On::Any, "Set who may escalate to what"),
     ("core.escalation.read", On::Any, "See escalations"),
+    ("core.escalation.report", On::Any, "Report what a cluster has of escalations"),
     ("core.escalation.revoke", On::Any, "End escalations early"),
     ("core.folder.create", On::Folder, "Create folders"),
     ("core.folder.manage", On::Folder, "Rename and delete folders"),

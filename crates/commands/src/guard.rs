@@ -153,6 +153,8 @@ guards! {
     SeparationOfDuties,
     /// An eligibility without approvals counts for the user who gave it only while they hold its role.
     EligibilityEndsForItsGiver,
+    /// An eligibility on a folder counts for a namespace only while the folder's grant would give the whole role there.
+    EligibilityReachesNamespace,
     /// A password or token that inherits a maker ends when its account comes to administer Charter.
     InheritedCredentialEnds,
     /// A token that inherits a maker ends when the password or identity that it was issued with is replaced.

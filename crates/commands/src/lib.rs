@@ -48,7 +48,7 @@ pub use apps::PlannedSwitch;
 pub use batch::{BATCH_COMMANDS_MAX, BatchStep};
 pub use context::{CommandEvents, Context, Ids};
 pub use decide::decide;
-pub use escalations::{EscalationAction, EscalationPlan, EscalationTarget, effective_rules};
+pub use escalations::{EscalationAction, EscalationPlan, EscalationTarget, effective_rules, may_report_on};
 pub use guard::Guard;
 #[cfg(feature = "mutants")]
 pub use guard::{Guards, STAGED_EVENTS};
@@ -101,6 +101,9 @@ commands! {
     "escalation.act" escalations::ActOnEscalation;
     "escalation.expire" escalations::ExpireEscalations;
     "escalation.record_notified" escalations::RecordNotified;
+    "escalation.report_direct" escalations::ReportDirectEscalation;
+    "escalation.confirm_end" escalations::ConfirmEscalationEnd;
+    "escalation.link_cluster" escalations::LinkCluster;
     "role.create" roles::CreateRole;
     "role.change" roles::ChangeRole;
     "role.delete" roles::DeleteRole;

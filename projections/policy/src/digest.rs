@@ -66,6 +66,11 @@ impl Policy {
         self.digest_credentials(&mut digest);
         self.digest_operations(&mut digest);
         self.features.digest(&mut digest);
+        self.digest_escalations(&mut digest);
+        digest.finish()
+    }
+
+    fn digest_escalations(&self, digest: &mut DigestWriter) {
         self.eligibilities().for_each(|eligibility| digest.debug(eligibility));
         for escalation in self.escalations() {
             digest.id(escalation.id.as_uuid());
@@ -75,8 +80,16 @@ impl Policy {
                 escalation.approvals.len(),
                 escalation.needs_review(),
             ));
+            // Nothing is added otherwise, so that the logs of earlier builds keep their digests.
+            if escalation.end_confirmed() == Some(true) {
+                digest.text("end confirmed");
+            }
         }
-        digest.finish()
+        for link in self.escalations.links() {
+            digest.id(link.cluster.as_uuid());
+            digest.id(link.user.as_uuid());
+            digest.debug(&link.tag);
+        }
     }
 
     fn digest_operations(&self, digest: &mut DigestWriter) {

@@ -61,7 +61,7 @@ pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,
     MissingPermissions, Page, Position, RequiredDuration, SubjectKind, Verdict, WhoCan,
 };
-pub use state::escalations::{Escalation, EscalationNote, EscalationState};
+pub use state::escalations::{DirectUse, Escalation, EscalationNote, EscalationState};
 pub use state::makers::MakerLimit;
 pub use state::users::UserStatus;
 pub use summary::{

@@ -285,7 +285,8 @@ fn escalations(log_id: LogId, event: EscalationEvent<'_>) -> ClassifiedEvent {
         EscalationEvent::EligibilityWithdrawn(e) => {
             return managed(DELETE, entity("eligibility", e.eligibility, None));
         }
-        EscalationEvent::Requested(_) => CREATE,
+        EscalationEvent::ClusterLinked(e) => return managed(UPDATE, entity("user", e.user, None)),
+        EscalationEvent::Requested(_) | EscalationEvent::DirectReported(_) => CREATE,
         EscalationEvent::AlarmRaised(_) => activity(OTHER, "Break-Glass"),
         _ => UPDATE,
     };

@@ -1,6 +1,9 @@
 //! Eligibilities and escalations.
 
-use crate::common::{SubjectRef, UserRef};
+use crate::{
+    clusters::DirectEscalation,
+    common::{SubjectRef, UserRef},
+};
 use charter_events::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -105,7 +108,8 @@ pub struct EscalationCreate {
     /// The role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub role: Option<String>,
-    /// `global` or `TYPE:ID`. It can be left out if the caller is eligible for the role in one place.
+    /// `global` or `TYPE:ID`. It can be left out if the caller is eligible for the role in one place. With an
+    /// eligibility on a folder, it can be a Kubernetes namespace below that folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scope: Option<String>,
     /// Whether the eligibility for emergencies is meant.
@@ -248,6 +252,13 @@ pub struct Escalation {
     /// What an approval would give. Only its approvers get this, when they read one pending request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested_access: Option<RequestedAccess>,
+    /// Present if the user took the role in a cluster, without Charter. It has no grant, `role` is the cluster's, and
+    /// `requested_at` is when Charter heard of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub direct: Option<DirectEscalation>,
+    /// Present if it was revoked on a cluster or a namespace: whether the cluster has confirmed the end.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub end_confirmed: Option<bool>,
 }
 
 /// What a requester could do if their request began now.

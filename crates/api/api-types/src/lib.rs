@@ -11,6 +11,7 @@ mod apps;
 mod audit;
 mod catalog;
 mod changes;
+mod clusters;
 mod common;
 mod demo;
 mod escalations;
@@ -51,6 +52,10 @@ pub use catalog::{
 pub use changes::{
     AccessChange, ChangeScope, DiffResponse, DiffVersion, EligibilityChange, EligibilityChanges, LaterGain,
     LaterGains, PreviewEvent, PreviewRequest, PreviewResponse,
+};
+pub use clusters::{
+    ClusterLinkCheck, ClusterLinkCreate, ClusterLinkState, DirectEscalation, DirectEscalationReceipt,
+    DirectEscalationReport, REPORT_PERMISSION,
 };
 pub use common::{
     Change, Done, GroupRef, Health, List, ObjectRef, ProblemBody, RoleRef, ScopeRef, Secret, SubjectRef,
@@ -111,7 +116,7 @@ pub use scim::{
 };
 pub use servers::{ClockState, Server};
 pub use session::{
-    BeganBy, ChangePasswordRequest, CurrentUser, Session, SessionStarted, SetupRequest, SetupState,
+    BeganBy, ChangePasswordRequest, CurrentUser, OwnNames, Session, SessionStarted, SetupRequest, SetupState,
     SignInRequest, Token, TokenIssued, TokenRequest,
 };
 pub use summary::{

@@ -80,6 +80,9 @@ pub struct CurrentUser {
     /// The caller's identity at the identity provider, with which they can sign in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<super::Identity>,
+    /// The caller's other names. Earlier servers leave it out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub names: Option<OwnNames>,
     /// Whether the caller is an administrator, and their token is not limited to some permissions.
     pub administrator: bool,
     /// The permissions that the caller has platform-wide, in byte order. A user interface can hide actions by it; the
@@ -100,6 +103,17 @@ pub struct CurrentUser {
     #[serde(default, rename = "mask", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub token_permissions: Option<Vec<Pattern>>,
+}
+
+/// The names that other systems may know the caller by.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OwnNames {
+    /// Their key in a directory or an application.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_id: Option<String>,
+    /// The name that they sign in with, besides their username.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login_name: Option<String>,
 }
 
 /// A change of the caller's own password.

@@ -58,7 +58,7 @@ impl Decide for ActOnEscalation {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let known = visible(policy, ctx, self.escalation)?;
         let by = ctx.caller.user().ok_or_else(|| Refusal::new(Code::Forbidden, "only a user can do this"))?;
-        self.authorize(policy, ctx, &known.request, by)?;
+        self.authorize(policy, ctx, known, by)?;
         let reason = single_line("reason", &self.reason, REASON_CHARS_MAX)?;
         let state = known.state(ctx.now);
         let events = match (self.action, state) {
@@ -100,11 +100,24 @@ impl ActOnEscalation {
         &self,
         policy: &Policy,
         ctx: &Context<'_>,
-        request: &EscalationRequest,
+        known: &Escalation,
         by: UserId,
     ) -> Result<(), Refusal> {
+        let request = &known.request;
         let is_approver = policy.is_approver(request, by);
+        // A review, and the end of a direct escalation, must stay possible after its object is gone.
+        let scope = match request.scope {
+            Scope::Object(object) if policy.object(object).is_none() => Scope::Global,
+            scope => scope,
+        };
         match self.action {
+            // Its role is the cluster's, so neither a token nor a user can be asked to have it.
+            EscalationAction::Revoke if known.direct.is_some() && by == request.user => {
+                require_token_permission(ctx, &core_key(REVOKE)?)
+            }
+            EscalationAction::Revoke if known.direct.is_some() => {
+                require_permission(policy, ctx, &core_key(REVOKE)?, scope)
+            }
             EscalationAction::Activate | EscalationAction::Revoke if by == request.user => {
                 require_token_covers(policy, ctx, request.role)
             }
@@ -129,11 +142,6 @@ impl ActOnEscalation {
                         "you are not in the group that approves this request",
                     ));
                 }
-                // A review must stay possible after its object is gone.
-                let scope = match request.scope {
-                    Scope::Object(object) if policy.object(object).is_none() => Scope::Global,
-                    scope => scope,
-                };
                 require_held(policy, ctx, &[core_key(APPROVE)?.into()], scope, Reach::ALL, PERMANENT)
             }
         }

@@ -1,6 +1,7 @@
 //! Runs after every command: ends the eligibilities and escalations whose basis it removes, with all that rests on
 //! them. So no other command has to know of escalations.
 
+use super::below_folder::levels_below;
 use crate::{
     Context, Guard, Refusal, authorize::core_key, delegation::content, last_administrator::apply_events,
 };
@@ -93,7 +94,7 @@ pub(crate) fn require_few_derived(policy: &Policy, ctx: &Context<'_>, scope: Sco
 pub(crate) fn early_end(known: &Escalation, ctx: &Context<'_>, reason: String) -> Event {
     let escalation = known.id;
     let by = ctx.caller.user();
-    match known.activation {
+    match known.began_at() {
         Some(_) => EscalationRevoked { escalation, by, reason }.into(),
         None => EscalationCancelled { escalation, by, reason }.into(),
     }
@@ -113,11 +114,14 @@ fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
     // Their users need the role by other grants, and many kinds of events take that away.
     let has_self_given =
         || before.unfinished_escalations().any(|escalation| is_self_given(before, escalation));
+    let has_one_below_folder = || {
+        before.unfinished_escalations().any(|escalation| escalation.eligible_on != escalation.request.scope)
+    };
     events.iter().any(|event| match event {
         Event::GrantRevoked(e) => before.is_escalation_grant(e.grant) || has_self_given(),
-        Event::GrantIssued(e) if e.effect == Effect::Deny => has_self_given(),
+        Event::GrantIssued(e) if e.effect == Effect::Deny => has_self_given() || has_one_below_folder(),
         Event::GroupMemberAdded(_) | Event::ObjectMoved(_) | Event::ObjectInheritanceChanged(_) => {
-            has_self_given()
+            has_self_given() || has_one_below_folder()
         }
         Event::GrantEnded(_)
         | Event::UserSuspended(_)
@@ -155,6 +159,8 @@ fn lost_basis(
         && after.has_ended_for_giver(eligibility, request.user, ctx.now)
     {
         Some("its requester gave the eligibility, and no longer has its role")
+    } else if levels_below(after, ctx, eligibility, request.user, request.scope).is_none() {
+        Some("the eligibility on the folder no longer reaches its namespace")
     } else if let Some(grant) = escalation.grant() {
         after.grant(grant).is_none().then_some("its grant was revoked")
     } else if events.iter().any(widens_role) {

@@ -2,21 +2,29 @@
 
 mod act;
 mod activation;
+mod below_folder;
+mod confirm_end;
 mod consequences;
 mod eligibility;
+mod link_cluster;
 mod record;
+mod report_direct;
 mod request;
 
 pub use act::{ActOnEscalation, EscalationAction};
+pub use confirm_end::{ConfirmEscalationEnd, may_report_on};
 pub(crate) use consequences::{early_end, end_dependent_escalations, require_few_derived};
 pub use eligibility::{GiveEligibility, WithdrawEligibility};
+pub use link_cluster::LinkCluster;
 pub use record::{ExpireEscalations, RecordNotified};
+pub use report_direct::ReportDirectEscalation;
 pub use request::{EscalationPlan, EscalationTarget, RequestEscalation, effective_rules};
 
 use crate::{Code, Context, Refusal, authorize::token_too_narrow, delegation::require_held};
 use charter_events::{EscalationId, Pattern, Reach, RoleId, Scope};
 use charter_policy::{Escalation, Policy, RequiredDuration};
 
+const REPORT: &str = "core.escalation.report";
 const REASON_CHARS_MAX: usize = 1_000;
 const PERMANENT: RequiredDuration = RequiredDuration::Until(None);
 
@@ -57,7 +65,13 @@ fn single_line(field: &str, text: &str, chars_max: usize) -> Result<String, Refu
     if text.chars().nth(chars_max).is_some() {
         return Err(Refusal::limit(field, &format!("characters in the {field}"), chars_max));
     }
-    Ok(text.replace(char::is_control, " ").split_whitespace().collect::<Vec<_>>().join(" "))
+    Ok(cut_to_line(text, chars_max))
+}
+
+/// For what a cluster reports. That has happened, so no text in it is a reason to refuse the record.
+fn cut_to_line(text: &str, chars_max: usize) -> String {
+    let start: String = text.chars().take(chars_max).collect();
+    start.replace(char::is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 fn reason_pattern(text: &str) -> Result<regex_lite::Regex, Refusal> {

@@ -6,6 +6,7 @@
 use super::{
     REASON_CHARS_MAX,
     activation::{activate, end_if_activated, independent_approvers},
+    below_folder::levels_below,
     reason_pattern, require_token_covers, single_line, visible,
 };
 use crate::{Code, CommandEvents, Context, Guard, Limits, Refusal, command::Decide};
@@ -27,7 +28,8 @@ pub enum EscalationTarget {
     Role {
         /// The role.
         role: RoleId,
-        /// Where. It can be left out if the user is eligible for the role in one place.
+        /// Where. It can be left out if the user is eligible for the role in one place. With an eligibility on a
+        /// folder, it can be a Kubernetes namespace below that folder.
         scope: Option<Scope>,
         /// Whether the eligibility for emergencies is meant.
         break_glass: bool,
@@ -58,6 +60,15 @@ pub struct EscalationPlan {
     pub expires_at: Timestamp,
     /// Every reason for which it would be refused.
     pub unmet: Vec<Refusal>,
+}
+
+/// What a request rests on.
+struct Basis<'p> {
+    eligible: &'p Eligibility,
+    /// That of the eligibility, or a namespace below it.
+    scope: Scope,
+    /// The escalation that is to be extended.
+    earlier: Option<&'p Escalation>,
 }
 
 /// Returns the eligibility that counts if a user has several like this one: that with the most approvals. Its rules get
@@ -100,7 +111,7 @@ impl RequestEscalation {
                 "an escalation lasts at least a second",
             ));
         }
-        let (eligible, earlier) = self.eligibility(policy, ctx, user)?;
+        let Basis { eligible, scope, earlier } = self.basis(policy, ctx, user)?;
         require_token_covers(policy, ctx, eligible.role)?;
         let (eligibility, rules) = effective_rules(policy, user, eligible, ctx.limits, ctx.now);
         let ticket = self
@@ -112,7 +123,7 @@ impl RequestEscalation {
             user,
             eligibility,
             role: eligible.role,
-            scope: eligible.scope,
+            scope,
             seconds: self.seconds.min(rules.max_seconds),
             requested_seconds: self.seconds,
             reason: single_line("reason", &self.reason, REASON_CHARS_MAX)?,
@@ -124,13 +135,7 @@ impl RequestEscalation {
         Ok(EscalationPlan { expires_at: end_if_activated(policy, &request, ctx.now), request, unmet })
     }
 
-    /// Also returns the escalation that is to be extended.
-    fn eligibility<'p>(
-        &self,
-        policy: &'p Policy,
-        ctx: &Context<'_>,
-        user: UserId,
-    ) -> Result<(&'p Eligibility, Option<&'p Escalation>), Refusal> {
+    fn basis<'p>(&self, policy: &'p Policy, ctx: &Context<'_>, user: UserId) -> Result<Basis<'p>, Refusal> {
         let (role, scope, break_glass, earlier) = match self.target {
             EscalationTarget::Role { role, scope, break_glass } => (role, scope, break_glass, None),
             EscalationTarget::Extension(id) => {
@@ -146,9 +151,12 @@ impl RequestEscalation {
                 )
             }
         };
-        let for_role = policy.eligibilities_of(user).filter(|eligibility| {
-            eligibility.role == role && scope.is_none_or(|scope| scope == eligibility.scope)
-        });
+        let distance = |eligibility: &Eligibility| {
+            levels_below(policy, ctx, eligibility, user, scope.unwrap_or(eligibility.scope))
+        };
+        let for_role = policy
+            .eligibilities_of(user)
+            .filter(|eligibility| eligibility.role == role && distance(eligibility).is_some());
         let (fitting, others): (Vec<_>, Vec<_>) =
             for_role.partition(|eligibility| eligibility.rules.break_glass == break_glass);
         let has_ended = |eligibility: &&Eligibility| {
@@ -156,10 +164,14 @@ impl RequestEscalation {
                 && policy.has_ended_for_giver(eligibility, user, ctx.now)
         };
         let (ended, fitting): (Vec<_>, Vec<_>) = fitting.into_iter().partition(has_ended);
+        // The nearest counts, so that a folder's is no way round stricter rules further down.
+        let nearest = fitting.iter().copied().min_by_key(|eligibility| distance(eligibility));
         // A role or an object that does not exist is refused in the same words.
-        let detail = match fitting.first() {
-            Some(first) if fitting.iter().all(|eligibility| eligibility.scope == first.scope) => {
-                return Ok((first, earlier));
+        let detail = match nearest {
+            Some(eligible)
+                if scope.is_some() || fitting.iter().all(|other| other.scope == eligible.scope) =>
+            {
+                return Ok(Basis { eligible, scope: scope.unwrap_or(eligible.scope), earlier });
             }
             Some(_) => {
                 return Err(Refusal::for_field(
@@ -205,6 +217,14 @@ fn unmet_in_text(
         .collect())
 }
 
+/// Whether an earlier escalation has to be over, with its cool-down, before a request. A cool-down is for all that an
+/// eligibility reaches: otherwise a user could take turns between a folder and its namespaces.
+fn is_alike(policy: &Policy, request: &EscalationRequest, earlier: &Escalation) -> bool {
+    let shares_cooldown = request.rules.cooldown_seconds > 0
+        && policy.eligibility(request.eligibility).is_some_and(|it| it.scope == earlier.eligible_on);
+    earlier.request.role == request.role && (earlier.request.scope == request.scope || shares_cooldown)
+}
+
 fn unmet_in_state(
     policy: &Policy,
     request: &EscalationRequest,
@@ -219,9 +239,7 @@ fn unmet_in_state(
             .escalations_of(request.user)
             .filter(|earlier| earlier.request.rules.break_glass == rules.break_glass)
     };
-    let alike = || {
-        own().filter(|earlier| (earlier.request.role, earlier.request.scope) == (request.role, request.scope))
-    };
+    let alike = || own().filter(|earlier| is_alike(policy, request, earlier));
     let rested_at = alike()
         .filter(|earlier| earlier.activation.is_some())
         .map(|earlier| earlier.ends_at.plus_seconds(rules.cooldown_seconds))

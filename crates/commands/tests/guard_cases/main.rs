@@ -15,6 +15,8 @@ mod batch;
 mod catalog;
 mod commands;
 mod escalation;
+mod escalation_below_folder;
+mod escalation_clusters;
 mod escalation_duties;
 mod escalation_random;
 mod expiry;
@@ -66,6 +68,8 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         last_administrator::CASES,
         modules::CASES,
         escalation::CASES,
+        escalation_below_folder::CASES,
+        escalation_clusters::CASES,
         escalation_duties::CASES,
         agents::CASES,
         apps::CASES,

@@ -29,7 +29,7 @@ fn every_disabled_guard_fails_a_case() {
 
 /// The guards that prevent permission gains. The random commands must find a violation for each of them. The guard of
 /// the command permissions is not among them, because holding is checked separately.
-const ESCALATION_GUARDS: [Guard; 26] = [
+const ESCALATION_GUARDS: [Guard; 27] = [
     Guard::ActiveCaller,
     Guard::SystemOnly,
     Guard::HoldToIssue,
@@ -55,6 +55,7 @@ const ESCALATION_GUARDS: [Guard; 26] = [
     Guard::TokenEndsWithItsSignIn,
     Guard::HoldAsLongAsService,
     Guard::EligibilityEndsForItsGiver,
+    Guard::EligibilityReachesNamespace,
     Guard::LastingWayIn,
 ];
 

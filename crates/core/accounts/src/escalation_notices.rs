@@ -46,6 +46,14 @@ fn audience(
 }
 
 impl Accounts {
+    async fn requester_name(&self, escalation: &Escalation) -> String {
+        if let Some(name) = escalation.name_without_account() {
+            return format!("{name} (no account)");
+        }
+        let user = escalation.request.user;
+        self.profile(user).await.map_or_else(|| user.to_string(), |names| names.username.to_string())
+    }
+
     pub(crate) async fn send_escalation_notices(
         self: Arc<Self>,
         events: Vec<Event>,
@@ -60,16 +68,14 @@ impl Accounts {
             let Some(escalation) = event.escalation().and_then(|id| policy.escalation(id)) else { continue };
             let Some((users, headline, verb)) = audience(&policy, escalation, event) else { continue };
             let Escalation { id, request, role_name, scope_name, ends_at, .. } = escalation;
-            let requester = self
-                .profile(request.user)
-                .await
-                .map_or_else(|| request.user.to_string(), |names| names.username.to_string());
+            let requester = self.requester_name(escalation).await;
+            let kind = if escalation.direct.is_some() { "direct escalation" } else { "escalation" };
             let subject = format!(
                 "{headline}: {requester} as {role_name} at {}",
                 installation_name(policy.installation())
             );
             let text = format!(
-                "The escalation of {requester} {}\n\nRole: {role_name} on {scope_name}\nLength: {}\nReason: {}\n\
+                "The {kind} of {requester} {}\n\nRole: {role_name} on {scope_name}\nLength: {}\nReason: {}\n\
                  Ticket: {}\nState: {}\nEnd: {ends_at}\n\n    charter escalate {verb} {id}\n",
                 event.summary(),
                 duration_text(request.seconds),

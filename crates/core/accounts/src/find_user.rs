@@ -2,7 +2,7 @@
 
 use crate::accounts::Accounts;
 use charter_events::{
-    Identity, NameTag, SealedProfile, UserId,
+    Identity, NameTag, ObjectId, SealedProfile, UserId,
     unicode::{composed, decomposed},
 };
 use charter_policy::{Caller, Policy};
@@ -79,6 +79,11 @@ impl Accounts {
         let tag = self.profile_cipher.identity_tag(identity);
         let id = policy.user_by_tag(&tag)?;
         (policy.user(id)?.profile?.identity == Some(tag)).then_some(id)
+    }
+
+    /// Returns the tag of a user's name in a cluster. No user can produce another's, and so test a guess of their name.
+    pub fn cluster_name_tag(&self, cluster: ObjectId, user: UserId, name: &str) -> NameTag {
+        self.profile_cipher.purpose_tag("cluster", &format!("{cluster}\0{user}\0{name}"))
     }
 
     /// Resolves a user in a historical question: by id, by their current name, or by a name they had then, if no

@@ -41,6 +41,8 @@ fn is_own(policy: &Policy, command: &Command, caller: UserId, now: Timestamp) ->
         Command::RevokeGrant(command) => {
             policy.grant(command.grant).is_some_and(|grant| grant.subject == Subject::User(caller))
         }
+        // The plug-in sends it with every request, so only a new name counts.
+        Command::LinkCluster(command) => command.is_new(policy, caller),
         // Any owner of an object may, and each such change is sent to the webhook.
         Command::GiveEligibility(_) | Command::WithdrawEligibility(_) => {
             !policy.holds_everything(caller, now)

@@ -1,9 +1,10 @@
 //! Time-boxed escalation: who is eligible for a role, and what becomes of each request.
 
 use crate::{
-    EligibilityId, EscalationId, GrantId, GroupId, Offset, RoleId, Scope, Subject, Timestamp, UserId,
-    duration_text, registry::payload,
+    EligibilityId, EscalationId, GrantId, GroupId, NameTag, ObjectId, Offset, RoleId, Scope, Subject,
+    Timestamp, UserId, duration_text, registry::payload,
 };
+use uuid::Uuid;
 
 payload! {
     /// The conditions of an eligibility.
@@ -221,6 +222,71 @@ payload! {
     }
 }
 
+payload! {
+    /// A cluster reported that a user took a role there without Charter. This is a record, and grants nothing.
+    DirectEscalationReported {
+        /// The escalation.
+        escalation: EscalationId,
+        /// The uid of its record in the cluster.
+        record: Uuid,
+        /// Where, as `cluster:NAME` or `namespace:CLUSTER/NAME`.
+        place: String,
+        /// The object of that place, or of its cluster if the reporter knows no such object.
+        object: ObjectId,
+        /// The user; null if they have no account.
+        user: Option<UserId>,
+        /// Their name in the cluster; null if they have an account.
+        cluster_user: Option<String>,
+        /// The name of the Kubernetes role.
+        role: String,
+        /// Why; it may be empty.
+        reason: String,
+        /// When it began, by the cluster's clock.
+        began_at: Timestamp,
+        /// When it is to end, by the cluster's clock.
+        expires_at: Timestamp,
+    }
+}
+
+payload! {
+    /// A cluster reported that the binding of a direct escalation is gone.
+    DirectEscalationEnded {
+        /// The escalation.
+        escalation: EscalationId,
+        /// When, by the cluster's clock.
+        ended_at: Timestamp,
+    }
+}
+
+payload! {
+    /// A cluster confirmed that it has no binding of a revoked escalation.
+    EscalationEndConfirmed {
+        /// The escalation.
+        escalation: EscalationId,
+    }
+}
+
+payload! {
+    /// A user stated the name by which a cluster knows them. It replaces their earlier one there.
+    ClusterLinked {
+        /// The user.
+        user: UserId,
+        /// The cluster.
+        cluster: ObjectId,
+        /// The tag of the name, which differs for each user and cluster.
+        tag: NameTag,
+    }
+}
+
+impl DirectEscalationReported {
+    fn summary(&self) -> String {
+        let Self { role, place, began_at, expires_at, .. } = self;
+        let by = self.cluster_user.as_ref().map(|name| format!(" by {name}")).unwrap_or_default();
+        let what = format!("was made directly{by}, to {role} on {place}, from {began_at} until {expires_at}");
+        if self.reason.is_empty() { what } else { format!("{what}: {}", self.reason) }
+    }
+}
+
 impl super::EscalationEvent<'_> {
     /// Returns the escalation that the event is about.
     pub const fn escalation(&self) -> Option<EscalationId> {
@@ -236,11 +302,17 @@ impl super::EscalationEvent<'_> {
             Self::Cancelled(e) => e.escalation,
             Self::Expired(e) => e.escalation,
             Self::Reviewed(e) => e.escalation,
-            Self::EligibilityGiven(_) | Self::EligibilityWithdrawn(_) | Self::Notified(_) => return None,
+            Self::DirectReported(e) => e.escalation,
+            Self::DirectEnded(e) => e.escalation,
+            Self::EndConfirmed(e) => e.escalation,
+            Self::EligibilityGiven(_)
+            | Self::EligibilityWithdrawn(_)
+            | Self::Notified(_)
+            | Self::ClusterLinked(_) => return None,
         })
     }
 
-    /// Returns what happened, in words that follow "the escalation" or "the eligibility".
+    /// Returns what happened, in words that follow "the escalation", "the eligibility" or "the user".
     pub fn summary(&self) -> String {
         let (what, reason) = match self {
             Self::EligibilityGiven(e) => {
@@ -267,6 +339,10 @@ impl super::EscalationEvent<'_> {
             Self::Expired(_) => ("expired", ""),
             Self::Reviewed(e) => ("was reviewed", e.reason.as_str()),
             Self::Notified(_) => ("was sent to the webhook", ""),
+            Self::DirectReported(e) => return e.summary(),
+            Self::DirectEnded(e) => return format!("ended in the cluster at {}", e.ended_at),
+            Self::EndConfirmed(_) => ("has no binding in the cluster any more", ""),
+            Self::ClusterLinked(_) => ("linked their name in the cluster", ""),
         };
         if reason.is_empty() { what.to_owned() } else { format!("{what}: {reason}") }
     }

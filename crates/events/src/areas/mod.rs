@@ -122,6 +122,10 @@ areas! {
             Reviewed = "escalation.reviewed" v 1 EscalationReviewed;
             EligibilityWithdrawn = "escalation.eligibility_withdrawn" v 1 EligibilityWithdrawn;
             Notified = "escalation.notified" v 1 EscalationNotified;
+            DirectReported = "escalation.direct_reported" v 1 DirectEscalationReported;
+            DirectEnded = "escalation.direct_ended" v 1 DirectEscalationEnded;
+            EndConfirmed = "escalation.end_confirmed" v 1 EscalationEndConfirmed;
+            ClusterLinked = "escalation.cluster_linked" v 1 ClusterLinked;
         }
     }
     features {

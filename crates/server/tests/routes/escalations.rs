@@ -31,6 +31,9 @@ pub(crate) async fn make_eligible(
 pub(crate) async fn prepare(api: &Api, boss: &str, path: &str, number: usize) -> (String, Value) {
     let name = format!("e{number}");
     let last = path.rsplit('/').next().unwrap();
+    if matches!(last, "direct-escalations" | "confirm-end" | "cluster-links" | "check") {
+        return crate::clusters::prepare(api, boss, last, &name).await;
+    }
     let id = |row: Value| row["id"].as_str().unwrap().to_owned();
     let is_own = !matches!(last, "approve" | "deny" | "review");
     let (users, requester) =

@@ -30,6 +30,7 @@ mod authzen_store_outage;
 mod built_in_groups;
 mod catalog;
 mod changes;
+mod clusters;
 mod cookies;
 mod decisions;
 mod diff;

@@ -454,7 +454,7 @@ async fn preview_of_a_removal_agrees_with_its_effect() {
 }
 
 fn is_about_escalations(row: &charter_http::RouteRule) -> bool {
-    row.path.contains("/escalations") || row.path.contains("/eligibilities")
+    ["escalations", "/eligibilities", "/cluster-links"].iter().any(|part| row.path.contains(part))
 }
 
 #[tokio::test]

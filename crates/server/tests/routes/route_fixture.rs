@@ -201,7 +201,7 @@ impl RouteFixture {
         let mut prepared = PreparedRequest { n: self.prepared_count, ..PreparedRequest::default() };
         let path = row.path.trim_start_matches("/api/v1");
         let area = path.trim_start_matches('/').split('/').next().unwrap();
-        if ["escalation", "eligibilities", "/requests"].iter().any(|part| path.contains(part)) {
+        if ["escalation", "eligibilities", "/requests", "/cluster-"].iter().any(|part| path.contains(part)) {
             return self.prepare_escalation(row, prepared).await;
         }
         match area {

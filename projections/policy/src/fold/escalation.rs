@@ -1,9 +1,9 @@
 //! Applies the events of escalations, and notes what other events mean for them.
 
-use super::{Fold, FoldResult};
+use super::{Fold, FoldResult, cluster::awaited_end};
 use crate::{Escalation, EscalationNote, EscalationState as State, state::escalations::subject_uuid};
 use charter_events::{
-    Actor, Effect, EscalationEvent, EscalationId, EscalationRequested, Event, Timestamp, UserId,
+    Actor, Effect, Eligibility, EscalationEvent, EscalationId, EscalationRequested, Event, Timestamp, UserId,
 };
 use std::sync::Arc;
 
@@ -15,13 +15,7 @@ impl Fold<'_> {
         let note =
             |by: Option<UserId>, reason: &str| EscalationNote { by, at: now, reason: reason.to_owned() };
         match event {
-            EscalationEvent::EligibilityGiven(e) => {
-                state.put_eligibility(Arc::new(e.eligibility.clone()));
-                if let Actor::User(giver) | Actor::Service(giver) = self.meta.actor {
-                    state.givers.0.insert((e.eligibility.id.as_uuid(), giver.as_uuid()));
-                }
-                Ok(())
-            }
+            EscalationEvent::EligibilityGiven(e) => self.eligibility_given(&e.eligibility),
             EscalationEvent::EligibilityWithdrawn(e) => state
                 .remove_eligibility(e.eligibility)
                 .ok_or_else(|| self.missing("eligibility", &e.eligibility)),
@@ -54,6 +48,7 @@ impl Fold<'_> {
                 })
             }
             EscalationEvent::Revoked(e) => self.change_escalation(e.escalation, |escalation| {
+                escalation.cluster_end = awaited_end(escalation, now);
                 escalation.recorded = State::Revoked;
                 escalation.ends_at = now;
                 escalation.early_end = Some(note(e.by, &e.reason));
@@ -72,8 +67,21 @@ impl Fold<'_> {
             EscalationEvent::Clamped(e) => self.change_escalation(e.escalation, |escalation| {
                 escalation.request.seconds = escalation.request.seconds.min(e.seconds);
             }),
+            EscalationEvent::DirectReported(e) => self.direct_escalation_reported(e),
+            EscalationEvent::DirectEnded(e) => self.direct_escalation_ended(e),
+            EscalationEvent::EndConfirmed(e) => self.end_confirmed(e.escalation),
+            EscalationEvent::ClusterLinked(e) => self.cluster_linked(e),
             EscalationEvent::AlarmRaised(_) | EscalationEvent::Notified(_) => Ok(()),
         }
+    }
+
+    fn eligibility_given(&mut self, eligibility: &Eligibility) -> FoldResult {
+        let state = &mut self.policy.escalations;
+        state.put_eligibility(Arc::new(eligibility.clone()));
+        if let Actor::User(giver) | Actor::Service(giver) = self.meta.actor {
+            state.givers.0.insert((eligibility.id.as_uuid(), giver.as_uuid()));
+        }
+        Ok(())
     }
 
     /// Keeps the range of offsets that the webhook has not been sent yet.
@@ -111,6 +119,10 @@ impl Fold<'_> {
             denials: Vec::new(),
             early_end: None,
             review: None,
+            eligible_on: policy.eligibility(request.eligibility).map_or(request.scope, |it| it.scope),
+            direct: None,
+            is_in_cluster: policy.is_in_cluster(request.scope),
+            cluster_end: None,
             recorded: State::Pending,
             request,
         };
@@ -118,7 +130,11 @@ impl Fold<'_> {
         Ok(())
     }
 
-    fn change_escalation(&mut self, id: EscalationId, change: impl FnOnce(&mut Escalation)) -> FoldResult {
+    pub(super) fn change_escalation(
+        &mut self,
+        id: EscalationId,
+        change: impl FnOnce(&mut Escalation),
+    ) -> FoldResult {
         let mut escalation =
             self.policy.escalation(id).ok_or_else(|| self.missing("escalation", &id))?.clone();
         change(&mut escalation);

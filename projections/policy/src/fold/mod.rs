@@ -5,6 +5,7 @@
 
 mod built_in_group;
 mod catalog;
+mod cluster;
 mod credential;
 mod escalation;
 mod grant;

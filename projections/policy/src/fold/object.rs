@@ -115,6 +115,7 @@ impl Fold<'_> {
             owned.remove(&ix);
         }
         policy.objects.delete(ix);
+        policy.escalations.cluster_links.remove(&e.object);
         Ok(())
     }
 

@@ -84,6 +84,7 @@ impl Fold<'_> {
         if policy.credentials.tokens_of(ix).next().is_some() {
             return Err(self.contradiction(&user, "they have tokens"));
         }
+        self.policy.escalations.unlink_user(user);
         self.policy.users.free_tags(ix);
         self.update_user(ix, |facts| {
             facts.profile = None;

@@ -178,12 +178,12 @@ impl Policy {
         self.escalations.all.values().map(Arc::as_ref)
     }
 
-    /// Returns all escalations that a user has requested.
+    /// Returns all escalations that a user has requested, and so no direct ones.
     pub fn escalations_of(&self, user: UserId) -> impl Iterator<Item = &Escalation> {
         self.escalations.by_user.of(user.as_uuid()).filter_map(|id| self.escalation(id.into()))
     }
 
-    /// Returns the escalations whose end has not been recorded. It may have passed.
+    /// Returns the escalations whose end has not been recorded. It may have passed. Direct ones are left out.
     pub fn unfinished_escalations(&self) -> impl Iterator<Item = &Escalation> {
         self.escalations.unfinished.iter().filter_map(|id| self.escalation(*id))
     }

@@ -2,6 +2,7 @@
 //! decide anything.
 
 mod catalog;
+mod clusters;
 pub(crate) mod escalations;
 mod grants;
 mod objects;

@@ -4,7 +4,7 @@ use crate::{
     Escalation,
     state::escalations::{Escalations, Links},
 };
-use charter_events::{Eligibility, Offset};
+use charter_events::{ClusterLinked, Eligibility, Offset};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -15,6 +15,7 @@ struct Record {
     all: Vec<Arc<Escalation>>,
     derived: Vec<(Uuid, Uuid)>,
     givers: Vec<(Uuid, Uuid)>,
+    cluster_links: Vec<ClusterLinked>,
     unnotified: Option<(Offset, Offset)>,
 }
 
@@ -25,6 +26,7 @@ impl Serialize for Escalations {
             all: self.all.values().cloned().collect(),
             derived: self.derived.0.iter().copied().collect(),
             givers: self.givers.0.iter().copied().collect(),
+            cluster_links: self.links().collect(),
             unnotified: self.unnotified,
         };
         serializer.serialize_str(&serde_json::to_string(&record).map_err(ser::Error::custom)?)
@@ -40,6 +42,7 @@ impl<'de> Deserialize<'de> for Escalations {
         record.eligibilities.into_iter().for_each(|eligibility| state.put_eligibility(eligibility));
         state.givers = Links(record.givers.into());
         record.all.into_iter().for_each(|escalation| state.put(escalation));
+        record.cluster_links.iter().for_each(|link| state.link(link));
         Ok(state)
     }
 }

@@ -1,13 +1,16 @@
 //! Eligibilities and escalations. No decision depends on them: an active escalation has an ordinary grant.
 
 use charter_events::{
-    Eligibility, EligibilityId, EscalationId, EscalationRequest, GrantId, Offset, Scope, Subject, Timestamp,
-    UserId,
+    ClusterLinked, Eligibility, EligibilityId, EscalationId, EscalationRequest, GrantId, NameTag, ObjectId,
+    Offset, Scope, Subject, Timestamp, UserId,
 };
 use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use uuid::Uuid;
+
+/// How long after its original end an unconfirmed revocation is still listed. Some connectors never confirm.
+const UNCONFIRMED_SECONDS_MAX: u32 = 86_400;
 
 /// How far an escalation has come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,6 +81,28 @@ pub struct EscalationNote {
     pub reason: String,
 }
 
+/// What a cluster reported of an escalation that was made there. The times are by its clock, which may be wrong.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DirectUse {
+    /// The uid of its record in the cluster.
+    pub record: Uuid,
+    /// The name in the cluster of a user without an account.
+    pub cluster_user: Option<String>,
+    /// When it began.
+    pub began_at: Timestamp,
+    /// When it was to end.
+    pub expires_at: Timestamp,
+    /// When its binding was gone.
+    pub ended_at: Option<Timestamp>,
+}
+
+/// A revocation that a cluster has to carry out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum ClusterEnd {
+    Awaited { original_end: Timestamp },
+    Confirmed,
+}
+
 /// A request for a role, and what became of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Escalation {
@@ -105,6 +130,13 @@ pub struct Escalation {
     pub early_end: Option<EscalationNote>,
     /// The review, once it has had one.
     pub review: Option<EscalationNote>,
+    /// The scope of its eligibility: its own, or a folder above.
+    pub eligible_on: Scope,
+    /// Present if it was made in a cluster. Then it has no activation, and its request names no role or eligibility
+    /// that exists, and perhaps no user.
+    pub direct: Option<DirectUse>,
+    pub(crate) is_in_cluster: bool,
+    pub(crate) cluster_end: Option<ClusterEnd>,
     pub(crate) recorded: EscalationState,
 }
 
@@ -115,6 +147,8 @@ impl Escalation {
             EscalationState::Pending | EscalationState::Approved if now >= self.ends_at => {
                 EscalationState::Lapsed
             }
+            // Only the cluster knows when its binding is gone.
+            EscalationState::Active if self.direct.is_some() => EscalationState::Active,
             EscalationState::Active if now >= self.ends_at => EscalationState::Expired,
             recorded => recorded,
         }
@@ -123,6 +157,32 @@ impl Escalation {
     /// Whether it is a break-glass escalation that has no review yet.
     pub const fn needs_review(&self) -> bool {
         self.request.rules.break_glass && self.review.is_none()
+    }
+
+    /// Returns when it began, if it did.
+    pub fn began_at(&self) -> Option<Timestamp> {
+        let activated_at = self.activation.map(|(at, _)| at);
+        activated_at.or_else(|| Some(self.direct.as_ref()?.began_at))
+    }
+
+    /// Returns the name in the cluster of a user who has no account.
+    pub fn name_without_account(&self) -> Option<&str> {
+        self.direct.as_ref()?.cluster_user.as_deref()
+    }
+
+    /// Returns whether the cluster has confirmed its end; `None` unless it was revoked on a cluster or a namespace.
+    pub fn end_confirmed(&self) -> Option<bool> {
+        self.cluster_end.map(|end| end == ClusterEnd::Confirmed)
+    }
+
+    /// Whether it was revoked, and the confirmation of its cluster is still awaited.
+    pub fn is_unconfirmed(&self, now: Timestamp) -> bool {
+        match self.cluster_end {
+            Some(ClusterEnd::Awaited { original_end }) => {
+                now < original_end.plus_seconds(UNCONFIRMED_SECONDS_MAX)
+            }
+            Some(ClusterEnd::Confirmed) | None => false,
+        }
     }
 
     /// Returns its grant, which may have ended.
@@ -162,6 +222,10 @@ pub(crate) struct Escalations {
     pub(crate) derived: Links,
     /// From an eligibility to the user who last gave it.
     pub(crate) givers: Links,
+    /// From the uid of a record in a cluster to its direct escalations.
+    pub(crate) by_record: Links,
+    /// The name that a user has linked in a cluster.
+    pub(crate) cluster_links: OrdMap<ObjectId, OrdMap<UserId, NameTag>>,
     /// The webhook needs the events after the first offset, up to the second.
     pub(crate) unnotified: Option<(Offset, Offset)>,
 }
@@ -202,8 +266,29 @@ impl Escalations {
         Some(())
     }
 
+    pub(crate) fn link(&mut self, link: &ClusterLinked) {
+        self.cluster_links.entry(link.cluster).or_default().insert(link.user, link.tag);
+    }
+
+    pub(crate) fn links(&self) -> impl Iterator<Item = ClusterLinked> {
+        self.cluster_links.iter().flat_map(|(cluster, tags)| {
+            tags.iter().map(|(user, tag)| ClusterLinked { user: *user, cluster: *cluster, tag: *tag })
+        })
+    }
+
+    pub(crate) fn unlink_user(&mut self, user: UserId) {
+        let remaining = self.cluster_links.iter().map(|(cluster, tags)| (*cluster, tags.without(&user)));
+        self.cluster_links = remaining.collect();
+    }
+
     pub(crate) fn put(&mut self, escalation: Arc<Escalation>) {
         let id = escalation.id;
+        // Guards, cool-downs and quotas read the other indexes, and a cluster's report must not count for them.
+        if let Some(direct) = &escalation.direct {
+            self.by_record.0.insert((direct.record, id.as_uuid()));
+            self.all.insert(id, escalation);
+            return;
+        }
         if escalation.recorded.is_open() {
             self.unfinished.insert(id);
         } else {

@@ -1,7 +1,7 @@
 //! The entries of events of escalations. Each names its subject, role and scope, and has a `summary` for people.
 
 use super::entry::Entry;
-use charter_events::{Eligibility, EscalationEvent, EscalationRequest, Subject};
+use charter_events::{Eligibility, EscalationEvent, EscalationRequest, Scope, Subject, UserId};
 
 impl Entry<'_> {
     pub(super) fn escalation_event(self, event: EscalationEvent<'_>) -> Self {
@@ -13,10 +13,18 @@ impl Entry<'_> {
                 (self.eligibility(before.eligibility(e.eligibility)), "eligibility")
             }
             EscalationEvent::Requested(e) => (self.request(Some(&e.request)), "escalation"),
-            _ => (
-                self.request(event.escalation().and_then(|id| Some(&before.escalation(id)?.request))),
-                "escalation",
-            ),
+            EscalationEvent::DirectReported(e) => {
+                let entry = self.direct(e.user, Scope::Object(e.object));
+                (entry.new_value("record", e.record.to_string()), "escalation")
+            }
+            EscalationEvent::ClusterLinked(e) => (self.user(e.user).scope(Scope::Object(e.cluster)), "user"),
+            _ => match event.escalation().and_then(|id| before.escalation(id)) {
+                Some(known) if known.direct.is_some() => {
+                    let user = known.name_without_account().is_none().then_some(known.request.user);
+                    (self.direct(user, known.request.scope), "direct escalation")
+                }
+                known => (self.request(known.map(|known| &known.request)), "escalation"),
+            },
         };
         let summary = format!("the {noun} {}", event.summary());
         let id = event.escalation().map(|id| id.to_string());
@@ -38,6 +46,15 @@ impl Entry<'_> {
             .scope(*scope)
             .new_value("eligibility", id.to_string())
             .new_value("rules", serde_json::json!(rules))
+    }
+
+    /// Its role is the cluster's, and its user may have no account.
+    fn direct(self, user: Option<UserId>, scope: Scope) -> Self {
+        let entry = self.scope(scope).new_value("direct", true);
+        match user {
+            Some(user) => entry.user(user),
+            None => entry,
+        }
     }
 
     fn request(self, request: Option<&EscalationRequest>) -> Self {

@@ -39,11 +39,11 @@ fn add_examples(history: History) -> History {
                 | Area::Feature(_)
         )
     };
-    EVENT_TYPES
-        .iter()
-        .map(example)
-        .filter(is_told_by_examples)
-        .fold(history, |history, event| history.event(event))
+    EVENT_TYPES.iter().map(example).filter(is_told_by_examples).fold(history, |history, event| match event {
+        // Only a user who exists can be linked.
+        Event::ClusterLinked(link) => history.event(ClusterLinked { user: ids::user("tom"), ..link }),
+        event => history.event(event),
+    })
 }
 
 fn add_users(history: History) -> History {

@@ -104,11 +104,10 @@ async fn watch_for_alarm(stream: TcpStream, has_alarm: Arc<AtomicBool>) -> std::
     Ok(())
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn alarm_passes_emails_that_wait_for_the_mail_server() {
+/// Also returns whether the mail server has got an alarm.
+async fn with_mail_server(installation: Installation) -> (Installation, Arc<AtomicBool>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let installation = Installation::new(DatabaseKind::Sqlite)
-        .unwrap()
+    let installation = installation
         .with_env("CHARTER_SMTP_URL", format!("smtp://{}", listener.local_addr().unwrap()))
         .with_env("CHARTER_MAIL_FROM", "charter@example.org")
         .with_env("CHARTER_PUBLIC_URL", "https://charter.example.org");
@@ -119,6 +118,12 @@ async fn alarm_passes_emails_that_wait_for_the_mail_server() {
             tokio::spawn(watch_for_alarm(stream, Arc::clone(&shared)));
         }
     });
+    (installation, has_alarm)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn alarm_passes_emails_that_wait_for_the_mail_server() {
+    let (installation, has_alarm) = with_mail_server(Installation::new(DatabaseKind::Sqlite).unwrap()).await;
     let fleet = Fleet::start(installation, 1).await.unwrap();
     let (nina, lea) = team(&fleet).await;
     // These 40 e-mails keep the ordinary connections busy for minutes.
@@ -129,4 +134,37 @@ async fn alarm_passes_emails_that_wait_for_the_mail_server() {
     escalate(&nina, 600, true).await;
 
     eventually("the alarm arrives", 60, async || has_alarm.load(SeqCst)).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn late_direct_escalation_without_an_account_raises_every_alarm() {
+    let (installation, receiver) = with_webhook(DatabaseKind::Sqlite, "http").await;
+    receiver.answer_with(|_| StatusCode::OK);
+    let (installation, has_alarm) = with_mail_server(installation).await;
+    let fleet =
+        Fleet::start(installation.with_env("CHARTER_WEBHOOK_ALLOW_PRIVATE", "true"), 1).await.unwrap();
+    let admin = fleet.admin(0).unwrap();
+    team(&fleet).await;
+    post(&admin, "grants", json!({"subject": "user:lea", "role": "administrator", "scope": "global"})).await;
+    let key = "kubernetes.cluster.manage";
+    let catalog = json!({
+        "permissions": [{"key": key, "object_types": ["cluster"]}],
+        "object_types": [{"name": "cluster", "read": key, "create": key, "manage": key}],
+    });
+    let register = admin.request(reqwest::Method::PUT, "/api/v1/catalog/kubernetes").json(&catalog);
+    admin.send(register).await.unwrap().expect(200).unwrap();
+    post(&admin, "objects", json!({"type": "cluster", "name": "prod", "external_id": "prod"})).await;
+    let report = json!({
+        "id": "6f1c2a9e-3b7d-4c58-9a10-5d2e8f4b7c31", "scope": "cluster:prod", "cluster_user": "omar", "role": "edit",
+        "began_at": "2026-03-01T03:00:00Z", "expires_at": "2026-03-01T04:00:00Z", "ended_at": "2026-03-01T04:00:00Z",
+    });
+
+    let receipt = post(&admin, "direct-escalations", report).await;
+
+    let alarm = receiver.until_accepted(ALARM, &receipt).await;
+    assert_eq!(alarm["data"]["escalation"]["direct"]["cluster_user"], "omar");
+    eventually("the e-mail arrives", 60, async || has_alarm.load(SeqCst)).await.unwrap();
+    let metrics = admin.get_text("/metrics").await.unwrap();
+    let labels = r#"user="omar (no account)",role="edit",namespace="cluster:prod",scope="cluster:prod""#;
+    assert!(metrics.contains(&format!("charter_escalations_unreviewed{{{labels}}} 1")), "{metrics}");
 }

@@ -92,7 +92,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     (
         "state",
         "/escalations",
-        "Only those in this state, `unreviewed` ones, or `open` ones: not ended, or unreviewed",
+        "Only those in this state, `unreviewed` or `unconfirmed` ones, or `open` ones: those two, and all not ended",
     ),
     ("state", "", "The `state` that was sent to the identity provider"),
     ("status", "", "Only accounts with this status"),

@@ -24,10 +24,16 @@ pub(crate) async fn me(request: AuthenticatedRequest) -> ApiResult<dto::CurrentU
     let names = UserNames::of(&request, [request.user]).await;
     let entries = request.policy.at(request.now).effective(&request.caller, Scope::Global)?;
     let is_unlimited = request.caller.token_permissions().is_none_or(|mask| mask.contains(&Pattern::all()));
+    let profile = names.profile(request.user);
+    let own_names = dto::OwnNames {
+        external_id: profile.and_then(|profile| profile.external_id.as_ref()).map(ToString::to_string),
+        login_name: profile.and_then(|profile| profile.login_name.clone()),
+    };
     let me = dto::CurrentUser {
         user: names.user(request.user),
-        email: names.profile(request.user).and_then(|profile| profile.email.clone()),
-        identity: names.profile(request.user).and_then(|profile| profile.identity.clone()).map(Into::into),
+        email: profile.and_then(|profile| profile.email.clone()),
+        identity: profile.and_then(|profile| profile.identity.clone()).map(Into::into),
+        names: Some(own_names),
         administrator: is_unlimited && request.policy.is_administrator(request.user, request.now),
         permissions: entries
             .iter()

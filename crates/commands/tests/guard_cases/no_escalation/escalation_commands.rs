@@ -35,7 +35,7 @@ impl CommandGenerator {
             }
             "escalation.expire" => ExpireEscalations {}.into(),
             "escalation.record_notified" => RecordNotified { through: self.world.policy.version() }.into(),
-            _ => return None,
+            _ => return self.cluster_command(name),
         })
     }
 

@@ -1,12 +1,12 @@
 //! An oracle for what is no grant and still opens something: eligibilities, approvals, modules, nodes, jobs, deploys
 //! and ways into accounts. It uses the naive model and the events, never the policy.
 
-use super::{all_people, features, gain_oracle::AcceptedCommand, turns::Turn};
+use super::{all_people, clusters, features, gain_oracle::AcceptedCommand, turns::Turn};
 use crate::fixture::{key, patterns};
 use charter_commands::Command;
 use charter_events::{
     AgentJobQueued, Area, Eligibility, EligibilityId, EscalationActivated, EscalationId, EscalationRequest,
-    Event, GroupId, JobId, Pattern, RoleId, Scope, Subject, TokenId, UserId,
+    Event, GrantId, GroupId, JobId, Pattern, RoleId, Scope, Subject, TokenId, UserId,
 };
 use charter_testkit::model::{Coverage, Missing, World};
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +25,8 @@ struct Request {
 pub(super) struct Features {
     eligibilities: BTreeMap<EligibilityId, GivenEligibility>,
     requests: BTreeMap<EscalationId, Request>,
+    /// The grants of escalations below their eligibility, each with the scope of that.
+    below_folders: BTreeMap<GrantId, Scope>,
     /// The token that each job was queued with.
     job_tokens: BTreeMap<JobId, TokenId>,
     jobs: BTreeMap<JobId, AgentJobQueued>,
@@ -34,14 +36,25 @@ pub(super) struct Features {
 impl Features {
     /// Records an accepted command, and describes the first event that its caller must not have caused.
     pub(super) fn violation(&mut self, turn: &Turn, act: &AcceptedCommand<'_>) -> Option<String> {
-        act.events.iter().find_map(|event| {
+        let of_event = act.events.iter().find_map(|event| {
             let is_right = self.escalation_is_right(turn, act, event)
                 && self.is_permitted(act, event)
                 && all_people::keeps_its_rules(act, event)
+                && clusters::may_cause(act, event)
                 && self.cancellation_is_right(turn, act);
             self.note(turn, event);
             (!is_right).then(|| format!("{:?} must not cause `{}`", turn.person, event.type_name()))
-        })
+        });
+        let exceeds =
+            self.below_folders.iter().any(|(grant, folder)| clusters::exceeds_folder(act, *grant, *folder));
+        of_event
+            .or_else(|| exceeds.then(|| "an escalation gives more than it would on its folder".to_owned()))
+    }
+
+    fn folder_above(&self, escalation: EscalationId) -> Option<Scope> {
+        let request = &self.requests.get(&escalation)?.request;
+        let scope = self.eligibilities.get(&request.eligibility)?.eligibility.scope;
+        (scope != request.scope).then_some(scope)
     }
 
     fn note(&mut self, turn: &Turn, event: &Event) {
@@ -58,6 +71,9 @@ impl Features {
             }
             Event::EscalationApproved(e) => {
                 self.requests.entry(e.escalation).and_modify(|it| it.approvers.extend([e.by]));
+            }
+            Event::EscalationActivated(e) => {
+                self.below_folders.extend(self.folder_above(e.escalation).map(|folder| (e.grant, folder)));
             }
             Event::AgentJobQueued(e) => {
                 self.jobs.insert(e.job, e.clone());
@@ -109,7 +125,12 @@ impl Features {
         };
         let is_way_back = request.rules.approvals == 0
             && given.giver == Some(request.user)
-            && !holds_permanently(act, request.user, content(act.before, request.role), request.scope);
+            && !holds_permanently(
+                act,
+                request.user,
+                content(act.before, request.role),
+                given.eligibility.scope,
+            );
         is_eligible
             && !is_way_back
             && approvers.len() >= request.rules.approvals as usize

@@ -7,6 +7,7 @@
 //! for permissions, [`knowledge`] for credentials, and [`feature_oracle`] for the rest.
 
 mod all_people;
+mod clusters;
 mod escalation_commands;
 mod every_command;
 mod feature_oracle;

@@ -65,6 +65,9 @@ impl CommandGenerator {
         if generator.rng.percent(40) {
             generator.share_with_all_people();
         }
+        if generator.rng.percent(25) {
+            generator.add_cluster();
+        }
         generator
     }
 
@@ -169,6 +172,9 @@ impl CommandGenerator {
 
     /// Eligible users ask, and those who gave an eligibility hand their object over.
     fn escalation_turn(&mut self, actor: UserId) -> Turn {
+        if let Some(turn) = self.cluster_turn().filter(|_| self.rng.percent(60)) {
+            return turn;
+        }
         let policy = &self.world.policy;
         let eligible: Vec<UserId> =
             ACTORS.map(user).into_iter().filter(|id| policy.eligibilities_of(*id).next().is_some()).collect();

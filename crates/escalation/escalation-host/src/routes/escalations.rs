@@ -2,7 +2,9 @@
 
 use super::{requested_access, views::escalations};
 use charter_api_types as dto;
-use charter_commands::{ActOnEscalation, Context, EscalationAction, EscalationTarget, RequestEscalation};
+use charter_commands::{
+    ActOnEscalation, Context, EscalationAction, EscalationTarget, RequestEscalation, may_report_on,
+};
 use charter_control::CommandError;
 use charter_events::{EscalationId, ObjectId, Offset, RoleId, Scope};
 use charter_http::views::{eligibilities::rules, filters};
@@ -24,7 +26,9 @@ use uuid::Uuid;
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Escalation>> {
     let page = request.page_from_query()?;
     let state = request.params.text("state");
-    let states = [&["open", "unreviewed"][..], &EscalationState::ALL.map(EscalationState::as_str)].concat();
+    let states =
+        [&["open", "unreviewed", "unconfirmed"][..], &EscalationState::ALL.map(EscalationState::as_str)]
+            .concat();
     if state.is_some_and(|state| !states.contains(&state)) {
         return Err(Problem::invalid_parameter("state", format!("must be one of {}", states.join(", "))));
     }
@@ -37,7 +41,10 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     };
     let is_in_state = |it: &Escalation| match state {
         None => true,
-        Some("open") => it.state(request.now).is_open() || it.needs_review(),
+        Some("open") => {
+            it.state(request.now).is_open() || it.needs_review() || it.is_unconfirmed(request.now)
+        }
+        Some("unconfirmed") => it.is_unconfirmed(request.now),
         Some("unreviewed") => it.needs_review(),
         Some(state) => it.state(request.now).as_str() == state,
     };
@@ -193,7 +200,7 @@ async fn act(
     as_of_version(&request, version, escalation).await
 }
 
-async fn as_of_version(
+pub(super) async fn as_of_version(
     request: &AuthenticatedRequest,
     version: Offset,
     escalation: EscalationId,
@@ -240,10 +247,12 @@ fn command(request: &AuthenticatedRequest, new: dto::EscalationCreate) -> Result
 }
 
 fn can_see(request: &AuthenticatedRequest, it: &Escalation) -> bool {
-    request.as_of.is_some() || request.policy.can_see_escalation(&request.caller, &it.request, request.now)
+    request.as_of.is_some()
+        || request.policy.can_see_escalation(&request.caller, &it.request, request.now)
+        || may_report_on(&request.policy, &request.caller, it, request.now)
 }
 
-fn path_escalation(request: &AuthenticatedRequest) -> Result<EscalationId, Problem> {
+pub(super) fn path_escalation(request: &AuthenticatedRequest) -> Result<EscalationId, Problem> {
     let text = request.path_param("id");
     let known = text.parse().ok().and_then(|id| request.policy.escalation(id));
     Ok(known.filter(|it| can_see(request, it)).ok_or_else(|| Problem::no_such("escalation", text))?.id)

@@ -21,18 +21,27 @@ pub(crate) async fn render(request: &AuthenticatedRequest) -> Result<String, Pro
         PrometheusBuilder::new().set_buckets(&BUCKETS).map_err(|_| Problem::internal())?.build_recorder();
     metrics::with_local_recorder(&recorder, || {
         for it in request.policy.escalations() {
-            count(
-                it,
-                names.user(it.request.user).username.unwrap_or_else(|| it.request.user.to_string()),
-                request.now,
-            );
+            count(it, user_label(it, &names), request.now);
         }
     });
     Ok(recorder.handle().render())
 }
 
+fn user_label(it: &Escalation, names: &UserNames) -> String {
+    match it.name_without_account() {
+        Some(name) => format!("{name} (no account)"),
+        None => names.user(it.request.user).username.unwrap_or_else(|| it.request.user.to_string()),
+    }
+}
+
 fn count(it: &Escalation, user: String, now: Timestamp) {
-    let labels = [("user", user), ("role", it.role_name.clone()), ("namespace", it.scope_name.clone())];
+    // In Kubernetes, Prometheus replaces `namespace` by that of its target. It stays for rules that use it.
+    let labels = [
+        ("user", user),
+        ("role", it.role_name.clone()),
+        ("namespace", it.scope_name.clone()),
+        ("scope", it.scope_name.clone()),
+    ];
     let state = it.state(now);
     for (name, counts, about) in [
         ("charter_escalations_active", state == State::Active, "Escalations that are active"),
@@ -43,7 +52,7 @@ fn count(it: &Escalation, user: String, now: Timestamp) {
         metrics::gauge!(name, &labels).increment(u8::from(counts));
     }
     for (name, counts, about) in [
-        ("charter_escalations_total", it.activation.is_some(), "Escalations that began, with extensions"),
+        ("charter_escalations_total", it.began_at().is_some(), "Escalations that began, with extensions"),
         ("charter_escalations_expired_total", state == State::Expired, "Escalations that ran to their end"),
         ("charter_escalations_revoked_total", state == State::Revoked, "Escalations that were ended early"),
     ] {
@@ -52,7 +61,12 @@ fn count(it: &Escalation, user: String, now: Timestamp) {
     }
     metrics::describe_histogram!(DURATION, "How long the ended escalations lasted");
     let durations = metrics::histogram!(DURATION, &labels);
-    if let Some((began, _)) = it.activation.filter(|_| !state.is_open()) {
-        durations.record(Duration::from_micros(it.ends_at.as_micros().abs_diff(began.as_micros())));
+    // Both times have to be by one clock.
+    let ended_at = match &it.direct {
+        Some(direct) => direct.ended_at,
+        None => (!state.is_open()).then_some(it.ends_at),
+    };
+    if let Some((began, ended)) = it.began_at().zip(ended_at) {
+        durations.record(Duration::from_micros(ended.as_micros().abs_diff(began.as_micros())));
     }
 }

@@ -1,11 +1,13 @@
 //! The part of eligibilities and escalations in the API.
 
+mod clusters;
 mod eligibilities;
 mod escalations;
 mod metrics;
 mod requested_access;
 mod views;
 
+use charter_api_types::REPORT_PERMISSION;
 use charter_http_core::{
     feature::Feature,
     route::Route,
@@ -32,4 +34,8 @@ const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/escalations/{id}/activate", SignedIn, [], escalations::activate;
     write  POST   "/api/v1/escalations/{id}/revoke", SignedIn, [], escalations::revoke;
     write  POST   "/api/v1/escalations/{id}/review", SignedIn, [], escalations::review;
+    write  POST   "/api/v1/escalations/{id}/confirm-end", Key(REPORT_PERMISSION), [], clusters::confirm_end;
+    write  POST   "/api/v1/direct-escalations", Key(REPORT_PERMISSION), [], clusters::report_direct;
+    write  POST   "/api/v1/cluster-links", SignedIn, [], clusters::link;
+    read   POST   "/api/v1/cluster-links/check", Key("core.escalation.read"), [], clusters::check_link;
 };

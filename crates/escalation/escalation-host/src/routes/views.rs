@@ -4,7 +4,7 @@ use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http::views::eligibilities::{object_of, rules, scope_path};
 use charter_http_core::{request_context::AuthenticatedRequest, views::UserNames};
-use charter_policy::{Escalation, EscalationNote};
+use charter_policy::{DirectUse, Escalation, EscalationNote};
 
 pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalation]) -> Vec<dto::Escalation> {
     let mut users = Vec::new();
@@ -56,7 +56,7 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
             reason: escalation.request.reason.clone(),
             ticket: escalation.request.ticket.clone(),
             requested_at: escalation.requested_at,
-            activated_at: escalation.activation.map(|(time, _)| time),
+            activated_at: escalation.began_at(),
             grant: escalation.grant().map(|id| id.as_uuid()),
             extends: escalation.request.extends.map(|id| id.as_uuid()),
             rules: rules(&request.policy, &escalation.request.rules),
@@ -67,6 +67,17 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
             needs_review: escalation.needs_review(),
             review: escalation.review.as_ref().map(note),
             requested_access: None,
+            direct: escalation.direct.as_ref().map(direct),
+            end_confirmed: escalation.end_confirmed(),
         })
         .collect()
+}
+
+fn direct(direct: &DirectUse) -> dto::DirectEscalation {
+    dto::DirectEscalation {
+        record: direct.record,
+        cluster_user: direct.cluster_user.clone(),
+        expires_at: direct.expires_at,
+        ended_at: direct.ended_at,
+    }
 }

@@ -31,6 +31,10 @@ pub(crate) async fn body(
             "seconds": it.request.seconds, "reason": reason, "ticket": ticket,
             "break_glass": it.request.rules.break_glass,
         });
+        if let (Some(direct), Some(members)) = (&it.direct, about.as_object_mut()) {
+            let direct = json!({"record": direct.record, "cluster_user": direct.cluster_user, "began_at": direct.began_at});
+            members.insert("direct".to_owned(), direct);
+        }
         if let (FreeText::Omitted, Some(members)) = (free_text, about.as_object_mut()) {
             members.insert("text_omitted".to_owned(), true.into());
         }

@@ -1,0 +1,61 @@
+//! When an eligibility on a folder counts for one Kubernetes namespace below it.
+//!
+//! The grant is then on the namespace, where it outranks seals and denies that would have stopped a grant on the
+//! folder. So the eligibility counts only while there are none.
+
+use super::permissions;
+use crate::{Context, Guard};
+use charter_events::{Effect, Eligibility, ObjectId, Scope, Subject, UserId};
+use charter_policy::{ContentView, GrantView, Policy};
+
+/// Returns how many levels a scope lies below an eligibility, if its user can escalate there by it.
+pub(super) fn levels_below(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    eligibility: &Eligibility,
+    user: UserId,
+    scope: Scope,
+) -> Option<usize> {
+    if scope == eligibility.scope {
+        return Some(0);
+    }
+    let Scope::Object(namespace) = scope else { return None };
+    if !policy.is_cluster_namespace(namespace) {
+        return None;
+    }
+    let is_its_folder = |object| Scope::Object(object) == eligibility.scope;
+    if !ctx.is_guard_enabled(Guard::EligibilityReachesNamespace) {
+        return policy.ancestors(namespace).position(is_its_folder).map(|between| between + 1);
+    }
+    let role = permissions(policy, eligibility.role);
+    let names_role = |grant: &GrantView<'_>| match &grant.content {
+        ContentView::Keys(keys) => keys.iter().any(|key| role.iter().any(|item| item.matches(key))),
+        ContentView::Role(_) => true,
+    };
+    for (distance, object) in chain(policy, namespace).enumerate() {
+        // On one scope, a deny to the user outranks an allow to them, and that outranks a deny to their group.
+        let would_be_outranked = |subject: &Subject| match subject {
+            Subject::User(_) => object != namespace,
+            Subject::Group(_) => !is_its_folder(object),
+        };
+        // A deny that begins later counts too, because no command runs at that moment.
+        let is_denied = policy
+            .subjects_of(user)
+            .filter(would_be_outranked)
+            .flat_map(|subject| policy.grants_at_for(Scope::Object(object), subject))
+            .filter(|grant| grant.effect == Effect::Deny && !grant.has_ended(ctx.now))
+            .any(|deny| deny.reach.reaches(distance, false) && names_role(&deny));
+        if is_denied {
+            return None;
+        }
+        if is_its_folder(object) {
+            return Some(distance);
+        }
+    }
+    None
+}
+
+/// Returns an object and the folders that it inherits from, nearest first.
+pub(super) fn chain(policy: &Policy, object: ObjectId) -> impl Iterator<Item = ObjectId> {
+    std::iter::successors(Some(object), |id| policy.object(*id).filter(|object| object.inherits)?.parent)
+}

@@ -1,0 +1,58 @@
+//! Records that a cluster has no binding of an escalation.
+//!
+//! Refusals: `not_found`; `forbidden` without `core.escalation.report`; `token_too_narrow`; `invalid_state`.
+
+use super::{REASON_CHARS_MAX, REPORT, consequences::early_end, cut_to_line, visible};
+use crate::{
+    Code, CommandEvents, Context, Refusal,
+    authorize::{core_key, require_permission},
+    command::Decide,
+};
+use charter_events::{EscalationEndConfirmed, EscalationId, Scope, Timestamp};
+use charter_policy::{AccessControl, Caller, Escalation, EscalationState as State, Policy};
+
+/// Confirms the end of an escalation in a cluster, and revokes it if it is still active.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ConfirmEscalationEnd {
+    pub escalation: EscalationId,
+    /// Why it ended, if it is still active.
+    pub reason: String,
+}
+
+/// Whether a caller speaks for the cluster of an escalation. Then they may also see it.
+pub fn may_report_on(policy: &Policy, caller: &Caller, escalation: &Escalation, now: Timestamp) -> bool {
+    policy.reporting_object(escalation).is_some_and(|object| {
+        core_key(REPORT).is_ok_and(|key| policy.at(now).require(caller, &key, Scope::Object(object)).is_ok())
+    })
+}
+
+impl Decide for ConfirmEscalationEnd {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let known = match policy.escalation(self.escalation) {
+            Some(known) if may_report_on(policy, ctx.caller, known, ctx.now) => known,
+            _ => visible(policy, ctx, self.escalation)?,
+        };
+        let Some(object) = policy.reporting_object(known) else {
+            return Err(Refusal::new(Code::InvalidState, "the escalation is in no cluster"));
+        };
+        require_permission(policy, ctx, &core_key(REPORT)?, Scope::Object(object))?;
+        if known.direct.is_some() {
+            return Err(Refusal::new(
+                Code::InvalidState,
+                "the escalation is direct: report it with its `ended_at`",
+            ));
+        }
+        let confirmed = EscalationEndConfirmed { escalation: known.id };
+        match known.state(ctx.now) {
+            State::Pending | State::Approved => {
+                Err(Refusal::new(Code::InvalidState, "the escalation has not begun"))
+            }
+            State::Active => {
+                let revoked = early_end(known, ctx, cut_to_line(&self.reason, REASON_CHARS_MAX));
+                Ok(CommandEvents::new(vec![revoked, confirmed.into()]))
+            }
+            _ if known.end_confirmed() == Some(false) => Ok(CommandEvents::single(confirmed)),
+            _ => Ok(CommandEvents::unchanged()),
+        }
+    }
+}
