@@ -6,38 +6,38 @@ groups:
       # has risen, or was not known before.
       - alert: CharterBreakGlass
         expr: >-
-          max by (user, role, namespace) (charter_escalations_unreviewed) > 0
+          max by (user, role, scope) (charter_escalations_unreviewed) > 0
           and (
-            max by (user, role, namespace) (charter_escalations_active) > 0
-            or max by (user, role, namespace) (charter_escalations_unreviewed)
-              > min by (user, role, namespace) (min_over_time(charter_escalations_unreviewed[15m]))
+            max by (user, role, scope) (charter_escalations_active) > 0
+            or max by (user, role, scope) (charter_escalations_unreviewed)
+              > min by (user, role, scope) (min_over_time(charter_escalations_unreviewed[15m]))
             or (
-              max by (user, role, namespace) (charter_escalations_unreviewed)
-              unless max by (user, role, namespace) (charter_escalations_unreviewed offset 15m)
+              max by (user, role, scope) (charter_escalations_unreviewed)
+              unless max by (user, role, scope) (charter_escalations_unreviewed offset 15m)
             )
           )
         for: 0m
         labels: {severity: critical}
         annotations:
-          summary: "Break-glass was used: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
+          summary: "Break-glass was used: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.scope }}"
       - alert: CharterReviewOverdue
-        expr: max by (user, role, namespace) (charter_escalations_unreviewed) > 0
+        expr: max by (user, role, scope) (charter_escalations_unreviewed) > 0
         for: 24h
         labels: {severity: warning}
         annotations:
-          summary: "No review for a day: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
+          summary: "No review for a day: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.scope }}"
       - alert: CharterApprovalWaiting
-        expr: max by (user, role, namespace) (charter_escalations_pending) > 0
+        expr: max by (user, role, scope) (charter_escalations_pending) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "A request waits: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
+          summary: "A request waits: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.scope }}"
       - alert: CharterAlwaysEscalated
-        expr: max by (user, role, namespace) (charter_escalations_active) > 0
+        expr: max by (user, role, scope) (charter_escalations_active) > 0
         for: 25h
         labels: {severity: warning}
         annotations:
-          summary: "Escalated for over a day: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.namespace }}"
+          summary: "Escalated for over a day: {{ $labels.user }} as {{ $labels.role }} on {{ $labels.scope }}"
       - alert: CharterWebhookFailing
         expr: max(charter_webhook_failing) > 0
         for: 10m

@@ -4,8 +4,8 @@ use super::MONITORING;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, process::Command};
 
-const UNREVIEWED: &str = r#"charter_escalations_unreviewed{user="nina",role="viewer",namespace="global"}"#;
-const ACTIVE: &str = r#"charter_escalations_active{user="nina",role="viewer",namespace="global"}"#;
+const UNREVIEWED: &str = r#"charter_escalations_unreviewed{user="nina",role="viewer",scope="global"}"#;
+const ACTIVE: &str = r#"charter_escalations_active{user="nina",role="viewer",scope="global"}"#;
 const VERSION: &str = r#"charter_policy_version{job="any",instance="a"}"#;
 const UP: &str = r#"up{job="any",instance="a"}"#;
 
@@ -53,6 +53,25 @@ fn break_glass_between_two_scrapes_fires_the_critical_alert() {
     let dropped = r#"charter_webhook_events_total{outcome="dropped"}"#;
     groups.push(firing(&[(dropped, "0x30 1x30")], 32, &["CharterWebhookDropped"]));
     assert_rules_pass("escalations-alerts.yaml", "1m", &groups);
+}
+
+/// Prometheus renames the metric's `namespace` if the target has one, as every target in Kubernetes does.
+#[test]
+fn alerts_name_each_scope_if_the_target_has_a_namespace() {
+    let scopes = ["global", "cluster:prod"];
+    let series = scopes.map(|scope| {
+        let labels = format!(r#"namespace="charter-system",exported_namespace="{scope}",scope="{scope}""#);
+        json!({"series": UNREVIEWED.replace(r#"scope="global""#, &labels), "values": "1x5"})
+    });
+    let alerts = scopes.map(|scope| {
+        json!({
+            "exp_labels": {"severity": "critical", "user": "nina", "role": "viewer", "scope": scope},
+            "exp_annotations": {"summary": format!("Break-glass was used: nina as viewer on {scope}")},
+        })
+    });
+    let test = json!({"alertname": "CharterBreakGlass", "eval_time": "2m", "exp_alerts": alerts});
+    let group = json!({"interval": "1m", "input_series": series, "alert_rule_test": [test]});
+    assert_rules_pass("escalations-alerts.yaml", "1m", &[group]);
 }
 
 #[test]
