@@ -180,6 +180,11 @@ fn eligibility_is_shown_as_access() {
 }
 
 #[test]
+fn revocation_says_whether_the_cluster_has_confirmed() {
+    in_company("clusters.md");
+}
+
+#[test]
 fn only_a_yes_exits_with_0() {
     in_company("exit_codes.md");
 }

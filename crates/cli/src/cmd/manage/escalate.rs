@@ -21,8 +21,11 @@ use charter_events::duration_text;
 use charter_server::input::parse_seconds;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::borrow::Cow;
+use std::{borrow::Cow, time::Duration};
 use uuid::Uuid;
+
+const CONFIRMATION_WAIT: Duration = Duration::from_secs(5);
+const CONFIRMATION_POLL_EVERY: Duration = Duration::from_millis(250);
 
 const ESCALATION: TableLayout = TableLayout {
     columns: &[
@@ -34,6 +37,7 @@ const ESCALATION: TableLayout = TableLayout {
         column("STATE", "/state"),
         column("END", "/ends_at"),
         column("BREAK-GLASS", "/break_glass").if_set(),
+        column("CLUSTER", "/cluster").if_set(),
         column("TICKET", "/ticket").if_set(),
         column("REASON", "/reason"),
     ],
@@ -43,6 +47,20 @@ const ESCALATION: TableLayout = TableLayout {
 
 fn name(user: &UserRef) -> String {
     user.username.clone().unwrap_or_else(|| user.id.to_string())
+}
+
+fn requester(it: &Escalation) -> String {
+    let without_account = it.direct.as_ref().and_then(|direct| direct.cluster_user.as_ref());
+    without_account.map_or_else(|| name(&it.user), |name| format!("{name} (no account)"))
+}
+
+/// Returns what is known from the cluster, if anything.
+fn cluster_text(it: &Escalation) -> Option<String> {
+    let direct = it.direct.as_ref().map(|_| "direct");
+    let end =
+        it.end_confirmed.map(|is_confirmed| if is_confirmed { "end confirmed" } else { "end unconfirmed" });
+    let parts: Vec<_> = direct.into_iter().chain(end).collect();
+    (!parts.is_empty()).then(|| parts.join(", "))
 }
 
 fn in_words(row: &Value) -> Cow<'_, Value> {
@@ -56,14 +74,18 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
         )
     };
     let notes = |notes: &[EscalationNote]| notes.iter().map(note).collect::<Vec<_>>();
-    Cow::Owned(json!({
-        "id": it.id, "user": name(&it.user), "role": it.role, "scope": it.scope, "length": duration_text(it.seconds),
+    let mut words = json!({
+        "id": it.id, "user": requester(&it), "role": it.role, "scope": it.scope, "length": duration_text(it.seconds),
         "state": it.state, "ends_at": it.ends_at, "ticket": it.ticket, "reason": it.reason, "extends": it.extends,
         "break_glass": it.rules.break_glass.then_some(if it.needs_review { "needs review" } else { "reviewed" }),
         "requested_at": it.requested_at, "activated_at": it.activated_at, "rules": rules_text(&it.rules),
         "approved_by": notes(&it.approvals), "denied_by": notes(&it.denials),
         "ended_by": it.early_end.as_ref().map(note), "reviewed_by": it.review.as_ref().map(note),
-    }))
+    });
+    if let (Some(text), Some(members)) = (cluster_text(&it), words.as_object_mut()) {
+        members.insert("cluster".to_owned(), text.into());
+    }
+    Cow::Owned(words)
 }
 
 #[derive(Debug, clap::Args)]
@@ -73,7 +95,8 @@ pub(crate) struct Args {
     /// The role; say why with `--reason`
     #[arg(long, value_name = "ROLE", required = true)]
     to: Option<String>,
-    /// `global` or `TYPE:ID`; needed only if you are eligible for the role in several places
+    /// `global` or `TYPE:ID`; needed only if you are eligible for the role in several places, or to choose a
+    /// Kubernetes namespace below a folder
     #[arg(long, value_name = "OBJECT", requires = "to")]
     on: Option<String>,
     /// Use your eligibility for emergencies, which raises an alarm
@@ -104,7 +127,7 @@ struct ListArgs {
     /// Only those of this user, or `me`
     #[arg(long)]
     user: Option<String>,
-    /// Only those in this state, such as pending, active or unreviewed
+    /// Only those in this state, such as pending, active, unreviewed or unconfirmed
     #[arg(long)]
     state: Option<String>,
     #[command(flatten)]
@@ -136,7 +159,7 @@ struct OwnArg {
 enum Verb {
     /// List the roles that you may escalate to
     Targets(LimitArgs),
-    /// List the escalations that are open or need a review
+    /// List the escalations that are open, need a review, or whose end a cluster has not confirmed
     Status(ListArgs),
     /// List all escalations, newest first
     History(ListArgs),
@@ -201,7 +224,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         Verb::Review(IdArg { id }) => act(app, client, id, "review").await?,
         Verb::Activate(own) => act(app, client, own.find(client, &["approved"]).await?, "activate").await?,
         Verb::Revoke(own) => {
-            act(app, client, own.find(client, &["active", "approved", "pending"]).await?, "revoke").await?
+            revoke(app, client, own.find(client, &["active", "approved", "pending"]).await?).await?
         }
         Verb::Extend { own, request: args } => {
             return request(
@@ -290,20 +313,44 @@ async fn request(app: &App, client: &Client, target: EscalationCreate, args: Req
 }
 
 async fn act(app: &App, client: &Client, id: Uuid, action: &str) -> Outcome<()> {
-    report(
-        app,
-        &client
-            .post(
-                &route(&["escalations", &id.to_string(), action])?,
-                &EscalationReason { reason: app.reason().unwrap_or_default() },
-            )
-            .await?,
-    )
+    report(app, &send_action(app, client, id, action).await?)
+}
+
+async fn send_action(app: &App, client: &Client, id: Uuid, action: &str) -> Outcome<ApiResponse> {
+    let reason = EscalationReason { reason: app.reason().unwrap_or_default() };
+    client.post(&route(&["escalations", &id.to_string(), action])?, &reason).await
+}
+
+async fn revoke(app: &App, client: &Client, id: Uuid) -> Outcome<()> {
+    let revoked = send_action(app, client, id, "revoke").await?;
+    if revoked.parse::<Escalation>()?.end_confirmed != Some(false) {
+        return report(app, &revoked);
+    }
+    if let Ok(confirmed) = tokio::time::timeout(CONFIRMATION_WAIT, confirmation(client, id)).await {
+        return report(app, &confirmed);
+    }
+    report(app, &revoked)?;
+    app.out.warn("warning: the cluster has not confirmed, so access there may last until its original end");
+    app.out.warn("An administrator of the cluster can delete the binding. `charter escalate status` shows it meanwhile.");
+    Ok(())
+}
+
+/// The revocation has succeeded, so a read that fails is no failure of the command.
+async fn confirmation(client: &Client, id: Uuid) -> ApiResponse {
+    loop {
+        tokio::time::sleep(CONFIRMATION_POLL_EVERY).await;
+        if let Ok(response) = client.get(&format!("/escalations/{id}"), &[]).await
+            && response.parse::<Escalation>().is_ok_and(|it| it.end_confirmed == Some(true))
+        {
+            return response;
+        }
+    }
 }
 
 fn report(app: &App, response: &ApiResponse) -> Outcome<()> {
-    let Escalation { id, user, role, scope, state, ends_at, rules, approvals, review, .. } =
-        response.parse()?;
+    let escalation: Escalation = response.parse()?;
+    let Escalation { id, role, scope, state, ends_at, rules, approvals, review, .. } = &escalation;
+    let kind = if escalation.direct.is_some() { "Direct escalation" } else { "Escalation" };
     let what = match state.as_str() {
         "pending" => format!(
             "has {} of {} approvals, and waits until {ends_at}",
@@ -313,10 +360,13 @@ fn report(app: &App, response: &ApiResponse) -> Outcome<()> {
         "approved" => format!("is approved, and can be activated until {ends_at}"),
         "active" => format!("is active until {ends_at}"),
         _ if review.is_some() => "is reviewed".to_owned(),
+        state if escalation.end_confirmed == Some(true) => {
+            format!("was {state} at {ends_at}, and the cluster has confirmed")
+        }
         state => format!("was {state} at {ends_at}"),
     };
     app.report(
-        &format!("Escalation {id} of {} to {role} on {scope} {what}.", name(&user)),
+        &format!("{kind} {id} of {} to {role} on {scope} {what}.", requester(&escalation)),
         &ESCALATION,
         &response.body,
     )
