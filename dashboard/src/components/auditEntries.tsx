@@ -123,6 +123,8 @@ export function Author({ entry }: { entry: AuditEntry }) {
 function sentenceOf(entry: AuditEntry, hasActor: boolean): Text | undefined {
   const after: Members = entry.new ?? {};
   if (isAboutApp(entry) && !hasActor) return "{actor} found another version of {app} in the bucket";
+  // A direct escalation has no role of Charter's, and perhaps no user, so its summary says more.
+  if (after.direct === true) return undefined;
   // The server records a setup and an accepted invitation, and neither is its own doing.
   if (entry.type === "user.registered" && (!hasActor || authorOf(entry)?.id === entry.user?.id))
     return "{user} got an active account";

@@ -114,3 +114,35 @@ test("today lists break-glass and grants that end, and leads to what settles the
   await expect(ada.section("Open")).toContainText(/Kofi Kuffour.*Active/);
   await ada.inspect("requests-past");
 });
+
+test("a direct escalation is marked, and stays open until its cluster confirms the end", async ({ site, ada }) => {
+  const key = "kubernetes.cluster.manage";
+  await site.api("PUT", "/catalog/kubernetes", {
+    permissions: [{ key, object_types: ["cluster"] }],
+    object_types: [{ name: "cluster", read: key, create: key, manage: key }],
+  });
+  await site.api("POST", "/objects", { type: "cluster", name: "prod", external_id: "prod" });
+  const report = {
+    id: "6f1c2a9e-3b7d-4c58-9a10-5d2e8f4b7c31",
+    scope: "cluster:prod",
+    cluster_user: "omar",
+    role: "edit",
+    reason: "Payments fail.",
+    began_at: new Date().toISOString(),
+    expires_at: new Date(Date.now() + 3_600_000).toISOString(),
+  };
+  await site.api("POST", "/direct-escalations", report);
+
+  await ada.follow(/^Look: omar/);
+  await ada.sees("omar (no account) took edit on prod directly in the cluster");
+  for (const action of ["End now", "Close the review"]) {
+    await ada.press(action);
+    await ada.type("Reason", "Not on call.");
+    await ada.confirm(action);
+  }
+  await expect(ada.main).toContainText("Access may last until its original end");
+  await ada.go("Requests");
+  await expect(ada.section("Open")).toContainText(/Direct, without Charter.*The cluster has not confirmed/);
+  await site.api("POST", "/direct-escalations", { ...report, ended_at: new Date().toISOString() });
+  await expect(ada.section("Ended")).toContainText("omar (no account)");
+});

@@ -5,18 +5,18 @@ import { get } from "../../api/requests";
 import type { Escalation, Schema } from "../../api/types";
 import { conditions } from "../../components/eligibilities";
 import { type ExportColumns, ListExport } from "../../components/ListExport";
-import { subjectName, userName } from "../../components/names";
+import { subjectName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { scopeOf } from "./words";
+import { requesterName, scopeOf } from "./words";
 
 const authors = (notes: Schema<"EscalationNote">[]) =>
   notes.flatMap(({ by }) => (by ? (by.username ?? by.id) : [])).join(" ");
 
 const REQUEST_COLUMNS: ExportColumns<Escalation> = {
   username: (it) => it.user.username,
-  name: (it) => userName(it.user),
+  name: requesterName,
   role: (it) => it.role,
   scope: scopeOf,
   scope_id: (it) => it.scope,
@@ -30,6 +30,7 @@ const REQUEST_COLUMNS: ExportColumns<Escalation> = {
   reason: (it) => it.reason,
   ticket: (it) => it.ticket,
   id: (it) => it.id,
+  direct: (it) => String(!!it.direct),
 };
 
 const ELIGIBILITY_COLUMNS: ExportColumns<Schema<"Eligibility">> = {

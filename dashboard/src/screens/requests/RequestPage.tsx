@@ -14,7 +14,7 @@ import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { Approval } from "./Approval";
 import { Ask } from "./Requests";
-import { awaitsDecision, headline, isOpen, rulesText, stateName, target } from "./words";
+import { awaitsDecision, confirmationText, headline, isOpen, rulesText, stateName, target } from "./words";
 
 type Action = "activate" | "revoke" | "review";
 
@@ -55,8 +55,9 @@ function Times({ escalation: it }: { escalation: Escalation }) {
   const now = useNow();
   const isPast = useMoment() !== undefined;
   const isWaiting = it.state === "pending" || it.state === "approved";
+  const asked: [string, string, string] = [t("Asked"), it.requested_at, it.activated_at ? "" : "span-ask"];
   const steps: [string, string | number, string][] = [
-    [t("Asked"), it.requested_at, it.activated_at ? "" : "span-ask"],
+    ...(it.direct ? [] : [asked]),
     ...(it.activated_at ? [[t("Began"), it.activated_at, ""] as [string, string, string]] : []),
     ...(isOpen(it) && !isPast
       ? [[t("Now"), now, isWaiting ? "span-now span-ask" : "span-now"] as [string, number, string]]
@@ -150,15 +151,17 @@ export function RequestPage() {
           <Section title={stateName(it.state)}>
             <Facts
               facts={[
-                [t("Rules"), rulesText(it.rules)],
+                [t("Rules"), it.direct ? t("Direct, without Charter") : rulesText(it.rules)],
+                [t("Reported by the cluster"), it.direct && fullTime(it.requested_at)],
                 [t("Ticket"), it.ticket],
                 [t("Approved by"), notes(it.approvals)],
                 [t("Refused by"), notes(it.denials)],
                 [t("Ended by"), notes([it.early_end])],
+                [t("End in the cluster"), confirmationText(it)],
                 [t("Review"), it.needs_review ? t("Break-glass, needs a review") : notes([it.review])],
                 [
                   t("History"),
-                  it.activated_at && caller.can("core.audit.read") && (
+                  it.activated_at && !it.direct && caller.can("core.audit.read") && (
                     <Link
                       to={address("/history", {
                         actor: it.user.id,

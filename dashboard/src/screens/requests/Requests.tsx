@@ -8,7 +8,6 @@ import { Change } from "../../changes/Change";
 import { Field, TextField } from "../../components/form";
 import { useNow } from "../../components/hooks";
 import { Heading, PagedTable, Section, Table, Tabs } from "../../components/layout";
-import { userName } from "../../components/names";
 import { Loaded } from "../../components/states";
 import { duration, fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
@@ -19,6 +18,7 @@ import {
   awaitsDecision,
   isOpen,
   MinutesField,
+  requesterName,
   rulesText,
   stateName,
   target,
@@ -130,7 +130,7 @@ function useColumns() {
       head: t("Request"),
       cell: (it: Escalation) => (
         <Link to={`/requests/${it.id}`}>
-          {userName(it.user)}: {target(it)}
+          {requesterName(it)}: {target(it)}
         </Link>
       ),
     },
@@ -139,6 +139,8 @@ function useColumns() {
       cell: (it: Escalation) => (
         <>
           {stateName(it.state)}
+          {it.direct && <small>{t("Direct, without Charter")}</small>}
+          {it.end_confirmed === false && <small>{t("The cluster has not confirmed the end")}</small>}
           {it.needs_review && <small>{t("Break-glass, needs a review")}</small>}
         </>
       ),
@@ -202,7 +204,7 @@ export function Requests() {
         <PagedTable
           label={t("Ended")}
           query={all}
-          keep={(it) => !isOpen(it) && !it.needs_review}
+          keep={(it) => !isOpen(it) && !it.needs_review && !open.data?.some(({ id }) => id === it.id)}
           rowKey={(it) => it.id}
           empty={t("No request has ended yet.")}
           columns={columns}

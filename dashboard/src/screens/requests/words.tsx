@@ -36,7 +36,7 @@ export function awaitsDecision(it: Escalation, caller: string): boolean {
   );
 }
 
-/** The escalations that have not ended or still need a review, of those that the caller may see. */
+/** The escalations that have not ended, or still need a review or a confirmation, of those that the caller may see. */
 export function useOpenEscalations() {
   const as_of = useMoment();
   return useAll((cursor) => get("/escalations", { query: { state: "open", cursor, limit: 500, as_of } }));
@@ -51,12 +51,25 @@ export function target(it: Escalation | Schema<"Eligibility">): string {
   return it.scope === "global" ? t("{role} platform-wide", { role }) : t("{role} on {scope}", { role, scope });
 }
 
+export function requesterName(it: Escalation): string {
+  const name = it.direct?.cluster_user;
+  return typeof name === "string" ? t("{name} (no account)", { name }) : userName(it.user);
+}
+
+export function confirmationText({ end_confirmed }: Escalation): string | undefined {
+  if (typeof end_confirmed !== "boolean") return undefined;
+  return end_confirmed
+    ? t("The cluster has confirmed the end.")
+    : t("Not confirmed. Access may last until its original end, or until the binding is deleted in the cluster.");
+}
+
 export function headline(escalation: Escalation): string {
   const values = {
-    user: userName(escalation.user),
+    user: requesterName(escalation),
     target: target(escalation),
     duration: duration(escalation.seconds),
   };
+  if (escalation.direct) return t("{user} took {target} directly in the cluster", values);
   if (escalation.rules.break_glass) return t("{user} took {target} by break-glass", values);
   if (escalation.state === "active") return t("{user} has {target}", values);
   return isOpen(escalation)
