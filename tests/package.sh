@@ -66,7 +66,7 @@ for file in bin/charter lib/systemd/system/charter.service share/bash-completion
 done
 # Small systems configure dpkg to leave documentation out.
 dpkg-deb --contents "$work"/charter_*-1_*.deb >"$work/contents"
-for file in share/man/man1/charter-grant-allow.1.gz share/doc/charter/LICENSE; do
+for file in share/man/man1/charter-grant-allow.1.gz share/doc/charter/{LICENSE,sbom.cdx.json}; do
   grep -q "usr/$file" "$work/contents"
   test -s "$work/archive/$file"
 done
@@ -80,6 +80,7 @@ pip=(python3 -m pip --python "$work/venv/bin/python" --quiet --disable-pip-versi
 "${pip[@]}" install --no-index "$wheel"
 [ "$("$work/venv/bin/charter" --version)" = "$("$1" --version)" ]
 "$work/venv/bin/charter" test --quiet tests/decisions/precedence.yaml
+grep -q pkg:cargo/charter-cli@ "$work"/venv/lib/*/site-packages/*.dist-info/sboms/sbom.cdx.json
 "${pip[@]}" uninstall --yes charter-server
 [ ! -e "$work/venv/bin/charter" ]
 
@@ -143,6 +144,12 @@ package --install "$work"/charter-kubernetes_*.deb
 [[ $("$root/usr/bin/charter-kubernetes" manifests <(echo '{cluster: a, cluster_roles: [view]}')) == *RoleBinding* ]]
 [[ $("$root/usr/bin/kubectl-escalate" --version) == kubectl-escalate* ]]
 package --purge charter-kubernetes
+
+echo "each bill of materials has the crates of its own programs"
+bill_of() { dpkg-deb --fsys-tarfile "$work/$1"_*-1_*.deb | tar -xO "./usr/share/doc/$1/sbom.cdx.json"; }
+[[ $(bill_of charter) == *pkg:cargo/charter-minetest@* && $(bill_of charter) != *pkg:cargo/wasmtime@* ]]
+[[ $(bill_of charter-agent) == *pkg:cargo/wasmtime@* ]]
+[[ $(bill_of charter-kubernetes) == *pkg:cargo/kube@* ]]
 
 echo "an upgrade keeps the configuration and the data"
 package --install "$work"/charter_*-2_*.deb

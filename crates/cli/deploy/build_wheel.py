@@ -5,20 +5,17 @@ import hashlib
 import platform
 import re
 import stat
-import subprocess
 import sys
 import tempfile
 import zipfile
 from pathlib import Path
 
+from bill_of_materials import FILE_NAME, bill_of_materials
+from checkout import CHECKOUT, output_of
+
 NAME = "charter_server"
-CHECKOUT = Path(__file__).resolve().parents[3]
 # Those that Charter links and that every manylinux system has, besides the loader.
 SYSTEM_LIBRARIES = {"libc.so.6", "libdl.so.2", "libgcc_s.so.1", "libm.so.6", "libpthread.so.0", "librt.so.1"}
-
-
-def output_of(*command: str | Path) -> str:
-    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
 def platform_tag(binary: Path) -> str:
@@ -56,6 +53,7 @@ def main(binary: Path, folder: Path) -> None:
     files = {
         program: without_symbols(binary),
         f"{info}/licenses/LICENSE": (CHECKOUT / "LICENSE").read_bytes(),
+        f"{info}/sboms/{FILE_NAME}": bill_of_materials("charter-server", {"charter"}).encode(),
         f"{info}/METADATA": metadata.encode(),
         f"{info}/WHEEL": f"Wheel-Version: 1.0\nGenerator: charter\nRoot-Is-Purelib: false\nTag: {tag}\n".encode(),
     }
