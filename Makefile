@@ -71,9 +71,12 @@ DASHBOARD := npm --prefix dashboard run --silent
 # runs the cases of all SDKs, for the drivers that follow
 SDK_CASES := python3 sdks/cases/run.py
 CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
+# The selection decides the features, and so what the bills of materials have to list.
+BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
+  $(addprefix --package ,$(shell cat crates/cli/deploy/shipped-crates.txt))
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
-  example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
+  images package-charts charts lint-packaging example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
   lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust \
   go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
@@ -123,13 +126,21 @@ example: need-cargo need-cc need-postgres ## start examples/documents, with a th
 	  env -u DATABASE_URL examples/documents/run.sh --port $(PORT)
 
 package: need-cargo need-cc ## build Debian packages, archives and a wheel of the program, in target/packages
-	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-minetest --package charter-agent \
-	  --package charter-kubernetes --package charter-acl-agent --package charter-actors
+	$(SETUP) python
+	$(BUILD_SHIPPED)
 	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
 	crates/modules/agent/deploy/package.sh $(BUILT)/dist/charter target/packages
 	crates/escalation/kubernetes/deploy/package.sh $(BUILT)/dist/charter target/packages
-	$(SETUP) python
 	python3 crates/cli/deploy/build_wheel.py $(BUILT)/dist/charter target/packages
+
+images: need-cargo need-cc ## build the images of the server and the connector, in target/images; needs no engine
+	$(SETUP) python
+	$(BUILD_SHIPPED) $(addprefix --bin ,charter charter-module-acl charter-module-minetest charter-kubernetes)
+	python3 crates/cli/deploy/build_images.py $(BUILT)/dist target/images
+
+package-charts: ## pack the Helm charts, in target/packages
+	$(SETUP) helm
+	helm package --destination target/packages crates/cli/deploy/chart crates/escalation/kubernetes/deploy/chart
 
 package-sdks: ## build the packages of the SDKs, in target/packages
 	$(SETUP) python node sdk-typescript
@@ -202,6 +213,10 @@ sdk-rust:
 
 packages:
 	tests/package.sh $(BUILT)/debug/charter
+	tests/maintainer-scripts.sh
+
+charts: ## install the charts and run the images, on the programs that are built; TESTS="-k sqlite" selects some
+	tests/charts/run.sh $(BUILT)/debug $(TESTS)
 
 compat: setup test-programs ## run the programs of earlier releases against this server
 	tests/compat/run.sh
@@ -281,6 +296,13 @@ lint-python:
 	ruff check --quiet --no-cache docs/examples
 	python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy \
 	  --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" docs/examples
+
+lint-packaging: SOURCES := crates/cli/deploy tests/charts
+lint-packaging:
+	ruff format --quiet --no-cache --diff $(SOURCES)
+	ruff check --quiet --no-cache $(SOURCES)
+	python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy-packaging \
+	  --python-executable python-for-charts $(SOURCES)
 
 # Advisories change without a commit and need the network, so they are not checked here: `cargo deny check advisories`.
 lint-dependencies:

@@ -54,6 +54,7 @@ lint() {
   step lint-api node-tools
   step lint-shell shellcheck
   step lint-python componentize api-clients
+  step lint-packaging componentize chart-tests
   step lint-sdk-python componentize sdk-python
   step lint-sdk-typescript sdk-typescript
   step lint-sdk-go go sdk-go-drivers
@@ -88,6 +89,9 @@ if [ ! -e "$run/short/sdks" ]; then
   step sdk-go python go sdk-go-drivers postgres
 fi
 step packages packaging python
+if [ ! -e "$run/short/charts" ]; then
+  TESTS='' step charts chart-tests helm image-tools kubernetes promtool postgres nats mount network-namespaces
+fi
 finish_job
 
 echo

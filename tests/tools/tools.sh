@@ -265,6 +265,21 @@ install_packaging() {
   expose usr/bin/dpkg-shlibdeps
 }
 
+# Independent readers of the images, and a builder for the last stages of the Dockerfile
+tool image-tools 'use Debian'
+works_image-tools() { umoci --version && skopeo --version && buildah --version; }
+install_image-tools() {
+  from_debian umoci skopeo buildah
+  expose usr/bin/{umoci,skopeo,buildah}
+}
+
+tool chart-tests 'install Python with pip' tests/tools/charts.txt
+works_chart-tests() { python-for-charts -c 'import cyclonedx, pytest, yaml'; }
+install_chart-tests() {
+  from_pypi --requirement "$checkout/tests/tools/charts.txt"
+  expose_python_as python-for-charts
+}
+
 # The rest is not installed: the machine has it or not.
 
 tool root 'run the tests as root'

@@ -1,0 +1,89 @@
+"""The server's chart on a real API server, with the values of the manual, and its pods from the image."""
+
+import os
+import signal
+
+import pytest
+
+from cluster import Cluster
+from installation import PASSWORD, Installation
+from kubelet import Node
+from support import SERVER_CHART, CommandFailed, eventually, only, render, values_in_manual
+
+MODULE = "/usr/libexec/charter/charter-module-minetest"
+
+
+def test_namespaces_of_these_tests_refuse_an_unrestricted_pod(cluster: Cluster) -> None:
+    cluster.create_restricted_namespace("unrestricted")
+    eventually(lambda: cluster.get("unrestricted", "serviceaccount", "default"))
+    with pytest.raises(CommandFailed, match='violates PodSecurity "restricted'):
+        cluster.kubectl("run", "plain", "--image=none", "--namespace=unrestricted")
+
+
+def test_server_on_sqlite_drains_and_keeps_its_data_through_maintenance(node: Node) -> None:
+    installation = Installation(node, "sqlite")
+    installation.create_certificate()
+    values = values_in_manual("one-server.yaml")
+    assert "setup code" in installation.helm("install", values)
+    [server] = installation.start(1)
+    assert installation.accepts_code_of(server)
+    assert installation.answers_checks(server)
+    backup = node.folder / "copy.backup"
+    backup.write_text(server.exec(f"cat {installation.charter(server, 'backup -o name')}") + "\n")
+    installation.charter(server, f"backup verify {backup}")
+
+    server.send(signal.SIGTERM)
+    eventually(lambda: not server.passes("readinessProbe"))
+    assert server.passes("livenessProbe")
+    installation.helm("upgrade", values | {"maintenance": True})
+    assert server.exit_code() == 0
+
+    idle = server.successor()
+    idle.exec("charter recover-admin --username grace --password-stdin", stdin=PASSWORD)
+    idle.kill()
+    installation.helm("upgrade", values)
+    server = idle.successor()
+    assert installation.answers_checks(server)
+    assert installation.charter(server, "check grace core.user.read") == "yes"
+
+    node.cluster.helm("uninstall", "charter", "--namespace=sqlite")
+    claim = node.cluster.get("sqlite", "pvc", "data-charter-0")
+    assert claim["metadata"].keys().isdisjoint({"ownerReferences", "deletionTimestamp"})
+
+
+def test_replicas_on_postgresql_and_nats_answer_through_an_upgrade(node: Node) -> None:
+    installation = Installation(node, "replicas")
+    for secret, variable in {"database": "DATABASE", "owner": "MIGRATION", "nats": "NATS"}.items():
+        node.cluster.create_secret("replicas", f"charter-{secret}", {"url": os.environ[f"CHARTER_{variable}_URL"]})
+    values = values_in_manual("several-servers.yaml")
+    values["settings"] |= {"no_modules": False, "shutdown_delay": 0}
+    values["agents"] = {"enabled": True}
+    values["gateways"] = {"routes": {"routes": [{"request": "GET /", "allow": "anyone"}]}}
+    values["networkPolicy"] = {"egress": [{"ports": [{"port": 5432}, {"port": 4222}]}]}
+    installation.helm_with_migration("install", values)
+    first, second = installation.start(2)
+    assert "CHARTER_MIGRATION_URL" not in first.variables
+    assert installation.accepts_code_of(second) or installation.accepts_code_of(first)
+    assert installation.answers_checks(first) and installation.answers_checks(second)
+
+    # The second server passes this on to the first.
+    installation.charter(first, f"module install {MODULE}")
+    eventually(lambda: installation.charter(second, "module call minetest GET servers"))
+
+    installation.charter(first, "user create prometheus --kind service")
+    installation.charter(first, "grant allow prometheus -p core.projection.read")
+    scraper = {"Authorization": f"Bearer {installation.charter(first, 'token create scrape --for prometheus')}"}
+    monitor = only("ServiceMonitor", render(SERVER_CHART, values | values_in_manual("monitoring.yaml")))["spec"]
+    labels = node.cluster.get("replicas", "service", "charter-servers")["metadata"]["labels"]
+    assert monitor["selector"]["matchLabels"].items() <= labels.items()
+    eventually(lambda: b"\ncharter_publish_lag_events 0" in first.request(monitor["endpoints"][0], scraper).read())
+
+    values["settings"]["session_idle"] = 60
+    installation.helm_with_migration("upgrade", values)
+    second.stop()
+    assert installation.answers_checks(first)
+    assert node.cluster.get("replicas", "pod", first.name)["metadata"]["uid"] == first.uid
+    second = second.successor()
+    first.stop()
+    assert installation.answers_checks(second)
+    assert installation.answers_checks(first.successor())
