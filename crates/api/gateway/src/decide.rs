@@ -1,15 +1,17 @@
 //! Decides about a request. It fails closed: whatever goes wrong, the result is a refusal.
 
 use crate::{
+    access_log::{self, Findings},
+    authorization::{Authorization, ProviderTokens},
     identify::{Proof, identify},
     permission::is_allowed,
-    request::{Allowed, Answer, OriginalRequest, Outcome, USER, USER_ID},
-    routes::{Access, Application, Routes},
+    request::{Allowed, Answer, KEEP_AUTHORIZATION, OriginalRequest, Outcome, USER, USER_ID},
+    routes::{Access, Application, Challenge, Match, Routes},
     sign_in,
 };
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{HeaderMap, StatusCode, header};
 use charter_control::Freshness;
-use charter_events::{Offset, UserId};
+use charter_events::UserId;
 use charter_http_core::{app::App, cookies, problem::Problem};
 use charter_policy::{Caller, Policy};
 use std::sync::Arc;
@@ -33,63 +35,105 @@ impl Gateway {
 
     /// Answers about a request, or about one that could not be read.
     pub(crate) async fn answer(&self, request: Result<OriginalRequest, Problem>) -> Answer {
-        let mut version = self.app.control.policy().version();
-        let deciding = async { self.decide(&request?, &mut version).await };
+        let mut findings = Findings { version: self.app.control.policy().version(), route: None, user: None };
+        let deciding = async { self.decide(request.as_ref().map_err(Problem::clone)?, &mut findings).await };
         let result = tokio::time::timeout(self.app.config.request_timeout, deciding)
             .await
             .unwrap_or_else(|_| Err(Problem::overloaded("timeout", "the decision took too long")));
-        let code = result.as_ref().map_or_else(Problem::code, Outcome::code);
-        metrics::counter!("charter_gateway_requests_total", "result" => code).increment(1);
-        tracing::debug!(result = code, version = version.get(), "a gateway was answered");
-        Answer { version, result }
+        let answer = Answer { version: findings.version, result };
+        metrics::counter!("charter_gateway_requests_total", "result" => answer.code()).increment(1);
+        access_log::write(request.as_ref().ok(), &findings, &answer);
+        answer
     }
 
-    async fn decide(&self, request: &OriginalRequest, version: &mut Offset) -> Result<Outcome, Problem> {
-        refuse_reserved_headers(&request.headers)?;
-        let application = request.host.as_deref().and_then(|host| self.routes.application(host));
+    async fn decide(&self, request: &OriginalRequest, findings: &mut Findings) -> Result<Outcome, Problem> {
+        let application = self.application(request);
         if let Some(application) = application.filter(|_| sign_in::is_callback(request)) {
+            refuse_reserved_headers(&request.headers)?;
             return sign_in::finish(&self.app, application, request).await.map(Outcome::Redirect);
         }
-        let found = self.routes.find(&request.method, request.host.as_deref(), &request.target);
-        let access = found.map_err(|refusal| refused("request_refused", refusal.to_string()))?.access;
-        let cookies = cookies::without_session(&request.headers);
-        if access == Access::Public {
-            return Ok(Outcome::Allowed(Allowed {
-                username: String::new(),
-                user_id: String::new(),
-                cookies,
-            }));
-        }
-        let proof = match (self.authenticate(request, application).await, application) {
-            (Err(problem), Some(application))
-                if problem.status() == StatusCode::UNAUTHORIZED && sign_in::opens_page(request) =>
-            {
-                return sign_in::begin(&self.app, application, request).map(Outcome::Redirect);
+        let route = match self.route(request) {
+            Ok(route) => route,
+            Err(problem) => {
+                findings.user = self.sender(request).await;
+                return Err(problem);
             }
-            (proof, _) => proof?,
+        };
+        findings.route = Some(route.number);
+        let authorization = self.authorization(request, route.challenge);
+        let anonymous = Allowed {
+            username: String::new(),
+            user_id: String::new(),
+            cookies: cookies::without_session(&request.headers),
+            authorization: authorization.for_application(),
+        };
+        if route.access == Access::Public {
+            return Ok(Outcome::Allowed(anonymous));
+        }
+        let proof = match self.authenticate(request, &authorization).await {
+            Err(problem) if problem.status() == StatusCode::UNAUTHORIZED => {
+                let can_sign_in = sign_in::opens_page(request) && !authorization.is_for_charter();
+                return match application.filter(|_| can_sign_in) {
+                    Some(application) => {
+                        sign_in::begin(&self.app, application, request).map(Outcome::Redirect)
+                    }
+                    None => Err(with_challenge(problem, route.challenge)),
+                };
+            }
+            proof => proof?,
         };
         if matches!(self.app.control.freshness(), Freshness::TooStale { .. }) {
             return Err(Problem::unavailable());
         }
         let policy = self.app.control.policy();
-        *version = policy.version();
+        findings.version = policy.version();
         let (caller, user) = self.active_user(&policy, proof).ok_or_else(Problem::identity_unknown)?;
-        if !is_allowed(&self.app.control, &policy, &caller, &access) {
+        findings.user = Some(user);
+        if !is_allowed(&self.app.control, &policy, &caller, &route.access) {
             // An object that does not exist gets the same answer.
             return Err(refused("forbidden", "you are not allowed to do this"));
         }
         let profile = self.app.control.accounts().profile(user).await.ok_or_else(Problem::unavailable)?;
         let username = profile.username.to_string();
-        Ok(Outcome::Allowed(Allowed { username, user_id: user.to_string(), cookies }))
+        Ok(Outcome::Allowed(Allowed { username, user_id: user.to_string(), ..anonymous }))
+    }
+
+    fn application(&self, request: &OriginalRequest) -> Option<&Application> {
+        self.routes.application(request.host.as_deref()?)
+    }
+
+    fn route(&self, request: &OriginalRequest) -> Result<Match<'_>, Problem> {
+        refuse_reserved_headers(&request.headers)?;
+        let host = request.host.as_deref();
+        let found = match request.announced_method() {
+            Some(announced) => self.routes.find_preflight(announced, host, &request.target),
+            None => self.routes.find(&request.method, host, &request.target),
+        };
+        found.map_err(|refusal| refused("request_refused", refusal.to_string()))
+    }
+
+    fn authorization(&self, request: &OriginalRequest, challenge: Challenge) -> Authorization {
+        let provider = self.app.oidc.as_ref().and_then(|oidc| {
+            let audience = self.routes.provider_audience()?;
+            Some(ProviderTokens { issuer: oidc.relying_party.issuer().as_str(), audience })
+        });
+        Authorization::of(&request.headers, provider, challenge)
+    }
+
+    /// Returns who sent a request that is refused for everyone. It is for the log alone, so a failure changes nothing.
+    async fn sender(&self, request: &OriginalRequest) -> Option<UserId> {
+        let authorization = self.authorization(request, Challenge::default());
+        let proof = self.authenticate(request, &authorization).await.ok()?;
+        self.active_user(&self.app.control.policy(), proof).map(|(_, user)| user)
     }
 
     /// A refused credential counts against the address of the client, as it does in the API.
     async fn authenticate(
         &self,
         request: &OriginalRequest,
-        application: Option<&Application>,
+        authorization: &Authorization,
     ) -> Result<Proof, Problem> {
-        match identify(&self.app, &self.routes, application, request).await {
+        match identify(&self.app, &self.routes, self.application(request), request, authorization).await {
             Err(problem) if problem.code() == Problem::invalid_token().code() => {
                 Err(self.app.rate_limiters.check_address(request.client_ip).err().unwrap_or(problem))
             }
@@ -109,13 +153,29 @@ impl Gateway {
     }
 }
 
+/// Basic replaces Bearer, because nginx passes on only one challenge.
+fn with_challenge(problem: Problem, challenge: Challenge) -> Problem {
+    match challenge {
+        Challenge::Bearer => problem,
+        Challenge::Basic => {
+            Problem::new(problem.status(), problem.code(), "send a valid API token as the password")
+                .with_header(
+                    header::WWW_AUTHENTICATE,
+                    "Basic realm=\"Charter: the password is an API token\"",
+                )
+        }
+    }
+}
+
 fn refused(code: &'static str, detail: impl Into<String>) -> Problem {
     Problem::new(StatusCode::FORBIDDEN, code, detail)
 }
 
 /// Gateways replace the user's headers, but not all do so in every case. CGI reads `_` in a name as `-`.
 fn refuse_reserved_headers(headers: &HeaderMap) -> Result<(), Problem> {
-    let is_reserved = |name: &str| name == USER || name == USER_ID || OVERRIDES.contains(&name);
+    let is_reserved = |name: &str| {
+        name == USER || name == USER_ID || name == KEEP_AUTHORIZATION || OVERRIDES.contains(&name)
+    };
     match headers.keys().find(|name| is_reserved(&name.as_str().replace(['_', '.'], "-"))) {
         Some(name) => Err(refused("request_refused", format!("a client must not send the header `{name}`"))),
         None => Ok(()),

@@ -2,19 +2,23 @@
 
 use crate::{
     decide::Gateway,
-    request::{OriginalRequest, Outcome, USER, USER_ID},
+    request::{Allowed, KEEP_AUTHORIZATION, OriginalRequest, Outcome, USER, USER_ID},
 };
 use axum::{
     Extension,
     extract::State,
-    http::{HeaderMap, HeaderValue, StatusCode, header},
+    http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header},
     response::{IntoResponse, Response},
 };
 use charter_http_core::{
-    config::HttpConfig, problem::Problem, request_context::single_header, response::POLICY_VERSION,
+    body::BODY_BYTES_MAX, config::HttpConfig, problem::Problem, request_context::single_header,
+    response::POLICY_VERSION,
 };
 use charter_http_server::{Peer, client_ip};
 use std::sync::Arc;
+
+/// The body of a refusal, for nginx.
+const PROBLEM: HeaderName = HeaderName::from_static("charter-problem");
 
 pub(crate) async fn check(
     State(gateway): State<Arc<Gateway>>,
@@ -23,11 +27,7 @@ pub(crate) async fn check(
 ) -> Response {
     let answer = gateway.answer(original_request(&gateway.app.config, peer, headers)).await;
     let mut response = match answer.result {
-        Ok(Outcome::Allowed(allowed)) => {
-            // Every header is always there, so that the gateway overwrites what the client sent.
-            let user = [(USER, allowed.username), (USER_ID, allowed.user_id)];
-            (user, [(header::COOKIE, allowed.cookies)]).into_response()
-        }
+        Ok(Outcome::Allowed(allowed)) => allow(allowed),
         Ok(Outcome::Redirect(redirect)) => redirect.into_response(),
         Err(problem) => problem.into_response(),
     };
@@ -36,17 +36,36 @@ pub(crate) async fn check(
     response
 }
 
-/// nginx takes no redirect for an answer. It gets 401 with the same headers, and its configuration redirects.
+fn allow(allowed: Allowed) -> Response {
+    // These are always there, so that the gateway overwrites what the client sent.
+    let user = [(USER, allowed.username), (USER_ID, allowed.user_id)];
+    let cookies = [(header::COOKIE, allowed.cookies)];
+    let keep = [(KEEP_AUTHORIZATION, if allowed.authorization.is_some() { "yes" } else { "no" })];
+
+    let authorization = allowed.authorization.map(|value| [(header::AUTHORIZATION, value)]);
+    (user, cookies, keep, authorization, ()).into_response()
+}
+
+/// nginx takes neither a redirect nor a body from an answer. It gets them as headers of a refusal, and its
+/// configuration makes the response of those.
 pub(crate) async fn check_for_nginx(
     gateway: State<Arc<Gateway>>,
     peer: Extension<Peer>,
     headers: HeaderMap,
 ) -> Response {
-    let mut response = check(gateway, peer, headers).await;
-    if response.status().is_redirection() {
-        *response.status_mut() = StatusCode::UNAUTHORIZED;
+    let (mut head, body) = check(gateway, peer, headers).await.into_parts();
+    if head.status.is_redirection() {
+        head.status = StatusCode::UNAUTHORIZED;
     }
-    response
+    let Ok(body) = axum::body::to_bytes(body, BODY_BYTES_MAX).await else {
+        return Problem::internal().into_response();
+    };
+    if !body.is_empty()
+        && let Ok(problem) = HeaderValue::from_bytes(&body)
+    {
+        head.headers.insert(PROBLEM, problem);
+    }
+    Response::from_parts(head, body.into())
 }
 
 fn original_request(config: &HttpConfig, peer: Peer, headers: HeaderMap) -> Result<OriginalRequest, Problem> {

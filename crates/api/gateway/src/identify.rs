@@ -1,10 +1,11 @@
 //! Finds out who sent a request: by an API token, a session, a token of the identity provider, or a cookie.
 
 use crate::{
+    authorization::Authorization,
     request::OriginalRequest,
     routes::{Application, Routes},
 };
-use axum::http::{HeaderValue, header};
+use axum::http::header;
 use charter_control::{ClientKey, SESSION_PREFIX};
 use charter_events::Identity;
 use charter_http_core::{
@@ -25,18 +26,30 @@ pub(crate) enum Proof {
     Identity(Identity),
 }
 
-/// Verifies the credential of a request. With a header `Authorization` cookies are ignored.
+/// Verifies the credential of a request. With an `Authorization` that is meant for Charter, cookies are ignored.
 pub(crate) async fn identify(
     app: &App,
     routes: &Routes,
     application: Option<&Application>,
     request: &OriginalRequest,
+    authorization: &Authorization,
 ) -> Result<Proof, Problem> {
-    let secret = match (single_header(&request.headers, "authorization")?, application) {
-        (Some(value), _) => bearer_secret(value)?,
-        (None, Some(application)) => return by_application_cookie(app, application, request).await,
-        (None, None) if routes.accepts_shared_cookie() => shared_cookie(app, request)?,
-        (None, None) => return Err(Problem::unauthenticated()),
+    single_header(&request.headers, "authorization")?;
+    let secret = match authorization {
+        Authorization::Bearer(secret) => secret.expose(),
+        Authorization::Basic(secret) => {
+            // A browser remembers Basic and sends it like a cookie. Programs send neither of these headers.
+            if request.headers.contains_key(header::ORIGIN) || request.headers.contains_key(SEC_FETCH_SITE) {
+                refuse_other_sites(request)?;
+            }
+            secret.expose()
+        }
+        Authorization::Unusable => return Err(Problem::unauthenticated()),
+        Authorization::Absent | Authorization::Application(_) => match application {
+            Some(application) => return by_application_cookie(app, application, request).await,
+            None if routes.accepts_shared_cookie() => shared_cookie(app, request)?,
+            None => return Err(Problem::unauthenticated()),
+        },
     };
     let _place = app.concurrency.admit_lookup(ClientKey::address(request.client_ip))?;
     // Charter's own secrets have no dot.
@@ -52,13 +65,6 @@ pub(crate) async fn identify(
     let authenticated = app.control.accounts().authenticate(secret).await?;
     app.rate_limiters.check_caller(&authenticated, true)?;
     Ok(Proof::Caller(authenticated.caller))
-}
-
-fn bearer_secret(value: &HeaderValue) -> Result<&str, Problem> {
-    match value.to_str().ok().and_then(|text| text.split_once(' ')) {
-        Some((scheme, secret)) if scheme.eq_ignore_ascii_case("bearer") => Ok(secret.trim()),
-        _ => Err(Problem::unauthenticated()),
-    }
 }
 
 async fn by_application_cookie(

@@ -4,7 +4,9 @@
 //!
 //! Both protocols become an [`OriginalRequest`](request::OriginalRequest), and one function decides about it.
 
+mod access_log;
 mod api;
+mod authorization;
 mod decide;
 mod envoy;
 mod forward_auth;
@@ -12,6 +14,7 @@ mod identify;
 mod permission;
 mod request;
 mod routes;
+mod secret_shape;
 mod sign_in;
 
 pub use routes::{Access, InvalidRoutes, Match, ROUTES_BYTES_MAX, Refusal, Routes};

@@ -12,6 +12,8 @@ use std::net::IpAddr;
 pub(crate) const USER: HeaderName = HeaderName::from_static("charter-user");
 /// Their id, which stays when they are renamed.
 pub(crate) const USER_ID: HeaderName = HeaderName::from_static("charter-user-id");
+/// `yes` if `Authorization` is the application's own. Not every version of Caddy removes a header that an answer lacks.
+pub(crate) const KEEP_AUTHORIZATION: HeaderName = HeaderName::from_static("charter-keep-authorization");
 
 /// The request that a client sent to the gateway.
 pub(crate) struct OriginalRequest {
@@ -23,11 +25,30 @@ pub(crate) struct OriginalRequest {
     pub(crate) client_ip: Option<IpAddr>,
 }
 
+impl OriginalRequest {
+    /// Returns the method that a browser's CORS preflight announces, if this is one.
+    pub(crate) fn announced_method(&self) -> Option<&str> {
+        let announced = self.headers.get(header::ACCESS_CONTROL_REQUEST_METHOD)?.to_str().ok()?;
+        (self.method == "OPTIONS" && self.headers.contains_key(header::ORIGIN)).then_some(announced)
+    }
+}
+
 /// What the gateway is to do.
 pub(crate) struct Answer {
     /// The version of the policy that decided.
     pub(crate) version: Offset,
     pub(crate) result: Result<Outcome, Problem>,
+}
+
+impl Answer {
+    /// Returns its label in the metric and in the log.
+    pub(crate) fn code(&self) -> &'static str {
+        match &self.result {
+            Ok(Outcome::Allowed(_)) => "allowed",
+            Ok(Outcome::Redirect(_)) => "redirected",
+            Err(problem) => problem.code(),
+        }
+    }
 }
 
 /// What becomes of a request that is not refused.
@@ -36,16 +57,6 @@ pub(crate) enum Outcome {
     Allowed(Allowed),
     /// The application does not get it, and the browser continues elsewhere.
     Redirect(Redirect),
-}
-
-impl Outcome {
-    /// Returns its label in the metric.
-    pub(crate) const fn code(&self) -> &'static str {
-        match self {
-            Self::Allowed(_) => "allowed",
-            Self::Redirect(_) => "redirected",
-        }
-    }
 }
 
 /// Sends a browser to the sign-in, or back to the page that it asked for.
@@ -73,4 +84,6 @@ pub(crate) struct Allowed {
     pub(crate) user_id: String,
     /// The cookies without Charter's, with which the application could act as the user.
     pub(crate) cookies: HeaderValue,
+    /// The header `Authorization`, if it is the application's own.
+    pub(crate) authorization: Option<HeaderValue>,
 }

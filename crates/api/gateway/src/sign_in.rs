@@ -11,7 +11,7 @@ use crate::{
     request::{OriginalRequest, Redirect},
     routes::{Application, CALLBACK_PATH, Routes},
 };
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::http::{HeaderValue, StatusCode};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use charter_control::{AuthError, ClientKey, SecretText};
 use charter_http_core::{
@@ -80,7 +80,7 @@ pub(crate) fn opens_page(request: &OriginalRequest) -> bool {
     let is_navigation = headers
         .get("sec-fetch-mode")
         .map_or_else(|| accepts(headers, "text/html"), |mode| mode == "navigate");
-    request.method == "GET" && is_navigation && !headers.contains_key(header::AUTHORIZATION)
+    request.method == "GET" && is_navigation
 }
 
 /// Sends a browser to the sign-in.

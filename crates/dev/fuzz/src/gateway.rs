@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 const HOST: Option<&str> = Some("app.example.org");
 const GUARDED_FOLDER: &str = "routes:
   - {request: '* /users/**', allow: signed-in}
-  - {request: '* /**', allow: anyone}";
+  - {request: '* /**', allow: anyone, rest_may_have: [encoded-slash, semicolon]}";
 
 static GUARDED: LazyLock<Routes> = LazyLock::new(|| Routes::parse(GUARDED_FOLDER).expect("they are valid"));
 

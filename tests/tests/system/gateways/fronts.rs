@@ -1,6 +1,6 @@
 //! The gateways, each with the configuration of the manual, in front of an application that returns its headers.
 
-use axum::{Json, Router, http::HeaderMap};
+use axum::{Json, Router, extract::WebSocketUpgrade, http::HeaderMap, routing::get};
 use charter_test_services::{Tool, free_port, path_with_tools};
 use charter_tests::{Background, documented_file, eventually, python};
 use serde_json::{Value, json};
@@ -31,7 +31,7 @@ pub(super) enum Front {
 #[derive(Debug)]
 pub(super) struct Reply {
     pub(super) status: u16,
-    /// The headers that the application got.
+    /// The headers that the application got, or the body of a refusal.
     pub(super) to_application: Value,
     /// The headers that the client got, by their names in lower case.
     pub(super) to_client: Value,
@@ -40,7 +40,13 @@ pub(super) struct Reply {
 async fn application() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    let router = Router::new().fallback(async |headers: HeaderMap| {
+    let echo = get(async |upgrade: WebSocketUpgrade| {
+        upgrade.on_upgrade(async |mut socket| {
+            let message = socket.recv().await.unwrap().unwrap();
+            socket.send(message).await.unwrap();
+        })
+    });
+    let router = Router::new().route("/servers/{name}/console", echo).fallback(async |headers: HeaderMap| {
         let text = |name| {
             headers
                 .get_all(name)

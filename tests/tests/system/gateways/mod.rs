@@ -1,6 +1,7 @@
 //! Real gateways in front of an application, which ask Charter.
 
 mod fronts;
+mod own_ways;
 mod sign_in;
 
 use charter_test_services::free_port;
@@ -205,7 +206,7 @@ async fn client_behind_envoy_does_not_choose_its_address() {
     let (installation, address) = with_routes(installation, "");
     let _server = Server::start(&installation).await.unwrap();
     let mut front = Front::envoy(&address);
-    let wrong = ("Authorization", "Bearer wrong");
+    let wrong = ("Authorization", "Bearer cht_wrong");
     let mut is_limited = false;
     for number in 1..=100 {
         let claimed = format!("198.51.100.{number}");
@@ -248,6 +249,9 @@ async fn token_of_the_provider_counts_for_its_audience_and_a_linked_account() {
     assert_eq!(ask(&address, &for_another).await, 401);
     let forged = format!("{}.{}", right.rsplit_once('.').unwrap().0, for_another.rsplit_once('.').unwrap().1);
     assert_eq!(ask(&address, &forged).await, 401);
+    assert!(!own_ways::is_passed_on(&address, &format!("Bearer {right}")).await);
+    assert!(!own_ways::is_passed_on(&address, &own_ways::basic("robot", &right)).await);
+    assert!(own_ways::is_passed_on(&address, &format!("Bearer {for_another}")).await);
 
     charter(&installation, &admin, &["user", "suspend", "alice"]);
     assert_eq!(ask(&address, &right).await, 403);

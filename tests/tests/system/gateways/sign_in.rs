@@ -42,7 +42,9 @@ async fn callback(user: &Caller, redirect: &Reply) -> String {
 /// Takes a browser through a gateway to the sign-in and back. Returns the cookie that it gets.
 pub(super) async fn browser_signs_in(front: &mut Front, user: &Caller) -> String {
     let page = format!("GET {PAGE}");
-    for headers in [&[][..], &[("Sec-Fetch-Mode", "cors")], &[NAVIGATE, ("Authorization", "Bearer wrong")]] {
+    for headers in
+        [&[][..], &[("Sec-Fetch-Mode", "cors")], &[NAVIGATE, ("Authorization", "Bearer cht_wrong")]]
+    {
         let reply = front.exchange(&page, headers).await;
         assert_eq!((reply.status, &reply.to_client["location"]), (401, &Value::Null), "{headers:?}");
     }

@@ -95,12 +95,12 @@ async fn response(answer: Answer) -> CheckResponse {
 }
 
 fn allow(allowed: Allowed, version: HeaderValueOption) -> CheckResponse {
-    let cookies = String::from_utf8_lossy(allowed.cookies.as_bytes()).into_owned();
+    let text = |value: HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
     let values = [
         (USER, allowed.username),
         (USER_ID, allowed.user_id),
-        (header::COOKIE, cookies),
-        (header::AUTHORIZATION, String::new()),
+        (header::COOKIE, text(allowed.cookies)),
+        (header::AUTHORIZATION, allowed.authorization.map(text).unwrap_or_default()),
     ];
     let mut ok = OkHttpResponse { headers: vec![version], headers_to_remove: Vec::new() };
     for (name, value) in values {

@@ -5,11 +5,13 @@ mod member;
 mod method;
 mod path;
 mod route;
+mod separators;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use application::{Application, CALLBACK_PATH};
 pub use route::Access;
+pub(crate) use route::Challenge;
 
 use charter_http_core::public_url::PublicUrl;
 use charter_policy::Policy;
@@ -17,6 +19,7 @@ use member::Member;
 use method::is_method;
 use path::{Fit, PathPattern};
 use route::{Route, WrittenRoute, is_host};
+use separators::AmbiguousPath;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -86,6 +89,8 @@ pub struct Match<'a> {
     pub request: &'a str,
     /// What the request needs.
     pub access: Access,
+    pub(crate) challenge: Challenge,
+    preflight: bool,
 }
 
 /// Why a request is refused for every user.
@@ -181,7 +186,11 @@ impl Routes {
     /// # Errors
     /// [`Refusal`].
     pub fn find(&self, method: &str, host: Option<&str>, target: &str) -> Result<Match<'_>, Refusal> {
-        if !is_method(method) {
+        self.find_for_any(&[method], host, target)
+    }
+
+    fn find_for_any(&self, methods: &[&str], host: Option<&str>, target: &str) -> Result<Match<'_>, Refusal> {
+        if !methods.iter().all(|method| is_method(method)) {
             return Err(Refusal::Method);
         }
         let host = host.and_then(host_name);
@@ -192,9 +201,10 @@ impl Routes {
         if path::overrides_method(target) {
             return Err(Refusal::MethodInQuery);
         }
+        let applies = |route: &Route| methods.iter().any(|method| route.is_for(method, host.as_deref()));
         let mut with_suffix: Vec<&Route> = Vec::new();
         for (route, number) in self.routes.iter().zip(1..) {
-            match route.is_for(method, host.as_deref()).then(|| route.path.fit(&path)) {
+            match applies(route).then(|| route.path.fit(&path)) {
                 None | Some(Fit::No) => {}
                 Some(Fit::WithSuffix) => with_suffix.push(route),
                 // Some applications ignore the case, so a later route must not decide.
@@ -204,11 +214,28 @@ impl Routes {
                     if with_suffix.iter().any(|earlier| is_passed(earlier, route, &path, &access)) {
                         return Err(Refusal::Path("differs from a route only by a suffix, such as `.json`"));
                     }
-                    return Ok(Match { number, request: &route.request, access });
+                    let earlier = self.routes.iter().take(number - 1);
+                    check_separators(route, earlier.filter(|it| applies(it)), &path)?;
+                    let Route { challenge, preflight, .. } = *route;
+                    return Ok(Match { number, request: &route.request, access, challenge, preflight });
                 }
             }
         }
         Err(Refusal::NoRoute)
+    }
+
+    /// Finds the route of a browser's preflight: an `OPTIONS` that announces a request with another method.
+    pub(crate) fn find_preflight(
+        &self,
+        announced: &str,
+        host: Option<&str>,
+        target: &str,
+    ) -> Result<Match<'_>, Refusal> {
+        // Any client can send the headers of a preflight, so they must not take it past a route for `OPTIONS`.
+        match self.find_for_any(&["OPTIONS", announced], host, target) {
+            Ok(found) if found.preflight => Ok(Match { access: Access::Public, ..found }),
+            _ => self.find("OPTIONS", host, target),
+        }
     }
 
     /// Returns the routes that name what the catalog lacks. They refuse every request.
@@ -266,6 +293,26 @@ fn reachable(route: Route, earlier: &[Route]) -> Result<Route, String> {
 fn is_passed(earlier: &Route, found: &Route, path: &[String], access: &Access) -> bool {
     let needed = earlier.access_for(path);
     needed != Access::Public && needed != *access && !found.path.names_suffixes(&earlier.path, path)
+}
+
+/// Refuses encoded slashes and semicolons, unless the route permits them and no reading passes an earlier route. Later
+/// routes don't matter: every reading keeps the segments before `**`.
+fn check_separators<'a>(
+    found: &Route,
+    earlier: impl Iterator<Item = &'a Route>,
+    path: &[String],
+) -> Result<(), Refusal> {
+    let Some(path) = AmbiguousPath::of(path) else { return Ok(()) };
+    if !found.permits(&path) {
+        return Err(Refusal::Path("has an encoded slash or a semicolon where its route permits none"));
+    }
+    let mut stricter = earlier.filter(|route| route.access != Access::Public && route.access != found.access);
+    if stricter.any(|route| route.path.could_fit(&path)) {
+        return Err(Refusal::Path(
+            "could be read as that of another route, by an encoded slash or a semicolon",
+        ));
+    }
+    Ok(())
 }
 
 /// Returns a host as gateways compare it: in lower case, without its port and without a last dot.

@@ -3,6 +3,7 @@
 //! The application behind a gateway parses the path again. A path that applications read in different ways is refused,
 //! because no decision about it would be safe.
 
+use super::separators::{AmbiguousPath, SEPARATORS};
 use percent_encoding::percent_decode_str;
 
 /// The longest path, in bytes.
@@ -38,12 +39,13 @@ fn split(path: &str) -> Result<impl Iterator<Item = &str>, &'static str> {
 fn decode(segment: &str) -> Result<String, &'static str> {
     let text = percent_decode_str(segment).decode_utf8().map_err(|_| "is not UTF-8")?;
     let is_encoded_again = percent_decode_str(&text).count() != text.len();
+    let is_dots = |piece: &str| !piece.is_empty() && piece.trim_end_matches([' ', '.']).is_empty();
     if text.is_empty() {
         Err("has two slashes in a row")
-    } else if text.trim_end_matches([' ', '.']).is_empty() {
+    } else if text.split(SEPARATORS).any(is_dots) {
         Err("has `.` or `..` as a segment")
-    } else if text.contains(['/', '\\', ';']) {
-        Err("has an encoded slash, a backslash or a semicolon")
+    } else if text.contains('\\') {
+        Err("has a backslash")
     } else if text.contains(char::is_control) {
         Err("has a control character")
     } else if is_encoded_again {
@@ -53,10 +55,29 @@ fn decode(segment: &str) -> Result<String, &'static str> {
     }
 }
 
+fn decode_literal(segment: &str) -> Result<String, &'static str> {
+    let text = decode(segment)?;
+    if text.contains(SEPARATORS) {
+        return Err(
+            "has an encoded slash or a semicolon, which only `/**` with `rest_may_have` can stand for",
+        );
+    }
+    Ok(text)
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Segment {
     Literal(String),
     Variable(String),
+}
+
+impl Segment {
+    fn could_be(&self, text: &str) -> bool {
+        match self {
+            Self::Literal(literal) => fit_of_segment(literal, text) != Fit::No,
+            Self::Variable(_) => true,
+        }
+    }
 }
 
 /// A path with variables, such as `/servers/{name}/**`.
@@ -98,7 +119,7 @@ impl PathPattern {
                          a variable as `{{name}}`, or percent-encode the text"
                     ));
                 }
-                _ => Segment::Literal(decode(part).map_err(fault)?),
+                _ => Segment::Literal(decode_literal(part).map_err(fault)?),
             };
             pattern.segments.push(segment);
         }
@@ -114,6 +135,30 @@ impl PathPattern {
         if !self.allows_length(path.len()) {
             return Fit::No;
         }
+        self.fit_of_beginning(path)
+    }
+
+    /// Returns the position of the first segment that `**` stands for.
+    pub(super) fn start_of_rest(&self) -> Option<usize> {
+        self.is_prefix.then_some(self.segments.len())
+    }
+
+    /// Whether some reading of a path could fit, because of its separators. In doubt, it could.
+    pub(super) fn could_fit(&self, path: &AmbiguousPath<'_>) -> bool {
+        if self.fit_of_beginning(path.plain) == Fit::No {
+            return false;
+        }
+        let Some(further) = self.segments.get(path.plain.len()..) else { return false };
+        let mut pieces = path.pieces().peekable();
+        // No reading drops the first piece, unless it is empty.
+        let begins_otherwise = pieces.peek().is_some_and(|first| {
+            !first.is_empty() && !further.first().is_some_and(|segment| segment.could_be(first))
+        });
+        !begins_otherwise && further.iter().all(|segment| pieces.any(|piece| segment.could_be(piece)))
+    }
+
+    /// Compares as many segments as both have.
+    fn fit_of_beginning(&self, path: &[String]) -> Fit {
         let fits = self.segments.iter().zip(path).map(|(segment, text)| match segment {
             Segment::Literal(literal) => fit_of_segment(literal, text),
             Segment::Variable(_) => Fit::Exactly,

@@ -1,6 +1,11 @@
 //! One route: which requests it is for, and what they need.
 
-use super::{member::Member, method::parse_methods, path::PathPattern};
+use super::{
+    member::Member,
+    method::parse_methods,
+    path::PathPattern,
+    separators::{AmbiguousPath, Separator},
+};
 use charter_events::{ExternalId, ObjectType, PermissionKey};
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -20,8 +25,18 @@ pub enum Access<Name = String> {
     },
 }
 
+/// How a client without a credential is asked for one.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Challenge {
+    #[default]
+    Bearer,
+    /// git and clients of WebDAV send no password until they are asked so.
+    Basic,
+}
+
 /// A piece of an external id: a text, or the number of a segment of the path.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Piece {
     Text(String),
     Segment(usize),
@@ -40,6 +55,12 @@ pub(super) struct WrittenRoute {
     permission: Member<String>,
     #[serde(default)]
     object: Member<String>,
+    #[serde(default)]
+    challenge: Member<Challenge>,
+    #[serde(default)]
+    preflight: Member<bool>,
+    #[serde(default)]
+    rest_may_have: Member<Vec<Separator>>,
 }
 
 #[derive(Deserialize)]
@@ -59,6 +80,10 @@ pub(super) struct Route {
     host: Option<String>,
     pub(super) path: PathPattern,
     pub(super) access: Access<Vec<Piece>>,
+    pub(super) challenge: Challenge,
+    /// Whether a browser's preflight for its requests needs no credential.
+    pub(super) preflight: bool,
+    rest_may_have: Vec<Separator>,
 }
 
 impl Route {
@@ -85,7 +110,27 @@ impl Route {
             return Err("`host` is a name without a port or a wildcard, such as `app.example.org`".to_owned());
         }
         let methods = parse_methods(methods.trim(), extra_methods)?;
-        Ok(Self { methods, request: written.request, host, path, access })
+        let challenge = written.challenge.value("challenge")?.unwrap_or_default();
+        let preflight = written.preflight.value("preflight")?.unwrap_or_default();
+        let rest_may_have = written.rest_may_have.value("rest_may_have")?.unwrap_or_default();
+        if !rest_may_have.is_empty() && path.start_of_rest().is_none() {
+            return Err("`rest_may_have` needs a path that ends in `/**`".to_owned());
+        }
+        Ok(Self {
+            methods,
+            request: written.request,
+            host,
+            path,
+            access,
+            challenge,
+            preflight,
+            rest_may_have,
+        })
+    }
+
+    pub(super) fn permits(&self, path: &AmbiguousPath<'_>) -> bool {
+        let is_in_rest = self.path.start_of_rest().is_some_and(|start| start <= path.plain.len());
+        is_in_rest && path.has_only(&self.rest_may_have)
     }
 
     pub(super) const fn has_host(&self) -> bool {

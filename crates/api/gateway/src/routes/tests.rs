@@ -106,6 +106,96 @@ routes:
 }
 
 #[test]
+fn separators_pass_only_in_the_rest_of_a_route_that_permits_them() {
+    let file = "
+routes:
+  - {request: GET /api, permission: game.all.edit}
+  - {request: 'GET /api/projects/{id}/secrets', permission: game.all.edit}
+  - {request: GET /api/**, allow: signed-in, rest_may_have: [encoded-slash]}
+  - {request: 'GET /files/{name}/**', allow: signed-in, rest_may_have: [semicolon]}
+";
+    let routes = Routes::parse(file).unwrap();
+    let number = |path| routes.find("GET", None, path).map(|found| found.number);
+    for path in ["/api/vhosts/%2F/permissions", "/api/projects/a%2fb/issues", "/api/a%2Fprojects/b/secrets"] {
+        assert_eq!(number(path), Ok(3), "{path}");
+    }
+    assert_eq!(number("/files/a/b;c.txt"), Ok(4));
+    for path in [
+        "/api/%2F",
+        "/api/a;b",
+        "/api/a%2F..%2F..%2Fb",
+        "/api/a%252Fb",
+        "/api/projects/a%2Fb/secrets",
+        "/api/projects/a%2FSecrets.json",
+        "/api/%2Fprojects/a/secrets",
+        "/files/a;b/c",
+        "/files/a/..;/b",
+        "/files/a/b%2Fc",
+    ] {
+        assert!(matches!(number(path), Err(Refusal::Path(_))), "{path}");
+    }
+}
+
+/// Returns how applications may read a path: with or without parameters, decoded slashes and empty segments.
+fn readings(path: &str) -> Vec<Vec<String>> {
+    let before_semicolon = |text: &str| text.split(';').next().unwrap().to_owned();
+    let without_parameters = |text: &str| text.split('/').map(before_semicolon).collect::<Vec<_>>().join("/");
+    let mut texts = vec![path.to_owned(), without_parameters(path), before_semicolon(path)];
+    for text in texts.clone() {
+        let decoded = text.replace("%2F", "/");
+        texts.extend([without_parameters(&decoded), decoded]);
+    }
+    let mut readings = Vec::new();
+    for text in texts {
+        let segments: Vec<String> = text.split_terminator('/').skip(1).map(str::to_owned).collect();
+        readings.push(segments.iter().filter(|segment| !segment.is_empty()).cloned().collect());
+        readings.push(segments);
+    }
+    readings
+}
+
+#[test]
+fn no_reading_of_permitted_separators_passes_an_earlier_route() {
+    let mut paths = vec!["/".to_owned()];
+    for _ in 0..6 {
+        let longer = |path: &String| ["", "a", "b", "/", "%2F", ";"].map(|piece| format!("{path}{piece}"));
+        paths = paths.iter().flat_map(longer).collect();
+        paths.sort_unstable();
+        paths.dedup();
+    }
+    for guarded in ["/", "/a", "/a/**", "/a/b", "/{x}/b", "/a/{x}", "/a/{x}/b/**"] {
+        let open = "{request: GET /**, allow: anyone, rest_may_have: [encoded-slash, semicolon]}";
+        let file = format!("routes: [{{request: 'GET {guarded}', allow: signed-in}}, {open}]");
+        let routes = Routes::parse(&file).unwrap();
+        let is_open = |path: &&String| routes.find("GET", None, path).is_ok_and(|found| found.number == 2);
+        assert!(paths.iter().filter(is_open).any(|path| path.contains("%2F")), "{guarded}");
+        for path in paths.iter().filter(is_open) {
+            let fits = |reading: &Vec<String>| routes.routes[0].path.fit(reading) != Fit::No;
+            assert!(!readings(path).iter().any(fits), "{path} passes {guarded}");
+        }
+    }
+}
+
+#[test]
+fn preflight_is_open_only_by_the_first_route_that_is_for_it() {
+    let file = "
+routes:
+  - {request: OPTIONS /api/files, permission: game.all.edit}
+  - {request: PUT /api/closed, allow: signed-in}
+  - {request: PUT /api/**, allow: signed-in, preflight: true}
+";
+    let routes = Routes::parse(file).unwrap();
+    let is_open = |method, path| {
+        routes.find_preflight(method, None, path).is_ok_and(|found| found.access == Access::Public)
+    };
+    assert!(is_open("PUT", "/api/a"));
+    assert!(!is_open("DELETE", "/api/a"));
+    for path in ["/api/files", "/api/Files", "/api/files.json", "/api/closed", "/api/../a"] {
+        assert!(!is_open("PUT", path), "{path}");
+    }
+}
+
+#[test]
 fn method_in_the_query_is_refused() {
     for query in ["_method=DELETE", "a=1&%5FMETHOD=PUT", "a;.method=PUT", "+_method[]=PUT", "_method%00x=PUT"]
     {
@@ -204,6 +294,10 @@ fn wrong_file_is_refused_with_its_cause() {
         ("{request: GET /a/*, allow: anyone}", "`*` is no segment"),
         ("{request: 'GET /{a}/{a}', allow: anyone}", "a variable twice"),
         ("{request: GET /a}", "set either"),
+        ("{request: GET /a, allow: anyone, rest_may_have: [semicolon]}", "ends in `/**`"),
+        ("{request: GET /**, allow: anyone, rest_may_have: [dots]}", "`encoded-slash` or `semicolon`"),
+        ("{request: GET /a%2Fb/**, allow: anyone, rest_may_have: [encoded-slash]}", "only `/**`"),
+        ("{request: GET /a, allow: anyone, challenge: }", "`challenge` is empty"),
         ("{request: GET /a, allow: anyone, permission: a.b.c}", "set either"),
         ("{request: GET /a, allow: all}", "expected `anyone` or `signed-in` at line 1"),
         ("{request: GET /a, permision: a.b.c}", "unknown field `permision`"),
