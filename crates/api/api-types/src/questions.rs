@@ -240,7 +240,7 @@ pub struct UserAccess {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, format = DateTime)]
     pub until: Option<Timestamp>,
-    /// Present with `until` if an escalation decides.
+    /// Present if only escalations decide, or with `until` if one is among the deciding grants.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub by_escalation: bool,
 }
@@ -373,6 +373,9 @@ pub struct EffectivePermission {
     /// permission.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eligibility: Option<uuid::Uuid>,
+    /// Present if only escalations decide.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub by_escalation: bool,
 }
 
 /// All permissions of the catalog, each with its state for one user on one scope.

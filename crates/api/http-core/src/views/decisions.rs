@@ -79,7 +79,16 @@ pub fn effective_permission(
         grants: entry.decision.grants.to_vec(),
         description: None,
         eligibility: None,
+        by_escalation: is_by_escalation(request, &entry.decision),
     }
+}
+
+fn is_by_escalation(request: &AuthenticatedRequest, decision: &Decision) -> bool {
+    let policy = &request.policy;
+    // Most grants have no end, which spares the search among the escalations.
+    let has_end = |id| policy.grant(id).is_some_and(|grant| grant.expires_at.is_some());
+    !decision.grants.is_empty()
+        && decision.grants.iter().all(|id| has_end(*id) && policy.is_escalation_grant(*id))
 }
 
 /// Converts one user in the answer to "who can".
@@ -106,7 +115,7 @@ pub fn allowed_user(
         scope: user.how.scope.map(|scope| scope_ref(request, scope)),
         grants: user.how.grants.to_vec(),
         until: None,
-        by_escalation: false,
+        by_escalation: is_by_escalation(request, &user.how),
     }
 }
 

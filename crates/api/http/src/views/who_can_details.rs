@@ -50,11 +50,9 @@ pub(crate) fn timed_user(
 ) -> dto::UserAccess {
     let until = end_of(request, key, scope, user);
     let is_escalation = |id: &_| request.policy.is_escalation_grant(*id);
-    dto::UserAccess {
-        until,
-        by_escalation: until.is_some() && user.how.grants.iter().any(is_escalation),
-        ..allowed_user(request, key, user, names)
-    }
+    let ends_with_escalation = until.is_some() && user.how.grants.iter().any(is_escalation);
+    let access = allowed_user(request, key, user, names);
+    dto::UserAccess { until, by_escalation: access.by_escalation || ends_with_escalation, ..access }
 }
 
 /// Returns when the deciding grants end without others that decide the same.

@@ -276,6 +276,8 @@ fn holder_in_words(row: &Value) -> Cow<'_, Value> {
         .collect();
     let wildcard = if is_true(row, "by_wildcard") { "platform-wide wildcard" } else { "administrator" };
     let how = match (row.get("because").and_then(Value::as_str), through.is_empty()) {
+        (Some("administrator"), _) if is_true(row, "by_escalation") => format!("{wildcard} by escalation"),
+        _ if is_true(row, "by_escalation") => "escalation".to_owned(),
         (Some("administrator"), true) => wildcard.to_owned(),
         (Some("administrator"), false) => format!("{wildcard} through {}", through.join(", ")),
         (_, true) => "own grant".to_owned(),
@@ -289,7 +291,13 @@ fn holder_in_words(row: &Value) -> Cow<'_, Value> {
 pub(crate) fn effective_in_words(row: &Value) -> Cow<'_, Value> {
     let text = |member: &str| row.get(member).and_then(Value::as_str);
     let from = match (text("because"), row.get("scope"), text("subject")) {
+        (Some("administrator"), ..) if is_true(row, "by_escalation") => {
+            Some("administrator by escalation".to_owned())
+        }
         (Some("administrator"), ..) => Some("administrator".to_owned()),
+        (_, Some(scope), _) if is_true(row, "by_escalation") => {
+            Some(format!("escalation at {}", scope_name(scope)))
+        }
         (_, Some(scope), Some("group")) => Some(format!("a group's grant at {}", scope_name(scope))),
         (_, Some(scope), _) if !scope.is_null() => Some(format!("own grant at {}", scope_name(scope))),
         _ => None,
