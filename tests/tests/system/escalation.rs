@@ -3,6 +3,7 @@
 
 mod alarms;
 mod alert_rules;
+mod denies;
 mod receiver;
 
 use alert_rules::{alert_names, assert_rules_pass};

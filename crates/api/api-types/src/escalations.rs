@@ -3,6 +3,7 @@
 use crate::{
     clusters::DirectEscalation,
     common::{SubjectRef, UserRef},
+    escalation_denies::EscalationDenies,
 };
 use charter_events::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -144,6 +145,10 @@ pub struct EscalationDryRun {
     pub rules: EscalationRules,
     /// Every reason for which it would be refused.
     pub unmet: Vec<String>,
+    /// The denies that it would not lift. Absent if the caller sees none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub denies: Option<EscalationDenies>,
 }
 
 /// Why a caller acts on an escalation.
@@ -252,6 +257,10 @@ pub struct Escalation {
     /// What an approval would give. Only its approvers get this, when they read one pending request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested_access: Option<RequestedAccess>,
+    /// The denying grants that it does not lift. Only its requester gets this, while it is open, and not in lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub denies: Option<EscalationDenies>,
     /// Present if the user took the role in a cluster, without Charter. It has no grant, `role` is the cluster's, and
     /// `requested_at` is when Charter heard of it.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -14,6 +14,7 @@ mod changes;
 mod clusters;
 mod common;
 mod demo;
+mod escalation_denies;
 mod escalations;
 mod filter;
 mod gateway;
@@ -62,6 +63,7 @@ pub use common::{
     UserRef, required,
 };
 pub use demo::{DemoEscalation, DemoPlan, DemoRequest, DemoStage};
+pub use escalation_denies::{EscalationDenies, EscalationDeny};
 pub use escalations::{
     Eligibility, EligibilityCreate, EligibleAccess, Escalation, EscalationApproval, EscalationCreate,
     EscalationDryRun, EscalationNote, EscalationReason, EscalationRules, RequestedAccess,

@@ -6,8 +6,10 @@ use crate::{
     request_dto::{Approval, Submission, Task, TaskResponse, TaskResult},
 };
 use axum::http::StatusCode;
-use charter_commands::{EscalationTarget, RequestEscalation};
-use charter_events::{Eligibility, EscalationId, Hash, ObjectId, PermissionKey, Scope, Timestamp, UserId};
+use charter_commands::{EscalationTarget, RequestEscalation, effective_rules};
+use charter_events::{
+    Eligibility, EscalationId, EscalationRules, Hash, ObjectId, PermissionKey, Scope, Timestamp, UserId,
+};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 use charter_policy::EscalationState;
 use hmac::{Hmac, KeyInit, Mac};
@@ -97,7 +99,7 @@ pub(crate) fn command(
     let seconds_until = |end: Timestamp| {
         u32::try_from((end.as_micros() - request.now.as_micros()).max(0) / 1_000_000).unwrap_or(u32::MAX)
     };
-    Ok(RequestEscalation {
+    let mut command = RequestEscalation {
         target: EscalationTarget::Role {
             role: eligibility.role,
             scope: Some(eligibility.scope),
@@ -106,7 +108,18 @@ pub(crate) fn command(
         seconds: until.map_or(DEFAULT_SECONDS, seconds_until),
         reason: reason.unwrap_or_default(),
         ticket,
-    })
+    };
+    if until.is_none() {
+        // A length that the user did not name is not recorded as shortened.
+        let limits = request.app.control.limits();
+        let alike = Eligibility {
+            rules: EscalationRules { break_glass, ..eligibility.rules.clone() },
+            ..eligibility.clone()
+        };
+        let (_, rules) = effective_rules(&request.policy, request.user, &alike, limits, request.now);
+        command.seconds = command.seconds.min(rules.max_seconds);
+    }
+    Ok(command)
 }
 
 pub(crate) fn task(

@@ -6,6 +6,7 @@ use crate::{
     cmd::shared::{
         args::LimitArgs,
         eligibility_layouts::{TARGET, rules_text},
+        escalation_requests::{seconds_within_ceiling, warn_about_denies},
         lists::list,
         names::user_name,
     },
@@ -211,7 +212,9 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         }
         Verb::History(args) => show_list(app, client, args).await?,
         Verb::Show(IdArg { id }) => {
-            app.out.one(&ESCALATION, &client.get(&format!("/escalations/{id}"), &[]).await?.body)?
+            let response = client.get(&format!("/escalations/{id}"), &[]).await?;
+            warn_about_denies(app, response.parse::<Escalation>()?.denies.as_ref());
+            app.out.one(&ESCALATION, &response.body)?
         }
         Verb::Approve(ApproveArgs { id, seconds }) => {
             let approval = EscalationApproval { reason: app.reason().unwrap_or_default(), seconds };
@@ -278,7 +281,7 @@ async fn show_list(app: &App, client: &Client, args: ListArgs) -> Outcome<()> {
 }
 
 async fn request(app: &App, client: &Client, target: EscalationCreate, args: RequestArgs) -> Outcome {
-    let body = EscalationCreate {
+    let mut body = EscalationCreate {
         seconds: args.seconds.unwrap_or(3_600),
         reason: app.reason().unwrap_or_default(),
         ticket: args.ticket,
@@ -296,13 +299,17 @@ async fn request(app: &App, client: &Client, target: EscalationCreate, args: Req
         }
     };
     if !args.dry_run {
+        if args.seconds.is_none() {
+            body.seconds = seconds_within_ceiling(client, &body).await.map_err(with_hint)?;
+        }
         let response = client.post("/escalations", &body).await.map_err(with_hint)?;
         warn_if_shortened(response.parse::<Escalation>()?.seconds);
         return report(app, &response).map(|()| Exit::Done);
     }
     let response = client.post_query("/escalation-dry-run", &[], &body).await.map_err(with_hint)?;
-    let EscalationDryRun { role, scope, seconds, expires_at, rules, unmet } = response.parse()?;
+    let EscalationDryRun { role, scope, seconds, expires_at, rules, unmet, denies } = response.parse()?;
     warn_if_shortened(seconds);
+    warn_about_denies(app, denies.as_ref());
     let mut lines = vec![
         format!("From now, you would have {role} on {scope} until {expires_at}."),
         format!("Rules: {}", rules_text(&rules)),
@@ -349,6 +356,7 @@ async fn confirmation(client: &Client, id: Uuid) -> ApiResponse {
 
 fn report(app: &App, response: &ApiResponse) -> Outcome<()> {
     let escalation: Escalation = response.parse()?;
+    warn_about_denies(app, escalation.denies.as_ref());
     let Escalation { id, role, scope, state, ends_at, rules, approvals, review, .. } = &escalation;
     let kind = if escalation.direct.is_some() { "Direct escalation" } else { "Escalation" };
     let what = match state.as_str() {

@@ -4,6 +4,7 @@ pub(crate) mod args;
 pub(crate) mod documents;
 pub(crate) mod eligibility_layouts;
 pub(crate) mod eligible_access;
+pub(crate) mod escalation_requests;
 pub(crate) mod links;
 pub(crate) mod lists;
 pub(crate) mod names;

@@ -1,6 +1,6 @@
 //! The routes that request escalations, and act on them.
 
-use super::{requested_access, views::escalations};
+use super::{denies, requested_access, views::escalations};
 use charter_api_types as dto;
 use charter_commands::{
     ActOnEscalation, Context, EscalationAction, EscalationTarget, RequestEscalation, may_report_on,
@@ -116,6 +116,7 @@ pub(crate) async fn dry_run(
         expires_at: plan.expires_at,
         rules: rules(policy, &plan.request.rules),
         unmet: plan.unmet.into_iter().map(|refusal| refusal.detail).collect(),
+        denies: denies::of_request(&request, &plan.request).await,
     };
     Ok(ApiResponse::ok(policy.version(), result))
 }
@@ -259,5 +260,7 @@ pub(super) fn path_escalation(request: &AuthenticatedRequest) -> Result<Escalati
 }
 
 async fn view(request: &AuthenticatedRequest, id: EscalationId) -> Result<dto::Escalation, Problem> {
-    escalations(request, request.policy.escalation(id).as_slice()).await.pop().ok_or_else(Problem::not_found)
+    let escalation = request.policy.escalation(id).ok_or_else(Problem::not_found)?;
+    let shown = escalations(request, &[escalation]).await.pop().ok_or_else(Problem::not_found)?;
+    Ok(dto::Escalation { denies: denies::of_escalation(request, escalation).await, ..shown })
 }

@@ -1,6 +1,7 @@
 //! The part of eligibilities and escalations in the API.
 
 mod clusters;
+mod denies;
 mod eligibilities;
 mod escalations;
 mod metrics;

@@ -37,7 +37,11 @@ pub(crate) async fn of(
 }
 
 /// Returns the policy with the grant that an approval would issue.
-fn with_grant(policy: &Policy, wanted: &EscalationRequest, now: Timestamp) -> Result<Policy, String> {
+pub(super) fn with_grant(
+    policy: &Policy,
+    wanted: &EscalationRequest,
+    now: Timestamp,
+) -> Result<Policy, String> {
     let grant = GrantIssued {
         grant: GrantId::new(Uuid::max()),
         subject: Subject::User(wanted.user),
