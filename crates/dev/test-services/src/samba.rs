@@ -3,6 +3,7 @@
 //! `nss_wrapper` and `uid_wrapper` let it switch between accounts that this machine does not have.
 
 use crate::{
+    kerberos::LIBRARY_SETTINGS,
     process::{self, PORT_TRIES_MAX, Watchdog},
     tool::{Tool, installed, path_with_tools},
 };
@@ -48,6 +49,11 @@ pub struct Samba {
 impl Samba {
     /// Starts a server with an empty folder.
     pub fn start() -> anyhow::Result<Self> {
+        Self::start_with("")
+    }
+
+    /// Starts a server that has these lines among its global settings.
+    pub fn start_with(settings: &str) -> anyhow::Result<Self> {
         Tool::SAMBA.require()?;
         // smbd changes the owners of files.
         Tool::ROOT.require()?;
@@ -59,12 +65,13 @@ impl Samba {
         for name in ["private", "state", "share"] {
             fs::create_dir(base.join(name))?;
         }
-        configure(base, process::free_port()?)?;
+        fs::write(base.join("krb5.conf"), LIBRARY_SETTINGS)?;
+        configure(base, process::free_port()?, "")?;
         add_accounts(base, &password)?;
         let log = base.join("output");
         for _ in 0..PORT_TRIES_MAX {
             let port = process::free_port()?;
-            configure(base, port)?;
+            configure(base, port, settings)?;
             let mut server = process::spawn(daemon(base, "smbd").arg("--no-process-group"), &log)?;
             watchdogs[0].watch(&server);
             if process::wait_ready(&mut server, || TcpStream::connect(("127.0.0.1", port)).is_ok())? {
@@ -131,6 +138,7 @@ impl Drop for Samba {
 fn tool(base: &Path, program: &str) -> Command {
     let mut command = Command::new(program);
     command.env("PATH", path_with_tools());
+    command.env("KRB5_CONFIG", base.join("krb5.conf"));
     command.arg("--configfile").arg(base.join("smb.conf"));
     command.envs([("UID_WRAPPER", "1"), ("UID_WRAPPER_ROOT", "1"), ("LC_ALL", "C.UTF-8")]);
     command.env("NSS_WRAPPER_PASSWD", base.join("passwd")).env("NSS_WRAPPER_GROUP", base.join("group"));
@@ -151,7 +159,7 @@ fn run(command: &mut Command, input: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn configure(base: &Path, port: u16) -> std::io::Result<()> {
+fn configure(base: &Path, port: u16, further: &str) -> std::io::Result<()> {
     let at = base.display();
     let settings = format!(
         "[global]
@@ -177,6 +185,7 @@ ncalrpc dir = {at}/rpc
 log file = {at}/log
 path = {at}/share
 read only = no
+{further}
 [files]
 {STORES_DESCRIPTORS}
 [c$]

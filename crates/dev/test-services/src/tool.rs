@@ -21,6 +21,7 @@ impl Tool {
     pub const FAKETIME: Self = Self("faketime");
     pub const GO: Self = Self("go");
     pub const HELM: Self = Self("helm");
+    pub const KERBEROS: Self = Self("kerberos");
     pub const KUBERNETES: Self = Self("kubernetes");
     pub const MINETEST: Self = Self("minetest");
     pub const MOUNT: Self = Self("mount");
@@ -33,6 +34,7 @@ impl Tool {
     pub const PGBOUNCER: Self = Self("pgbouncer");
     pub const POSTGRES: Self = Self("postgres");
     pub const PROMTOOL: Self = Self("promtool");
+    pub const PUPPET: Self = Self("puppet");
     pub const ROOT: Self = Self("root");
     pub const SAMBA: Self = Self("samba");
     pub const SDDL_VECTORS: Self = Self("sddl-vectors");
