@@ -9,7 +9,7 @@ pub(crate) fn run(input: &[u8]) -> bool {
     // The program reads every line end as `\n`, and removes a byte order mark.
     let text = text.trim_start_matches('\u{feff}').replace('\r', "\n");
     assert_eq!(unescape_formula(&escape_formula(text.clone())), text);
-    let kinds = [Columns::USERS, Columns::GROUPS, Columns::GRANTS];
+    let kinds = [Columns::USERS, Columns::GROUPS, Columns::GRANTS, Columns::ACCOUNTS];
     kinds.map(|kind| check_csv(&kind, &text)).contains(&true) | check_json(&text)
 }
 
@@ -62,7 +62,7 @@ fn check_json(text: &str) -> bool {
 
 pub(crate) fn seeds() -> Seeds {
     let mut texts = seeds::literals("crates/cli/src/cmd/manage/import/file.rs")?;
-    for kind in [Columns::USERS, Columns::GROUPS, Columns::GRANTS] {
+    for kind in [Columns::USERS, Columns::GROUPS, Columns::GRANTS, Columns::ACCOUNTS] {
         let cells = vec!["\"'=a; b\""; kind.members.len()];
         texts.push(format!("sep=;\n{}\n\n{}\n", kind.members.join(";"), cells.join(";")));
     }

@@ -30,6 +30,10 @@ impl Columns {
         listed: &["group"],
     };
 
+    /// The columns of a file server's accounts. `member_of` is not among the lists, because its names have spaces.
+    pub const ACCOUNTS: Self =
+        Self { what: "accounts", members: &["name", "sid", "type", "member_of"], lists: &[], listed: &[] };
+
     /// The columns of objects.
     pub const OBJECTS: Self = Self {
         what: "objects",

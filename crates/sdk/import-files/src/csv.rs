@@ -7,6 +7,8 @@ const CELL_BYTES_MAX: usize = 64 * 1024;
 
 /// Returns the rows with their line numbers. An empty cell is null. Lines must end with `\n`.
 pub fn read_csv(kind: &Columns, text: &str) -> Result<Vec<RawLine>, InvalidFile> {
+    // Windows PowerShell's `Export-Csv` begins with this line. Its end stays, so that the lines keep their numbers.
+    let text = if text.starts_with("#TYPE ") { text.trim_start_matches(|c| c != '\n') } else { text };
     // No heading contains a separator, so the first one in the file is the one. Excel's line `sep=;` has it too.
     let first_line = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
     let separator = first_line.bytes().find(|byte| b",;\t|".contains(byte)).unwrap_or(b',');
