@@ -10,7 +10,9 @@ mod reconcile;
 pub mod remote;
 mod target;
 
-pub use language::{DECLARATIONS_MAX, FILE_BYTES_MAX, Notation, format, parse, write};
+pub use language::{
+    CATALOG_BYTES_MAX, DECLARATIONS_MAX, FILE_BYTES_MAX, Notation, format, is_catalog, parse, write,
+};
 pub use model::{
     Affects, ChildTypes, Declaration, Dialect, Effect, Ensure, Location, Permission, Right, Set,
 };

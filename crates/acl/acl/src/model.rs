@@ -188,13 +188,13 @@ pub struct Declaration {
     pub ensure: Ensure,
     /// Whether other explicit entries are removed. It is never set with [`Ensure::Absent`].
     pub purge: bool,
-    /// The permissions in the order of the file. The list is never empty.
+    /// The permissions in the order of the file. The list is empty if the file leaves them out.
     pub permissions: Vec<Permission>,
     /// The owner. `None` leaves it as it is.
     pub owner: Option<String>,
     /// The primary group on Windows. `None` leaves it as it is.
     pub group: Option<String>,
-    /// Whether the path inherits. `None` leaves it as it is, which is the default only with [`Ensure::Absent`].
+    /// Whether the path inherits. `None` leaves it as it is.
     pub inherit_parent_permissions: Option<bool>,
     /// The dialect of its file.
     pub dialect: Dialect,
@@ -202,6 +202,16 @@ pub struct Declaration {
     pub is_dialect_stated: bool,
     /// Where it begins in its file.
     pub location: Location,
+}
+
+impl Declaration {
+    /// Returns the inheritance that it has if its file states none. Removing entries, or naming only an owner, must not
+    /// open a protected path. The Puppet module does so with an owner.
+    pub(crate) fn default_inheritance(&self) -> Option<bool> {
+        let is_about_the_list =
+            self.purge || !self.permissions.is_empty() || self.dialect == Dialect::PuppetlabsAcl;
+        (self.ensure == Ensure::Present && is_about_the_list).then_some(true)
+    }
 }
 
 /// All declarations that are applied together.

@@ -1,7 +1,7 @@
-//! The language of access control lists, in both notations: formatting and writing keep what a file states.
+//! Access control lists, in both notations and in catalogs: formatting and writing keep what a file states.
 
 use crate::seeds::{self, Seeds};
-use charter_acl::{Declaration, Error, Location, Notation, format, parse, write};
+use charter_acl::{Declaration, Error, Location, Notation, format, is_catalog, parse, write};
 
 const FILES: [&str; 2] = ["a.pp", "a.yaml"];
 
@@ -33,6 +33,10 @@ fn check(file: &str, text: &str) -> bool {
 /// An error names a line of the file, and has nothing that a terminal would act on.
 fn check_error(text: &str, error: &Error) {
     assert!(!error.to_string().contains(char::is_control), "{error:?}");
+    if is_catalog(text) {
+        // Its errors name lines of its manifests.
+        return;
+    }
     let line_after_the_last = text.split(['\n', '\r']).count() + 1;
     let is_in_file = |location: &Location| (1..=line_after_the_last).contains(&location.line);
     assert!(matches!(error, Error::Invalid { location, .. } if is_in_file(location)), "{error:?}");
@@ -57,5 +61,7 @@ pub(crate) fn seeds() -> Seeds {
     texts.extend(seeds::code_blocks("docs/acl/acl.md", "yaml")?);
     texts.extend(seeds::literals("crates/acl/acl/tests/acl/canonical_form.rs")?);
     texts.extend(seeds::literals("crates/acl/acl/tests/acl/refusals.rs")?);
+    texts.extend(seeds::literals("crates/acl/acl/tests/acl/from_puppet.rs")?);
+    texts.push(seeds::text("crates/acl/acl/tests/acl/catalog.json")?);
     Ok(seeds::as_bytes(texts))
 }

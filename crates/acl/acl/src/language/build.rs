@@ -1,6 +1,9 @@
 //! Builds declarations from the syntax tree: names, defaults, limits, and what contradicts itself.
 
-use super::tree::{Document, Fault, Node, Position, Resource, Value, quoted};
+use super::{
+    puppet_forms::is_metaparameter,
+    tree::{Document, Fault, Node, Position, Resource, Value, quoted},
+};
 use crate::model::{Affects, ChildTypes, Declaration, Dialect, Effect, Ensure, Permission, Right};
 
 /// The most permissions of one declaration.
@@ -72,10 +75,10 @@ impl Builder<'_> {
         if let (Some(purge), Ensure::Absent, true) = (purge, ensure, purges) {
             return Err(Fault::new(purge.at, "`purge` with `absent` would leave no permission at all"));
         }
-        let permissions = permissions.ok_or_else(|| missing(resource.at, "permissions"))?;
-        let items = list(permissions, "permissions", PERMISSIONS_MAX)?;
+        let items = permissions.map(|node| list(node, "permissions", PERMISSIONS_MAX)).transpose()?;
+        let items = items.unwrap_or_default();
         let inherits = self.optional_word(inherits, "value of `inherit_parent_permissions`", &BOOLEANS)?;
-        Ok(Declaration {
+        let declaration = Declaration {
             target: target.map_or(Ok(title.clone()), |node| text(node, "`target`", PATH_CHARS_MAX))?,
             title,
             ensure,
@@ -83,10 +86,17 @@ impl Builder<'_> {
             permissions: items.iter().map(|item| self.permission(item, ensure)).collect::<Result<_, _>>()?,
             owner: owner.map(|node| text(node, "`owner`", NAME_CHARS_MAX)).transpose()?,
             group: group.map(|node| text(node, "`group`", NAME_CHARS_MAX)).transpose()?,
-            inherit_parent_permissions: inherits.or((ensure == Ensure::Present).then_some(true)),
+            inherit_parent_permissions: inherits,
             dialect: self.dialect,
             is_dialect_stated: self.is_dialect_stated,
             location: resource.at.in_file(self.file),
+        };
+        if permissions.is_none() {
+            check_without_permissions(&declaration, resource.at)?;
+        }
+        Ok(Declaration {
+            inherit_parent_permissions: inherits.or(declaration.default_inheritance()),
+            ..declaration
         })
     }
 
@@ -189,6 +199,9 @@ impl Builder<'_> {
         let indexes: Vec<_> = names.into_iter().zip(0..).collect();
         let mut values = [None; N];
         for (name, value) in members {
+            if self.dialect == Dialect::Arm16 && is_metaparameter(name) {
+                return Err(self.of_other_dialect(name, Dialect::PuppetlabsAcl));
+            }
             let slot = values.get_mut::<usize>(self.word(name, kind, &indexes)?);
             if let Some(first) = slot.and_then(|slot| slot.replace(value)) {
                 return Err(Fault::new(
@@ -198,6 +211,16 @@ impl Builder<'_> {
             }
         }
         Ok(values)
+    }
+
+    fn of_other_dialect(&self, word: &Node, dialect: Dialect) -> Fault {
+        let cause = format!(
+            "`{}` belongs to the dialect `{dialect}`, and this file is `{}`. \
+             A first line `# dialect: {dialect}` changes that (in YAML without `#`)",
+            word.as_text().unwrap_or_default(),
+            self.dialect
+        );
+        Fault::new(word.at, cause)
     }
 
     fn optional_word<T: Clone>(
@@ -220,12 +243,7 @@ impl Builder<'_> {
         };
         if let Some((_, value)) = words.iter().find(|(word, _)| *word == given) {
             let Some(dialect) = other_dialect(&given) else { return Ok(value.clone()) };
-            let cause = format!(
-                "`{given}` belongs to the dialect `{dialect}`, and this file is `{}`. \
-                 A first line `# dialect: {dialect}` changes that (in YAML without `#`)",
-                self.dialect
-            );
-            return Err(Fault::new(node.at, cause));
+            return Err(self.of_other_dialect(node, dialect));
         }
         let known: Vec<_> =
             words.iter().map(|(word, _)| *word).filter(|word| other_dialect(word).is_none()).collect();
@@ -236,6 +254,27 @@ impl Builder<'_> {
         };
         Err(Fault::new(node.at, format!("unknown {kind} {}: {advice}", quoted(&given))))
     }
+}
+
+/// Such a declaration has to state something else, and must not ask for an empty list.
+fn check_without_permissions(declaration: &Declaration, at: Position) -> Result<(), Fault> {
+    let Declaration { ensure, purge, owner, group, inherit_parent_permissions: inherits, .. } = declaration;
+    let states_something = *purge || owner.is_some() || group.is_some() || inherits.is_some();
+    if *ensure == Ensure::Absent || !states_something {
+        return Err(missing(at, "permissions"));
+    }
+    if *purge && *inherits == Some(false) {
+        return Err(Fault::new(
+            at,
+            "`purge` without `permissions` and without inheritance would leave no permission at all",
+        ));
+    }
+    if *purge && declaration.dialect == Dialect::PuppetlabsAcl {
+        let cause = "without `permissions` the Puppet module purges nothing: remove `purge`, or use the dialect \
+                     `arm16` to keep only what is inherited";
+        return Err(Fault::new(at, cause));
+    }
+    Ok(())
 }
 
 fn missing(at: Position, name: &str) -> Fault {

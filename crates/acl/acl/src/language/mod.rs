@@ -1,11 +1,16 @@
-//! The two notations of declarations. Each is read into one syntax tree, from which the model is built.
+//! The two notations of declarations, and Puppet's catalogs. Each is read into one syntax tree, from which the
+//! model is built.
 
 mod build;
+mod catalog;
 mod comments;
 mod print;
 mod puppet;
+mod puppet_forms;
 mod tree;
 mod yaml;
+
+pub use catalog::is_catalog;
 
 use crate::{
     model::{Declaration, Dialect, Location, Set},
@@ -16,6 +21,8 @@ use tree::{Document, Fault, Position};
 
 /// The largest file, in bytes.
 pub const FILE_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// The largest catalog of Puppet, which also holds all other resources of its node.
+pub const CATALOG_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// The most declarations of a set.
 pub const DECLARATIONS_MAX: usize = 10_000;
 /// The longest name of a set.
@@ -42,17 +49,28 @@ impl Notation {
     }
 }
 
-/// Reads the declarations of a file. Its name decides the notation, and appears in errors.
+/// Reads the declarations of a file. Its name appears in errors, and decides the notation unless it is a catalog.
 pub fn parse(file: &str, text: &str) -> Result<Vec<Declaration>, Error> {
+    if is_catalog(text) {
+        return catalog::declarations(file, text);
+    }
     let document = read(file, text)?;
     build::declarations(file, &document).map_err(|fault| fault.in_file(file))
 }
 
 /// Returns the canonical form of a file. It states the same, and keeps the order and the comments.
+///
+/// A file from which that would take something that Puppet needs is returned as it is.
 pub fn format(file: &str, text: &str) -> Result<String, Error> {
+    if is_catalog(text) {
+        return parse(file, text).map(|_| text.to_owned());
+    }
     let document = read(file, text)?;
     let dialect = build::dialect(&document).map_err(|fault| fault.in_file(file))?;
     let declarations = build::declarations(file, &document).map_err(|fault| fault.in_file(file))?;
+    if document.has_puppet_only_parts {
+        return Ok(text.to_owned());
+    }
     Ok(print::file(Notation::of_file(file), dialect, &declarations, &comments::attach(&document)))
 }
 
@@ -78,12 +96,15 @@ fn read(file: &str, text: &str) -> Result<Document, Error> {
         Notation::Puppet => puppet::read(&text),
         Notation::Yaml => yaml::read(&text),
     };
-    let document = document.map_err(|fault| fault.in_file(file))?;
+    let mut document = document.map_err(|fault| fault.in_file(file))?;
     if let Some(comment) = document.comments.iter().find(|comment| comment.text.lines().any(is_about_dialect))
     {
         let cause = "this comment nearly states a dialect: write a first line `# dialect: NAME` \
                      (in YAML without `#`), or reword it";
         return Err(Fault::new(Position { line: comment.line, ..start }, cause).in_file(file));
+    }
+    if build::dialect(&document).map_err(|fault| fault.in_file(file))? == Some(Dialect::PuppetlabsAcl) {
+        puppet_forms::reduce(&mut document).map_err(|fault| fault.in_file(file))?;
     }
     Ok(document)
 }

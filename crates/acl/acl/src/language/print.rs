@@ -50,12 +50,13 @@ impl Printer<'_> {
         let title = self.text(&declaration.title);
         let parameters = self.parameters(declaration).into_iter();
         let parameters: Vec<_> = parameters.map(|(name, value)| self.member(name, &value)).collect();
+        let has_permissions = !declaration.permissions.is_empty();
         let (indent, bullet, comma) = match self.notation {
             Notation::Puppet => {
                 self.comments("", index, None);
                 self.lines.push(format!("acl {{ {title}:"));
                 self.lines.extend(parameters.iter().map(|member| format!("  {member},")));
-                self.lines.push("  permissions => [".to_owned());
+                self.lines.extend(has_permissions.then(|| "  permissions => [".to_owned()));
                 ("    ", "", ",")
             }
             Notation::Yaml => {
@@ -63,7 +64,7 @@ impl Printer<'_> {
                 let is_long = title.len() > PLAIN_KEY_BYTES_MAX;
                 self.lines.push(if is_long { format!("  ? {title}\n  :") } else { format!("  {title}:") });
                 self.lines.extend(parameters.iter().map(|member| format!("    {member}")));
-                self.lines.push("    permissions:".to_owned());
+                self.lines.extend(has_permissions.then(|| "    permissions:".to_owned()));
                 ("      ", "- ", "")
             }
         };
@@ -78,7 +79,8 @@ impl Printer<'_> {
             self.lines.push(text);
         }
         if self.notation == Notation::Puppet {
-            self.lines.extend(["  ],".to_owned(), "}".to_owned()]);
+            self.lines.extend(has_permissions.then(|| "  ],".to_owned()));
+            self.lines.push("}".to_owned());
         }
     }
 
@@ -97,7 +99,10 @@ impl Printer<'_> {
         }
         members.extend(declaration.owner.iter().map(|owner| ("owner", self.text(owner))));
         members.extend(declaration.group.iter().map(|group| ("group", self.text(group))));
-        let is_stated = |inherits: &bool| !inherits || declaration.ensure == Ensure::Absent;
+        let says_nothing_else =
+            declaration.permissions.is_empty() && members.iter().all(|(name, _)| *name == "target");
+        let is_stated =
+            |inherits: &bool| says_nothing_else || Some(*inherits) != declaration.default_inheritance();
         let inherits = declaration.inherit_parent_permissions.filter(is_stated);
         members.extend(inherits.map(|inherits| ("inherit_parent_permissions", inherits.to_string())));
         members

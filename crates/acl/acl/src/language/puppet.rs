@@ -1,12 +1,22 @@
 //! Reads `acl { 'title': … }`: the resource declarations of Puppet's language, with literal values only.
 
-use super::tree::{Comment, DEPTH_LEVELS_MAX, Document, Fault, Node, Position, Resource, Value, quoted};
+use super::{
+    puppet_forms::is_metaparameter,
+    tree::{Comment, DEPTH_LEVELS_MAX, Document, Fault, Node, Position, Resource, Value, quoted},
+};
+
+const CATALOG_HINT: &str = "For a whole manifest, give the catalog that `puppet catalog compile` makes of it";
 
 pub(super) fn read(text: &str) -> Result<Document, Fault> {
     let start = Position { line: 1, column: 1 };
     let mut reader = Reader { rest: text, at: start, token_end: start, document: Document::default() };
     while reader.peek()?.is_some() {
         reader.resources()?;
+        while reader.accept("->")? || reader.accept("~>")? {
+            reader.document.has_puppet_only_parts = true;
+            reader.peek()?;
+            reader.resources()?;
+        }
     }
     Ok(reader.document)
 }
@@ -89,7 +99,7 @@ impl<'a> Reader<'a> {
         let word = self.rest.split(|c| !is_in_word(c)).next().unwrap_or_default();
         let found = match self.rest.chars().next() {
             None => "the end of the file".to_owned(),
-            Some('$') => "a variable: only literal values can be used".to_owned(),
+            Some('$') => format!("a variable: only literal values can be used. {CATALOG_HINT}"),
             Some(quote @ ('‘' | '’' | '“' | '”' | '„')) => {
                 format!("the typographic quote {quote}: use '")
             }
@@ -107,8 +117,10 @@ impl<'a> Reader<'a> {
             "acl" => {}
             "" => return Err(self.unexpected("`acl {`")),
             other => {
-                let cause =
-                    format!("expected `acl {{`, found {}: only `acl` resources can be read", quoted(other));
+                let cause = format!(
+                    "expected `acl {{`, found {}: only `acl` resources can be read. {CATALOG_HINT}",
+                    quoted(other)
+                );
                 return Err(Fault::new(at, cause));
             }
         }
@@ -157,7 +169,47 @@ impl<'a> Reader<'a> {
     fn member(&mut self, depth: usize) -> Result<(Node, Node), Fault> {
         let name = self.value(depth)?;
         self.expect("=>", "after the name")?;
+        if depth == 0 && is_metaparameter(&name) {
+            self.skip_references(depth)?;
+            let skipped = Node { at: name.at, last_line: self.at.line, value: Value::List(Vec::new()) };
+            return Ok((name, skipped));
+        }
         Ok((name, self.value(depth)?))
+    }
+
+    /// Skips one value such as `[File["${root}/a"], Web::Site[$name]]`. It is parsed, so that it can't swallow the next
+    /// parameter if a comma is missing.
+    fn skip_references(&mut self, depth: usize) -> Result<(), Fault> {
+        let next = self.peek()?;
+        if depth > DEPTH_LEVELS_MAX {
+            return Err(Fault::too_deep(self.at));
+        }
+        if let Some(quote @ ('\'' | '"')) = next {
+            self.skip_text(quote)?;
+        } else if self.advance_while(|c| is_in_word(c) || matches!(c, '$' | ':')).is_empty()
+            && next != Some('[')
+        {
+            return Err(self.unexpected("a value"));
+        }
+        self.token_end = self.at;
+        while self.accept("[")? {
+            self.items(&[']'], |reader| reader.skip_references(depth + 1))?;
+            self.expect("]", "at the end of the list")?;
+        }
+        Ok(())
+    }
+
+    fn skip_text(&mut self, quote: char) -> Result<(), Fault> {
+        let mut characters = self.rest.char_indices().skip(1).take_while(|(_, c)| *c != '\n');
+        while let Some((position, character)) = characters.next() {
+            if character == '\\' {
+                characters.next();
+            } else if character == quote {
+                self.advance(position + 1);
+                return Ok(());
+            }
+        }
+        Err(Fault::new(self.at, "this text does not end on its line"))
     }
 
     fn value(&mut self, depth: usize) -> Result<Node, Fault> {
@@ -210,7 +262,9 @@ impl<'a> Reader<'a> {
                 (Some('$'), Some(name))
                     if quote == '"' && (name.is_alphanumeric() || "{_:".contains(name)) =>
                 {
-                    return Err(Fault::new(self.at, "variables can't be used: write `$` in single quotes"));
+                    let cause =
+                        format!("variables can't be used: write `$` in single quotes. {CATALOG_HINT}");
+                    return Err(Fault::new(self.at, cause));
                 }
                 (Some(literal @ ('\\' | '$')), _) => (literal, 1),
                 (Some('\n') | None, _) => {

@@ -37,14 +37,23 @@ impl Fault {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Node {
     pub(super) at: Position,
     pub(super) last_line: usize,
     pub(super) value: Value,
 }
 
-#[derive(Debug)]
+impl Node {
+    pub(super) fn as_text(&self) -> Option<&str> {
+        match &self.value {
+            Value::Text(text) => Some(text),
+            Value::List(_) | Value::Map(_) => None,
+        }
+    }
+}
+
+#[derive(Debug, Clone)]
 pub(super) enum Value {
     /// A word or a quoted text.
     Text(String),
@@ -74,6 +83,8 @@ pub(super) struct Document {
     pub(super) dialect: Option<Node>,
     pub(super) resources: Vec<Resource>,
     pub(super) comments: Vec<Comment>,
+    /// Whether it says something to Puppet that the canonical form would lose.
+    pub(super) has_puppet_only_parts: bool,
 }
 
 /// Quotes a user's text for a message: short, and without characters that a terminal would act on.

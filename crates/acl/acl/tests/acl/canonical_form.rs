@@ -104,3 +104,21 @@ acl { 'c:/a':
 fn the_default_dialect_stays_if_it_is_stated() {
     assert_formats("a.pp", "#dialect:arm16\n", "# dialect: arm16\n");
 }
+
+#[test]
+fn declarations_without_permissions_keep_their_meaning() {
+    for (text, inherits) in [
+        ("acl { a: purge => true }", Some(true)),
+        ("acl { a: owner => b }", None),
+        ("acl { a: owner => b, inherit_parent_permissions => true }", Some(true)),
+        ("# dialect: puppetlabs-acl\nacl { a: owner => b }", Some(true)),
+        ("# dialect: puppetlabs-acl\nacl { a: target => b, inherit_parent_permissions => true }", Some(true)),
+    ] {
+        let declarations = stated("a.pp", text);
+        assert_eq!(declarations[0].inherit_parent_permissions, inherits, "{text}");
+        for file in ["a.pp", "a.yaml"] {
+            let written = charter_acl::write(charter_acl::Notation::of_file(file), &declarations);
+            assert_eq!(stated(file, &written), declarations);
+        }
+    }
+}

@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that can't go on should stop at once")]
 
 mod canonical_form;
+mod from_puppet;
 mod proposal;
 mod random;
 mod reconciling;

@@ -50,6 +50,8 @@ fn wrong_declarations_are_refused() {
     for (text, cause) in [
         ("^acl { 'a': }", "`permissions` is missing"),
         ("acl { 'a': permissions => [^{identity => a}] }", "`rights` is missing"),
+        ("^acl { 'a': ensure => absent, owner => b }", "`permissions` is missing"),
+        ("^acl { 'a': purge => true, inherit_parent_permissions => false }", "no permission at all"),
         ("acl { ^'': ONE }", "the title is empty"),
         ("acl { ^['a', 'b']: ONE }", "one text in quotes"),
         ("acl { 'a': ^onwer => b, ONE }", "did you mean `owner`?"),

@@ -6,7 +6,7 @@ use crate::{
     cmd::shared::documents::read_text,
     exit::{Exit, Failure, Outcome, ResultExt},
 };
-use charter_acl::{FILE_BYTES_MAX, Plan, Set};
+use charter_acl::{CATALOG_BYTES_MAX, Plan, Set};
 use serde::de::IgnoredAny;
 use std::{
     collections::BTreeMap,
@@ -26,7 +26,8 @@ const EXTENSIONS: [&str; 4] = ["pp", "acl", "yaml", "yml"];
 pub(super) fn read_set(app: &App, name: &str, paths: &[PathBuf], mapping: Option<&Path>) -> Outcome<Set> {
     let mut declarations = Vec::new();
     for file in list(paths, mapping, |file| is_declaring_json(app, file))? {
-        let text = read_text(&file, FILE_BYTES_MAX as u64)?;
+        // The parser has a lower limit for what is no catalog.
+        let text = read_text(&file, CATALOG_BYTES_MAX as u64)?;
         if text.trim().is_empty() {
             // A failed export leaves such a file, and its entries would all be removed.
             return Err(Failure::usage(format!("`{}` is empty", file.display()))
@@ -59,6 +60,14 @@ fn add_files(folder: &Path, depth: usize, found: &mut Vec<PathBuf>) -> Outcome<(
 /// Whether a `.json` file in a folder belongs to the set. Saved plans and other data may lie there too.
 fn is_declaring_json(app: &App, file: &Path) -> Outcome<bool> {
     let text = read_text(file, PLAN_BYTES_MAX)?;
+    if charter_acl::is_catalog(&text) {
+        // A folder may hold the catalogs of many nodes.
+        app.out.warn(&format!(
+            "warning: `{}` is left out: a catalog counts only if you name it",
+            file.display()
+        ));
+        return Ok(false);
+    }
     let members = match serde_json::from_str::<BTreeMap<String, IgnoredAny>>(&text) {
         Ok(members) => members,
         // The shell creates the file for this run's output before it starts.
@@ -123,7 +132,7 @@ pub(super) fn format(app: &App, paths: &[PathBuf], mapping: Option<&Path>, check
             return Err(Failure::usage("`fmt` rewrites files, and can't read stdin"));
         }
         let name = file.display().to_string();
-        let text = read_text(&file, FILE_BYTES_MAX as u64)?;
+        let text = read_text(&file, CATALOG_BYTES_MAX as u64)?;
         let formatted = charter_acl::format(&name, &text).map_err(to_failure)?;
         // The encoding and the line ends do not count: Git changes them on Windows.
         if formatted != text {
