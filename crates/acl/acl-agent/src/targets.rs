@@ -4,7 +4,7 @@ use charter_acl::{
     Error, Plan, Set, Target,
     remote::{self, Request},
 };
-use charter_acl_windows::{Settings, WindowsTarget};
+use charter_acl_windows::{Credential, Settings, WindowsTarget};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -28,6 +28,7 @@ const AUTHOR: &str = "charter";
 struct Entry {
     address: String,
     password_file: Option<PathBuf>,
+    ticket_file: Option<PathBuf>,
     accounts: Option<PathBuf>,
 }
 
@@ -94,9 +95,17 @@ impl Targets {
             return WindowsTarget::open(&self.folder.join(file), AUTHOR, &settings);
         }
         let address = entry.address.parse().map_err(|error| failed(SETTINGS_FILE, error))?;
-        let file =
-            entry.password_file.ok_or_else(|| failed(SETTINGS_FILE, "a share needs `password_file`"))?;
-        WindowsTarget::connect(address, self.read(&file)?.trim_end_matches(['\r', '\n']), &settings).await
+        match (entry.password_file, entry.ticket_file) {
+            (Some(file), None) => {
+                let text = self.read(&file)?;
+                let password = Credential::Password(text.trim_end_matches(['\r', '\n']));
+                WindowsTarget::connect(address, password, &settings).await
+            }
+            (None, Some(file)) => {
+                WindowsTarget::connect(address, Credential::Tickets(&self.folder.join(file)), &settings).await
+            }
+            _ => Err(failed(SETTINGS_FILE, "a share needs `password_file` or `ticket_file`, and not both")),
+        }
     }
 
     fn read(&self, file: &Path) -> Result<String, Error> {

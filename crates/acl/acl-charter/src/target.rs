@@ -128,7 +128,7 @@ impl Target for CharterTarget {
         let id = version.ok_or_else(|| Error::Failed("the server named no version".to_owned()))?;
         let mut paths: Vec<_> = plan.changes.iter().map(|change| change.path.clone()).collect();
         paths.dedup();
-        Ok(Applied { id: id.to_string(), paths })
+        Ok(Applied { id: id.to_string(), paths, warnings: Vec::new() })
     }
 
     async fn undo(&mut self, id: &str, reason: Option<&str>) -> Result<Applied, Error> {
@@ -144,7 +144,7 @@ impl Target for CharterTarget {
             return Err(Error::Refused(format!("{}; `charter undo {id}` insists", Error::Lockout(lockout))));
         }
         let undone: UndoResponse = self.api.change(UNDO_ROUTE, &request, reason).await?.body;
-        Ok(Applied { id: undone.last.to_string(), paths })
+        Ok(Applied { id: undone.last.to_string(), paths, warnings: Vec::new() })
     }
 
     async fn history(&mut self, set: &str) -> Result<Vec<Record>, Error> {

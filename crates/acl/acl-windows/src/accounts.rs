@@ -1,16 +1,9 @@
 //! Users and groups: their names, their SIDs, and who is in which group.
 
-use crate::{
-    path::fold,
-    text::{Encoding, file_error, read_file},
-};
+use crate::path::fold;
 use charter_acl::Error;
 use charter_security_descriptor::{Sid, Token};
-use serde::Deserialize;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::Path,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most users of a server, and the most rows of a file of accounts.
 pub(crate) const ACCOUNTS_MAX: usize = 20_000;
@@ -19,11 +12,6 @@ pub(crate) const NAME_CHARS_MAX: usize = 256;
 /// The groups of every user who signs in to a file server.
 const IMPLICIT_GROUPS: [Sid; 3] = [Sid::EVERYONE, Sid::AUTHENTICATED_USERS, Sid::NETWORK];
 const PLACEHOLDERS: [Sid; 3] = [Sid::CREATOR_OWNER, Sid::CREATOR_GROUP, Sid::OWNER_RIGHTS];
-
-const COLUMNS: [&str; 4] = ["name", "sid", "type", "member_of"];
-const COLUMNS_HINT: &str = "the columns are name, sid, type and member_of";
-/// The relative ids of Domain Users, Domain Guests, Domain Computers and Domain Controllers.
-const PRIMARY_GROUPS: [u32; 4] = [513, 514, 515, 516];
 
 /// These names work on every server, whatever its language.
 const WELL_KNOWN: &[(&str, &str, Kind)] = &[
@@ -44,8 +32,7 @@ const WELL_KNOWN: &[(&str, &str, Kind)] = &[
     (r"APPLICATION PACKAGE AUTHORITY\ALL APPLICATION PACKAGES", "S-1-15-2-1", Kind::Group),
 ];
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     User,
     Group,
@@ -73,6 +60,8 @@ pub(crate) struct Accounts {
     /// Folded names, with and without their domain.
     by_name: BTreeMap<String, BTreeSet<Sid>>,
     member_of: BTreeMap<Sid, BTreeSet<Sid>>,
+    /// The accounts that a file of descriptors abbreviates, each with its stand-in.
+    pub(crate) abbreviated: BTreeMap<Sid, Sid>,
     /// The users who appear in a plan even if no entry names them.
     pub(crate) users: BTreeSet<Sid>,
     /// The groups whose members are known.
@@ -83,77 +72,19 @@ pub(crate) struct Accounts {
     pub(crate) is_listing_refused: bool,
 }
 
-#[derive(Deserialize)]
-struct Row {
-    name: String,
-    sid: String,
-    r#type: Kind,
-    #[serde(default)]
-    member_of: String,
-}
-
-/// Returns the column of each heading, whatever its case and its separators. An unknown one might hold memberships.
-fn columns_of(headings: &csv::StringRecord) -> Result<csv::StringRecord, String> {
-    let letters = |text: &str| text.to_lowercase().replace([' ', '_', '-'], "");
-    let column = |heading: &str| {
-        let known = COLUMNS.into_iter().find(|column| letters(column) == letters(heading));
-        known.ok_or_else(|| format!("unknown column `{}` ({COLUMNS_HINT})", heading.escape_debug()))
-    };
-    headings.iter().map(column).collect()
-}
-
-/// Active Directory leaves an account's primary group out of `memberOf`, so an export lacks most of its members.
-fn is_primary_group(sid: &Sid) -> bool {
-    let text = sid.to_string();
-    text.starts_with("S-1-5-21-") && PRIMARY_GROUPS.iter().any(|rid| text.ends_with(&format!("-{rid}")))
-}
-
 impl Accounts {
-    /// Returns the well-known accounts, and those of a CSV file.
-    pub(crate) fn load(file: Option<&Path>) -> Result<Self, Error> {
+    pub(crate) fn well_known() -> Result<Self, Error> {
         let mut accounts = Self::default();
         for (name, sid, kind) in WELL_KNOWN {
             let sid = sid.parse().map_err(|error| Error::Failed(format!("{error}")))?;
             accounts.add(Account { sid, name: (*name).to_owned(), kind: *kind });
         }
-        if let Some(file) = file {
-            let bytes = read_file(file).map_err(|error| file_error(file, error))?;
-            accounts.add_csv(&bytes).map_err(|cause| file_error(file, cause))?;
-        }
         Ok(accounts)
     }
 
-    fn add_csv(&mut self, bytes: &[u8]) -> Result<(), String> {
-        let text = Encoding::decode(bytes)?.1;
-        let text = text.trim_start_matches('\u{feff}').as_bytes();
-        let mut reader = csv::ReaderBuilder::new().comment(Some(b'#')).trim(csv::Trim::All).from_reader(text);
-        let columns = columns_of(reader.headers().map_err(|error| error.to_string())?)?;
-        reader.set_headers(columns);
-        let rows: Result<Vec<Row>, _> = reader.deserialize().take(ACCOUNTS_MAX + 1).collect();
-        let rows = rows.map_err(|error| format!("{error} ({COLUMNS_HINT})"))?;
-        if rows.len() > ACCOUNTS_MAX {
-            return Err(format!("the file has more than {ACCOUNTS_MAX} accounts"));
-        }
-        let mut sids = Vec::new();
-        for row in &rows {
-            let sid = row.sid.parse().map_err(|error| format!("{}: {error}", row.name))?;
-            self.add(Account { sid, name: row.name.clone(), kind: row.r#type });
-            self.users.extend((row.r#type == Kind::User).then_some(sid));
-            sids.push(sid);
-        }
-        let mut with_members = BTreeSet::new();
-        for (row, sid) in rows.iter().zip(&sids) {
-            for group in row.member_of.split(';').map(str::trim).filter(|group| !group.is_empty()) {
-                let unknown = || format!("{} is a member of `{group}`, which has no row", row.name);
-                let group = self.find(group)?.ok_or_else(unknown)?;
-                self.add_member(group, *sid);
-                with_members.insert(group);
-            }
-        }
-        // A row without members may only be there to give a group its name.
-        let groups = rows.iter().zip(sids).filter(|(row, _)| row.r#type == Kind::Group).map(|(_, sid)| sid);
-        self.listed_groups.extend(groups.filter(|sid| with_members.contains(sid) && !is_primary_group(sid)));
-        Ok(())
+    /// Returns the SID under which the target's descriptors have an account.
+    pub(crate) fn as_stored(&self, sid: Sid) -> Sid {
+        self.abbreviated.get(&sid).copied().unwrap_or(sid)
     }
 
     /// Adds an account. If its SID has a name already, that one continues to be shown.
@@ -171,7 +102,7 @@ impl Accounts {
     /// Returns the SID that an identity of a declaration means, if it is a SID or a known name.
     pub(crate) fn find(&self, identity: &str) -> Result<Option<Sid>, String> {
         if identity.starts_with("S-1-") || identity.starts_with("s-1-") {
-            return identity.parse().map(Some).map_err(|error| format!("{error}"));
+            return identity.parse().map(|sid| Some(self.as_stored(sid))).map_err(|error| format!("{error}"));
         }
         if identity.chars().count() > NAME_CHARS_MAX {
             return Err(format!("the name of an account has at most {NAME_CHARS_MAX} characters"));

@@ -27,6 +27,9 @@ pub(crate) struct Run {
     pub(crate) reason: Option<String>,
     /// The run that this one reverses.
     pub(crate) undoes: Option<u64>,
+    /// The digest of the plan's steps. The run's own steps differ from them if files came or went.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) plan: Option<String>,
     pub(crate) changed_objects: usize,
     pub(crate) is_complete: bool,
 }

@@ -5,12 +5,16 @@
 //! The server has no place for managed entries or history; a journal on this machine holds them. This crate must not
 //! know the language of declarations, or Charter's server.
 
+mod abbreviations;
 mod accounts;
+mod accounts_file;
 mod apply;
 mod causes;
+mod inheritance;
 mod journal;
 mod path;
 mod plan;
+mod rebase;
 mod steps;
 mod target;
 mod text;
@@ -18,4 +22,4 @@ mod tree;
 mod volume;
 
 pub use target::{Settings, WindowsTarget};
-pub use volume::ShareAddress;
+pub use volume::{Credential, ShareAddress};

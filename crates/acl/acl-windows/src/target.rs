@@ -2,18 +2,17 @@
 
 use crate::{
     accounts::Accounts,
+    accounts_file::AccountsFile,
     apply::{Writer, steps_of},
     causes::causes,
     journal::{Journal, Run},
     path::ObjectPath,
-    plan::{Planner, declaration_of},
+    plan::{Joined, Planner, declaration_of},
     text::file_error,
-    tree::{Resolved, Scanner},
-    volume::{DescriptorFile, Share, ShareAddress, Volume},
+    tree::{Resolved, Scanner, Tree},
+    volume::{Credential, DescriptorFile, Share, ShareAddress, Volume},
 };
-use charter_acl::{
-    Applied, Cause, Declaration, Error, Location, Plan, Pulled, Record, Set, Target, Warning, WarningKind,
-};
+use charter_acl::{Applied, Cause, Error, Location, Plan, Pulled, Record, Set, Target, Warning, WarningKind};
 use charter_security_descriptor::Sid;
 use std::{
     collections::BTreeMap,
@@ -35,8 +34,7 @@ pub struct WindowsTarget {
     user: String,
     volume: Volume,
     journal: Journal,
-    /// The accounts that are known without the server.
-    accounts: Accounts,
+    accounts_file: AccountsFile,
 }
 
 impl WindowsTarget {
@@ -44,13 +42,17 @@ impl WindowsTarget {
     pub const FILE_SCHEME: &str = "sddl:";
 
     /// Signs in to a share. It needs a Tokio runtime.
-    pub async fn connect(address: ShareAddress, password: &str, settings: &Settings) -> Result<Self, Error> {
+    pub async fn connect(
+        address: ShareAddress,
+        credential: Credential<'_>,
+        settings: &Settings,
+    ) -> Result<Self, Error> {
         Ok(Self {
             address: address.as_str().to_owned(),
             user: address.account(),
             journal: Journal::new(&settings.state, &address.location()),
-            accounts: Accounts::load(settings.accounts.as_deref())?,
-            volume: Volume::Share(Share::connect(address, password).await?.into()),
+            accounts_file: AccountsFile::read(settings.accounts.as_deref())?,
+            volume: Volume::Share(Share::connect(address, credential).await?.into()),
         })
     }
 
@@ -61,10 +63,23 @@ impl WindowsTarget {
         Ok(Self {
             user: user.to_owned(),
             journal: Journal::new(&settings.state, &address),
-            accounts: Accounts::load(settings.accounts.as_deref())?,
+            accounts_file: AccountsFile::read(settings.accounts.as_deref())?,
             volume: Volume::File(DescriptorFile::open(file)?),
             address,
         })
+    }
+
+    /// Returns the accounts that are known without the server.
+    fn accounts(&self) -> Result<Accounts, Error> {
+        match &self.volume {
+            Volume::Share(_) => self.accounts_file.for_share(),
+            Volume::File(file) => self.accounts_file.for_descriptors(&file.sids()),
+        }
+    }
+
+    /// Says what a tree may lack, one line each.
+    fn unseen(&self, tree: &Tree) -> Vec<String> {
+        self.volume.blind_spot().map(str::to_owned).into_iter().chain(tree.unread_lines()).collect()
     }
 
     /// Returns the SID of each identity of a set. Known names come first, and the server resolves the others.
@@ -114,29 +129,30 @@ impl WindowsTarget {
         }
     }
 
-    /// Returns the declarations by their objects. An object has one declaration, also among all sets.
-    async fn declarations<'a>(
+    /// Returns the declarations by their objects. An object belongs to one set.
+    async fn declarations(
         &self,
-        set: &'a Set,
+        set: &Set,
         scanner: &mut Scanner<'_>,
-    ) -> Result<BTreeMap<ObjectPath, &'a Declaration>, Error> {
+    ) -> Result<BTreeMap<ObjectPath, Joined>, Error> {
         let others = self.journal.paths_of_others(&set.name)?;
-        let mut declarations = BTreeMap::new();
+        let mut declarations = BTreeMap::<ObjectPath, Joined>::new();
         for declaration in &set.declarations {
             let invalid = |cause| Error::invalid(&declaration.location, cause);
             let path = self.resolve(scanner, &declaration.target, invalid).await?;
             if let Some(other) = others.get(&path) {
                 return Err(invalid(format!("{path} is managed by the set `{other}`")));
             }
-            if let Some(first) = declarations.insert(path.clone(), declaration) {
-                return Err(invalid(format!("{path} is already declared at {}", first.location)));
+            if let Some(joined) = declarations.get_mut(&path) {
+                joined.add(declaration, &path)?;
+            } else {
+                declarations.insert(path, Joined::new(declaration));
             }
         }
         Ok(declarations)
     }
 
-    fn writer(&mut self, set: &str, reason: Option<&str>) -> Result<Writer<'_>, Error> {
-        self.volume.refresh()?;
+    fn writer(&mut self, set: &str, reason: Option<&str>) -> Writer<'_> {
         let run = Run {
             set: set.to_owned(),
             at: chrono::Utc::now().to_rfc3339_opts(chrono::SecondsFormat::Secs, true),
@@ -144,7 +160,7 @@ impl WindowsTarget {
             reason: reason.map(str::to_owned),
             ..Run::default()
         };
-        Ok(Writer { volume: &mut self.volume, journal: &self.journal, run })
+        Writer::new(&mut self.volume, &self.journal, run)
     }
 }
 
@@ -155,13 +171,13 @@ impl Target for WindowsTarget {
 
     async fn plan(&mut self, set: &Set) -> Result<Plan, Error> {
         self.volume.refresh()?;
-        let mut accounts = self.accounts.clone();
+        let mut accounts = self.accounts()?;
         let identities = self.identities(set, &mut accounts).await?;
         let mut scanner = Scanner::new(&self.volume);
         let declarations = self.declarations(set, &mut scanner).await?;
         let managed = self.journal.managed(&set.name)?;
         let tree = scanner.scan(declarations.keys().chain(managed.paths())).await?;
-        if let Some((path, declaration)) =
+        if let Some((path, Joined { declaration, .. })) =
             declarations.iter().find(|(path, _)| !tree.nodes.contains_key(path))
         {
             let cause = tree.aliases.get(path).map_or_else(
@@ -174,10 +190,10 @@ impl Target for WindowsTarget {
         sids.extend(identities.values());
         self.volume.add_accounts(&mut accounts, &sids).await?;
         let mut plan = Plan { target: self.address(), set: set.name.clone(), ..Plan::default() };
-        plan.warnings.extend(self.volume.blind_spot().map(|message| Warning {
+        plan.warnings.extend(self.unseen(&tree).into_iter().map(|message| Warning {
             kind: WarningKind::Incomplete,
             path: String::new(),
-            message: message.to_owned(),
+            message,
         }));
         let planner = Planner {
             declarations: &declarations,
@@ -192,15 +208,17 @@ impl Target for WindowsTarget {
 
     async fn apply(&mut self, plan: &Plan, reason: Option<&str>) -> Result<Applied, Error> {
         let _lock = self.journal.lock()?;
-        let accounts = self.accounts.clone();
-        self.writer(&plan.set, reason)?.apply(plan, accounts).await
+        self.volume.refresh()?;
+        let accounts = self.accounts()?;
+        self.writer(&plan.set, reason).apply(plan, accounts).await
     }
 
     async fn undo(&mut self, id: &str, reason: Option<&str>) -> Result<Applied, Error> {
         let _lock = self.journal.lock()?;
         let id = id.parse().map_err(|_| Error::Failed(format!("`{id}` is not the number of an apply")))?;
         let undone = self.journal.run(id)?;
-        self.writer(&undone.set, reason)?.undo(&undone).await
+        self.volume.refresh()?;
+        self.writer(&undone.set, reason).undo(&undone).await
     }
 
     async fn history(&mut self, set: &str) -> Result<Vec<Record>, Error> {
@@ -225,12 +243,12 @@ impl Target for WindowsTarget {
         scanner.enters_protected = true;
         let root = self.resolve(&mut scanner, path, Error::Failed).await?;
         let tree = scanner.scan([&root]).await?;
-        let mut accounts = self.accounts.clone();
+        let mut accounts = self.accounts()?;
         self.volume.add_accounts(&mut accounts, &tree.sids()).await?;
         let inside = tree.nodes.iter().filter(|(_, node)| !node.is_outside);
         Ok(Pulled {
             declarations: inside.filter_map(|(path, node)| declaration_of(path, node, &accounts)).collect(),
-            warnings: self.volume.blind_spot().into_iter().map(str::to_owned).collect(),
+            warnings: self.unseen(&tree),
         })
     }
 }

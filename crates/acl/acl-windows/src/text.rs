@@ -1,7 +1,8 @@
 //! Files as people save them, and descriptors as one line of text.
 
+use crate::abbreviations::is_stand_in;
 use charter_acl::Error;
-use charter_security_descriptor::Descriptor;
+use charter_security_descriptor::{Descriptor, Sid};
 use std::{
     fs::File,
     io::{self, Read, Write},
@@ -49,9 +50,14 @@ impl Encoding {
     /// Returns the encoding and the text, with its byte order mark if it has one. `icacls /save` writes none.
     pub(crate) fn decode(bytes: &[u8]) -> Result<(Self, String), &'static str> {
         let first_zero = bytes.iter().position(|byte| *byte == 0);
+        let has_line_ends_of_one_byte =
+            || bytes.contains(&b'\n') && !bytes.windows(2).any(|pair| pair == b"\n\0");
         let encoding = match bytes {
             [0xFF, 0xFE, ..] => Self::Utf16Le,
             [0xFE, 0xFF, ..] => Self::Utf16Be,
+            _ if first_zero.is_some() && has_line_ends_of_one_byte() => {
+                return Err("the file has a NUL character, and is not UTF-16");
+            }
             _ if first_zero.is_some() => Self::Utf16Le,
             _ => Self::Utf8,
         };
@@ -80,19 +86,28 @@ impl Encoding {
 pub(crate) fn parse_descriptor(text: &str) -> Result<Descriptor, String> {
     let descriptor = match text.strip_prefix("0x") {
         Some(digits) => Descriptor::from_bytes(&hex::decode(digits).map_err(|error| error.to_string())?),
-        None => Descriptor::from_sddl(text, None),
+        None => Descriptor::from_sddl(text, Some(&Sid::UNNAMED_DOMAIN)),
     };
     descriptor.map_err(|error| error.to_string())
 }
 
 /// Writes SDDL, or hexadecimal if SDDL would lose something.
 pub(crate) fn format_descriptor(descriptor: &Descriptor) -> Result<String, String> {
-    match descriptor.to_sddl(None) {
+    match descriptor.to_sddl(Some(&Sid::UNNAMED_DOMAIN)) {
         Ok(sddl) if descriptor.other_control == 0 => Ok(sddl),
         _ => format_hex(descriptor),
     }
 }
 
 pub(crate) fn format_hex(descriptor: &Descriptor) -> Result<String, String> {
-    descriptor.to_bytes().map(|bytes| format!("0x{}", hex::encode(bytes))).map_err(|error| error.to_string())
+    format_binary(descriptor).map(|bytes| format!("0x{}", hex::encode(bytes)))
+}
+
+pub(crate) fn format_binary(descriptor: &Descriptor) -> Result<Vec<u8>, String> {
+    if descriptor.sids().any(|sid| is_stand_in(&sid)) {
+        return Err(
+            "the binary form needs the SID of an account, not an abbreviation such as `DU`".to_owned()
+        );
+    }
+    descriptor.to_bytes().map_err(|error| error.to_string())
 }

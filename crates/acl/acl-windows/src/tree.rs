@@ -1,6 +1,7 @@
 //! The objects that a plan concerns, each with its present descriptor and its planned one.
 
 use crate::{
+    inheritance::Heir,
     path::{ObjectPath, fold},
     volume::{Child, Found, Volume},
 };
@@ -13,6 +14,8 @@ use std::{
 };
 
 const OBJECTS_MAX: usize = 250_000;
+/// How many of the objects that can't be read are named.
+const UNREAD_LINES_MAX: usize = 100;
 /// How many requests wait for the server at once.
 pub(crate) const REQUESTS_MAX: usize = 16;
 
@@ -25,6 +28,12 @@ pub(crate) struct Node {
     pub(crate) is_outside: bool,
 }
 
+impl Node {
+    pub(crate) fn heir_of<'a>(&'a self, parent: &'a Self) -> Heir<'a> {
+        Heir { descriptor: &self.before, kind: self.kind, parent: &parent.before }
+    }
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Tree {
     pub(crate) nodes: BTreeMap<ObjectPath, Node>,
@@ -32,6 +41,8 @@ pub(crate) struct Tree {
     pub(crate) links: BTreeSet<ObjectPath>,
     /// Further names of objects, each with the name that is in `nodes`.
     pub(crate) aliases: BTreeMap<ObjectPath, ObjectPath>,
+    /// The objects whose permissions or children the server does not show, each with the cause.
+    pub(crate) unread: BTreeMap<ObjectPath, Error>,
 }
 
 impl Tree {
@@ -42,8 +53,18 @@ impl Tree {
     /// Returns what an object becomes if it only inherits from its planned parent.
     pub(crate) fn propagated(&self, path: &ObjectPath, node: &Node) -> Arc<Descriptor> {
         let parent = self.parent(path).filter(|_| !node.is_outside);
-        let after = parent.map(|parent| node.before.propagated_from(&parent.after, node.kind));
+        let after =
+            parent.map(|parent| node.before.with_inherited(node.heir_of(parent).inherited(&parent.after)));
         after.filter(|after| after != &*node.before).map_or_else(|| node.before.clone(), Arc::new)
+    }
+
+    /// Says what could not be read, one line each.
+    pub(crate) fn unread_lines(&self) -> Vec<String> {
+        let line = |cause: &Error| format!("passed over: {cause}").replace(char::is_control, " ");
+        let mut lines: Vec<String> = self.unread.values().take(UNREAD_LINES_MAX).map(line).collect();
+        let more = self.unread.len() - lines.len();
+        lines.extend((more > 0).then(|| format!("passed over: {more} more that can't be read")));
+        lines
     }
 
     /// Returns every SID that owns something or has an entry.
@@ -125,7 +146,8 @@ impl<'a> Scanner<'a> {
         Ok(Resolved::Object(path))
     }
 
-    /// Reads the roots, their parents, and what lies below them. A root that does not exist is left out.
+    /// Reads the roots, their parents, and what lies below them. A root that does not exist is left out, and one that
+    /// can't be read is an error.
     pub(crate) async fn scan(mut self, roots: impl IntoIterator<Item = &ObjectPath>) -> Result<Tree, Error> {
         for root in roots.into_iter().collect::<BTreeSet<_>>() {
             if !matches!(self.resolve(root).await?, Resolved::Object(path) if path == *root) {
@@ -140,6 +162,9 @@ impl<'a> Scanner<'a> {
             if !self.tree.nodes.contains_key(root) {
                 self.add(vec![(root.clone(), child.clone())]).await?;
             }
+            if let Some(cause) = self.tree.unread.get(root).filter(|_| !self.tree.nodes.contains_key(root)) {
+                return Err(cause.clone());
+            }
             if child.kind == Some(ObjectKind::Folder) && !self.tree.aliases.contains_key(root) {
                 self.enter(root).await?;
             }
@@ -153,8 +178,15 @@ impl<'a> Scanner<'a> {
             if !self.entered.insert(folder.clone()) {
                 continue;
             }
+            let listed = match self.volume.list(&folder).await {
+                Err(cause @ Error::Denied(_)) => {
+                    self.tree.unread.insert(folder, cause);
+                    continue;
+                }
+                listed => listed?,
+            };
             let mut children = Vec::new();
-            for child in self.volume.list(&folder).await? {
+            for child in listed {
                 children.push((folder.join(&child.name).map_err(Error::Failed)?, child));
             }
             children.sort_by(|a, b| a.0.cmp(&b.0));
@@ -198,7 +230,7 @@ impl<'a> Scanner<'a> {
         found: Found,
         is_outside: bool,
     ) -> Result<(), Error> {
-        if self.tree.nodes.len() >= OBJECTS_MAX {
+        if self.tree.nodes.len() + self.tree.unread.len() >= OBJECTS_MAX {
             let cause = format!("more than {OBJECTS_MAX} files and folders are concerned: divide the set");
             return Err(Error::Failed(cause));
         }
@@ -209,6 +241,7 @@ impl<'a> Scanner<'a> {
                 self.tree.nodes.insert(path, Node { kind, after: before.clone(), before, is_outside });
             }
             Found::Link => drop(self.tree.links.insert(path)),
+            Found::Unreadable(cause) => drop(self.tree.unread.insert(path, cause)),
             Found::Nothing => {}
         }
         Ok(())

@@ -52,6 +52,9 @@ pub struct Applied {
     pub id: String,
     /// The paths that were changed.
     pub paths: Vec<String>,
+    /// What came or went since the plan, and what could not be read, one line each.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// One apply or undo in the history of a set.

@@ -95,12 +95,23 @@ pub struct Ace {
     pub inherited_object_type: Option<Guid>,
     /// The condition or the attribute of types that have one. It is kept, and never evaluated.
     pub data: Vec<u8>,
+    /// The same as SDDL has it, with its parentheses. Neither form is translated into the other.
+    pub data_in_sddl: Option<String>,
 }
 
 impl Ace {
     /// Returns an entry without object types and without a condition.
     pub fn new(kind: AceType, flags: AceFlags, mask: u32, sid: Sid) -> Self {
-        Self { kind, flags, mask, sid, object_type: None, inherited_object_type: None, data: Vec::new() }
+        Self {
+            kind,
+            flags,
+            mask,
+            sid,
+            object_type: None,
+            inherited_object_type: None,
+            data: Vec::new(),
+            data_in_sddl: None,
+        }
     }
 
     /// Returns whether the entry came from the parent.

@@ -72,8 +72,16 @@ impl Descriptor {
         Ok(Self { owner, group, dacl, sacl, other_control })
     }
 
-    /// Returns the self-relative form. It fails if a list is too large.
+    /// Fails if a list is too large for Windows. Conditions and attributes in SDDL are not counted.
+    pub fn check_size(&self) -> Result<(), Error> {
+        self.lists().try_for_each(|entries| write_entries(entries).map(drop))
+    }
+
+    /// Returns the self-relative form. It fails if a list is too large, or has a condition or an attribute in SDDL.
     pub fn to_bytes(&self) -> Result<Vec<u8>, Error> {
+        if self.lists().flatten().any(|ace| ace.data_in_sddl.is_some()) {
+            return Err(Error::NotInBinary);
+        }
         let dacl = self.dacl.as_ref();
         let sacl = self.sacl.as_ref();
         let list =
@@ -123,7 +131,16 @@ fn read_entry(bytes: &mut &[u8]) -> Result<Ace, Error> {
     let inherited_object_type = (present & 2 != 0).then(|| take(&mut body)).transpose()?;
     let (sid, data) = Sid::from_bytes(body)?;
     let data = if code >= FIRST_TYPE_WITH_DATA { data.to_vec() } else { Vec::new() };
-    Ok(Ace { kind, flags: AceFlags(flags), mask, sid, object_type, inherited_object_type, data })
+    Ok(Ace {
+        kind,
+        flags: AceFlags(flags),
+        mask,
+        sid,
+        object_type,
+        inherited_object_type,
+        data,
+        data_in_sddl: None,
+    })
 }
 
 fn size_field(size: usize) -> Result<[u8; 2], Error> {

@@ -36,6 +36,15 @@ impl Descriptor {
         self.dacl.as_ref()?.entries.as_deref()
     }
 
+    pub(crate) fn lists(&self) -> impl Iterator<Item = &[Ace]> {
+        self.dacl.iter().chain(&self.sacl).filter_map(|list| list.entries.as_deref())
+    }
+
+    /// Returns the owner, the group, and the account of each entry.
+    pub fn sids(&self) -> impl Iterator<Item = Sid> {
+        self.lists().flatten().map(|ace| ace.sid).chain(self.owner).chain(self.group)
+    }
+
     /// Returns whether the object inherits nothing from its parent.
     pub fn is_protected(&self) -> bool {
         self.dacl.as_ref().is_some_and(|dacl| dacl.protected)

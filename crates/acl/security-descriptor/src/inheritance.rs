@@ -38,7 +38,12 @@ impl Descriptor {
     /// an empty list, and is never a null one.
     #[must_use]
     pub fn propagated_from(&self, parent: &Self, kind: ObjectKind) -> Self {
-        let inherited = self.inherited_from(parent, kind);
+        self.with_inherited(self.inherited_from(parent, kind))
+    }
+
+    /// Like [`propagated_from`](Self::propagated_from), with inherited entries that the caller has computed.
+    #[must_use]
+    pub fn with_inherited(&self, inherited: Vec<Ace>) -> Self {
         if self.is_protected() || self.entries().is_none() && inherited.is_empty() {
             return self.clone();
         }
@@ -69,7 +74,8 @@ impl Descriptor {
         };
         let mask = map_generic(ace.mask);
         let flags = ace.flags.without(AceFlags::INHERIT_ONLY) | AceFlags::INHERITED;
-        if applies && passes_on && (sid, mask) == (ace.sid, ace.mask) {
+        let is_for_creator = matches!(ace.sid, Sid::CREATOR_OWNER | Sid::CREATOR_GROUP);
+        if applies && passes_on && !is_for_creator && mask == ace.mask {
             return [Some(Ace { flags, ..ace.clone() }), None];
         }
         let inheritance = AceFlags::OBJECT_INHERIT | AceFlags::CONTAINER_INHERIT | AceFlags::NO_PROPAGATE;

@@ -40,6 +40,9 @@ pub enum Error {
     #[error("the access control list would have {0} bytes, and Windows allows 65,535")]
     TooLarge(usize),
     /// The descriptor has something that only the binary form can hold here.
-    #[error("conditional entries and resource attributes are not supported in SDDL: use the binary form")]
+    #[error("a condition or a resource attribute in the binary form can't be written as SDDL")]
     NotInSddl,
+    /// The descriptor has something that only SDDL can hold here.
+    #[error("a condition or a resource attribute in SDDL can't be written in the binary form")]
+    NotInBinary,
 }

@@ -31,6 +31,9 @@ impl Sid {
     /// The domain of the built-in groups, such as Administrators.
     pub const BUILTIN: Self = Self::of(5, 32);
 
+    /// A domain that no machine has. It can stand in for the one that abbreviations such as `DU` leave unnamed.
+    pub const UNNAMED_DOMAIN: Self = Self { count: 4, ..Self::of(5, 21) };
+
     const fn of(authority: u64, part: u32) -> Self {
         Self { authority, parts: [part, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0], count: 1 }
     }
@@ -56,6 +59,14 @@ impl Sid {
     pub fn rid_in(&self, domain: &Self) -> Option<u32> {
         let (rid, prefix) = self.sub_authorities().split_last()?;
         (self.authority == domain.authority && prefix == domain.sub_authorities()).then_some(*rid)
+    }
+
+    /// Returns the relative id, if this is an account of any domain or machine.
+    pub fn domain_rid(&self) -> Option<u32> {
+        match (self.authority, self.sub_authorities()) {
+            (5, [21, _, _, _, rid]) => Some(*rid),
+            _ => None,
+        }
     }
 
     /// Reads the SID at the beginning of `bytes`, and returns it with the bytes after it.

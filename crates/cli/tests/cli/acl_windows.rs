@@ -1,7 +1,7 @@
 //! `charter acl` on a real Samba server, checked with Samba's own client, and on a file of descriptors.
 
 use crate::support::{Home, finish};
-use charter_test_services::Samba;
+use charter_test_services::{Kdc, Samba, Tool, installed};
 use std::process::Command;
 
 const MANUAL: &str = include_str!("../../../../docs/acl/acl-windows.md");
@@ -86,4 +86,64 @@ fn a_file_of_descriptors_is_changed_in_place() {
 
     let refused = home.run("acl history --target smb://admin:hunter2@127.0.0.1/files");
     assert!(!refused.fails(2, "can't hold a password").stderr.contains("hunter2"));
+}
+
+#[test]
+fn a_server_without_ntlm_is_reached_with_kerberos() {
+    let kdc = Kdc::start().unwrap();
+    let settings = "realm = LAB.TEST\nntlm auth = disabled\nkerberos method = dedicated keytab";
+    let samba = Samba::start_with(&format!("{settings}\ndedicated keytab file = {}", kdc.keytab().display()))
+        .unwrap();
+    std::fs::create_dir(samba.shared_folder().join("lab")).unwrap();
+    let home = Home::new();
+    home.file("a.pp", "acl { lab: permissions => [{ identity => 'Everyone', rights => [modify] }] }");
+    let plan = |variable: &str, value: &str, address: &str| {
+        home.run_in(&[(variable, value)], &format!("acl plan a.pp --out plan.json --target {address}"))
+    };
+    let without_kdc = samba.address("lab.test;admin", "setup?kerberos");
+    let with_kdc = format!("{without_kdc}=127.0.0.1:{}", kdc.port);
+
+    let password = "CHARTER_SMB_PASSWORD";
+    plan(password, &samba.password, &samba.address("admin", "setup")).fails(4, "use Kerberos");
+    plan(password, "wrong", &with_kdc).fails(4, "code 24");
+    plan(password, &kdc.password, &without_kdc).fails(1, "needs a domain controller");
+    plan(password, &kdc.password, &samba.address("admin", "setup?kerberos")).fails(2, "needs the realm");
+    plan(password, &kdc.password, &with_kdc).done();
+
+    let tickets = format!("FILE:{}", kdc.kinit().unwrap().display());
+    let cache = [("KRB5CCNAME", &*tickets)];
+    home.run_in(&cache, "acl apply plan.json").done();
+    // This share requires encryption.
+    home.run_in(&cache, &format!("acl history --target {}", with_kdc.replace("setup", "c$"))).done();
+    plan("KRB5CCNAME", "KEYRING:persistent:0", &with_kdc).fails(2, "of the type KEYRING");
+    plan("KRB5CCNAME", &tickets, &with_kdc.replace("admin", "tim")).fails(4, "the tickets of admin@LAB.TEST");
+    plan("KRB5CCNAME", &tickets, &without_kdc).fails(4, "kvno cifs/127.0.0.1");
+    kdc.kvno().unwrap();
+    assert!(plan("KRB5CCNAME", &tickets, &without_kdc).done().stdout.starts_with("No changes"));
+}
+
+#[test]
+fn a_catalog_that_puppet_compiled_is_planned_and_applied() {
+    Tool::PUPPET.require().unwrap();
+    let home = Home::new();
+    let sources = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/puppet");
+    let mut puppet = Command::new(installed("puppet").unwrap());
+    puppet.current_dir(sources).env("RUBYOPT", "-I.").env("LC_ALL", "C.UTF-8");
+    puppet.args("catalog compile --manifest site.pp --modulepath modules --render-as json".split(' '));
+    puppet.args(["--certname", "files", "--facts_terminus", "memory"]);
+    for folder in ["codedir", "confdir", "logdir", "publicdir", "rundir", "ssldir", "vardir"] {
+        puppet.arg(format!("--{folder}")).arg(home.path(folder));
+    }
+    home.file("catalog.json", &finish(&mut puppet, "").done().stdout);
+    home.file("saved.txt", "c:/teams/\nD:AI\nc:/teams/sales/\nD:AI\nc:/teams/büro/\nD:AI\n");
+
+    home.run("acl plan catalog.json --target sddl:saved.txt --out plan.json").done();
+    home.run("acl apply plan.json").done();
+
+    let saved = std::fs::read_to_string(home.path("saved.txt")).unwrap();
+    let descriptors: Vec<&str> = saved.lines().skip(1).step_by(2).collect();
+    assert_eq!(
+        descriptors,
+        ["D:AI", "D:AI(A;OICI;FW;;;BG)(A;OICI;0x1301bf;;;BU)", "D:AI(A;OICI;0x1301bf;;;BG)"]
+    );
 }

@@ -1,4 +1,4 @@
-//! Security descriptors, as SDDL and in the binary form: what is read can be written in both, and stays the same.
+//! Security descriptors, as SDDL and in the binary form: what is read can be written, and stays the same.
 
 use crate::seeds::{self, Seeds};
 use charter_security_descriptor::{Descriptor, Error, Sid};
@@ -12,8 +12,10 @@ pub(crate) fn run(input: &[u8]) -> bool {
         Descriptor::from_sddl(&text, Some(&domain)),
     ];
     for descriptor in results.iter().flatten() {
-        let bytes = descriptor.to_bytes().expect("what was read fits the binary form");
-        assert_eq!(Descriptor::from_bytes(&bytes).as_ref(), Ok(descriptor));
+        match descriptor.to_bytes() {
+            Ok(bytes) => assert_eq!(Descriptor::from_bytes(&bytes).as_ref(), Ok(descriptor)),
+            Err(error) => assert!(error == Error::NotInBinary && descriptor.to_sddl(None).is_ok(), "{error}"),
+        }
         check_sddl(descriptor, None);
         check_sddl(descriptor, Some(&domain));
     }
@@ -35,6 +37,6 @@ pub(crate) fn seeds() -> Seeds {
     texts.extend(seeds::literals("crates/acl/security-descriptor/tests/descriptors/semantics.rs")?);
     texts.extend(seeds::text("tests/fixtures/sqlite-4/acl/files.sddl")?.lines().map(str::to_owned));
     let valid = texts.iter().filter_map(|text| Descriptor::from_sddl(text, None).ok());
-    let binary: Vec<_> = valid.map(|descriptor| descriptor.to_bytes()).collect::<Result<_, _>>()?;
+    let binary: Vec<_> = valid.filter_map(|descriptor| descriptor.to_bytes().ok()).collect();
     Ok([seeds::as_bytes(texts), binary].concat())
 }

@@ -11,7 +11,10 @@ use charter_security_descriptor::{
     ObjectKind, Sid,
     rights::{READ_CONTROL, READ_DATA, WRITE_DAC},
 };
-use std::{collections::HashMap, rc::Rc};
+use std::{
+    collections::{HashMap, HashSet},
+    rc::Rc,
+};
 
 const LOCKOUTS_MAX: usize = 100;
 const ADMINISTRATORS: u32 = 544;
@@ -59,6 +62,43 @@ pub(crate) fn compare(tree: &Tree, accounts: &Accounts, plan: &mut Plan) {
     plan.access = rows.into_iter().filter_map(row).collect();
     plan.access_omitted = total - plan.access.len();
     plan.lockouts = lockouts(tree, accounts, &people);
+}
+
+/// Finds a user who gains or loses a right in the `present` tree, and does so nowhere in the `reviewed` one. It also
+/// finds a lock-out where the review had none. Returns what it found, for a message.
+pub(crate) fn beyond_review(present: &Tree, reviewed: &Tree, accounts: &Accounts) -> Option<String> {
+    let people = accounts.people(&reviewed.sids());
+    let mut gained = HashMap::<usize, u32>::new();
+    let mut lost = HashMap::<usize, u32>::new();
+    for (_, (person, gains, loses)) in distinct_differences(reviewed, &people) {
+        *gained.entry(person).or_default() |= gains;
+        *lost.entry(person).or_default() |= loses;
+    }
+    for (path, (person, gains, loses)) in distinct_differences(present, &people) {
+        let exceeds =
+            |rights: u32, shown: &HashMap<usize, u32>| rights & !shown.get(&person).unwrap_or(&0) != 0;
+        if exceeds(gains, &gained) || exceeds(loses, &lost) {
+            let name = people.get(person).map_or("a user", |person| &person.name);
+            return Some(format!("on {path}, {name} would gain or lose rights that the plan does not show"));
+        }
+    }
+    let Lockout { user, path } = lockouts(present, accounts, &people).into_iter().next()?;
+    let is_new = lockouts(reviewed, accounts, &people).is_empty();
+    is_new.then(|| format!("{user} could no longer change the permissions of {path}"))
+}
+
+/// Returns the differences on one of all objects that have the same descriptors.
+fn distinct_differences<'a>(
+    tree: &'a Tree,
+    people: &'a [Person],
+) -> impl Iterator<Item = (&'a ObjectPath, Difference)> {
+    let mut seen = HashSet::new();
+    tree.nodes.iter().filter(|(_, node)| !node.is_outside).flat_map(move |(path, node)| {
+        let parent = tree.parent(path);
+        let key = (&node.before, &node.after, parent.map(|parent| (&parent.before, &parent.after)));
+        let differences = if seen.insert(key) { differ(people, node, parent).to_vec() } else { Vec::new() };
+        differences.into_iter().map(move |difference| (path, difference))
+    })
 }
 
 fn differ(people: &[Person], node: &Node, parent: Option<&Node>) -> Rc<[Difference]> {

@@ -2,12 +2,13 @@
 
 use super::{
     dialects,
-    entries::{IN_EVERY_REQUEST, access_names, describe, entries_of, normalized},
+    entries::{IN_EVERY_REQUEST, access_names, describe, entries_of, normalized, without_rights},
     shown::{Root, WRONG_ORDER},
 };
-use crate::accounts::Accounts;
+use crate::{accounts::Accounts, inheritance::CREATORS, tree::Node};
 use charter_acl::{
-    Declaration, Dialect, Ensure, Entry, Error, Plan, Reconciled, Rule, Warning, WarningKind, reconcile,
+    Declaration, Dialect, Ensure, Entry, Error, Permission, Plan, Reconciled, Rule, Warning, WarningKind,
+    reconcile,
 };
 use charter_security_descriptor::{
     Ace, AceFlags, AceType, Descriptor, ObjectKind, Sid,
@@ -43,9 +44,11 @@ pub(super) struct PathPlanner<'a> {
     pub(super) path: String,
     pub(super) kind: ObjectKind,
     pub(super) before: &'a Descriptor,
-    /// The parent's planned descriptor. It is unknown at the top of a share.
-    pub(super) parent: Option<&'a Descriptor>,
+    /// It is unknown at the top of a share, and if it can't be read.
+    pub(super) parent: Option<&'a Node>,
     pub(super) declaration: &'a Declaration,
+    /// What further resources for the path list for removal.
+    pub(super) removed: &'a [Permission],
     pub(super) identities: &'a BTreeMap<&'a str, Sid>,
     pub(super) accounts: &'a Accounts,
     pub(super) plan: &'a mut Plan,
@@ -70,7 +73,8 @@ impl PathPlanner<'_> {
         let inherited = root.inherited(&after, protected);
         let existing = self.explicit(&root.existing(protected));
         let wanted = self.wanted(&inherited, &existing)?;
-        let result = reconcile(Rule::of(self.declaration), &wanted, &existing, &self.explicit(managed));
+        let mut result = reconcile(Rule::of(self.declaration), &wanted, &existing, &self.explicit(managed));
+        self.remove_listed(&mut result)?;
         let after = root.with_list(&after, protected, [self.ordered(&result, &existing), inherited].concat());
         let managed_after: Vec<Ace> = result.managed.into_iter().map(|entry| entry.effect).collect();
         self.warn_of_wide_denies(&managed_after);
@@ -78,6 +82,20 @@ impl PathPlanner<'_> {
         self.warn_of_dialect();
         self.plan.changes.extend(root.changes(&after, &managed_after)?);
         Ok((after, managed_after))
+    }
+
+    fn remove_listed(&self, result: &mut Reconciled<Explicit>) -> Result<(), Error> {
+        for permission in self.removed {
+            let stored = without_rights(permission, self.sid(&permission.identity)?);
+            let listed = Explicit { effect: normalized(&stored, self.kind), stored };
+            if result.managed.iter().any(|entry| listed.replaces(entry)) {
+                let cause =
+                    format!("another resource for {} adds the entry that this one removes", self.path);
+                return Err(Error::invalid(&permission.location, cause));
+            }
+            result.remove.extend(result.unmanaged.extract_if(.., |entry| listed.replaces(entry)));
+        }
+        Ok(())
     }
 
     fn explicit(&self, entries: &[Ace]) -> Vec<Explicit> {
@@ -110,7 +128,8 @@ impl PathPlanner<'_> {
         let protected = self.declaration.inherit_parent_permissions.map_or(was, |inherits| !inherits);
         if was && !protected && self.parent.is_none() {
             let cause = format!(
-                "{} does not inherit now, and its parent is outside the target: set `inherit_parent_permissions => false`",
+                "{} does not inherit now, and its parent is outside the target or can't be read: \
+                 set `inherit_parent_permissions => false`",
                 self.path
             );
             return Err(Error::invalid(&self.declaration.location, cause));
@@ -124,11 +143,16 @@ impl PathPlanner<'_> {
         for permission in &declaration.permissions {
             let sid = self.sid(&permission.identity)?;
             if declaration.ensure == Ensure::Present {
+                let has_no_heirs = self.kind == ObjectKind::File && CREATORS.contains(&sid);
+                if has_no_heirs && declaration.dialect == Dialect::PuppetlabsAcl {
+                    self.warn(format!("`{permission}` is left out: on a file it applies to no account"));
+                    continue;
+                }
                 let entries = entries_of(permission, sid, self.kind, declaration.dialect);
                 wanted.extend(entries.map_err(|cause| Error::invalid(&permission.location, cause))?);
                 continue;
             }
-            wanted.push(Ace::new(AceType::ALLOW, AceFlags::NONE, 0, sid));
+            wanted.push(without_rights(permission, sid));
             let kept = access_names(allowed(inherited, sid));
             if !kept.is_empty() {
                 let warning =
@@ -219,7 +243,7 @@ impl PathPlanner<'_> {
         if after.entries().is_some_and(<[Ace]>::is_empty) && after != self.before {
             self.warn("its list becomes empty, which allows nothing to any user".into());
         }
-        let fits = after.to_bytes().map(drop);
+        let fits = after.check_size();
         fits.map_err(|error| Error::invalid(&self.declaration.location, format!("{}: {error}", self.path)))
     }
 }

@@ -1,6 +1,6 @@
 //! Translates between permissions as they are declared and access control entries.
 
-use crate::accounts::Accounts;
+use crate::{accounts::Accounts, inheritance::CREATORS};
 use charter_acl::{Affects, ChildTypes, Dialect, Effect, Permission, Right};
 use charter_security_descriptor::{
     Ace, AceFlags, AceType, ObjectKind, Sid,
@@ -93,6 +93,16 @@ pub(super) fn normalized(ace: &Ace, kind: ObjectKind) -> Ace {
     Ace { flags, mask: map_generic(ace.mask), ..ace.clone() }
 }
 
+/// Returns an entry with the type and the reach of a permission.
+pub(super) fn without_rights(permission: &Permission, sid: Sid) -> Ace {
+    let mut flags = flags_of(permission.affects, permission.child_types);
+    if CREATORS.contains(&sid) {
+        flags = flags | AceFlags::INHERIT_ONLY;
+    }
+    let effect = if permission.effect == Effect::Deny { AceType::DENY } else { AceType::ALLOW };
+    Ace::new(effect, flags, 0, sid)
+}
+
 /// Returns the entries of a permission. `list` can need one of its own: on a file, its bit would allow reading.
 pub(super) fn entries_of(
     permission: &Permission,
@@ -106,15 +116,11 @@ pub(super) fn entries_of(
         *if *right == Right::List { &mut list } else { &mut mask } |=
             mask_of(right, permission.effect, dialect)?;
     }
-    let mut flags = flags_of(permission.affects, permission.child_types);
-    if sid == Sid::CREATOR_OWNER || sid == Sid::CREATOR_GROUP {
-        flags = flags | AceFlags::INHERIT_ONLY;
-    }
+    let Ace { kind: effect, flags, .. } = without_rights(permission, sid);
     if kind == ObjectKind::Folder && !flags.has(AceFlags::OBJECT_INHERIT) {
         mask |= list;
     }
     let list = if kind == ObjectKind::File || mask & list == list { 0 } else { list };
-    let effect = if permission.effect == Effect::Deny { AceType::DENY } else { AceType::ALLOW };
     let entries = [(flags, mask), (flags.without(AceFlags::OBJECT_INHERIT), list)]
         .map(|(flags, mask)| normalized(&Ace::new(effect, flags, mask, sid), kind));
     let applies = |ace: &Ace| ace.mask != 0 && (ace.is_effective() || ace.flags.is_inheritable());

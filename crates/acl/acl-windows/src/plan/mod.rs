@@ -4,10 +4,15 @@ pub(crate) mod access;
 mod declared;
 mod dialects;
 mod entries;
+mod joined;
 pub(crate) mod shown;
 
+pub(crate) use joined::Joined;
+
 use crate::{
+    abbreviations,
     accounts::Accounts,
+    inheritance::lacks_creator,
     path::ObjectPath,
     steps::{Managed, Step, Steps},
     tree::{Node, Tree},
@@ -22,7 +27,7 @@ use std::{
 
 /// Everything but the tree that a plan depends on.
 pub(crate) struct Planner<'a> {
-    pub(crate) declarations: &'a BTreeMap<ObjectPath, &'a Declaration>,
+    pub(crate) declarations: &'a BTreeMap<ObjectPath, Joined>,
     pub(crate) identities: &'a BTreeMap<&'a str, Sid>,
     pub(crate) accounts: &'a Accounts,
     pub(crate) managed: &'a Managed,
@@ -44,15 +49,21 @@ impl Planner<'_> {
             require_known_creator(&path, &node.before, &after)?;
             let after = descriptors.get(&after).cloned().unwrap_or(after);
             if descriptors.insert(after.clone()) {
-                after.to_bytes().map_err(|error| Error::Failed(format!("{path}: {error}")))?;
+                after.check_size().map_err(|error| Error::Failed(format!("{path}: {error}")))?;
             }
             tree.nodes.insert(path, Node { after, ..node });
         }
         plan.changes.extend(shown::beside_roots(&tree, &steps));
         plan.changes.sort_by(|a, b| a.path.cmp(&b.path));
         self.warn(&tree, plan);
+        self.warn_of_abbreviations(&tree, plan);
+        // What the plan shows depends only on its steps, so an apply can check it when other files have come and gone.
+        let concerned = concerned(&tree, &roots);
+        tree.nodes.retain(|path, _| concerned.contains(path));
         access::compare(&tree, self.accounts, plan);
-        steps.objects = steps_of(&tree, &roots);
+        for (path, Node { before, after, .. }) in tree.nodes {
+            steps.objects.push(Step { path, before, after });
+        }
         Ok(steps)
     }
 
@@ -64,8 +75,8 @@ impl Planner<'_> {
         plan: &mut Plan,
         managed: &mut Managed,
     ) -> Result<Descriptor, Error> {
-        let undeclared = Declaration::default();
-        let declaration = self.declarations.get(path).copied().unwrap_or_else(|| {
+        let undeclared = Joined::default();
+        let Joined { declaration, removed } = self.declarations.get(path).unwrap_or_else(|| {
             plan.warnings.push(Warning::undeclared(&path.to_string()));
             &undeclared
         });
@@ -73,14 +84,31 @@ impl Planner<'_> {
             path: path.to_string(),
             kind: node.kind,
             before: &node.before,
-            parent: parent.map(|parent| &*parent.after),
+            parent,
             declaration,
+            removed,
             identities: self.identities,
             accounts: self.accounts,
             plan,
         };
         let (after, entries) = planner.run(&self.managed.get(path)?)?;
         managed.extend(path, entries).map(|()| after)
+    }
+
+    /// Removing an account's entries would miss those that the file has under its abbreviation.
+    fn warn_of_abbreviations(&self, tree: &Tree, plan: &mut Plan) {
+        let sids = tree.sids();
+        for one in abbreviations::all() {
+            let is_open = sids.contains(&one.stand_in) && self.accounts.name(&one.stand_in) == one.name;
+            for (identity, _) in self.identities.iter().filter(|(_, sid)| is_open && one.may_mean(sid)) {
+                let message = format!(
+                    "`{identity}` and the file's `{0}` count as two accounts. If they are one, write `{0}` as its \
+                     `sid` in the file of accounts",
+                    one.letters
+                );
+                plan.warnings.push(Warning { kind: WarningKind::Other, path: String::new(), message });
+            }
+        }
     }
 
     fn warn(&self, tree: &Tree, plan: &mut Plan) {
@@ -116,6 +144,13 @@ impl Planner<'_> {
             unmarked,
             "its list does not mark inherited entries, so all its entries count as explicit, and stay",
         );
+        let ownerless = tree.nodes.iter().filter(|(path, node)| {
+            tree.parent(path).is_some_and(|parent| node.heir_of(parent).has_unnamed_creator())
+        });
+        warn(
+            ownerless.map(|(path, _)| path).collect(),
+            "its descriptor does not name its creator, so any inherited entry with the creator's rights counts as theirs",
+        );
         if self.accounts.is_listing_refused {
             let message = "the server refuses to list its users, so gains and losses name groups";
             warn(vec![&ObjectPath::default()], message);
@@ -123,37 +158,35 @@ impl Planner<'_> {
     }
 }
 
-/// `icacls /save` leaves owners out. Without one, the creator's inherited entry would become one for no account.
+/// `icacls /save` leaves owners out. Without one, a new entry for the creator would become one for no account.
 fn require_known_creator(path: &ObjectPath, before: &Descriptor, after: &Descriptor) -> Result<(), Error> {
-    let is_unresolved = |descriptor: &Descriptor| {
-        let mut inherited = descriptor.entries().into_iter().flatten().filter(|ace| ace.is_inherited());
-        inherited.any(|ace| ace.is_effective() && [Sid::CREATOR_OWNER, Sid::CREATOR_GROUP].contains(&ace.sid))
-    };
+    let is_unresolved =
+        |descriptor: &Descriptor| descriptor.entries().into_iter().flatten().any(lacks_creator);
     if is_unresolved(after) && !is_unresolved(before) {
         return Err(Error::Refused(format!(
-            "{path} inherits an entry for its creator, and its descriptor names no owner or group: \
+            "{path} would inherit a new entry for its creator, and its descriptor names no owner or group: \
              save the descriptors with them, as `(Get-Acl PATH).Sddl` does"
         )));
     }
     Ok(())
 }
 
-/// Returns the objects that change, and those that must stay as they are: the roots, their parents, and objects whose
-/// entries fit only the new parent, which an undo would otherwise take for new ones.
-fn steps_of(tree: &Tree, roots: &BTreeSet<&ObjectPath>) -> Vec<Step> {
-    let is_needed = |(path, node): &(&ObjectPath, &Node)| {
-        let fits = |parent: &Node| node.before.propagated_from(&parent.before, node.kind) == *node.before;
-        node.before != node.after
-            || node.is_outside
+/// Returns the roots, the objects that change, and the folders above both. It also returns what a changing folder
+/// holds: who may delete that can change, and an undo would otherwise take it for new.
+fn concerned(tree: &Tree, roots: &BTreeSet<&ObjectPath>) -> BTreeSet<ObjectPath> {
+    let changes = |node: &Node| node.before != node.after;
+    let mut paths = BTreeSet::new();
+    for (path, node) in tree.nodes.iter().rev() {
+        if paths.contains(path)
             || roots.contains(path)
-            || !tree.parent(path).is_none_or(fits)
-    };
-    let step = |(path, node): (&ObjectPath, &Node)| Step {
-        path: path.clone(),
-        before: node.before.clone(),
-        after: node.after.clone(),
-    };
-    tree.nodes.iter().filter(is_needed).map(step).collect()
+            || changes(node)
+            || tree.parent(path).is_some_and(changes)
+        {
+            paths.insert(path.clone());
+            paths.extend(path.parent());
+        }
+    }
+    paths
 }
 
 /// Describes the explicit entries of an object, if it has any that the language can express.

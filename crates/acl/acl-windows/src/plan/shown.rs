@@ -2,7 +2,13 @@
 //! it is applied, so that a plan which shows something else is refused.
 
 use super::entries::{describe, normalized};
-use crate::{accounts::Accounts, path::ObjectPath, steps::Steps, tree::Tree};
+use crate::{
+    accounts::Accounts,
+    inheritance::Heir,
+    path::ObjectPath,
+    steps::Steps,
+    tree::{Node, Tree},
+};
 use charter_acl::{Action, Change, Error, Plan};
 use charter_security_descriptor::{Ace, AceFlags, Acl, Descriptor, ObjectKind, Sid};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,8 +22,8 @@ pub(super) struct Root<'a> {
     pub(super) path: &'a str,
     pub(super) kind: ObjectKind,
     pub(super) before: &'a Descriptor,
-    /// The parent's planned descriptor. It is unknown at the top of a share.
-    pub(super) parent: Option<&'a Descriptor>,
+    /// It is unknown at the top of a share, and if it can't be read.
+    pub(super) parent: Option<&'a Node>,
     /// Whether turning inheritance off makes the inherited entries explicit ones.
     pub(super) keeps_copies: bool,
     pub(super) managed: &'a [Ace],
@@ -34,7 +40,11 @@ impl Root<'_> {
     pub(super) fn inherited(&self, after: &Descriptor, protected: bool) -> Vec<Ace> {
         match self.parent {
             _ if protected && !self.before.is_protected() => Vec::new(),
-            Some(parent) if !protected => after.inherited_from(parent, self.kind),
+            Some(parent) if !protected => {
+                let descriptor = Descriptor { owner: after.owner, group: after.group, ..self.before.clone() };
+                Heir { descriptor: &descriptor, kind: self.kind, parent: &parent.before }
+                    .inherited(&parent.after)
+            }
             _ => entries_of(self.before, true),
         }
     }
@@ -199,7 +209,7 @@ pub(crate) fn require_shown(
             path: &name,
             kind: node.kind,
             before: &node.before,
-            parent: tree.parent(path).map(|parent| &*parent.after),
+            parent: tree.parent(path),
             keeps_copies: with_copies.contains(&name),
             managed: &steps.managed_before.get(path)?,
             accounts,

@@ -5,10 +5,13 @@ use super::{Child, Found};
 use crate::{
     path::{ObjectPath, fold},
     steps::Step,
-    text::{Encoding, file_error, format_descriptor, format_hex, parse_descriptor, read_file, write_file},
+    text::{
+        Encoding, file_error, format_binary, format_descriptor, format_hex, parse_descriptor, read_file,
+        write_file,
+    },
 };
 use charter_acl::Error;
-use charter_security_descriptor::{Descriptor, ObjectKind};
+use charter_security_descriptor::{Descriptor, ObjectKind, Sid};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
@@ -60,12 +63,17 @@ impl DescriptorFile {
         let mut lines: Vec<&str> = text.split_inclusive('\n').map(content).collect();
         while lines.pop_if(|line| line.trim().is_empty()).is_some() {}
         let mut add = |path: &str, text: &str, line: usize| {
+            // A name can end with a space. If the descriptor does too, the lines were padded, as a console does.
+            let path = if text.ends_with([' ', '\t']) { path.trim_end() } else { path };
             let added =
                 parse_descriptor(text.trim()).and_then(|descriptor| self.insert(path, descriptor, line));
             added.map_err(|cause| format!("line {}: {cause}", line + 1))
         };
         match lines.as_chunks() {
             ([], []) => Err("the file is empty".to_owned()),
+            ([], [text]) if text.contains('\r') => {
+                Err("its lines end with CR alone: save it with CRLF or LF".to_owned())
+            }
             ([], [text]) => add("", text, 0),
             (pairs, rest) => {
                 pairs.iter().enumerate().try_for_each(|(n, [path, text])| add(path, text, 2 * n + 1))?;
@@ -78,7 +86,10 @@ impl DescriptorFile {
     }
 
     fn insert(&mut self, text: &str, descriptor: Descriptor, line: usize) -> Result<(), String> {
-        let mut path = ObjectPath::parse(text)?;
+        // A tool that is given `.` begins its paths with it.
+        let below_dot =
+            text.strip_prefix('.').filter(|rest| rest.is_empty() || rest.starts_with(['/', '\\']));
+        let mut path = ObjectPath::parse(below_dot.unwrap_or(text))?;
         if descriptor == Descriptor::default() {
             return Err("the descriptor is empty".to_owned());
         }
@@ -109,6 +120,10 @@ impl DescriptorFile {
             }
         }
         Ok(())
+    }
+
+    pub(crate) fn sids(&self) -> BTreeSet<Sid> {
+        self.objects.values().flat_map(|object| object.descriptor.sids()).collect()
     }
 
     pub(super) fn list(&self, folder: &ObjectPath) -> Vec<Child> {
@@ -148,7 +163,7 @@ impl DescriptorFile {
             let object =
                 self.objects.get(&step.path).ok_or_else(|| format!("{} is not listed", step.path))?;
             let Some(line) = lines.get_mut(object.line) else {
-                return step.after.to_bytes().map_err(|error| error.to_string());
+                return format_binary(&step.after);
             };
             let old = content(line).trim();
             let new =

@@ -5,7 +5,7 @@ mod smb;
 
 pub(crate) use file::DescriptorFile;
 pub(crate) use smb::Share;
-pub use smb::ShareAddress;
+pub use smb::{Credential, ShareAddress};
 
 use crate::{accounts::Accounts, path::ObjectPath, steps::Step};
 use charter_acl::Error;
@@ -27,6 +27,8 @@ pub(crate) struct Child {
 pub(crate) enum Found {
     Object(Box<Descriptor>),
     Link,
+    /// Something whose permissions the server does not show.
+    Unreadable(Error),
     Nothing,
 }
 
@@ -101,12 +103,19 @@ impl Volume {
         }
     }
 
-    /// Writes the descriptors in their order. A file takes all of them or none.
-    pub(crate) async fn write(&mut self, steps: &[&Step]) -> Result<(), Interruption> {
+    /// Writes the descriptors in their order. A file takes all of them or none. Objects that were deleted
+    /// meanwhile are added to `gone`.
+    pub(crate) async fn write(
+        &mut self,
+        steps: &[&Step],
+        gone: &mut BTreeSet<ObjectPath>,
+    ) -> Result<(), Interruption> {
         match self {
             Self::Share(share) => {
                 for (written, step) in steps.iter().enumerate() {
-                    share.replace(step).await.map_err(|cause| Interruption { written, cause })?;
+                    let exists =
+                        share.replace(step).await.map_err(|cause| Interruption { written, cause })?;
+                    gone.extend((!exists).then(|| step.path.clone()));
                 }
                 Ok(())
             }

@@ -1,7 +1,7 @@
 //! What declarations mean on a real server: the examples of ARM-16, the two dialects, and names.
 
 use crate::{
-    fixture::{ITEM_FILE, Lab, TREE, access, acl, allow, apply, changes, deny, set},
+    fixture::{ITEM_FILE, Lab, TREE, access, acl, allow, apply, assert_fails, changes, deny, parsed, set},
     server::{BOB, sddl, sid},
 };
 use charter_acl::{
@@ -9,7 +9,7 @@ use charter_acl::{
     Right::{Execute, Full, List, Modify, Read, Write},
     Target, WarningKind,
 };
-use charter_acl_windows::{Settings, WindowsTarget};
+use charter_acl_windows::{Credential, Settings, WindowsTarget};
 use charter_security_descriptor::rights::{FILE_READ, FILE_WRITE, READ_DATA};
 
 const RXL: &[Right] = &[Read, Execute, List];
@@ -153,8 +153,13 @@ async fn a_file_of_accounts_adds_the_members_of_a_domain() {
     std::fs::write(&file, rows).unwrap();
     let address = lab.samba.address("admin", "files");
     let settings = Settings { accounts: Some(file), ..lab.settings() };
-    let mut target =
-        WindowsTarget::connect(address.parse().unwrap(), &lab.samba.password, &settings).await.unwrap();
+    let mut target = WindowsTarget::connect(
+        address.parse().unwrap(),
+        Credential::Password(&lab.samba.password),
+        &settings,
+    )
+    .await
+    .unwrap();
     assert_eq!(users(&mut target).await, [r"CORP\ann", r"LAB\bob", r"LAB\зоя"]);
 }
 
@@ -182,4 +187,49 @@ async fn what_is_pulled_only_needs_adopting() {
     );
     let (plan, applied) = apply(&mut target, &set(pulled)).await;
     assert!(plan.changes.iter().all(|change| change.action == Action::Adopt) && applied.paths.is_empty());
+}
+
+#[tokio::test]
+async fn only_an_owner_and_only_what_is_inherited_can_be_declared() {
+    let lab = Lab::start().await;
+    let mut target = lab.target().await;
+    let own = "(A;OICI;FA;;;BA)(A;;FR;;;tim)";
+    lab.setup.set(FOLDER, sddl(&format!("D:PAI{own}"))).await;
+
+    apply(&mut target, &parsed("acl { '/temp/items_dir': owner => 'bob' }")).await;
+    assert_eq!(lab.setup.get(FOLDER).await.owner, Some(sid(BOB)));
+    lab.assert_entries(FOLDER, own).await;
+
+    apply(&mut target, &parsed("acl { '/temp/items_dir': purge => true }")).await;
+    lab.assert_entries(FOLDER, "(A;OICIID;FA;;;BA)").await;
+}
+
+#[tokio::test]
+async fn resources_of_the_puppet_module_for_one_path_are_joined() {
+    let lab = Lab::start().await;
+    let mut target = lab.target().await;
+    let manifest = |resources: &str| parsed(&format!("# dialect: puppetlabs-acl\n{resources}"));
+    let removal =
+        "acl { old: target => temp, purge => listed_permissions, permissions => { identity => bob } }";
+    let staff = "acl { temp: permissions => { identity => staff, rights => [read] } }";
+    let others = "
+        acl { '/TEMP': permissions => { identity => tim, rights => [full], perm_type => deny } }
+        acl { '/temp/tempfile.txt': permissions => { identity => 'CREATOR GROUP', rights => [read] } }";
+    let staying = "(A;;FR;;;bob)(A;OICIID;FA;;;BA)";
+    lab.setup.set("/temp", sddl(&format!("D:AI(A;OICI;FA;;;bob){staying}"))).await;
+    let alone = target.plan(&manifest(removal)).await.unwrap();
+    assert_eq!(changes(&alone), [r"/temp Remove allow LAB\bob full"]);
+
+    let (plan, _) = apply(&mut target, &manifest(&[removal, staff, others].concat())).await;
+
+    lab.assert_entries("/temp", &format!("(D;OICI;FA;;;tim)(A;OICI;FR;;;staff){staying}")).await;
+    assert!(plan.warnings[0].message.contains("CREATOR GROUP read` is left out"), "{plan:?}");
+    for (parameter, cause) in [
+        ("purge => true", "would remove the entries of the other"),
+        ("purge => listed_permissions", "adds the entry that this one removes"),
+        ("inherit_parent_permissions => false", "with another"),
+    ] {
+        let second = staff.replace("temp:", &format!("'/temp': {parameter},"));
+        assert_fails(target.plan(&manifest(&format!("{staff}{second}"))).await, cause);
+    }
 }

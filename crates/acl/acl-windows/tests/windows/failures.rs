@@ -9,7 +9,7 @@ use charter_acl::{
     Right::{Full, Read},
     Target,
 };
-use charter_acl_windows::{ShareAddress, WindowsTarget};
+use charter_acl_windows::{Credential, ShareAddress, WindowsTarget};
 use std::{
     io::{Read as _, Write as _},
     net::{Shutdown, TcpListener, TcpStream},
@@ -66,7 +66,7 @@ async fn wrong_addresses_and_passwords_are_explained() {
     let lab = Lab::start().await;
     let connect = async |share, password| {
         let address = lab.samba.address("admin", share).parse().unwrap();
-        WindowsTarget::connect(address, password, &lab.settings()).await.map(drop)
+        WindowsTarget::connect(address, Credential::Password(password), &lab.settings()).await.map(drop)
     };
     assert!(matches!(connect("files", "wrong").await, Err(Error::NotAuthenticated(_))));
     assert_fails(connect("missing", &lab.samba.password).await, "the server has no such share");
@@ -127,6 +127,7 @@ async fn a_plan_is_refused_when_the_state_has_moved() {
 
     let plan = target.plan(&declared).await.unwrap();
     lab.create(&["/temp/new.txt"]).await;
+    lab.setup.set("/temp/new.txt", sddl("D:AI(A;;FR;;;tim)(A;ID;FA;;;BA)")).await;
     assert_fails(target.apply(&plan, None).await, "moved: /temp/new.txt is new");
 
     let plan = target.plan(&declared).await.unwrap();
@@ -184,8 +185,8 @@ async fn a_server_that_stores_something_else_is_noticed() {
     );
 }
 
-/// Passes connections on to smbd. It closes one after a write of a descriptor that brings the counter to zero.
-fn proxy(server: u16, writes_left: Arc<AtomicI32>) -> u16 {
+/// Passes connections on to smbd. After each write of a descriptor, `closes` says whether to close the connection.
+pub(crate) fn proxy(server: u16, closes: impl Fn() -> bool + Clone + Send + 'static) -> u16 {
     const SET_INFO: u8 = 17;
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -195,7 +196,7 @@ fn proxy(server: u16, writes_left: Arc<AtomicI32>) -> u16 {
             [&client, &server].iter().for_each(|stream| stream.set_nodelay(true).unwrap());
             let mut from = server.try_clone().unwrap();
             let mut to = client.try_clone().unwrap();
-            let writes_left = writes_left.clone();
+            let closes = closes.clone();
             std::thread::spawn(move || std::io::copy(&mut client, &mut server));
             std::thread::spawn(move || -> std::io::Result<()> {
                 loop {
@@ -203,7 +204,7 @@ fn proxy(server: u16, writes_left: Arc<AtomicI32>) -> u16 {
                     from.read_exact(&mut length)?;
                     let mut response = vec![0; u32::from_be_bytes(length) as usize];
                     from.read_exact(&mut response)?;
-                    if response[12] == SET_INFO && writes_left.fetch_sub(1, Ordering::SeqCst) == 1 {
+                    if response[12] == SET_INFO && closes() {
                         return to.shutdown(Shutdown::Both).and(from.shutdown(Shutdown::Both));
                     }
                     to.write_all(&[&length[..], &response].concat())?;
@@ -218,7 +219,9 @@ fn proxy(server: u16, writes_left: Arc<AtomicI32>) -> u16 {
 async fn after_a_lost_connection_the_plan_resumes_or_is_undone_or_replaced() {
     let lab = Lab::start().await;
     let writes_left = Arc::new(AtomicI32::new(0));
-    let address = format!("smb://admin@127.0.0.1:{}/files", proxy(lab.samba.port, writes_left.clone()));
+    let counter = writes_left.clone();
+    let port = proxy(lab.samba.port, move || counter.fetch_sub(1, Ordering::SeqCst) == 1);
+    let address = format!("smb://admin@127.0.0.1:{port}/files");
     let declared = set([acl("/temp", [allow("tim", &[Read])])]);
     let before = lab.descriptors(&TREE).await;
     for way_out in ["resume", "undo", "new plan"] {

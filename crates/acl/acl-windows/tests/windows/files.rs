@@ -27,7 +27,7 @@ other\\
 D:(A;;0x001F01FF;;;BA)
 ";
 
-fn open(folder: &Path, descriptors: &[u8], accounts: &[u8]) -> Result<WindowsTarget, Error> {
+pub(crate) fn open(folder: &Path, descriptors: &[u8], accounts: &[u8]) -> Result<WindowsTarget, Error> {
     fs::write(folder.join("acls"), descriptors).unwrap();
     fs::write(folder.join("accounts.csv"), accounts).unwrap();
     let settings = Settings { state: folder.join("state"), accounts: Some(folder.join("accounts.csv")) };
@@ -92,6 +92,8 @@ async fn wrong_files_and_names_are_explained() {
         (b"a\nD:\nA\\b\nD:\n", "another spelling"),
         (b"a\nD:\na\\b\\c\nD:\n", "/a/b is missing"),
         (b"J\xf6rg\nD:\n", "neither UTF-8 nor UTF-16"),
+        (b"a\0b\nD:P\n", "a NUL character"),
+        (b"a\rD:\r", "CR alone"),
         (b"\x01\x00\x04\x80", "cut off"),
     ] {
         assert_fails(open(descriptors, ACCOUNTS).map(drop), message);
@@ -148,20 +150,23 @@ async fn damaged_files_are_refused_or_can_be_planned() {
 }
 
 #[tokio::test]
-async fn a_creator_keeps_their_entry_or_the_plan_is_refused() {
-    let saved = |owner: &str| {
-        format!(
-            "lab\nD:PAI(A;OICI;FA;;;BA)(A;OICIIO;GA;;;CO)\nlab\\a.txt\n{owner}D:AI(A;ID;FA;;;BA)(A;ID;FA;;;{JOERG})\n"
-        )
-    };
+async fn accounts_are_read_as_spreadsheets_save_them() {
+    let saved =
+        "Name;SID;Type;Member Of\nann;S-1-5-21-7-8-9-1104;User;staff\nstaff;S-1-5-21-7-8-9-1201;Group;\n";
     let folder = tempfile::tempdir().unwrap();
-    let mut target = open(folder.path(), saved("").as_bytes(), ACCOUNTS.as_bytes()).unwrap();
-    assert_fails(target.plan(&staff_may_modify("lab")).await, "names no owner");
-
-    let mut target =
-        open(folder.path(), saved(&format!("O:{JOERG}")).as_bytes(), ACCOUNTS.as_bytes()).unwrap();
-    let plan = target.plan(&staff_may_modify("lab")).await.unwrap();
-    assert_eq!(access(&plan, "/lab/a.txt"), [r"CORP\ann +modify -"]);
+    for text in [
+        saved.to_owned(),
+        saved.replace(';', "\t"),
+        saved.replace('\n', "\r"),
+        saved.replace('\n', "\n  \n;;;\n# a comment\n"),
+        format!("sep=;\n{saved}"),
+    ] {
+        let mut target = open(folder.path(), ORDERS, text.as_bytes()).unwrap();
+        let plan = target.plan(&staff_may_modify("orders")).await.unwrap();
+        assert_eq!(access(&plan, "/orders"), ["ann +modify -"], "{text}");
+    }
+    let wrong = saved.replace("Group", "Team");
+    assert_fails(open(folder.path(), ORDERS, wrong.as_bytes()).map(drop), "line 3: `type` is neither");
 }
 
 #[tokio::test]
@@ -191,7 +196,7 @@ async fn a_heading_is_read_in_any_spelling_or_named() {
         let plan = with(heading).unwrap().plan(&staff_may_modify("orders")).await.unwrap();
         assert_eq!(access(&plan, "/orders"), [r"CORP\ann +modify -"]);
     }
-    assert_fails(with("groups").map(drop), "unknown column `groups`");
+    assert_fails(with("groups").map(drop), "no column `groups`");
 }
 
 #[tokio::test]

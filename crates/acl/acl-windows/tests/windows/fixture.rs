@@ -5,7 +5,7 @@ use crate::{
     server::{Client, sddl},
 };
 use charter_acl::{Applied, Declaration, Effect, Location, Permission, Plan, Right, Set, Target};
-use charter_acl_windows::{Settings, WindowsTarget};
+use charter_acl_windows::{Credential, Settings, WindowsTarget};
 use charter_security_descriptor::{Descriptor, ObjectKind};
 use charter_test_services::Samba;
 use tempfile::TempDir;
@@ -53,9 +53,13 @@ impl Lab {
     }
 
     pub(crate) async fn target_at(&self, address: &str) -> WindowsTarget {
-        WindowsTarget::connect(address.parse().unwrap(), &self.samba.password, &self.settings())
-            .await
-            .unwrap()
+        WindowsTarget::connect(
+            address.parse().unwrap(),
+            Credential::Password(&self.samba.password),
+            &self.settings(),
+        )
+        .await
+        .unwrap()
     }
 
     pub(crate) async fn target(&self) -> WindowsTarget {
@@ -124,6 +128,10 @@ pub(crate) fn acl(target: &str, permissions: impl Into<Vec<Permission>>) -> Decl
         location: Location { file: "acl.pp".to_owned(), line: 1, column: 1 },
         ..Declaration::default()
     }
+}
+
+pub(crate) fn parsed(text: &str) -> Set {
+    set(charter_acl::parse("a.pp", text).unwrap())
 }
 
 pub(crate) fn set(declarations: impl Into<Vec<Declaration>>) -> Set {

@@ -7,6 +7,8 @@ mod declarations;
 mod failures;
 mod files;
 mod fixture;
+mod icacls;
+mod in_use;
 mod inheritance;
 mod oracle;
 mod random;

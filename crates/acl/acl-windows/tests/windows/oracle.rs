@@ -100,14 +100,28 @@ fn sddl_is_accepted_and_printed_as_by_windows() {
 }
 
 #[test]
-fn conditions_survive_in_the_binary_form() {
+fn conditions_survive_in_both_forms() {
     let json = vectors("short-conditional-and-resource-aces-successes.json");
     let cases: BTreeMap<String, Vec<u8>> = serde_json::from_str(&json).unwrap();
     assert!(cases.len() > 300);
     for (text, bytes) in cases {
         let read = Descriptor::from_bytes(&bytes).unwrap();
         assert_eq!(read.to_bytes().unwrap(), bytes, "{text}");
-        let is_ordinary = Descriptor::from_sddl(&text, Some(&domain())).is_ok();
+        let from_text =
+            Descriptor::from_sddl(&text, Some(&domain())).map_err(|error| (&text, error)).unwrap();
+        let is_ordinary = from_text.to_bytes().is_ok();
         assert_eq!(read.to_sddl(None).err(), (!is_ordinary).then_some(Error::NotInSddl), "{text}");
+        assert_eq!(Descriptor::from_sddl(&from_text.to_sddl(None).unwrap(), None).unwrap(), from_text);
+        assert_eq!(without_conditions(from_text), without_conditions(read), "{text}");
     }
+}
+
+fn without_conditions(mut descriptor: Descriptor) -> Descriptor {
+    for list in descriptor.dacl.iter_mut().chain(&mut descriptor.sacl) {
+        for ace in list.entries.iter_mut().flatten() {
+            ace.data.clear();
+            ace.data_in_sddl = None;
+        }
+    }
+    descriptor
 }

@@ -30,13 +30,15 @@ async fn an_object_is_opened_by_the_name_that_the_server_lists() {
 }
 
 #[tokio::test]
-async fn a_listed_object_that_does_not_open_is_an_error() {
+async fn a_listed_object_that_does_not_open_is_named() {
     let lab = Lab::start().await;
     let temp = lab.samba.shared_folder().join("temp");
     let mut target = lab.target_at(&lab.samba.address("admin", "unmangled")).await;
     let declared = set([acl("/temp", [allow("tim", &[Read])])]);
     fs::write(temp.join("tempfile.txt:old"), "").unwrap();
-    assert_fails(target.plan(&declared).await, "/temp/tempfile.txt:old: the server lists it");
+    let plan = target.plan(&declared).await.unwrap();
+    assert!(plan.warns_of(WarningKind::Incomplete));
+    assert!(plan.warnings[0].message.contains("/temp/tempfile.txt:old: the server lists it"));
 
     fs::write(temp.join("tempfile.txt\u{f022}old"), "").unwrap();
     assert_fails(target.plan(&declared).await, "two objects are listed as /temp/tempfile.txt:old");
@@ -72,4 +74,28 @@ async fn a_folder_with_several_pages_of_children_is_listed_to_its_end() {
     let plan =
         lab.target().await.plan(&set([acl("/temp/items_dir", [allow("tim", &[Read])])])).await.unwrap();
     assert_eq!(plan.access.len(), paths.len() + 3);
+}
+
+#[tokio::test]
+async fn what_cannot_be_read_is_passed_over_and_named() {
+    let lab = Lab::start().await;
+    lab.create(&["/temp/bob", "/temp/tim"]).await;
+    lab.setup.set("/temp/bob", sddl("O:bobD:AI(D;;0x1;;;BA)(A;OICIID;FA;;;BA)")).await;
+    lab.setup.set("/temp/tim", sddl("O:timD:P(A;OICI;FA;;;tim)")).await;
+    let expected = [
+        "passed over: can't list /temp/bob: access is denied",
+        "passed over: can't read the permissions of /temp/tim: access is denied",
+    ];
+    let mut target = lab.target().await;
+    let declared = set([acl("/temp", [allow("staff", &[Read])])]);
+    assert_eq!(target.pull("/").await.unwrap().warnings, expected);
+
+    let (plan, applied) = apply(&mut target, &declared).await;
+
+    assert_eq!(Vec::from_iter(plan.warnings.iter().map(|warning| &warning.message)), expected);
+    assert_eq!(applied.warnings, expected);
+    lab.assert_entries("/temp/tempfile.txt", "(A;ID;FR;;;staff)(A;ID;FA;;;BA)").await;
+    assert!(!target.plan(&declared).await.unwrap().confirms_the_files());
+    assert_eq!(target.undo(&applied.id, None).await.unwrap().warnings, expected);
+    assert_fails(target.pull("/temp/tim").await, "access is denied");
 }

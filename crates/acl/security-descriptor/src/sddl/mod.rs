@@ -1,4 +1,4 @@
-//! The Security Descriptor Definition Language (MS-DTYP 2.5.1), without conditions and resource attributes.
+//! The Security Descriptor Definition Language (MS-DTYP 2.5.1). Conditions and resource attributes are kept as text.
 //!
 //! It accepts the spaces and the lower case that Windows accepts. A number that Windows would silently change, because
 //! it is negative or too large, is refused.

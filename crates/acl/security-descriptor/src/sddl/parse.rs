@@ -4,7 +4,7 @@ use super::{
     SDDL_BYTES_MAX,
     tables::{
         COMBINED_RIGHTS, DOMAIN_RIDS, FLAGS, GUID_ORDER, LABEL_RIGHTS, NULL_LIST, REGISTRY_RIGHTS,
-        SINGLE_RIGHTS, TYPES, UNSUPPORTED_TYPES, sid_of, value_of,
+        SINGLE_RIGHTS, TYPES, TYPES_WITH_DATA, sid_of, value_of,
     },
 };
 use crate::{
@@ -25,7 +25,7 @@ impl Descriptor {
             column: text.chars().count() - parser.rest.chars().count() + 1,
             cause,
         })?;
-        descriptor.to_bytes().map(|_| descriptor)
+        descriptor.check_size().map(|()| descriptor)
     }
 }
 
@@ -102,7 +102,7 @@ impl Parser<'_> {
             }
         }
         while self.accept("(") {
-            let (text, rest) = self.rest.split_once(')').ok_or("an entry lacks its `)`")?;
+            let (text, rest) = split_entry(self.rest).ok_or("an entry lacks its `)`")?;
             acl.entries.as_mut().ok_or("a null list can't have entries")?.push(self.entry(text)?);
             self.rest = rest;
         }
@@ -111,16 +111,23 @@ impl Parser<'_> {
 
     fn entry(&self, text: &str) -> Result<Ace, String> {
         let fields: Vec<&str> = text.splitn(7, ';').map(|field| field.trim_start_matches(' ')).collect();
-        if fields.first().is_some_and(|kind| UNSUPPORTED_TYPES.contains(kind)) {
-            return Err(Error::NotInSddl.to_string());
-        }
-        let [kind, flags, rights, _, _, sid] = fields[..] else {
+        let [kind, flags, rights, _, _, sid, ref data @ ..] = fields[..] else {
             return Err("an entry has six fields, separated by `;`".to_owned());
         };
-        let kind = AceType(value_of(TYPES, kind).ok_or("unknown type of entry")?);
+        let data = data.first().map(|data| data.trim_end_matches(' '));
+        let kind = match (value_of(TYPES, kind), value_of(TYPES_WITH_DATA, kind), data) {
+            (Some(code), _, None) => AceType(code),
+            (Some(_), _, Some(_)) => return Err("this type of entry has only six fields".to_owned()),
+            (_, Some(code), Some(data)) if data.starts_with('(') && data.ends_with(')') => AceType(code),
+            (_, Some(_), _) => {
+                return Err("this type of entry has a seventh field, in parentheses".to_owned());
+            }
+            (None, None, _) => return Err("unknown type of entry".to_owned()),
+        };
         let flags = abbreviations(&[FLAGS], flags).and_then(|bits| u8::try_from(bits).ok());
         let flags = AceFlags(flags.ok_or("unknown flags")?);
         let mut ace = Ace::new(kind, flags, mask(rights).ok_or("unknown rights")?, self.sid(sid)?);
+        ace.data_in_sddl = data.map(str::to_owned);
         // Windows accepts no space before a GUID, so these two fields are read as they are.
         for (field, target) in
             text.split(';').skip(3).zip([&mut ace.object_type, &mut ace.inherited_object_type])
@@ -134,6 +141,23 @@ impl Parser<'_> {
         }
         Ok(ace)
     }
+}
+
+/// Splits at the `)` that ends an entry. A condition has its own parentheses, and texts in quotes without escapes.
+fn split_entry(text: &str) -> Option<(&str, &str)> {
+    let mut depth = 0;
+    let mut is_quoted = false;
+    for (position, character) in text.char_indices() {
+        match character {
+            '"' => is_quoted = !is_quoted,
+            _ if is_quoted => {}
+            '(' => depth += 1,
+            ')' if depth == 0 => return text.get(..position).zip(text.get(position + 1..)),
+            ')' => depth -= 1,
+            _ => {}
+        }
+    }
+    None
 }
 
 fn mask(text: &str) -> Option<u32> {

@@ -1,8 +1,8 @@
 //! Writes SDDL as Windows does.
 
 use super::tables::{
-    COMBINED_RIGHTS, FLAGS, GUID_ORDER, LABEL, LABEL_RIGHTS, NULL_LIST, SINGLE_RIGHTS, TYPES, alias_of,
-    name_of,
+    COMBINED_RIGHTS, FLAGS, GUID_ORDER, LABEL, LABEL_RIGHTS, NULL_LIST, SINGLE_RIGHTS, TYPES,
+    TYPES_WITH_DATA, alias_of, name_of,
 };
 use crate::{
     Error,
@@ -43,7 +43,9 @@ fn list(acl: &Acl, domain: Option<&Sid>) -> Result<String, Error> {
 }
 
 fn entry(ace: &Ace, domain: Option<&Sid>) -> Result<String, Error> {
-    let kind = name_of(TYPES, &ace.kind.0).filter(|_| ace.data.is_empty()).ok_or(Error::NotInSddl)?;
+    let types = if ace.data_in_sddl.is_some() { TYPES_WITH_DATA } else { TYPES };
+    let data = ace.data_in_sddl.as_ref().map(|text| format!(";{text}")).unwrap_or_default();
+    let kind = name_of(types, &ace.kind.0).filter(|_| ace.data.is_empty()).ok_or(Error::NotInSddl)?;
     let flags = bit_names(FLAGS, ace.flags.0.into()).unwrap_or_default();
     let rights = name_of(COMBINED_RIGHTS, &ace.mask)
         .map(str::to_owned)
@@ -51,7 +53,7 @@ fn entry(ace: &Ace, domain: Option<&Sid>) -> Result<String, Error> {
         .unwrap_or_else(|| format!("{:#x}", ace.mask));
     let [object, inherited] =
         [ace.object_type, ace.inherited_object_type].map(|g| g.map(guid).unwrap_or_default());
-    Ok(format!("({kind};{flags};{rights};{object};{inherited};{})", sid(&ace.sid, domain)))
+    Ok(format!("({kind};{flags};{rights};{object};{inherited};{}{data})", sid(&ace.sid, domain)))
 }
 
 /// Returns `None` if a bit has no name.

@@ -9,7 +9,8 @@ pub(super) const NULL_LIST: &str = "NO_ACCESS_CONTROL";
 /// The type of mandatory labels, whose rights have their own abbreviations.
 pub(super) const LABEL: u8 = 0x11;
 /// The types with a condition or an attribute.
-pub(super) const UNSUPPORTED_TYPES: &[&str] = &["XA", "XD", "XU", "ZA", "RA", "FL"];
+pub(super) const TYPES_WITH_DATA: &[(&str, u8)] =
+    &[("XA", 9), ("XD", 0xA), ("ZA", 0xB), ("XU", 0xD), ("RA", 0x12), ("FL", 0x15)];
 
 #[rustfmt::skip]
 pub(super) const TYPES: &[(&str, u8)] = &[

@@ -97,7 +97,9 @@ fn errors_name_the_position_and_the_cause() {
         ("O:DA", 3, "a domain whose SID is not known"),
         ("O:BAO:BA", 5, "at most once"),
         ("D:NO_ACCESS_CONTROL(A;;FA;;;WD)", 21, "a null list"),
-        ("D:(XA;;FA;;;WD;(@User.x == 1))", 4, "use the binary form"),
+        ("D:(XA;;FA;;;WD;(@User.x == 1)", 4, "lacks its `)`"),
+        ("D:(XA;;FA;;;WD)", 4, "a seventh field"),
+        ("D:(A;;FA;;;WD;(@User.x == 1))", 4, "only six fields"),
         (&" ".repeat(SDDL_BYTES_MAX + 1), 1, "more than"),
     ] {
         let error = Descriptor::from_sddl(text, None).unwrap_err().to_string();
@@ -110,4 +112,12 @@ fn a_list_has_at_most_64_kib() {
     let list = |entries| Descriptor::from_sddl(&format!("D:{}", "(A;;FA;;;WD)".repeat(entries)), None);
     assert_eq!(list(3276).unwrap().to_bytes().unwrap().len(), 20 + 65_528);
     assert_eq!(list(3277), Err(Error::TooLarge(65_548)));
+}
+
+#[test]
+fn a_condition_is_kept_as_text_and_never_dropped() {
+    let text = "D:(XA;;FA;;;WD;((@User.x == \";)\") && (Member_of {SID(BA)})))(A;;FR;;;BU)";
+    assert_eq!(sddl(text).entries().unwrap().len(), 2);
+    assert_eq!(sddl(text).to_sddl(None).unwrap(), text);
+    assert_eq!(sddl(text).to_bytes(), Err(Error::NotInBinary));
 }

@@ -3,7 +3,10 @@
 //! `smb2` sends a last dot or space, and what Windows forbids in names, as private characters, and its lists show both
 //! spellings alike. A server can hold either, and opens an object only by the one that it has.
 
-use super::{Share, is_link_tag, session::failure};
+use super::{
+    Share, is_link_tag,
+    session::{failure, is_gone},
+};
 use crate::{path::ObjectPath, volume::Child};
 use charter_acl::Error;
 use charter_security_descriptor::{
@@ -71,9 +74,12 @@ fn from_the_top(path: &ObjectPath) -> Vec<ObjectPath> {
 }
 
 impl Share {
+    /// A folder that was deleted meanwhile holds nothing.
     pub(in crate::volume) async fn list(&self, folder: &ObjectPath) -> Result<Vec<Child>, Error> {
-        let children = self.children_of(folder).await;
-        let mut children = children.map_err(|error| failure(format!("list {folder}"), &error))?;
+        let mut children = match self.children_of(folder).await {
+            Err(error) if is_gone(&error) => Vec::new(),
+            children => children.map_err(|error| failure(format!("list {folder}"), &error))?,
+        };
         children.retain(|child| !matches!(&*child.name, "." | ".."));
         let mut ambiguous = HashSet::new();
         for child in &mut children {
@@ -173,5 +179,18 @@ fn children_in(mut page: &[u8], has_ids: bool) -> smb2::Result<Vec<Child>> {
             return Ok(children);
         }
         page = page.get(next..).ok_or_else(|| smb2::Error::invalid_data("a list is cut off"))?;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::children_in;
+
+    #[test]
+    fn an_id_of_all_ones_or_of_zeros_is_no_id() {
+        for (listed, expected) in [(u64::MAX, None), (0, None), (7, Some(7))] {
+            let entry = [&[0; 96][..], &listed.to_le_bytes()].concat();
+            assert_eq!(children_in(&entry, true).unwrap()[0].id, expected);
+        }
     }
 }

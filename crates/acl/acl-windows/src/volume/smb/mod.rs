@@ -7,8 +7,10 @@ mod negotiation;
 mod rpc;
 mod samr;
 mod session;
+mod sign_in;
 
 pub use address::ShareAddress;
+pub use sign_in::Credential;
 
 use super::Found;
 use crate::{accounts::Accounts, path::ObjectPath, steps::Step};
@@ -19,7 +21,7 @@ use charter_security_descriptor::{
 };
 use listing::{Spellings, has_two_spellings};
 use lsa::Lsa;
-use session::{Session, failure, open_request, unpack};
+use session::{Session, failure, is_gone, open_request, unpack};
 use smb2::{
     CompoundOp, ReparseTag,
     msg::{
@@ -54,8 +56,8 @@ pub(crate) struct Share {
 }
 
 impl Share {
-    pub(crate) async fn connect(address: ShareAddress, password: &str) -> Result<Self, Error> {
-        let session = Session::connect(&address, password).await?;
+    pub(crate) async fn connect(address: ShareAddress, credential: Credential<'_>) -> Result<Self, Error> {
+        let session = Session::connect(&address, credential).await?;
         let hides_unreadable = session.hides_unreadable().await;
         let hides_unreadable =
             hides_unreadable.map_err(|error| failure("read the share's settings", &error))?;
@@ -68,35 +70,42 @@ impl Share {
         if path.names().any(has_two_spellings) {
             self.read_listed(path).await
         } else {
-            self.read_once(path).await
+            Ok(self.read_once(path).await?.unwrap_or(Found::Nothing))
         }
     }
 
-    /// Reads an object. One that is listed and can't be opened would keep its access unnoticed, so that is an error.
+    /// Reads an object. One that is listed and can't be opened must not pass for deleted: it keeps its access.
     pub(super) async fn read_listed(&self, path: &ObjectPath) -> Result<Found, Error> {
-        let found = self.read_once(path).await?;
-        if !matches!(found, Found::Nothing) || !self.is_listed(path).await? {
+        if let Some(found) = self.read_once(path).await? {
             return Ok(found);
         }
-        match self.read_once(path).await? {
-            Found::Nothing => Err(Error::Failed(format!(
+        if !self.is_listed(path).await? {
+            return Ok(Found::Nothing);
+        }
+        Ok(self.read_once(path).await?.unwrap_or_else(|| {
+            Found::Unreadable(Error::Failed(format!(
                 "can't read the permissions of {path}: the server lists it, and does not open it by that name. \
                  Rename it on the server"
-            ))),
-            found => Ok(found),
-        }
+            )))
+        }))
     }
 
-    async fn read_once(&self, path: &ObjectPath) -> Result<Found, Error> {
-        match self.read_with(path, READ_CONTROL).await {
-            Ok(descriptor) => Ok(Found::Object(descriptor.into())),
-            Err(error) => match error.status() {
-                Some(NtStatus::OBJECT_NAME_NOT_FOUND | NtStatus::OBJECT_PATH_NOT_FOUND) => Ok(Found::Nothing),
-                Some(NtStatus::STOPPED_ON_SYMLINK) => Ok(Found::Link),
-                Some(NtStatus::ACCESS_DENIED) if self.is_link(path).await.unwrap_or(false) => Ok(Found::Link),
-                _ => Err(failure(format!("read the permissions of {path}"), &error)),
-            },
-        }
+    /// Returns `None` if the server does not know the name.
+    async fn read_once(&self, path: &ObjectPath) -> Result<Option<Found>, Error> {
+        let error = match self.read_with(path, READ_CONTROL).await {
+            Ok(descriptor) => return Ok(Some(Found::Object(descriptor.into()))),
+            Err(error) => error,
+        };
+        let cause = failure(format!("read the permissions of {path}"), &error);
+        Ok(Some(match error.status() {
+            // It stays in its folder's list until the last program closes it.
+            Some(NtStatus::DELETE_PENDING) => Found::Nothing,
+            _ if is_gone(&error) => return Ok(None),
+            Some(NtStatus::STOPPED_ON_SYMLINK) => Found::Link,
+            Some(NtStatus::ACCESS_DENIED) if self.is_link(path).await.unwrap_or(false) => Found::Link,
+            Some(NtStatus::ACCESS_DENIED | NtStatus::SHARING_VIOLATION) => Found::Unreadable(cause),
+            _ => return Err(cause),
+        }))
     }
 
     /// Samba lists a symbolic link as what it leads to, and opens the link itself only for its attributes.
@@ -116,8 +125,10 @@ impl Share {
     }
 
     pub(super) async fn check_writable(&self, step: &Step) -> Result<(), Error> {
-        let opened = self.read_with(&step.path, access_for(step)).await;
-        opened.map(drop).map_err(|error| write_failure(step, &error))
+        match self.read_with(&step.path, access_for(step)).await {
+            Err(error) if !is_gone(&error) => Err(write_failure(step, &error)),
+            _ => Ok(()),
+        }
     }
 
     /// Opens, reads and closes in one round trip.
@@ -142,14 +153,18 @@ impl Share {
         descriptor_in(&unpack(&queried?)?)
     }
 
-    /// Writes one descriptor, if the object still has the planned one, and checks what the server stored.
-    pub(super) async fn replace(&self, step: &Step) -> Result<(), Error> {
+    /// Writes one descriptor, if the object still has the planned one, and checks what the server stored. Returns
+    /// whether the object still exists.
+    pub(super) async fn replace(&self, step: &Step) -> Result<bool, Error> {
         let failed = |error| write_failure(step, &error);
         let open = self.open_request(&step.path, access_for(step));
-        let opened: CreateResponse = self.session.request(Command::Create, &open).await.map_err(failed)?;
+        let opened: CreateResponse = match self.session.request(Command::Create, &open).await {
+            Err(error) if is_gone(&error) => return Ok(false),
+            opened => opened.map_err(failed)?,
+        };
         let replaced = self.replace_open(opened.file_id, step).await;
         let closed = self.session.close(opened.file_id).await;
-        replaced.and(closed.map_err(failed))
+        replaced.and(closed.map_err(failed)).map(|()| true)
     }
 
     async fn replace_open(&self, file: FileId, step: &Step) -> Result<(), Error> {

@@ -1,6 +1,10 @@
 //! One connection to a share: signing in, single requests, and what their failures mean.
 
-use super::{address::ShareAddress, negotiation};
+use super::{
+    address::ShareAddress,
+    negotiation,
+    sign_in::{Credential, sign_in},
+};
 use charter_acl::Error;
 use smb2::{
     Frame, Tree,
@@ -21,6 +25,7 @@ use smb2::{
 };
 
 const INVALID_OWNER: NtStatus = NtStatus(0xC000_005A);
+const FILE_DELETED: NtStatus = NtStatus(0xC000_0123);
 /// Programs that have the object open are not disturbed.
 const SHARE_EVERYTHING: ShareAccess = ShareAccess(7);
 
@@ -31,18 +36,11 @@ pub(super) struct Session {
 
 impl Session {
     /// Signs in. It follows no DFS referral, so the password is used for no other server.
-    pub(super) async fn connect(address: &ShareAddress, password: &str) -> Result<Self, Error> {
-        let ShareAddress { host, port, user, domain, share, .. } = address;
+    pub(super) async fn connect(address: &ShareAddress, credential: Credential<'_>) -> Result<Self, Error> {
+        let ShareAddress { host, port, share, .. } = address;
         let failed = |error| failure(format!("connect to {host}:{port}"), &error);
         let mut connection = negotiation::connect(host, *port).await.map_err(failed)?;
-        let session = smb2::Session::setup(&mut connection, user, password, domain).await;
-        let session = session.map_err(|error| match error {
-            smb2::Error::Protocol { status, .. } => {
-                Error::NotAuthenticated(format!("{host} refused to sign in {}: {status}", address.account()))
-            }
-            smb2::Error::GuestSessionRefused { .. } => Error::NotAuthenticated(error.to_string()),
-            error => failed(error),
-        })?;
+        let session = sign_in(&mut connection, address, credential).await?;
         let tree = Tree::connect(&mut connection, share).await;
         let tree = tree.map_err(|error| failure(format!("open the share `{share}`"), &error))?;
         let keys = session.encryption_key.clone().zip(session.decryption_key.clone());
@@ -105,6 +103,17 @@ pub(super) fn unpack<T: Unpack>(frame: &Frame) -> smb2::Result<T> {
         return Err(smb2::Error::Protocol { status: frame.header.status, command: frame.header.command });
     }
     T::unpack(&mut ReadCursor::new(&frame.body))
+}
+
+/// Returns whether a request failed because its object does not exist, or is being deleted.
+pub(super) fn is_gone(error: &smb2::Error) -> bool {
+    const STATUSES: [NtStatus; 4] = [
+        NtStatus::OBJECT_NAME_NOT_FOUND,
+        NtStatus::OBJECT_PATH_NOT_FOUND,
+        NtStatus::DELETE_PENDING,
+        FILE_DELETED,
+    ];
+    error.status().is_some_and(|status| STATUSES.contains(&status))
 }
 
 /// Explains why `action` failed.

@@ -148,10 +148,13 @@ fn access_lines(app: &App, plan: &Plan) -> Vec<String> {
 
 /// Reports an apply or an undo. `None` stands for a plan without changes.
 pub(super) fn applied(app: &App, verb: &str, applied: Option<&Applied>, address: &str) -> Outcome<()> {
+    for warning in applied.iter().flat_map(|applied| &applied.warnings) {
+        app.out.warn(&format!("warning: {warning}"));
+    }
     if !matches!(app.out.format(), Format::Table | Format::Name) {
         return app.out.value(&to_json(&applied)?, String::new);
     }
-    let Some(Applied { id, paths }) = applied else {
+    let Some(Applied { id, paths, .. }) = applied else {
         app.out.note("The plan has no changes.");
         return Ok(());
     };

@@ -5,7 +5,7 @@ use crate::{
     app::App,
     exit::{Failure, Outcome, ResultExt},
 };
-use charter_acl_windows::{Settings, ShareAddress, WindowsTarget};
+use charter_acl_windows::{Credential, Settings, ShareAddress, WindowsTarget};
 use charter_api_types::Secret;
 use std::{
     io::{self, IsTerminal},
@@ -45,8 +45,15 @@ pub(super) async fn open(app: &App, address: &str, args: &Args) -> Outcome<Windo
         return WindowsTarget::open(Path::new(file), &user, &settings).map_err(to_failure);
     }
     let address: ShareAddress = address.parse().map_err(Failure::usage)?;
+    if let Some(file) = ticket_file(&address, args)? {
+        return WindowsTarget::connect(address, Credential::Tickets(&file), &settings)
+            .await
+            .map_err(to_failure);
+    }
     let password = password(app, &address, args.password_stdin)?;
-    WindowsTarget::connect(address, password.expose(), &settings).await.map_err(to_failure)
+    WindowsTarget::connect(address, Credential::Password(password.expose()), &settings)
+        .await
+        .map_err(to_failure)
 }
 
 fn variable(name: &str) -> Option<String> {
@@ -59,6 +66,22 @@ fn state_folder(args: &Args) -> Outcome<PathBuf> {
     folder.ok_or_else(|| Failure::usage("no folder is known for the journal").hint("use `--state FOLDER`"))
 }
 
+/// Returns the file that `KRB5CCNAME` names, if the address asks for Kerberos and no password is given.
+fn ticket_file(address: &ShareAddress, args: &Args) -> Outcome<Option<PathBuf>> {
+    if !address.uses_kerberos() || args.password_stdin || variable("CHARTER_SMB_PASSWORD").is_some() {
+        return Ok(None);
+    }
+    let Some(name) = variable("KRB5CCNAME") else { return Ok(None) };
+    match name.split_once(':') {
+        None => Ok(Some(PathBuf::from(&name))),
+        Some(("FILE", file)) => Ok(Some(file.into())),
+        Some((kind, _)) => {
+            Err(Failure::usage(format!("tickets can't be read from a cache of the type {kind}"))
+                .hint("set `KRB5CCNAME=FILE:PATH`, and run `kinit` again"))
+        }
+    }
+}
+
 /// `CHARTER_PASSWORD` is not used: it is the password for Charter, and no file server is to get it.
 fn password(app: &App, address: &ShareAddress, from_stdin: bool) -> Outcome<Secret> {
     if from_stdin {
@@ -68,7 +91,8 @@ fn password(app: &App, address: &ShareAddress, from_stdin: bool) -> Outcome<Secr
         return Ok(Secret::new(text));
     }
     if !io::stdin().is_terminal() {
-        return Err(Failure::usage("the share's password is needed")
+        let tickets = if address.uses_kerberos() { ", or a file of tickets in `KRB5CCNAME`" } else { "" };
+        return Err(Failure::usage(format!("the share's password is needed{tickets}"))
             .hint("pass it to stdin with `--password-stdin`, or set `CHARTER_SMB_PASSWORD`"));
     }
     let prompt = format!("Password for {}: ", address.as_str().escape_debug());
