@@ -88,7 +88,8 @@ pub use invitations::{
     PendingInvitation, ResetLink, ResetRequest,
 };
 pub use modules::{
-    Module, ModuleInstall, ModuleStatus, ModuleUninstall, ModuleUpgrade, ReducedRole, UninstallPreview,
+    Module, ModuleInstall, ModuleStatus, ModuleUninstall, ModuleUpgrade, ReducedRole, UninstallOutlook,
+    UninstallPreview,
 };
 pub use objects::{
     InheritanceRequest, MoveRequest, ObjectCreate, ObjectList, ObjectPatch, ObjectRow, TransferRequest,

@@ -108,6 +108,19 @@ pub struct UninstallPreview {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub summary: Option<crate::AccessSummary>,
+    /// What the module says of it. It is absent if the module does not answer, and from earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub outlook: Option<UninstallOutlook>,
+}
+
+/// What a module expects of its uninstallation, in lines for people. After 1,000 lines, a last one counts the rest.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct UninstallOutlook {
+    /// Why it would refuse now. A module may also refuse without saying so here.
+    pub objections: Vec<String>,
+    /// What it can't delete, such as the servers on a removed node.
+    pub left_behind: Vec<String>,
 }
 
 /// A role that loses permissions. It stays, even if it becomes empty.

@@ -2,9 +2,9 @@
 
 use crate::error::{Error, Result};
 use charter_module_protocol::{
-    AllowedObjects, CallNode, CheckBatch, CreateObject, DeleteObject, Effective, Empty, Filter, GLOBAL,
-    HostCall, HostReply, Job, ListFilter, ListJobs, MoveObject, Node, Object, QueueJob, RecordAction,
-    Require, Task, TransferObject,
+    AllowedObjects, CallNode, CheckBatch, CreateObject, DeleteObject, Effective, EffectiveBatch, Empty,
+    Filter, GLOBAL, HostCall, HostReply, Job, ListFilter, ListJobs, MoveObject, Node, Object, QueueJob,
+    RecordAction, Require, ResolveName, Task, TransferObject,
     host_call::{Actor, Call},
 };
 use std::collections::HashMap;
@@ -93,9 +93,22 @@ impl Host {
         Ok(self.call(Call::CheckBatch(CheckBatch { permission: permission.into(), scopes })).await?.allowed)
     }
 
-    /// Returns the module's permissions that are allowed on a scope.
+    /// Returns the module's permissions that apply to a scope, and are allowed there.
     pub async fn effective(&self, scope: &str) -> Result<Vec<String>> {
         Ok(self.call(Call::Effective(Effective { scope: scope.into() })).await?.permissions)
+    }
+
+    /// Returns the same for each of at most 1,000 scopes, such as the rows of a list.
+    pub async fn effective_batch(&self, scopes: Vec<String>) -> Result<Vec<Vec<String>>> {
+        let reply = self.call(Call::EffectiveBatch(EffectiveBatch { scopes })).await?;
+        Ok(reply.permission_sets.into_iter().map(|set| set.permissions).collect())
+    }
+
+    /// Finds an object that the user knows by what they have typed: an id, an external id, `FOLDER/DISPLAY_NAME`, or
+    /// the display name of one that they own. Call [`Host::require`] on the result.
+    pub async fn resolve_name(&self, object_type: &str, name: &str) -> Result<Option<Object>> {
+        let call = ResolveName { object_type: object_type.into(), name: name.into() };
+        Ok(self.call(Call::ResolveName(call)).await?.objects.pop())
     }
 
     /// Returns all objects of a type on which a permission is allowed.

@@ -11,7 +11,7 @@ mod serve;
 
 pub use charter_module_protocol::{
     Caller, Capabilities, Description, GLOBAL, HttpResponse as Response, Job, ListFilter, Node, Object,
-    ObjectType, Permission, Problem, QueueJob, Task,
+    ObjectType, Permission, Problem, QueueJob, Task, UninstallOutlook,
 };
 pub use error::{Error, Result, log_error, log_info};
 pub use host::Host;

@@ -4,7 +4,7 @@ use crate::{
     error::{Error, Result},
     host::Host,
 };
-use charter_module_protocol::{Caller, Description, HttpResponse, Object};
+use charter_module_protocol::{Caller, Description, HttpResponse, Object, UninstallOutlook};
 use serde::de::DeserializeOwned;
 use std::{collections::HashMap, path::PathBuf};
 
@@ -19,7 +19,7 @@ pub trait Module: Sized + Send + Sync + 'static {
     /// Answers a request. It runs to its end even if the client disconnects.
     fn handle(&self, request: Request) -> impl Future<Output = Result<HttpResponse>> + Send;
 
-    /// Ends the work, before the process and its descendants are ended.
+    /// Ends the work, before the process and its process group are ended.
     fn stop(&self) -> impl Future<Output = Result> + Send {
         async { Ok(()) }
     }
@@ -28,6 +28,11 @@ pub trait Module: Sized + Send + Sync + 'static {
     /// nothing, and is only called if the module needs its data folder.
     fn pre_delete_object(&self, _object: Object) -> impl Future<Output = Result<Option<String>>> + Send {
         async { Ok(None) }
+    }
+
+    /// Returns what the preview of an uninstallation should say. It must change nothing.
+    fn preview_uninstall(&self) -> impl Future<Output = Result<UninstallOutlook>> + Send {
+        async { Ok(UninstallOutlook::default()) }
     }
 
     /// Returns why the module must not be uninstalled now, if there is a reason.

@@ -28,7 +28,7 @@ pub trait Runtime: Sized + Send + Sync + 'static {
     /// Does a task that its module has authorized. It runs to its end even if the node loses its connection.
     fn run(&self, task: Task, progress: Progress<'_>) -> impl Future<Output = Result<Vec<u8>>> + Send;
 
-    /// Ends the work, before the process and its descendants are ended.
+    /// Ends the work, before the process and its process group are ended.
     fn stop(&self) -> impl Future<Output = Result> + Send;
 }
 

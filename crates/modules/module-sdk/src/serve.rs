@@ -7,7 +7,7 @@ use crate::{
 };
 use charter_module_protocol::{
     Description, Empty, HostCall, HostReply, HttpRequest, HttpResponse, MESSAGE_BYTES_MAX, Object, PROTOCOL,
-    PreDeleteObjectResponse, PreUninstallResponse, StartRequest, module_server,
+    PreDeleteObjectResponse, PreUninstallResponse, StartRequest, UninstallOutlook, module_server,
 };
 use std::{process::ExitCode, sync::Arc};
 use tokio::sync::{Mutex, OnceCell, mpsc};
@@ -116,6 +116,10 @@ impl<M: Module> module_server::Module for Service<M> {
     async fn pre_delete_object(&self, object: tonic::Request<Object>) -> Reply<PreDeleteObjectResponse> {
         let reason = self.started()?.pre_delete_object(object.into_inner()).await.map_err(failed)?;
         Ok(Response::new(PreDeleteObjectResponse { objection: objection(reason) }))
+    }
+
+    async fn preview_uninstall(&self, _: tonic::Request<Empty>) -> Reply<UninstallOutlook> {
+        self.started()?.preview_uninstall().await.map(Response::new).map_err(failed)
     }
 
     async fn pre_uninstall(&self, _: tonic::Request<Empty>) -> Reply<PreUninstallResponse> {

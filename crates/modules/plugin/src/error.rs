@@ -31,3 +31,18 @@ pub enum PluginError {
     #[error("the program does not pass its health check")]
     Unhealthy,
 }
+
+/// Why a plugin did not start.
+#[derive(Debug, thiserror::Error)]
+#[error("{cause}")]
+pub struct StartError {
+    pub cause: PluginError,
+    /// What it printed last. That may hold secrets, so it is not part of the text.
+    pub last_lines: Vec<String>,
+}
+
+impl From<io::Error> for StartError {
+    fn from(error: io::Error) -> Self {
+        Self { cause: error.into(), last_lines: Vec::new() }
+    }
+}

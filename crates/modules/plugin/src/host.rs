@@ -1,7 +1,7 @@
 //! The host's end: starts a plugin, connects to it, watches it, and stops it.
 
 use crate::{
-    error::PluginError,
+    error::{PluginError, StartError},
     handshake::{self, CLIENT_CERTIFICATE, Protocol, SOCKET_FOLDER},
     output::{LINE_BYTES_MAX, PluginLog, next_line},
     process::ProcessGroup,
@@ -60,7 +60,7 @@ struct Process {
 
 impl Plugin {
     /// Starts a plugin and connects to it. After a refusal, no process of it is left.
-    pub async fn start(launch: Launch<'_>) -> Result<Self, PluginError> {
+    pub async fn start(launch: Launch<'_>) -> Result<Self, StartError> {
         let identity = Identity::generate()?;
         let mut process = Process::spawn(launch, &identity).await?;
         let connected = timeout(launch.timeout, process.connect(launch.protocol, &identity)).await;
@@ -68,8 +68,9 @@ impl Plugin {
             Ok(channel) => Ok(Self { channel, process }),
             Err(error) => {
                 let second_handshake = process.second_handshake.clone();
-                process.end().await;
-                Err(if second_handshake.is_cancelled() { TWO_HANDSHAKES } else { error })
+                let last_lines = process.end().await;
+                let cause = if second_handshake.is_cancelled() { TWO_HANDSHAKES } else { error };
+                Err(StartError { cause, last_lines })
             }
         }
     }
@@ -95,8 +96,8 @@ impl Plugin {
         }
     }
 
-    /// Asks the plugin to exit, and kills what is left after two seconds.
-    pub async fn stop(mut self) {
+    /// Asks the plugin to exit, and kills what is left after two seconds. Returns what it printed last.
+    pub async fn stop(mut self) -> Vec<String> {
         let exited = async {
             // Go's plugins close the connection before they answer, so the result means nothing.
             drop(GrpcControllerClient::new(self.channel).shutdown(Empty {}).await);
@@ -105,7 +106,7 @@ impl Plugin {
         if timeout(EXIT_TIMEOUT, exited).await.is_err() {
             self.process.log.write("[WARN] the program did not exit in time, and is killed");
         }
-        self.process.end().await;
+        self.process.end().await
     }
 }
 
@@ -128,7 +129,7 @@ impl Process {
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
         let child = group.spawn(&mut command).await?;
-        let log = PluginLog { name: launch.name.to_owned(), cookie: protocol.cookie_value };
+        let log = PluginLog::new(launch.name, protocol.cookie_value);
         Ok(Self { group, child, log, readers: JoinSet::new(), second_handshake: CancellationToken::new() })
     }
 
@@ -174,12 +175,14 @@ impl Process {
         }
     }
 
-    async fn end(mut self) {
+    /// Returns what it printed last.
+    async fn end(mut self) -> Vec<String> {
         self.group.end(&mut self.child).await;
         let drained = async { while self.readers.join_next().await.is_some() {} };
         if timeout(OUTPUT_TIMEOUT, drained).await.is_err() {
             self.readers.shutdown().await;
         }
+        self.log.last_lines()
     }
 }
 

@@ -11,7 +11,7 @@ mod proto;
 mod tls;
 mod transport;
 
-pub use error::PluginError;
+pub use error::{PluginError, StartError};
 pub use guest::serve_plugin;
 pub use handshake::{Handshake, Protocol, parse as parse_handshake};
 pub use host::{Launch, Plugin};

@@ -2,11 +2,17 @@
 
 use charter_json_guard::has_reserved_key;
 use serde_json::{Map, Value};
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, PoisonError},
+};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt};
 use tracing::Level;
 
 /// Longer lines are read in pieces.
 pub(crate) const LINE_BYTES_MAX: usize = 64 * 1024;
+const KEPT_LINES_MAX: usize = 10;
+const KEPT_LINE_CHARS_MAX: usize = 300;
 
 /// Returns the next line, or `None` once nothing more can be read.
 pub(crate) async fn next_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<Vec<u8>> {
@@ -17,18 +23,38 @@ pub(crate) async fn next_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<
 
 #[derive(Clone)]
 pub(crate) struct PluginLog {
-    pub(crate) name: String,
-    pub(crate) cookie: &'static str,
+    name: String,
+    cookie: &'static str,
+    last_lines: Arc<Mutex<VecDeque<String>>>,
 }
 
 impl PluginLog {
+    pub(crate) fn new(name: &str, cookie: &'static str) -> Self {
+        Self { name: name.to_owned(), cookie, last_lines: Arc::default() }
+    }
+
+    pub(crate) fn last_lines(&self) -> Vec<String> {
+        self.last_lines.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+    }
+
+    fn keep(&self, text: &str) {
+        let mut lines = self.last_lines.lock().unwrap_or_else(PoisonError::into_inner);
+        if lines.len() == KEPT_LINES_MAX {
+            lines.pop_front();
+        }
+        lines.push_back(text.trim().chars().take(KEPT_LINE_CHARS_MAX).collect());
+    }
+
     pub(crate) fn write(&self, line: &str) {
         let (level, text) = level_and_text(line.trim_end());
         // Without control characters a plugin can't forge a line of the host's.
         let text = text.replace(self.cookie, "[cookie]").replace(char::is_control, " ");
+        if text.is_empty() {
+            return;
+        }
+        self.keep(&text);
         let module = &self.name;
         match level {
-            _ if text.is_empty() => {}
             Level::ERROR => tracing::error!(target: "charter::module", %module, "{text}"),
             Level::WARN => tracing::warn!(target: "charter::module", %module, "{text}"),
             Level::INFO => tracing::info!(target: "charter::module", %module, "{text}"),

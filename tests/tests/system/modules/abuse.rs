@@ -58,6 +58,7 @@ async fn every_call_is_limited_by_both_the_user_and_the_module() {
             "[true,false]",
         ),
         ("effective", json!({"scope": object}), 200, key),
+        ("effective_batch", json!({"scopes": [object]}), 200, key),
         ("allowed_objects", json!({"permission": key, "object_type": "echo-server"}), 200, "survival"),
         ("filter", json!({"permission": key, "object_type": "echo-server"}), 200, r#""all":true"#),
         (
@@ -75,8 +76,8 @@ async fn every_call_is_limited_by_both_the_user_and_the_module() {
     let declared = proto.split("oneof call {").nth(1).unwrap().split('}').next().unwrap();
     assert_eq!(
         declared.matches(" = ").count(),
-        calls.len() + 4,
-        "every call has a row, here or in `agents::runtime`"
+        calls.len() + 5,
+        "every call has a row, or is tested in `agents::runtime` or `names`"
     );
     for (name, call, status, answer) in calls {
         for delegation in [&used["delegation"], &used["id"], &json!("")] {
@@ -92,7 +93,7 @@ async fn every_call_is_limited_by_both_the_user_and_the_module() {
             "{name}"
         );
         let limited = fixture
-            .call(&narrow, "POST call", call.clone(), if name == "effective" { 200 } else { 403 })
+            .call(&narrow, "POST call", call.clone(), if name.starts_with("effective") { 200 } else { 403 })
             .await;
         assert!(!limited.to_string().contains(answer), "{name}");
         let allowed = fixture.call(&fixture.admin, "POST call", call, 200).await.to_string();
@@ -108,6 +109,8 @@ async fn assert_other_namespaces_are_refused(fixture: &Fixture) {
         ("allowed_objects", json!({"permission": "echo.server.start", "object_type": "folder"})),
         ("filter", json!({"permission": "echo.server.start", "object_type": "folder"})),
         ("create_object", json!({"object_type": "folder", "name": "new", "parent": "global"})),
+        ("effective_batch", json!({"scopes": ["other-server:a"]})),
+        ("resolve_name", json!({"object_type": "folder", "name": "eu"})),
         ("delete_object", json!({"object": "folder:eu"})),
     ] {
         for call in [json!({name: call, "delegation": "caller"}), json!({name: call, "own_initiative": {}})] {

@@ -53,15 +53,23 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
     require_empty_store(app, &location, &args.owner).await?;
     require_no_other_log(&location, verified.contents.head.log_id).await?;
+    let module_folders = module_folders(&verified, &location);
     let opened = location.open(Access::Server).await?;
     let done = restore_into(app, &opened, file, verified, &options).await;
     opened.close().await;
     let restored = done?;
-    let exit = print_restored(app, &restored)?;
+    let exit = print_restored(app, &restored, &module_folders)?;
     if let Err(failure) = accept_loss(app, &location, restored.head.log_id).await {
         app.out.warn(&format!("A server may wait for `charter accept-loss` here: {}.", failure.message));
     }
     Ok(exit)
+}
+
+/// Returns where a server looks for the data of modules, unless it has `--module-folder`.
+fn module_folders(verified: &Verified, location: &StoreLocation) -> Vec<String> {
+    let with_data = verified.policy.modules().filter(|(_, module)| module.release.needs_data_folder);
+    let folders = with_data.map(|(name, _)| location.data_folder().join(format!("modules/{name}/data")));
+    folders.map(|folder| folder.display().to_string()).collect()
 }
 
 /// Accepts the loss of the events after the backup, if the data folder has seen any.
@@ -120,7 +128,7 @@ async fn restore_into(
     done.map_err(|error| backup_failure(&error))
 }
 
-fn print_restored(app: &App, restored: &Restored) -> Outcome {
+fn print_restored(app: &App, restored: &Restored, module_folders: &[String]) -> Outcome {
     let Restored { contents, head, keys, passwords, names_encrypted: sealed, encrypted_users: sealed_users } =
         restored;
     let value = json!({
@@ -132,6 +140,7 @@ fn print_restored(app: &App, restored: &Restored) -> Outcome {
         "users_with_key": keys,
         "users_without_key": sealed,
         "passwords": passwords,
+        "module_folders": module_folders,
     });
     app.out.value(&value, || {
         format!(
@@ -147,6 +156,12 @@ fn print_restored(app: &App, restored: &Restored) -> Outcome {
             "{sealed} users have no key, so their names stay encrypted: {}{more}. They include users who were erased \
              after the backup: delete their accounts again.",
             named.join(", ")
+        ));
+    }
+    for folder in module_folders {
+        app.out.warn(&format!(
+            "A backup has no data of modules. Before you start a server, put your copy at `{folder}`, or at the same \
+             place below its `--module-folder`. The module stays stopped without it."
         ));
     }
     app.out.note("All sessions and tokens ended. `charter recover-admin` gives an administrator a password.");

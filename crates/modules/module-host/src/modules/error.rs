@@ -28,6 +28,14 @@ impl ModuleError {
         Self::new(422, "invalid_module", detail)
     }
 
+    /// Adds what a program printed. That is only for the administrator who ran it, and never for the event log.
+    pub(crate) fn with_output(self, lines: &[String]) -> Self {
+        if lines.is_empty() {
+            return self;
+        }
+        Self { detail: format!("{}. Its last lines: {}", self.detail, lines.join(" | ")), ..self }
+    }
+
     pub(crate) fn invalid_value(detail: impl Display) -> Self {
         Self::new(422, "invalid_value", detail)
     }

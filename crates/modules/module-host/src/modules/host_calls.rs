@@ -2,6 +2,7 @@
 //! user it gets no more than that user would.
 
 mod filter;
+mod names;
 mod nodes;
 
 use crate::modules::error::ModuleError;
@@ -15,6 +16,8 @@ use std::{fmt::Display, str::FromStr};
 
 /// The most scopes of a batch, and the most objects of a page.
 const ITEMS_MAX: usize = 1_000;
+/// The most pairs of a scope and a key in one call, which limits the size of its reply too.
+const DECISIONS_MAX: usize = 50_000;
 
 type Result<T> = std::result::Result<T, ModuleError>;
 
@@ -42,6 +45,8 @@ impl CallContext<'_> {
             Call::ListJobs(call) => reply.jobs = self.list_jobs(&call.object)?,
             Call::CheckBatch(call) => reply.allowed = self.check_batch(&call)?,
             Call::Effective(call) => reply.permissions = self.effective(&call.scope)?,
+            Call::EffectiveBatch(call) => reply.permission_sets = self.effective_batch(&call.scopes)?,
+            Call::ResolveName(call) => reply.objects.extend(self.resolve_name(&call)?),
             Call::AllowedObjects(call) => {
                 self.require_own_type(&call.object_type)?;
                 let page = Page { after: optional(&call.after)?.map(Position::new), limit: ITEMS_MAX };
@@ -119,12 +124,32 @@ impl CallContext<'_> {
     }
 
     fn effective(&self, text: &str) -> Result<Vec<String>> {
-        let Some(scope) = self.scope(text)? else { return Ok(Vec::new()) };
-        let entries = self.access.effective(&self.caller, scope)?.into_iter();
-        Ok(entries
-            .filter(|entry| entry.decision.allowed() && entry.key.is_in(self.module))
-            .map(|entry| entry.key.to_string())
-            .collect())
+        self.scope(text)?.map_or(Ok(Vec::new()), |scope| self.permissions_on(scope))
+    }
+
+    fn effective_batch(&self, scopes: &[String]) -> Result<Vec<wire::PermissionSet>> {
+        let keys = self.access.policy().permissions_in(self.module).count();
+        let scopes_max = ITEMS_MAX.min(DECISIONS_MAX / keys.max(1));
+        if scopes.len() > scopes_max {
+            return Err(ModuleError::new(422, "limit_exceeded", format!("at most {scopes_max} scopes")));
+        }
+        scopes.iter().map(|text| Ok(wire::PermissionSet { permissions: self.effective(text)? })).collect()
+    }
+
+    /// An owner's wildcard also matches keys that are only required platform-wide, so those are left out.
+    fn permissions_on(&self, scope: Scope) -> Result<Vec<String>> {
+        let policy = self.access.policy();
+        let mut allowed = Vec::new();
+        for known in policy.permissions_in(self.module) {
+            if policy.permission_applies(known.key, scope) && self.has(known.key, scope)? {
+                allowed.push(known.key.to_string());
+            }
+        }
+        Ok(allowed)
+    }
+
+    fn has(&self, key: &PermissionKey, scope: Scope) -> Result<bool> {
+        Ok(self.caller.token_allows(key) && self.access.is_allowed(&self.caller, key, scope)?.allowed())
     }
 
     async fn create(&self, call: wire::CreateObject) -> Result<wire::Object> {

@@ -8,7 +8,7 @@ use charter_module_protocol::{
     self as wire, HostCall, HostReply, HttpRequest, HttpResponse, MESSAGE_BYTES_MAX, PROTOCOL,
     host_call::Actor, module_client::ModuleClient,
 };
-use charter_plugin::{Launch, Plugin};
+use charter_plugin::{Launch, Plugin, StartError};
 use charter_policy::Caller;
 use std::{collections::HashMap, path::Path, sync::Arc, time::Duration};
 use tokio::{
@@ -30,9 +30,9 @@ pub(crate) async fn launch(
     name: &str,
     program: &Path,
     home: &Path,
-) -> Result<(Plugin, ModuleClient<Channel>), ModuleError> {
+) -> Result<(Plugin, ModuleClient<Channel>), StartError> {
     let launch = Launch { protocol: PROTOCOL, name, program, home, timeout: START_TIMEOUT };
-    let plugin = Plugin::start(launch).await.map_err(ModuleError::invalid_module)?;
+    let plugin = Plugin::start(launch).await?;
     let client = ModuleClient::new(plugin.channel()).max_decoding_message_size(MESSAGE_BYTES_MAX);
     Ok((plugin, client))
 }

@@ -1,11 +1,13 @@
 //! Runs installed modules, answers their calls, and passes requests to them from any server. The log says which server
 //! runs a module and how far its uninstallation has come; the processes are made to follow it.
 
+mod data_folder;
 mod deletion;
 mod description;
 mod error;
 mod host_calls;
 mod instance;
+mod outlook;
 mod peer;
 mod program;
 mod requests;
@@ -22,9 +24,10 @@ use self::{
     supervisor::Supervisor,
 };
 use crate::{nodes::Nodes, peers::Peers};
+use charter_api_types::UninstallOutlook;
 use charter_commands::{ApplyCatalog, require_may_install};
 use charter_control::{Authenticated, ControlPlane};
-use charter_events::{ModuleHost, ModuleRelease, ObjectId, Offset};
+use charter_events::{ModuleHost, ModuleRelease, Namespace, ObjectId, Offset};
 use charter_module_protocol::{Empty, ForwardedRequest, HttpResponse, peer_server::PeerServer};
 use charter_policy::{Caller, InstalledModule};
 use std::{collections::HashMap, io, net::SocketAddr, sync::Arc};
@@ -94,10 +97,12 @@ impl Modules {
         let folder = self.0.folder()?;
         let (program, digest) = program::copy(path, folder).await?;
         let home = tempfile::tempdir_in(folder).map_err(|error| program::unusable(folder, &error))?;
-        let (plugin, mut client) = launch(&path.escape_debug().to_string(), &program, home.path()).await?;
+        let (plugin, mut client) = launch(&path.escape_debug().to_string(), &program, home.path())
+            .await
+            .map_err(|error| ModuleError::invalid_module(error.cause).with_output(&error.last_lines))?;
         let described = call("Describe", START_TIMEOUT, client.describe(Empty {})).await;
-        plugin.stop().await;
-        let described = described?;
+        let last_lines = plugin.stop().await;
+        let described = described.map_err(|error| error.with_output(&last_lines))?;
         let invalid =
             |error| ModuleError::invalid_module(format!("the module's description is invalid: {error}"));
         let release = ModuleRelease {
@@ -108,6 +113,27 @@ impl Modules {
             needs_data_folder: described.needs_data_folder,
         };
         Ok((description::catalog(&described).map_err(invalid)?, release))
+    }
+
+    /// Creates the folders of a module that is about to be installed. At any later time, a missing one is a loss.
+    pub(crate) fn create_folders(&self, name: &Namespace) -> Result<(), ModuleError> {
+        let folder = self.0.module_folder(name)?;
+        program::create_folder(&folder.programs())?;
+        program::create_folder(&folder.data())
+    }
+
+    /// Returns why a module is not running, for one that no server has taken on.
+    pub(crate) fn cause_of_waiting(&self, name: &Namespace, module: &InstalledModule) -> String {
+        let cause = "it waits for a server that has its program and data";
+        match data_folder::require(&self.0, name, module) {
+            Err(error) if self.0.config.folder.is_some() => format!("{cause}. On this one, {error}"),
+            _ => cause.to_owned(),
+        }
+    }
+
+    /// Returns what a module expects of its uninstallation, if it answers.
+    pub(crate) async fn uninstall_outlook(&self, name: &Namespace) -> Option<UninstallOutlook> {
+        outlook::of(&self.0, name).await
     }
 
     /// Returns this server as the host of a module.

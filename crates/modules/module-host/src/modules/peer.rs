@@ -4,13 +4,15 @@ use crate::modules::{
     deletion,
     error::ModuleError,
     instance::{CALL_TIMEOUT, call},
+    outlook,
     requests::{admit, deliver},
     shared::HostState,
 };
 use charter_events::{ModuleHost, Offset};
 use charter_module_protocol::{
-    ForwardedDeletion, ForwardedRequest, ForwardedResponse, HttpResponse, MESSAGE_BYTES_MAX,
-    PreDeleteObjectResponse, Problem, peer_client::PeerClient, peer_server::Peer,
+    ForwardedDeletion, ForwardedPreview, ForwardedRequest, ForwardedResponse, HttpResponse,
+    MESSAGE_BYTES_MAX, PreDeleteObjectResponse, Problem, UninstallOutlook, peer_client::PeerClient,
+    peer_server::Peer,
 };
 use std::time::Duration;
 use tonic::{Request, Response, Status};
@@ -55,6 +57,14 @@ impl Peer for HostState {
         };
         let response = Some(answered.await.unwrap_or_else(|error| Problem::from(error).into()));
         Ok(Response::new(ForwardedResponse { response, policy_version: self.control.version().get() }))
+    }
+
+    async fn preview_uninstall(
+        &self,
+        request: Request<ForwardedPreview>,
+    ) -> Result<Response<UninstallOutlook>, Status> {
+        let answer = outlook::ask(self, &request.into_inner().module).await;
+        answer.map(Response::new).map_err(|error| Status::unavailable(error.detail))
     }
 
     async fn pre_delete_object(

@@ -25,9 +25,13 @@ impl ModuleFolder {
         self.0.join("data")
     }
 
+    pub(crate) fn programs(&self) -> PathBuf {
+        self.0.join("program")
+    }
+
     /// Returns this server's copy of a release. If there is none, makes it, and deletes those of other releases.
     pub(crate) async fn program(&self, release: &ModuleRelease) -> Result<PathBuf, ModuleError> {
-        let folder = self.0.join("program");
+        let folder = self.programs();
         let program = folder.join(format!("{NAME_PREFIX}{}", release.digest));
         if !program.exists() {
             let (copied, digest) = copy(&release.path, &self.0).await?;
@@ -45,7 +49,7 @@ impl ModuleFolder {
 
     /// Deletes the program, and the whole folder unless the module has left data in it.
     pub(crate) async fn remove(&self) -> Result<(), ModuleError> {
-        remove_folder(&if self.data().exists() { self.0.join("program") } else { self.0.clone() }).await
+        remove_folder(&if self.data().exists() { self.programs() } else { self.0.clone() }).await
     }
 }
 

@@ -1,6 +1,6 @@
 //! The settings of this crate, and the state that its parts share.
 
-use crate::modules::{error::ModuleError, instance::Instance};
+use crate::modules::{error::ModuleError, instance::Instance, program::ModuleFolder};
 use crate::nodes::Nodes;
 use crate::peers::Peers;
 use charter_control::ControlPlane;
@@ -66,6 +66,10 @@ impl HostState {
     pub(crate) fn folder(&self) -> Result<&Path, ModuleError> {
         let detail = "this server runs no modules: send the request to one that does";
         self.config.folder.as_deref().ok_or_else(|| ModuleError::new(409, "modules_disabled", detail))
+    }
+
+    pub(crate) fn module_folder(&self, name: &Namespace) -> Result<ModuleFolder, ModuleError> {
+        Ok(ModuleFolder(self.folder()?.join(name.as_str())))
     }
 
     /// Waits until a module meets a condition, or is uninstalled.

@@ -1,7 +1,7 @@
 //! Makes the process of one module follow the log. Every server has a supervisor for every installed module.
 
 use crate::modules::{
-    description,
+    data_folder, description,
     error::ModuleError,
     instance::{CALL_TIMEOUT, Instance, START_TIMEOUT, call, launch},
     program::{ModuleFolder, create_folder, remove_folder},
@@ -78,11 +78,7 @@ impl Supervisor {
         let folder = self.folder()?;
         // Another server may be better suited. A single server takes the module in any case, and records what fails.
         if self.shared.peers.has_shared_store() {
-            if module.release.needs_data_folder && !folder.data().exists() {
-                return Err(ModuleError::unavailable(
-                    "its server has stopped, and this one lacks its data folder",
-                ));
-            }
+            data_folder::require(&self.shared, &self.name, module)?;
             folder.program(&module.release).await?;
         }
         let to = self.shared.this_host().await?;
@@ -93,9 +89,12 @@ impl Supervisor {
     async fn run_process(&self, module: &InstalledModule) -> Result<&'static str> {
         metrics::counter!("charter_module_starts_total", "module" => self.name.to_string()).increment(1);
         let folder = self.folder()?;
+        data_folder::require(&self.shared, &self.name, module)?;
         create_folder(&folder.data())?;
-        let (mut plugin, client) =
-            launch(self.name.as_str(), &folder.program(&module.release).await?, &folder.data()).await?;
+        let program = folder.program(&module.release).await?;
+        let (mut plugin, client) = launch(self.name.as_str(), &program, &folder.data())
+            .await
+            .map_err(ModuleError::invalid_module)?;
         let instance = Arc::new(Instance::new(
             self.shared.control.clone(),
             self.shared.nodes.clone(),
@@ -202,7 +201,7 @@ impl Supervisor {
     }
 
     fn folder(&self) -> Result<ModuleFolder> {
-        Ok(ModuleFolder(self.shared.folder()?.join(self.name.as_str())))
+        self.shared.module_folder(&self.name)
     }
 
     /// A server that is cut off has lost its lease, so another one may run the module by now.

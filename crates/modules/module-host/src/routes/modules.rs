@@ -59,6 +59,12 @@ pub(crate) async fn install(
     let (catalog, release) = modules_of(&request)?.inspect(&request.caller, &body.value.path).await?;
     let name = catalog.namespace.clone();
     let host = modules_of(&request)?.this_host().await?;
+    if release.needs_data_folder
+        && request.preview.is_none()
+        && request.policy.module(name.as_str()).is_none()
+    {
+        modules_of(&request)?.create_folders(&name)?;
+    }
     let command = InstallModule { catalog, release, host, take_over: body.value.take_over };
     let version = request.submit(command, body.hash).await?.last;
     let module = module(&request.after_version(version).await?, &name).await?;
@@ -126,6 +132,7 @@ pub(crate) async fn preview_uninstall(request: AuthenticatedRequest) -> ApiResul
         reduced_grants: grants(&request, &plan.reduced_grants).await,
         role_count: plan.roles.len(),
         roles,
+        outlook: modules_of(&request)?.uninstall_outlook(&name).await,
         summary: Some(summary_of_uninstall(&request, name).await?),
     };
     Ok(ApiResponse::ok(policy.version(), preview))
@@ -191,9 +198,7 @@ async fn module(request: &AuthenticatedRequest, name: &Namespace) -> Result<dto:
     let module = request.policy.module(name.as_str()).ok_or_else(Problem::not_found)?;
     let has_host = modules_of(request)?.has_running_host(module).await;
     let (status, cause) = match &module.connection {
-        _ if !has_host => {
-            (ModuleStatus::Stopped, Some("it waits for a server that has its program and data".to_owned()))
-        }
+        _ if !has_host => (ModuleStatus::Stopped, Some(modules_of(request)?.cause_of_waiting(name, module))),
         ModuleConnection::Starting => (ModuleStatus::Starting, None),
         ModuleConnection::Connected => (ModuleStatus::Running, None),
         ModuleConnection::Disconnected(cause) => (ModuleStatus::Stopped, Some(cause.clone())),

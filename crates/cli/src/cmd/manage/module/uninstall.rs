@@ -61,6 +61,12 @@ pub(super) async fn run(app: &App, client: &Client, args: Args) -> Outcome<()> {
         .await?;
     wait_for_end(client, &name).await?;
     app.out.note(&format!("Module {name} uninstalled."));
+    if force {
+        app.out.warn("Its data folder was left, and what it has started may still run, also on nodes.");
+    }
+    for line in preview.outlook.iter().flat_map(|outlook| &outlook.left_behind) {
+        app.out.warn(&format!("It left {line}."));
+    }
     Ok(())
 }
 
@@ -79,6 +85,13 @@ fn preview_text(preview: &UninstallPreview, response: &ApiResponse) -> String {
             text.extend(as_table(layout, rows).lines().map(|line| format!("    {line}\n")));
             text.extend((count > rows.len()).then(|| format!("    … and {} more\n", count - rows.len())));
         }
+    }
+    match &preview.outlook {
+        Some(outlook) => {
+            text.extend(outlook.left_behind.iter().map(|line| format!("- leaves {line}\n")));
+            text.extend(outlook.objections.iter().map(|line| format!("- would be refused: {line}\n")));
+        }
+        None => text += "- may be refused, or leave something behind: the module has not said\n",
     }
     text.extend(preview.summary.iter().flat_map(summary_text::whole).map(|line| line + "\n"));
     text
