@@ -1,6 +1,7 @@
 //! `charter module`: installs, upgrades, uninstalls and calls modules.
 
 mod call;
+mod parts;
 mod uninstall;
 
 use crate::{

@@ -1,5 +1,6 @@
 //! `charter module call`: sends a request to the API of a module.
 
+use super::parts;
 use crate::{
     client::{Client, route},
     cmd::shared::documents::read_document,
@@ -22,6 +23,9 @@ pub(crate) struct Args {
     /// Read the body from a text file; `-` is stdin
     #[arg(long, value_name = "FILE", conflicts_with = "body")]
     file: Option<PathBuf>,
+    /// Move a large or binary file in parts, if the route offers that: GET prints it, and PUT sends `--file`
+    #[arg(long, conflicts_with = "body")]
+    parts: bool,
 }
 
 pub(super) async fn run(client: &Client, args: Args) -> Outcome<()> {
@@ -31,6 +35,13 @@ pub(super) async fn run(client: &Client, args: Args) -> Outcome<()> {
     let (path, query) = args.path.split_at(args.path.find('?').unwrap_or(args.path.len()));
     let segments: Vec<_> =
         ["modules", &args.name, "api"].into_iter().chain(path.trim_matches('/').split('/')).collect();
+    if args.parts {
+        return match (args.method.to_uppercase().as_str(), &args.file, query) {
+            ("GET", None, "") => parts::download(client, &route(&segments)?).await,
+            ("PUT", Some(file), "") => parts::upload(client, &route(&segments)?, file).await,
+            _ => Err(Failure::usage("`--parts` is for GET, or for PUT with `--file`, and takes no query")),
+        };
+    }
     let mut request = client.request(args.method.to_uppercase().parse()?, &(route(&segments)? + query));
     if let Some(body) = args.file.as_deref().map(read_document).transpose()?.or(args.body) {
         let is_json = serde_json::from_str::<serde::de::IgnoredAny>(&body).is_ok();
