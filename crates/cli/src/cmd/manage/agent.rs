@@ -34,6 +34,9 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
         return Cow::Borrowed(row);
     };
     members.insert("runtimes".into(), agent.runtimes.into_iter().map(|runtime| runtime.name).collect());
+    let certificates =
+        agent.certificates.iter().map(|it| format!("{} until {}", it.fingerprint, it.expires_at));
+    members.insert("certificates".into(), certificates.collect());
     members.insert("alarm".into(), json!(agent.alarm.then_some("its key may have been copied")));
     if agent.status == AgentStatus::Connected {
         members.insert("last_seen".into(), "now".into());
