@@ -37,7 +37,9 @@ pub(crate) struct HostSettings {
     /// Whether code may be put into worlds.
     pub(crate) mods: bool,
     /// Where new servers go unless a node is chosen. Only the module reads it.
-    pub(crate) default_node: String,
+    pub(crate) default_node: Option<String>,
+    /// How long a game goes on without its supervisor. With 0 it stops with it.
+    pub(crate) unsupervised_seconds: u32,
 }
 
 impl Default for HostSettings {
@@ -54,7 +56,8 @@ impl Default for HostSettings {
             mib_per_owner: 10_240,
             reserve_mib: 1_024,
             mods: true,
-            default_node: LOCAL_NODE.into(),
+            default_node: None,
+            unsupervised_seconds: 3_600,
         }
     }
 }

@@ -2,9 +2,9 @@
 
 use crate::settings::ServerSettings;
 use charter_module_sdk::{Error, Result, Task};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::json;
-use std::net::SocketAddr;
+use std::{io, net::SocketAddr};
 
 /// The object type, and the server type of the runtime.
 pub(crate) const SERVER: &str = "minetest-server";
@@ -12,6 +12,12 @@ pub(crate) const SERVER: &str = "minetest-server";
 pub(crate) const WORLD: &str = "world";
 pub(crate) const MOD: &str = "mod";
 pub(crate) const WORLD_BACKUP: &str = "backup";
+/// The node's operator has set it up for games, so it gets servers for which no node is named.
+pub(crate) const NEW_SERVERS: &str = "new-servers";
+/// The folders of a server that hold its users' data.
+pub(crate) const DATA_FOLDERS: [&str; 2] = ["world", "backups"];
+/// The most bytes that one task reads.
+pub(crate) const READ_BYTES_MAX: u64 = 15 * 1024 * 1024;
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -34,6 +40,19 @@ pub(crate) enum Action {
     DeleteFile,
     /// Its input is an [`Adoption`].
     Adopt,
+    /// These four are tasks of a [`Part`]. The first two are for users, and the others for a move.
+    ReadBackup,
+    WriteBackup,
+    SendPart,
+    ReceivePart,
+    /// Its input is a [`Restoration`].
+    Restore,
+    /// Returns a [`StoredFile`] for everything in the [`DATA_FOLDERS`].
+    ListData,
+    /// Makes room for a server that arrives. Its input is an [`Arrival`].
+    Receive,
+    /// Returns the ids of all servers of the node. It has no object.
+    ListServers,
 }
 
 impl Action {
@@ -43,7 +62,11 @@ impl Action {
 
     /// Whether it adds a running game, or data whose amount a user chooses.
     pub(crate) const fn takes_resources(self) -> bool {
-        matches!(self, Self::Start | Self::Backup | Self::WriteFile)
+        matches!(self, Self::Start | Self::Backup | Self::WriteFile | Self::WriteBackup | Self::Restore)
+    }
+
+    pub(crate) fn task_with(self, object: &str, input: &impl Serialize) -> Task {
+        Task { input: json!(input).to_string().into(), ..self.task(object) }
     }
 
     pub(crate) fn task(self, object: &str) -> Task {
@@ -67,6 +90,18 @@ pub(crate) struct Status {
     pub(crate) settings: ServerSettings,
 }
 
+impl Status {
+    pub(crate) fn require_restorable(&self) -> Result {
+        if self.settings.protected {
+            return Err(invalid_state("the server is protected"));
+        }
+        if self.should_run || self.address.is_some() {
+            return Err(invalid_state("stop the server before you restore a backup"));
+        }
+        Ok(())
+    }
+}
+
 /// Makes a server count for the quota of the task's user.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Adoption {
@@ -74,8 +109,65 @@ pub(crate) struct Adoption {
     pub(crate) has_own_quota: bool,
 }
 
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Restoration {
+    pub(crate) backup: String,
+    pub(crate) may_change_mods: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Arrival {
+    pub(crate) settings: ServerSettings,
+    /// What its files will count for a quota.
+    pub(crate) bytes: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StoredFile {
+    /// Below the server's folder.
+    pub(crate) path: String,
+    /// A folder has none.
+    pub(crate) bytes: Option<u64>,
+}
+
+/// A part of a file that is too large for one message. The bytes to write are the task's input.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Part {
+    pub(crate) path: String,
+    pub(crate) offset: u64,
+    /// The most bytes to read. Without it, all that follow.
+    pub(crate) length: Option<u64>,
+    /// The size of the whole file that is written. A folder has none.
+    pub(crate) total: Option<u64>,
+}
+
+impl Part {
+    pub(crate) fn task(&self, action: Action, object: &str) -> Task {
+        Task { arguments: vec![json!(self).to_string()], ..action.task(object) }
+    }
+
+    pub(crate) fn of(task: &Task) -> Result<Self> {
+        Ok(serde_json::from_str(&task.arguments.concat()).map_err(io::Error::from)?)
+    }
+}
+
+pub(crate) fn input_of<T: DeserializeOwned>(task: &Task) -> Result<T> {
+    Ok(serde_json::from_slice(&task.input).map_err(io::Error::from)?)
+}
+
+pub(crate) fn invalid_state(detail: impl Into<String>) -> Error {
+    Error::refused(409, "invalid_state", detail)
+}
+
+/// Whether a path below a server's folder belongs to a mod. The files of the console are written at each start.
+pub(crate) fn is_of_a_mod(path: &str) -> bool {
+    let path = path.to_lowercase();
+    let is_console = matches!(path.strip_prefix("world/worldmods/charter/"), Some("init.lua" | "mod.conf"));
+    (path.starts_with("world/worldmods/") || path.starts_with("world/game/")) && !is_console
+}
+
 pub(crate) fn not_running() -> Error {
-    Error::refused(409, "invalid_state", "the server is not running")
+    invalid_state("the server is not running")
 }
 
 /// Whether the game may run, or be configured by, what a world has at this path.

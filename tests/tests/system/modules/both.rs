@@ -19,7 +19,7 @@ macro_rules! with_both_modules {
     )+};
 }
 
-with_both_modules!(from_install_to_uninstall, crashes_leave_no_process, one_of_two_servers_runs_it);
+with_both_modules!(from_install_to_uninstall, crashes_leave_only_the_games, one_of_two_servers_runs_it);
 
 async fn from_install_to_uninstall(module: &'static str) {
     let (fixture, olga) = Fixture::with_server(module, 1).await;
@@ -79,24 +79,28 @@ async fn from_install_to_uninstall(module: &'static str) {
     fixture.fleet.stop_and_verify().unwrap();
 }
 
-async fn crashes_leave_no_process(module: &'static str) {
+async fn crashes_leave_only_the_games(module: &'static str) {
     let (mut fixture, olga) = Fixture::with_server(module, 1).await;
     fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
+    let games = fixture.games();
     let before = fixture.processes("");
     signal(fixture.processes("charter-module-")[0], "KILL").unwrap();
     fixture.until_printed("audit", "module stopped: the program ended (signal: 9").await;
     fixture.until_printed("module ls", "running").await;
-    assert!(fixture.processes("").iter().all(|process| !before.contains(process)));
+    assert!(fixture.processes("").iter().all(|process| games.contains(process) || !before.contains(process)));
 
     for end in [Fleet::kill, Fleet::stop] {
         fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
         fixture.until_game_answers().await;
         end(&mut fixture.fleet, 0).unwrap();
-        fixture.until_no_process_is_left().await;
+        eventually("only the games are left", 30, async || fixture.processes("") == games).await.unwrap();
         fixture.fleet.restart(0).await.unwrap();
         fixture.until_printed("module ls", "running").await;
     }
     fixture.until_printed("audit", "module stopped: its server stopped").await;
+    assert_eq!(fixture.games(), games);
+    fixture.cli("module uninstall NAME --yes");
+    fixture.until_no_process_is_left().await;
 }
 
 async fn one_of_two_servers_runs_it(module: &'static str) {

@@ -25,7 +25,8 @@ pub(super) async fn use_every_route(fixture: &Fixture, olga: Caller, data: &Path
         fixture.call(&olga, route, body, status).await;
     }
     fixture.call(&fixture.admin, "POST servers", json!({"name": "other", "node": "local"}), 201).await;
-    let listed = fixture.call(&olga, "GET servers", Value::Null, 200).await;
+    let mut listed = fixture.call(&olga, "GET servers", Value::Null, 200).await;
+    listed["items"][0].as_object_mut().unwrap().remove("permissions");
     let node = if data == fixture.data() { "local" } else { "eu-1" };
     assert_eq!(
         listed["items"],
@@ -67,7 +68,7 @@ async fn module_restarts_a_crashed_game_and_stops_a_deleted_one() {
         .await;
     fixture.until_game_answers().await;
     fixture.cli("object rm minetest-server:survival --yes");
-    eventually("the game stops", 60, async || fixture.processes("minetestserver").is_empty()).await.unwrap();
+    fixture.until_no_game_is_left().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -90,6 +91,6 @@ async fn restore_is_recorded_and_deletes_no_newer_world() {
     fixture.until_printed("audit", "operations.backup_restored").await;
     fixture.call(&olga.with_url(&server.url), "GET servers", Value::Null, 401).await;
     fixture.call(&fixture.admin, "GET servers/newer", Value::Null, 404).await;
-    assert!(fixture.processes("minetestserver").is_empty());
+    fixture.until_no_game_is_left().await;
     assert_eq!(fs::read_dir(fixture.data().join("servers")).unwrap().count(), 1);
 }

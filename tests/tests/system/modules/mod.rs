@@ -6,6 +6,9 @@ mod both;
 mod lifecycle;
 mod limits;
 mod minetest;
+mod names;
+mod python;
+mod restores;
 
 use charter_tests::{Caller, DatabaseKind, Fleet, Installation, PASSWORD, Response, companion, eventually};
 use serde_json::{Value, json};
@@ -20,11 +23,19 @@ use std::{
 /// What a Minetest client sends first: the protocol's id, no peer id, channel 0, an empty packet.
 const HELLO: &[u8] = b"\x4f\x45\x74\x03\x00\x00\x00\x01\x00\x00";
 
+const LEASE: &str = "unsupervised_seconds = 120\n";
+
+/// Whether the programs beside the server are those of an earlier build.
+fn is_earlier_build() -> bool {
+    std::env::var_os("CHARTER_EARLIER").is_some()
+}
+
 /// Returns the lines of a `host.toml` whose games take the ports from this one on.
 fn host_settings_from(port: u16) -> String {
     let ports = format!("first_port = {port}\nlast_port = {}\n", port + 9);
-    if std::env::var_os("CHARTER_EARLIER").is_none() {
-        return ports;
+    if !is_earlier_build() {
+        // A test that is killed cleans nothing up.
+        return ports + LEASE;
     }
     // An earlier build only looks for the game where Debian has it.
     let game = charter_test_services::installed("minetestserver").unwrap();
@@ -35,20 +46,49 @@ struct Fixture {
     fleet: Fleet,
     admin: Caller,
     module: &'static str,
-    folder: tempfile::TempDir,
+    /// It is dropped after the servers, which would start its games again.
+    folder: ModuleFolder,
+}
+
+/// A temporary folder. Games outlive their supervisor, so those that work in it are ended with it.
+struct ModuleFolder(tempfile::TempDir);
+
+impl ModuleFolder {
+    fn path(&self) -> &Path {
+        self.0.path()
+    }
+
+    /// Returns the processes that work in this folder, and whose program contains a text.
+    fn processes(&self, program: &str) -> Vec<u32> {
+        let matches = |process: &Path| {
+            let is_ours = fs::read_link(process.join("cwd")).is_ok_and(|cwd| cwd.starts_with(self.path()));
+            is_ours
+                && fs::read_link(process.join("exe")).is_ok_and(|exe| exe.to_string_lossy().contains(program))
+        };
+        let all = fs::read_dir("/proc").unwrap().flatten().filter(|entry| matches(&entry.path()));
+        all.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect()
+    }
+}
+
+impl Drop for ModuleFolder {
+    fn drop(&mut self) {
+        for process in self.processes("") {
+            // It may have ended by itself in the meantime.
+            drop(charter_test_services::signal(process, "KILL"));
+        }
+    }
 }
 
 impl Fixture {
     /// Starts one server on SQLite, or several on PostgreSQL with one module folder.
     async fn new(module: &'static str, servers: usize) -> Self {
-        let tool = if module == "echo" {
-            charter_test_services::Tool::GO
-        } else {
-            charter_test_services::Tool::MINETEST
-        };
-        tool.require().unwrap();
+        match module {
+            "echo" => charter_test_services::Tool::GO.require().unwrap(),
+            "minetest" => charter_test_services::Tool::MINETEST.require().unwrap(),
+            _ => {}
+        }
         let kind = if servers == 1 { DatabaseKind::Sqlite } else { DatabaseKind::Postgres };
-        let folder = tempfile::tempdir().unwrap();
+        let folder = ModuleFolder(tempfile::tempdir().unwrap());
         let installation = Installation::new(kind)
             .unwrap()
             .with_agents(servers)
@@ -66,7 +106,7 @@ impl Fixture {
         fs::write(fixture.data().join("host.toml"), host_settings_from(port)).unwrap();
         let olga = fixture.user("olga").await;
         // Only this build's Minetest module has a permission for Charter's own host.
-        let has_key = module == "minetest" && std::env::var_os("CHARTER_EARLIER").is_none();
+        let has_key = module == "minetest" && !is_earlier_build();
         let local = if has_key { " -p NAME.node.local" } else { "" };
         fixture.cli(&format!("grant allow olga -p NAME.server.create{local} --on global"));
         fixture.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
@@ -157,16 +197,16 @@ impl Fixture {
         eventually("the game answers", 60, answers).await.unwrap();
     }
 
-    /// Returns the processes that work in this fixture's module folder, and whose program contains a text.
     fn processes(&self, program: &str) -> Vec<u32> {
-        let matches = |process: &Path| {
-            let is_ours =
-                fs::read_link(process.join("cwd")).is_ok_and(|cwd| cwd.starts_with(self.folder.path()));
-            is_ours
-                && fs::read_link(process.join("exe")).is_ok_and(|exe| exe.to_string_lossy().contains(program))
-        };
-        let all = fs::read_dir("/proc").unwrap().flatten().filter(|entry| matches(&entry.path()));
-        all.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect()
+        self.folder.processes(program)
+    }
+
+    fn games(&self) -> Vec<u32> {
+        self.processes("minetestserver")
+    }
+
+    async fn until_no_game_is_left(&self) {
+        eventually("the games end", 90, async || self.games().is_empty()).await.unwrap();
     }
 
     async fn until_no_process_is_left(&self) {

@@ -1,14 +1,19 @@
 //! The module: its API, and on which node each server is.
 
 mod adoption;
+mod backups;
 mod catalog;
 mod deleted;
 mod jobs;
+mod move_state;
+mod moves;
+mod placement;
 mod routes;
 mod servers;
+mod uninstall;
 mod work;
 
-use charter_module_sdk::{Description, Host, Module, Object, Request, Response, Result};
+use charter_module_sdk::{Description, Host, Module, Object, Request, Response, Result, UninstallOutlook};
 use servers::Servers;
 use std::{path::PathBuf, sync::Arc};
 use tokio_util::task::AbortOnDropHandle;
@@ -17,6 +22,7 @@ use tokio_util::task::AbortOnDropHandle;
 pub struct MinetestModule {
     servers: Arc<Servers>,
     supervision: AbortOnDropHandle<()>,
+    settling: AbortOnDropHandle<()>,
 }
 
 impl Module for MinetestModule {
@@ -26,7 +32,9 @@ impl Module for MinetestModule {
 
     async fn start(host: Host, data_folder: PathBuf) -> Result<Self> {
         let servers = Arc::new(Servers::open(host, data_folder)?);
+        tokio::spawn(Arc::clone(&servers.local).renew_leases());
         Ok(Self {
+            settling: AbortOnDropHandle::new(tokio::spawn(moves::keep_settling(Arc::clone(&servers)))),
             supervision: AbortOnDropHandle::new(tokio::spawn(Arc::clone(&servers).supervise())),
             servers,
         })
@@ -38,19 +46,25 @@ impl Module for MinetestModule {
 
     async fn stop(&self) -> Result {
         self.supervision.abort();
-        self.servers.local.stop_all().await
+        self.settling.abort();
+        self.servers.local.leave().await
     }
 
     async fn pre_delete_object(&self, object: Object) -> Result<Option<String>> {
         Ok(self.servers.objection_to(&object.id, &object.name).await)
     }
 
+    async fn preview_uninstall(&self) -> Result<UninstallOutlook> {
+        uninstall::preview(&self.servers).await
+    }
+
     async fn pre_uninstall(&self) -> Result<Option<String>> {
-        self.servers.objection().await
+        uninstall::objection(&self.servers).await
     }
 
     async fn delete_data(&self) -> Result {
-        self.stop().await?;
-        self.servers.delete_all().await
+        self.supervision.abort();
+        self.settling.abort();
+        uninstall::delete_all(&self.servers).await
     }
 }

@@ -3,19 +3,22 @@
 use super::{
     adoption,
     catalog::*,
-    deleted, jobs,
-    servers::Servers,
+    deleted, jobs, moves, placement,
+    servers::{NODE_WAIT, Servers},
     work::{Work, require_support, summary},
 };
 use crate::tasks::{Action, SERVER};
 use charter_module_sdk::{Error, GLOBAL, Object, Request, Response, Result, log_error};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::{collections::HashSet, time::Duration};
+use std::{collections::HashSet, sync::Arc};
 use tokio::time::timeout;
 
-/// How long a request waits for a node that it can do without.
-const NODE_WAIT: Duration = Duration::from_secs(3);
+/// The name of a server may have slashes. It ends before the first of these segments.
+const ROUTE_WORDS: [&str; 9] =
+    ["adopt", "backups", "console", "files", "jobs", "move", "restart", "start", "stop"];
+/// The most scopes of one call to Charter.
+const BATCH_MAX: usize = 1_000;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -38,6 +41,9 @@ fn action(method: &str, path: &[&str]) -> Result<(&'static str, Action)> {
         ("POST", ["console"]) => (CONSOLE, Action::SendCommand),
         ("GET", ["backups"]) => (BACKUP, Action::ListBackups),
         ("POST", ["backups"]) => (BACKUP, Action::Backup),
+        ("GET", ["backups", _]) => (BACKUP, Action::ReadBackup),
+        ("PUT", ["backups", _]) => (BACKUP, Action::WriteBackup),
+        ("POST", ["backups", _, "restore"]) => (BACKUP, Action::Restore),
         ("DELETE", ["backups", _]) => (BACKUP, Action::DeleteBackup),
         ("GET", ["files", ..]) => (READ_FILES, Action::ReadFile),
         ("PUT", ["files", _, ..]) => (WRITE_FILES, Action::WriteFile),
@@ -46,27 +52,50 @@ fn action(method: &str, path: &[&str]) -> Result<(&'static str, Action)> {
     })
 }
 
-pub(crate) async fn handle(servers: &Servers, request: &Request) -> Result<Response> {
+pub(crate) async fn handle(servers: &Arc<Servers>, request: &Request) -> Result<Response> {
     let items = match (request.method.as_str(), &request.segments()[..]) {
         ("GET", ["nodes"]) => list_nodes(servers, request).await?,
         ("GET", ["servers"]) => list_servers(servers, request).await?,
         ("POST", ["servers"]) => return create(servers, request).await,
         ("GET", ["deleted-servers"]) => deleted::list(servers, request).await?,
         ("DELETE", ["deleted-servers", id]) => return deleted::delete(servers, request, id).await,
-        // Charter returns only the jobs that the user may see.
-        ("GET", ["servers", id, "jobs"]) => {
-            request.host.jobs(&format!("{SERVER}:{id}")).await?.iter().rev().map(jobs::view).collect()
-        }
-        (method, ["servers", id, path @ ..]) => {
-            let (permission, action) = action(method, path)?;
-            let object = request.host.require(permission, &format!("{SERVER}:{id}")).await?;
-            let node_id = servers.node_of(&object.id).await?;
-            let node = servers.nodes().await?.into_iter().find(|node| node.id == node_id);
-            return Work { request, servers, permission, action, object, node_id, node }.run().await;
+        ("POST", ["find-servers"]) => return placement::find_servers(servers, request).await,
+        (_, ["servers", path @ ..]) if !path.is_empty() => {
+            return handle_for_server(servers, request, path).await;
         }
         _ => return Err(Error::no_route()),
     };
     Ok(Response::json(&json!({"items": items})))
+}
+
+async fn handle_for_server(servers: &Arc<Servers>, request: &Request, segments: &[&str]) -> Result<Response> {
+    let name_length =
+        1 + segments.iter().skip(1).take_while(|segment| !ROUTE_WORDS.contains(segment)).count();
+    let (name, path) = segments.split_at(name_length);
+    let name = name.join("/");
+    // An unknown name goes on to the same refusal as a forbidden one.
+    let known = request.host.resolve_name(SERVER, &name).await?;
+    let reference = known.map_or_else(|| format!("{SERVER}:{name}"), |object| object.reference());
+    match (request.method.as_str(), path) {
+        // Charter returns only the jobs that the user may see.
+        ("GET", ["jobs"]) => {
+            let items: Vec<_> = request.host.jobs(&reference).await?.iter().rev().map(jobs::view).collect();
+            Ok(Response::json(&json!({"items": items})))
+        }
+        ("POST", ["move"]) => {
+            moves::begin(servers, request, request.host.require(MANAGE, &reference).await?).await
+        }
+        (method, path) => {
+            let (permission, action) = action(method, path)?;
+            let object = request.host.require(permission, &reference).await?;
+            let _no_move =
+                (action != Action::Show).then(|| servers.moves.hold_in_place(&object.id)).transpose()?;
+            let node_id = servers.node_of(&object.id).await?;
+            let node = servers.nodes().await?.into_iter().find(|node| node.id == node_id);
+            let arguments = path.iter().skip(1).map(ToString::to_string).collect();
+            Work { request, servers, permission, action, arguments, object, node_id, node }.run().await
+        }
+    }
 }
 
 async fn list_nodes(servers: &Servers, request: &Request) -> Result<Vec<Value>> {
@@ -86,7 +115,13 @@ async fn list_servers(servers: &Servers, request: &Request) -> Result<Vec<Value>
     let mut items = Vec::new();
     let mut silent_nodes = HashSet::new();
     let nodes = servers.nodes().await?;
-    for object in request.host.allowed_objects(READ, SERVER).await? {
+    let objects = request.host.allowed_objects(READ, SERVER).await?;
+    let mut permission_sets = Vec::new();
+    for batch in objects.chunks(BATCH_MAX) {
+        let scopes = batch.iter().map(Object::reference).collect();
+        permission_sets.extend(request.host.effective_batch(scopes).await?);
+    }
+    for (object, permissions) in objects.into_iter().zip(permission_sets) {
         let node = servers.node_of(&object.id).await?;
         let node_name = nodes.iter().find(|known| known.id == node).map(|known| known.name.as_str());
         // The route of one server says why its state is unknown.
@@ -97,30 +132,30 @@ async fn list_servers(servers: &Servers, request: &Request) -> Result<Vec<Value>
         };
         silent_nodes.extend(status.is_none().then_some(node));
         let running = status.map(|status| status.address.is_some());
-        items.push(
-            json!({"id": object.external_id, "name": object.name, "running": running, "node": node_name}),
-        );
+        items.push(json!({
+            "id": object.external_id, "name": object.name, "running": running, "node": node_name,
+            "permissions": permissions,
+        }));
     }
     Ok(items)
 }
 
 async fn create(servers: &Servers, request: &Request) -> Result<Response> {
     let NewServer { name, folder, node } = request.json()?;
-    let wanted = match node {
-        Some(node) => request.host.require_global(CHOOSE_NODE).await.map(|()| node)?,
-        None => servers.local.host_settings()?.default_node,
+    let node = match node {
+        Some(node) => {
+            request.host.require_global(CHOOSE_NODE).await?;
+            placement::node_named(servers, &node).await?
+        }
+        None => placement::default_node(servers).await?,
     };
-    let node = servers.nodes().await?.into_iter().find(|node| node.name == wanted);
-    let node = node.ok_or_else(|| {
-        Error::invalid(format!("no node `{wanted}` has connected with the Minetest runtime"))
-    })?;
     require_support(Some(&node), CREATE)?;
     adoption::require_may_use(request, &node.id).await?;
     let object = servers.place(&node, create_object(request, name, folder)).await?;
     // A node that does not hear of this counts the server for the first user who starts it or writes to it.
     if node.connected
         && let Ok(Err(error)) =
-            timeout(NODE_WAIT, adoption::assign_to_caller(servers, request, &object)).await
+            timeout(NODE_WAIT, adoption::assign_to_caller(servers, request, &object, &node.id)).await
     {
         log_error(format_args!("server {}: {error}", object.id));
     }
@@ -132,6 +167,11 @@ async fn create_object(request: &Request, name: String, folder: Option<String>) 
         || GLOBAL.to_owned(),
         |folder| format!("folder:{}", folder.trim_start_matches("folder:")),
     );
+    if let Some(folder) = parent.strip_prefix("folder:")
+        && request.host.resolve_name(SERVER, &format!("{folder}/{name}")).await?.is_some()
+    {
+        return Err(Error::refused(409, "name_taken", "the folder has a server of this name"));
+    }
     // The name is the id too, if it fits into a path and the user may choose ids.
     let fits = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     match request.host.create_object(SERVER, &name, fits.then_some(&name), &parent).await {

@@ -1,6 +1,9 @@
 //! Where each server is, and what the module does with servers on its own initiative.
 
-use super::catalog::{READ, RESTART, STOP};
+use super::{
+    catalog::{READ, RESTART, STOP},
+    move_state::Moves,
+};
 use crate::{
     runtime::{
         files,
@@ -16,19 +19,33 @@ use std::{
     fs, io,
     path::PathBuf,
     sync::Arc,
+    time::Duration,
 };
-use tokio::{sync::RwLock, time::sleep};
+use tokio::{
+    sync::RwLock,
+    time::{sleep, timeout},
+};
+
+/// How long a request waits for a node that it can do without.
+pub(crate) const NODE_WAIT: Duration = Duration::from_secs(3);
 
 pub(crate) struct Servers {
-    host: Host,
-    pub(crate) local: Games,
+    /// Acts on the module's own initiative.
+    pub(crate) host: Host,
+    pub(crate) local: Arc<Games>,
+    pub(crate) moves: Moves,
     /// A folder with the id of the node for each server that a user was allowed to put there. Others count as local.
     placements: RwLock<PathBuf>,
 }
 
 impl Servers {
     pub(crate) fn open(host: Host, data_folder: PathBuf) -> io::Result<Self> {
-        Ok(Self { host, placements: data_folder.join("placements").into(), local: Games::open(data_folder)? })
+        Ok(Self {
+            host,
+            placements: data_folder.join("placements").into(),
+            moves: Moves::new(data_folder.join("moves")),
+            local: Arc::new(Games::open(data_folder)?),
+        })
     }
 
     /// Returns all nodes, `local` first.
@@ -51,9 +68,11 @@ impl Servers {
         Ok(if_found(fs::read_to_string(self.placements.read().await.join(server)))?)
     }
 
-    /// Records that a server which counts as local may be there.
-    pub(crate) async fn place_locally(&self, server: &str) -> Result {
-        Ok(files::write_atomically(&self.placements.write().await.join(server), LOCAL_NODE.as_bytes())?)
+    /// Records where an existing server is. That is on the disk before a copy elsewhere can be deleted.
+    pub(crate) async fn set_placement(&self, server: &str, node: &str) -> Result {
+        let placements = self.placements.write().await;
+        files::write_atomically(&placements.join(server), node.as_bytes())?;
+        Ok(fs::File::open(&*placements)?.sync_all()?)
     }
 
     /// Creates a server on a node. No request sees it before its placement.
@@ -73,7 +92,12 @@ impl Servers {
 
     /// Does a task now, wherever its server is. That of a request uses its caller's share of the node.
     pub(crate) async fn run(&self, request: Option<&Request>, task: Task) -> Result<Vec<u8>> {
-        match self.node_of(&task.object).await?.as_str() {
+        let node = self.node_of(&task.object).await?;
+        self.run_on(&node, request, task).await
+    }
+
+    pub(crate) async fn run_on(&self, node: &str, request: Option<&Request>, task: Task) -> Result<Vec<u8>> {
+        match node {
             LOCAL_NODE => {
                 let pseudonym = request.map(|request| request.caller.id.clone()).unwrap_or_default();
                 self.local.run(Task { pseudonym, ..task }, &|_| ()).await
@@ -84,8 +108,20 @@ impl Servers {
 
     /// Does a task whose output is JSON.
     pub(crate) async fn ask<T: DeserializeOwned>(&self, request: Option<&Request>, task: Task) -> Result<T> {
-        serde_json::from_slice(&self.run(request, task).await?)
-            .map_err(|_| Error::refused(502, "node_failed", "the node's answer can't be read"))
+        read_output(&self.run(request, task).await?)
+    }
+
+    /// Returns the servers that a node says it has.
+    pub(crate) async fn ids_on(&self, node: &str, request: Option<&Request>) -> Result<HashSet<String>> {
+        let answer = self.run_on(node, request, Action::ListServers.task(""));
+        read_output(&within(NODE_WAIT, answer).await?)
+    }
+
+    /// Returns a server's node, and the other one of a move that may have left a copy there.
+    pub(crate) async fn nodes_with(&self, server: &str) -> Result<BTreeSet<String>> {
+        let mut nodes = BTreeSet::from([self.node_of(server).await?]);
+        nodes.extend(self.moves.record(server)?.into_iter().flat_map(|record| [record.from, record.to]));
+        Ok(nodes)
     }
 
     pub(crate) async fn status(&self, request: Option<&Request>, server: &str) -> Result<Status> {
@@ -99,14 +135,17 @@ impl Servers {
 
     /// Stops or deletes a server whose object is gone.
     pub(crate) async fn retire(&self, request: Option<&Request>, server: &str, action: Action) -> Result {
-        unless_removed(self.run(request, action.task(server)).await)?;
+        for node in self.nodes_with(server).await? {
+            unless_removed(self.run_on(&node, request, action.task(server)).await)?;
+        }
         if action == Action::Delete {
+            self.moves.forget(server)?;
             if_found(fs::remove_file(self.placements.read().await.join(server)))?;
         }
         Ok(())
     }
 
-    async fn known_ids(&self) -> Result<HashSet<String>> {
+    pub(crate) async fn known_ids(&self) -> Result<HashSet<String>> {
         Ok(files::ids_in(&self.placements.read().await)?
             .into_iter()
             .chain(self.local.stored_ids()?)
@@ -166,6 +205,9 @@ impl Servers {
 
     /// Returns why a server can't be deleted now. If its node does not answer, it may be protected.
     pub(crate) async fn objection_to(&self, id: &str, name: &str) -> Option<String> {
+        if self.moves.is_moving(id) {
+            return Some(format!("server {name} is being moved"));
+        }
         match self.is_protected(None, id).await {
             Ok(is_protected) => is_protected.then(|| format!("server {name} is protected")),
             Err(Error::Refused(problem)) => Some(format!("server {name}: {}", problem.detail)),
@@ -175,32 +217,22 @@ impl Servers {
             }
         }
     }
+}
 
-    /// Returns why the servers can't all be deleted now.
-    pub(crate) async fn objection(&self) -> Result<Option<String>> {
-        for object in self.host.allowed_objects(READ, SERVER).await? {
-            if let Some(objection) = self.objection_to(&object.id, &object.name).await {
-                return Ok(Some(objection));
-            }
-        }
-        for id in self.deleted_ids().await? {
-            if let Err(error) = self.is_protected(None, &id).await {
-                return Ok(Some(format!("server {id}: {error}")));
-            }
-        }
-        Ok(None)
-    }
+pub(crate) fn read_output<T: DeserializeOwned>(output: &[u8]) -> Result<T> {
+    serde_json::from_slice(output)
+        .map_err(|_| Error::refused(502, "node_failed", "the node's answer can't be read"))
+}
 
-    pub(crate) async fn delete_all(&self) -> Result {
-        for id in self.known_ids().await? {
-            self.retire(None, &id, Action::Delete).await?;
-        }
-        Ok(())
-    }
+/// Waits a limited time for a node to answer a question.
+pub(crate) async fn within<T>(limit: Duration, answer: impl Future<Output = Result<T>>) -> Result<T> {
+    timeout(limit, answer)
+        .await
+        .map_err(|_| Error::refused(502, "node_failed", "the node does not answer"))?
 }
 
 /// A node that was removed never answers again, so nothing waits for it.
-fn unless_removed<T>(result: Result<T>) -> Result<Option<T>> {
+pub(crate) fn unless_removed<T>(result: Result<T>) -> Result<Option<T>> {
     match result {
         Err(Error::Refused(problem)) if problem.code == "node_removed" => Ok(None),
         result => result.map(Some),

@@ -1,14 +1,14 @@
 //! Answers a request for one server, once its permission has been required.
 
 use super::{
-    adoption,
+    adoption, backups,
     catalog::{INSTALL_MODS, supported_by},
     jobs,
     servers::Servers,
 };
 use crate::{
     settings::{LOCAL_NODE, ServerSettings},
-    tasks::{Action, Status, is_code, may_hold_lua, not_running},
+    tasks::{Action, Part, Status, is_code, may_hold_lua, not_running},
 };
 use charter_module_sdk::{Error, Node, Object, QueueJob, Request, Response, Result, Task, log_error};
 use serde::Deserialize;
@@ -27,6 +27,8 @@ pub(crate) struct Work<'a> {
     pub(crate) servers: &'a Servers,
     pub(crate) permission: &'static str,
     pub(crate) action: Action,
+    /// The segments after `files` or `backups`.
+    pub(crate) arguments: Vec<String>,
     pub(crate) object: Object,
     pub(crate) node_id: String,
     /// It is missing if it was removed, or has lost its runtime. Charter then refuses tasks for it.
@@ -53,6 +55,11 @@ impl Work<'_> {
         require_support(self.node.as_ref(), self.permission)?;
         if self.action.takes_resources() {
             adoption::require_placed(self.servers, self.request, &self.object).await?;
+        }
+        // Each part would be taken for the whole file.
+        let is_part = self.request.query.split('&').any(|parameter| parameter.starts_with("offset="));
+        if is_part && !matches!(self.action, Action::ReadBackup | Action::WriteBackup) {
+            return Err(Error::invalid("only backups are sent in parts"));
         }
         match self.action {
             Action::Show => self.show().await,
@@ -85,15 +92,26 @@ impl Work<'_> {
                 }
             }),
             Action::WriteFile | Action::DeleteFile => self.change_file().await,
+            Action::ReadBackup => {
+                let task = backups::download(self.request, &self.object, self.backup()).await?;
+                Ok(Response::ok("application/x-tar", self.call(task).await?))
+            }
+            Action::WriteBackup => self.upload().await,
+            Action::Restore => self.restore().await,
+            Action::SendPart
+            | Action::ReceivePart
+            | Action::ListData
+            | Action::Receive
+            | Action::ListServers => Err(Error::no_route()),
         }
     }
 
-    /// The arguments are the segments after `servers/ID/files` or `servers/ID/backups`.
+    fn backup(&self) -> &str {
+        self.arguments.first().map_or("", String::as_str)
+    }
+
     fn task(&self, action: Action) -> Task {
-        Task {
-            arguments: self.request.path.iter().skip(3).cloned().collect(),
-            ..action.task(&self.object.id)
-        }
+        Task { arguments: self.arguments.clone(), ..action.task(&self.object.id) }
     }
 
     async fn call(&self, task: Task) -> Result<Vec<u8>> {
@@ -108,11 +126,15 @@ impl Work<'_> {
         self.servers.status(Some(self.request), &self.object.id).await
     }
 
-    /// Records the action, and then does it. So a failure is recorded too.
     async fn recorded(&self, action: &str, input: Vec<u8>) -> Result<Vec<u8>> {
+        self.record_and_call(action, Task { input, ..self.task(self.action) }).await
+    }
+
+    /// Records the action, and then does it. So a failure is recorded too.
+    async fn record_and_call(&self, action: &str, task: Task) -> Result<Vec<u8>> {
         let object = self.object.reference();
         self.request.host.record(self.permission, &object, action).await?;
-        let output = self.call(Task { input, ..self.task(self.action) }).await;
+        let output = self.call(task).await;
         if output.is_err() {
             let failure = if matches!(self.action, Action::Start | Action::Restart) {
                 "could not start"
@@ -130,16 +152,37 @@ impl Work<'_> {
         Ok(Response::json(&json!({
             "id": self.object.external_id, "name": self.object.name, "running": address.is_some(), "address": address,
             "node": self.node.as_ref().map(|node| &node.name), "crashes": crashes, "settings": settings,
-            "permissions": permissions,
+            "permissions": permissions, "move": self.servers.moves.progress(&self.object.id),
         })))
     }
 
     async fn configure(&self) -> Result<Response> {
         let changes: Map<_, _> = self.request.json()?;
+        if changes.contains_key("node") {
+            return Err(Error::invalid("`POST servers/ID/move` takes a server to another node"));
+        }
         ServerSettings::default().with(changes.clone())?;
         let is_running = self.status().await?.address.is_some();
         self.recorded("configured", json!(changes).to_string().into()).await?;
         Ok(Response::json(&summary(&self.object, Some(is_running))))
+    }
+
+    async fn upload(&self) -> Result<Response> {
+        let task = backups::upload(self.request, &self.object, self.backup()).await?;
+        require_support(self.node.as_ref(), INSTALL_MODS)?;
+        if Part::of(&task)?.offset == 0 {
+            self.record_and_call("began to upload a backup of", task).await?;
+        } else {
+            self.call(task).await?;
+        }
+        Ok(Response::no_content())
+    }
+
+    async fn restore(&self) -> Result<Response> {
+        let task = backups::restore(self.request, &self.object, self.backup()).await?;
+        self.status().await?.require_restorable()?;
+        self.record_and_call("restored a backup of", task).await?;
+        Ok(Response::json(&summary(&self.object, Some(false))))
     }
 
     async fn switch(&self) -> Result<Response> {

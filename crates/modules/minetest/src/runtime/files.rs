@@ -1,6 +1,6 @@
 //! The files of a world, its log and its backups.
 
-use crate::settings::if_found;
+use crate::{settings::if_found, tasks::READ_BYTES_MAX};
 use charter_module_sdk::{Error, Result};
 use std::{
     fs::{self, File},
@@ -9,10 +9,9 @@ use std::{
 };
 use tempfile::TempPath;
 
-const FILE_BYTES_MAX: u64 = 15 * 1024 * 1024;
 const LOG_BYTES_MAX: u64 = 64 * 1024;
 const LOG_FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;
-const BACKUPS_MAX: usize = 10;
+pub(crate) const BACKUPS_MAX: usize = 10;
 /// Each file and folder counts as at least this much, so that a quota limits their number too.
 pub(crate) const ENTRY_BYTES_MIN: u64 = 16 * 1024;
 
@@ -40,7 +39,7 @@ pub(crate) fn ids_in(folder: &Path) -> io::Result<Vec<String>> {
 
 pub(crate) fn read(path: &Path) -> Result<Vec<u8>> {
     match if_found(fs::symlink_metadata(path))? {
-        Some(found) if found.len() > FILE_BYTES_MAX => Err(Error::invalid("the file is larger than 15 MiB")),
+        Some(found) if found.len() > READ_BYTES_MAX => Err(Error::invalid("the file is larger than 15 MiB")),
         Some(found) if found.is_file() => Ok(fs::read(path)?),
         _ => Err(Error::refused(404, "not_found", "no such file")),
     }
@@ -85,14 +84,6 @@ pub(crate) fn hide_folder(output: &[u8], data_folder: &Path) -> io::Result<Vec<u
 /// Adds a line to a game's log, where its users look for why it stopped.
 pub(crate) fn add_to_log(folder: &Path, line: &str) -> io::Result<()> {
     writeln!(File::options().create(true).append(true).open(folder.join("log"))?, "{line}")
-}
-
-pub(crate) fn delete_backup(folder: &Path, name: &str) -> Result {
-    let backups = folder.join("backups");
-    if !names_in(&backups)?.iter().any(|known| known == name) {
-        return Err(Error::refused(404, "not_found", "no such backup"));
-    }
-    Ok(fs::remove_file(backups.join(name))?)
 }
 
 /// The game keeps its log open, so a large one is copied and emptied.

@@ -1,14 +1,19 @@
 //! All servers of one host, and the tasks on them.
 
 use super::{
+    archive, backups,
     files::{self, ENTRY_BYTES_MIN},
     game::Game,
     quotas::{Quotas, Shortage},
     server::Server,
+    transfer,
 };
 use crate::{
     settings::{HostSettings, RestartPolicy, if_found},
-    tasks::{Action, Adoption, MOD, SERVER, Status, WORLD, WORLD_BACKUP, may_hold_lua},
+    tasks::{
+        Action, Adoption, Arrival, DATA_FOLDERS, MOD, NEW_SERVERS, Part, READ_BYTES_MAX, Restoration, SERVER,
+        Status, WORLD, WORLD_BACKUP, input_of, invalid_state, may_hold_lua,
+    },
 };
 use charter_module_sdk::{Capabilities, Error, Progress, Result, Task, log_error};
 use serde_json::json;
@@ -22,8 +27,8 @@ use std::{
 };
 use tokio::{
     sync::Mutex,
-    task::JoinSet,
-    time::{Instant, timeout},
+    task::{JoinSet, block_in_place},
+    time::{Instant, sleep, timeout},
 };
 use uuid::Uuid;
 
@@ -75,6 +80,8 @@ impl Games {
 
     pub(crate) fn capabilities(&self) -> Result<Capabilities> {
         let kinds = [WORLD, WORLD_BACKUP].into_iter().chain(self.host_settings()?.mods.then_some(MOD));
+        // Every agent has this runtime, also that of a file server.
+        let kinds = kinds.chain(self.data_folder.join("host.toml").exists().then_some(NEW_SERVERS));
         Ok(Capabilities {
             version: env!("CARGO_PKG_VERSION").into(),
             server_types: vec![SERVER.into()],
@@ -85,6 +92,12 @@ impl Games {
     /// Returns the servers that have a folder.
     pub(crate) fn stored_ids(&self) -> io::Result<Vec<String>> {
         files::ids_in(&self.data_folder.join("servers"))
+    }
+
+    /// A server that was never used has only an owner.
+    fn list_servers(&self) -> Result<Vec<u8>> {
+        let ids = [self.stored_ids()?, files::ids_in(&self.data_folder.join("owners"))?].concat();
+        Ok(json!(ids).to_string().into())
     }
 
     async fn slot(&self, id: &str) -> Result<Arc<Slot>> {
@@ -107,6 +120,9 @@ impl Games {
     /// Does a task. Those of one server run one at a time.
     pub(crate) async fn run(&self, task: Task, progress: Progress<'_>) -> Result<Vec<u8>> {
         let action = Action::of(&task)?;
+        if action == Action::ListServers {
+            return self.list_servers();
+        }
         let slot = self.slot(&task.object).await?;
         let mut server = match slot.server.try_lock() {
             Ok(server) => server,
@@ -141,6 +157,8 @@ impl Games {
         task: &Task,
         progress: Progress<'_>,
     ) -> Result<Vec<u8>> {
+        // A server that has moved away may come back.
+        server.is_deleted &= action != Action::Receive;
         if server.is_deleted && !matches!(action, Action::Show | Action::Delete | Action::Stop) {
             return Err(Error::refused(404, "not_found", "the server was deleted"));
         }
@@ -174,26 +192,17 @@ impl Games {
         match action {
             Action::Show => return Ok(json!(server.status()).to_string().into()),
             Action::Configure => {
-                server.stored.settings = server
-                    .stored
-                    .settings
-                    .with(serde_json::from_slice(&task.input).map_err(io::Error::from)?)?;
+                server.stored.settings = server.stored.settings.with(input_of(task)?)?;
                 server.save()?;
             }
             Action::Adopt => self.adopt(server, task).await?,
-            Action::Delete => {
-                server.stored.should_run = false;
-                server.stop_game().await?;
-                if_found(tokio::fs::remove_dir_all(&server.folder).await)?;
-                server.is_deleted = true;
-                self.quotas.forget(&server.id)?;
-            }
+            Action::Delete => self.delete(server).await?,
             Action::Start if server.running().is_ok() => {}
             Action::Start => {
                 self.quotas.claim_game(&server.id, &self.host_settings()?)?;
                 self.start(server).await?;
             }
-            Action::Stop if !server.stored.should_run => {}
+            Action::Stop if !server.stored.should_run && server.game.is_none() => {}
             Action::Stop => server.turn_off().await?,
             Action::Restart => {
                 server.running()?;
@@ -213,7 +222,13 @@ impl Games {
                 return Ok(json!(files::names_in(&server.folder.join("backups"))?).to_string().into());
             }
             Action::Backup => return Ok(server.back_up()?.into()),
-            Action::DeleteBackup => files::delete_backup(&server.folder, &task.arguments.join("/"))?,
+            Action::DeleteBackup => backups::delete(&server.folder, &task.arguments.join("/"))?,
+            Action::ReadBackup | Action::SendPart => return read_part(server, action, &Part::of(task)?),
+            Action::WriteBackup | Action::ReceivePart => self.write_part(server, action, task)?,
+            Action::Restore => self.restore(server, input_of(task)?)?,
+            Action::ListData => return list_data(server),
+            Action::Receive => self.receive(server, input_of(task)?).await?,
+            Action::ListServers => return self.list_servers(),
             Action::ListFiles => {
                 let path = world_path(server, task)?;
                 return Ok(json!(path.is_dir().then(|| files::names_in(&path)).transpose()?)
@@ -232,8 +247,42 @@ impl Games {
         Ok(Vec::new())
     }
 
+    async fn delete(&self, server: &mut Server) -> Result {
+        server.stored.should_run = false;
+        server.stop_game().await?;
+        if_found(tokio::fs::remove_dir_all(&server.folder).await)?;
+        server.is_deleted = true;
+        Ok(self.quotas.forget(&server.id)?)
+    }
+
+    fn write_part(&self, server: &Server, action: Action, task: &Task) -> Result {
+        let part = Part::of(task)?;
+        if action == Action::ReceivePart {
+            let path = transfer::data_path(&server.folder, &part.path)?;
+            return block_in_place(|| transfer::write(&path, &part, &task.input)).map(drop);
+        }
+        if !self.host_settings()?.mods {
+            return Err(Error::invalid("this node takes no mods"));
+        }
+        block_in_place(|| backups::upload(&server.folder, &part, &task.input))
+    }
+
+    fn restore(&self, server: &mut Server, mut restoration: Restoration) -> Result {
+        server.status().require_restorable()?;
+        restoration.may_change_mods &= self.host_settings()?.mods;
+        block_in_place(|| backups::restore(&server.folder, &restoration))
+    }
+
+    /// The room stays claimed while the parts arrive, until the server is started, stopped or deleted.
+    async fn receive(&self, server: &mut Server, arrival: Arrival) -> Result {
+        // They come from another node, so they are checked like a user's.
+        server.stored.settings = arrival.settings.with(serde_json::Map::new())?;
+        self.quotas.claim_bytes(&server.id, arrival.bytes, &self.host_settings()?).await?;
+        Ok(server.save()?)
+    }
+
     async fn adopt(&self, server: &Server, task: &Task) -> Result {
-        let Adoption { has_own_quota } = serde_json::from_slice(&task.input).map_err(io::Error::from)?;
+        let Adoption { has_own_quota } = input_of(task)?;
         let owner = if has_own_quota { &server.id } else { &task.pseudonym };
         if owner.is_empty() {
             return Err(Error::invalid("the task names no user: upgrade the servers and the agent"));
@@ -265,7 +314,10 @@ impl Games {
         let wait = if self.quotas.is_measurement_due(id) { CALL_WAIT } else { Duration::ZERO };
         let Ok(mut server) = timeout(wait, slot.server.lock()).await else { return Ok(None) };
         self.note(&slot, &mut server).await;
-        let intervention = if server.running().is_ok() {
+        let intervention = if server.game.is_some() && !server.stored.should_run {
+            // An earlier supervisor died in the middle of a start or a stop.
+            server.stop_game().await.map(|()| None).map_err(Error::from)
+        } else if server.running().is_ok() {
             self.limit(&mut server).await
         } else if server.stored.should_run {
             self.recover(&mut server).await
@@ -324,8 +376,25 @@ impl Games {
         Ok(Some(if started.is_ok() { Intervention::Restarted } else { Intervention::GaveUp }))
     }
 
-    /// Stops all games in order. They start again with the runtime.
-    pub(crate) async fn stop_all(&self) -> Result {
+    /// Shows the games that they have a supervisor, for as long as this process runs. It waits for no task.
+    pub(crate) async fn renew_leases(self: Arc<Self>) {
+        loop {
+            let slots = self.by_id.lock().await.clone();
+            for (id, slot) in slots {
+                if slot.last_status.lock().await.address.is_some() {
+                    Game::renew_lease(&self.data_folder.join("servers").join(&id))
+                        .unwrap_or_else(|error| log_error(format_args!("server {id}: {error}")));
+                }
+            }
+            sleep(SUPERVISE_EVERY).await;
+        }
+    }
+
+    /// Leaves the games to the next supervisor, unless they are set to stop with this one.
+    pub(crate) async fn leave(&self) -> Result {
+        if self.host_settings()?.unsupervised_seconds > 0 {
+            return Ok(());
+        }
         let mut stopping = JoinSet::new();
         for slot in self.by_id.lock().await.clone().into_values() {
             stopping.spawn(async move { slot.server.lock().await.stop_game().await });
@@ -347,8 +416,33 @@ async fn bytes_needed(server: &mut Server, action: Action, task: &Task) -> Resul
             return Err(Error::invalid(format!("a path has at most {PATH_SEGMENTS_MAX} segments")));
         }
         Action::WriteFile => Some(task.input.len() as u64 + task.arguments.len() as u64 * ENTRY_BYTES_MIN),
+        Action::WriteBackup => {
+            let part = Part::of(task)?;
+            Some(part.total.unwrap_or_default().saturating_sub(part.offset).max(ENTRY_BYTES_MIN))
+        }
+        Action::Restore => {
+            let backup = backups::find(&server.folder, &input_of::<Restoration>(task)?.backup)?;
+            Some(block_in_place(|| archive::check(&backup))?)
+        }
         _ => None,
     })
+}
+
+fn read_part(server: &Server, action: Action, part: &Part) -> Result<Vec<u8>> {
+    let path = match action {
+        Action::ReadBackup => backups::find(&server.folder, &part.path)?,
+        _ => transfer::data_path(&server.folder, &part.path)?,
+    };
+    block_in_place(|| transfer::read(&path, part))
+}
+
+fn list_data(server: &Server) -> Result<Vec<u8>> {
+    let listed = block_in_place(|| transfer::list(&server.folder, &DATA_FOLDERS))?;
+    let output = json!(listed).to_string();
+    if output.len() as u64 > READ_BYTES_MAX {
+        return Err(invalid_state("the list of the server's files is larger than 15 MiB"));
+    }
+    Ok(output.into())
 }
 
 fn world_path(server: &Server, task: &Task) -> Result<PathBuf> {

@@ -1,12 +1,16 @@
 //! Deploys and supervises the games of one host.
 
+mod archive;
+mod backups;
 pub(crate) mod files;
 mod game;
 pub(crate) mod games;
+mod process;
 mod quotas;
 mod server;
 #[cfg(test)]
 mod tests;
+mod transfer;
 
 use charter_module_sdk::{Capabilities, Progress, Result, Runtime, Task, log_error, log_info};
 use games::{Games, SUPERVISE_EVERY};
@@ -22,6 +26,7 @@ pub struct MinetestRuntime {
 impl Runtime for MinetestRuntime {
     async fn start(data_folder: PathBuf) -> Result<Self> {
         let games = Arc::new(Games::open(data_folder)?);
+        tokio::spawn(Arc::clone(&games).renew_leases());
         Ok(Self { supervision: AbortOnDropHandle::new(tokio::spawn(supervise(Arc::clone(&games)))), games })
     }
 
@@ -35,7 +40,7 @@ impl Runtime for MinetestRuntime {
 
     async fn stop(&self) -> Result {
         self.supervision.abort();
-        self.games.stop_all().await
+        self.games.leave().await
     }
 }
 

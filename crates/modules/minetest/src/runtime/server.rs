@@ -1,6 +1,7 @@
 //! One server: its folder, what is stored of it, and its game.
 
 use super::{
+    backups,
     files::{self, write_atomically},
     game::Game,
 };
@@ -9,7 +10,6 @@ use crate::{
     tasks::{Status, not_running},
 };
 use charter_module_sdk::Result;
-use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 use std::{io, path::PathBuf};
 use tokio::time::Instant;
@@ -43,11 +43,13 @@ impl Server {
     pub(crate) fn open(id: String, folder: PathBuf) -> io::Result<Self> {
         let stored =
             if_found(std::fs::read(folder.join(STORED)))?.map(|bytes| serde_json::from_slice(&bytes));
+        backups::undo_interrupted_restore(&folder)?;
+        let game = Game::find(&folder)?;
         Ok(Self {
             id,
             folder,
             stored: stored.transpose()?.unwrap_or_default(),
-            game: None,
+            game,
             recovered_at: None,
             is_deleted: false,
         })
@@ -72,10 +74,11 @@ impl Server {
     }
 
     pub(crate) async fn stop_game(&mut self) -> io::Result<()> {
-        match self.game.take() {
-            Some(game) => game.stop().await,
-            None => Ok(()),
+        if let Some(game) = &mut self.game {
+            game.stop().await?;
         }
+        self.game = None;
+        Ok(())
     }
 
     /// Stops the game until a user starts it.
@@ -86,10 +89,10 @@ impl Server {
     }
 
     /// The game is paused meanwhile, so that all files are of one instant.
-    pub(crate) fn back_up(&self) -> io::Result<String> {
-        self.game.iter().try_for_each(|game| game.signal(Signal::STOP))?;
+    pub(crate) fn back_up(&mut self) -> Result<String> {
+        self.game.iter_mut().try_for_each(Game::pause)?;
         let name = tokio::task::block_in_place(|| files::back_up(&self.folder));
-        self.game.iter().try_for_each(|game| game.signal(Signal::CONT))?;
-        name
+        self.game.iter().try_for_each(Game::resume)?;
+        Ok(name?)
     }
 }

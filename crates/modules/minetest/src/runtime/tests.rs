@@ -1,5 +1,7 @@
 //! The limits of a host that need no game. The end-to-end tests run real ones.
 
+mod backups;
+
 use super::{games::Games, quotas::Quotas};
 use crate::{
     settings::HostSettings,

@@ -1,9 +1,11 @@
 //! Agents, with real processes and the real game, and with a client that speaks their protocol.
 
 mod credentials;
+mod moves;
 mod network;
 mod outages;
 mod runtime;
+mod survival;
 
 use super::*;
 use charter_test_services::signal;
@@ -14,6 +16,7 @@ use std::{
 
 /// An agent with the Minetest runtime, in the fixture's folder.
 struct Node {
+    name: &'static str,
     folder: PathBuf,
     /// The program and arguments that the agent is started through.
     launcher: String,
@@ -22,8 +25,20 @@ struct Node {
 
 impl Node {
     fn new(fixture: &Fixture, launcher: &str, host_settings: &str) -> Self {
-        let node =
-            Self { folder: fixture.folder.path().join("node"), launcher: launcher.to_owned(), process: None };
+        Self::named("eu-1", fixture, launcher, host_settings)
+    }
+
+    /// Enrolls a node and starts it.
+    async fn connected(name: &'static str, fixture: &Fixture) -> Self {
+        let mut node = Self::named(name, fixture, "", "");
+        node.enroll(fixture, fixture.agent_addresses());
+        node.start(fixture).await;
+        node
+    }
+
+    fn named(name: &'static str, fixture: &Fixture, launcher: &str, host_settings: &str) -> Self {
+        let folder = fixture.folder.path().join(name);
+        let node = Self { name, folder, launcher: launcher.to_owned(), process: None };
         fs::create_dir_all(node.data()).unwrap();
         // Another user may not be able to read the checkout.
         for program in ["charter-agent", "charter-runtime-minetest"] {
@@ -36,6 +51,18 @@ impl Node {
 
     fn data(&self) -> PathBuf {
         self.folder.join("runtimes/minetest")
+    }
+
+    /// Changes `host.toml`, which a runtime that is reading it must see whole.
+    fn change_settings(&self, change: impl FnOnce(String) -> String) {
+        let path = self.data().join("host.toml");
+        fs::write(path.with_extension("new"), change(fs::read_to_string(&path).unwrap())).unwrap();
+        fs::rename(path.with_extension("new"), path).unwrap();
+    }
+
+    fn server_folders(&self) -> Vec<PathBuf> {
+        let entries = fs::read_dir(self.data().join("servers")).into_iter().flatten();
+        entries.map(|entry| entry.unwrap().path()).collect()
     }
 
     fn command(&self, verb: &str) -> Command {
@@ -55,13 +82,14 @@ impl Node {
             .stdin(Stdio::piped())
             .spawn()
             .unwrap();
-        child.stdin.take().unwrap().write_all(fixture.cli("agent enroll eu-1 -q").as_bytes()).unwrap();
+        let token = fixture.cli(&format!("agent enroll {} -q", self.name));
+        child.stdin.take().unwrap().write_all(token.as_bytes()).unwrap();
         assert!(child.wait().unwrap().success());
     }
 
     async fn start(&mut self, fixture: &Fixture) {
         self.process = Some(self.command("run").spawn().unwrap());
-        fixture.until_printed("agent ls", "eu-1 connected").await;
+        fixture.until_printed("agent ls", &format!("{} connected", self.name)).await;
     }
 
     /// Returns whether the agent exited in order.

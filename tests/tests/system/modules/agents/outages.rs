@@ -117,8 +117,8 @@ async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
     story.fixture.until_printed("agent ls", "eu-1 offline").await;
     story.node.start(&story.fixture).await;
     story.fixture.until_job(&story.olga, &job, "unknown").await;
-    // One start was cut short. The other is the runtime's own, because the game should run.
-    story.game_answers_after_starts(6).await;
+    // The start went on without the agent, and the next one has taken its game over.
+    story.game_answers_after_starts(5).await;
 
     let holder = async |fixture: &Fixture| {
         fixture.admin.get("/api/v1/agents/eu-1").await.unwrap().body["server"].as_str().unwrap().to_owned()
@@ -129,7 +129,7 @@ async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
     story.olga = story.olga.with_url(story.fixture.admin.url());
     story.fixture.until_job(&story.olga, &job, "succeeded").await;
     story.fixture.call(&story.olga, "POST servers/survival/restart", json!({}), 200).await;
-    story.game_answers_after_starts(8).await;
+    story.game_answers_after_starts(7).await;
     assert!(story.node.end("TERM"));
     story.fixture.fleet.stop_and_verify().unwrap();
 }

@@ -60,15 +60,17 @@ async fn game_runs_its_mod_within_limits_and_is_restarted_as_its_policy_says() {
     let before = game();
     signal(fixture.processes("charter-runtime-minetest")[0], "KILL").unwrap();
     fixture.until_game_answers().await;
-    assert_ne!(game(), before);
+    assert_eq!(game() == before, !is_earlier_build());
+    node.change_settings(|settings| settings.replace(LEASE, "unsupervised_seconds = 0\n"));
 
     // SIGHUP would end the agent without saving the world, and does so to that of an earlier build.
-    if std::env::var_os("CHARTER_EARLIER").is_none() {
+    if !is_earlier_build() {
         signal(node.process.as_ref().unwrap().id(), "HUP").unwrap();
     }
     assert!(node.end("TERM"));
     let folder = fs::read_dir(node.data().join("servers")).unwrap().next().unwrap().unwrap().path();
     assert!(fs::read_to_string(folder.join("log")).unwrap().contains("the world is saved"));
+    node.change_settings(|settings| settings.replace("unsupervised_seconds = 0\n", LEASE));
     fixture.until_printed("agent ls", "offline").await;
     fixture.refused("module uninstall NAME --yes", "server survival: the node is not connected");
     let settings = fs::read(node.data().join("host.toml")).unwrap();
