@@ -201,6 +201,9 @@ pub struct DeployRequest {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RollbackRequest {
+    /// A version in the app's history. Without it, the one that the current version replaced.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to: Option<String>,
     /// Whether a class may become more open. A dry run needs it too.
     #[serde(default)]
     pub allow_reopen: bool,
@@ -242,7 +245,8 @@ pub struct DeployResult {
 /// A warning. It never stops a deploy.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct DeployWarning {
-    /// `looks_like_secret`, `restricted_class_removed`, `new_class_is_open`, `marker_set` or `not_recorded_yet`.
+    /// `looks_like_secret`, `restricted_class_removed`, `new_class_is_open`, `marker_set`, `damaged_version_replaced`
+    /// or `not_recorded_yet`.
     pub code: String,
     /// A sentence for people.
     pub text: String,

@@ -49,6 +49,10 @@ impl Difference {
         self.reopens() || matches!(self, Self::ClassAdded(_, rule) if *rule != AccessRule::Internal)
     }
 
+    pub(crate) fn is_about_value(&self) -> bool {
+        matches!(self, Self::ValueAdded(..) | Self::ValueChanged(..) | Self::ValueRemoved(..))
+    }
+
     pub(crate) fn between(before: Side<'_>, after: Side<'_>) -> Vec<Self> {
         let names: BTreeSet<_> =
             before.manifest.classes.keys().chain(after.manifest.classes.keys()).collect();

@@ -25,6 +25,16 @@ pub enum Error {
     /// Another deploy switched the version first.
     #[error("conflict: another deploy changed the app meanwhile, and this one changed nothing; run it again")]
     Conflict,
+    /// The app is not where its deployer believes it to be.
+    #[error(
+        "the app is at sequence {found} and not at {expected}, so nothing was changed: look at its history first"
+    )]
+    OtherSequence { expected: u64, found: u64 },
+    #[error("the bucket does not exist: check the name and the endpoint in its address, or create it")]
+    NoSuchBucket,
+    /// A conditional write has certainly not happened, and never will.
+    #[error("the bucket refused a write as too frequent (429), so nothing was written")]
+    Throttled,
     /// The bucket does not do conditional writes as S3 does.
     #[error("the bucket can't be used, because it does not obey conditional writes: {0}")]
     IgnoresConditions(&'static str),

@@ -30,5 +30,5 @@ pub use format::{
     values::{VALUES_BYTES_MAX, VALUES_MAX, Values},
 };
 pub use heartbeat::{Heartbeat, Peer};
-pub use plan::Plan;
+pub use plan::{Plan, RecordedVersion};
 pub use warning::Warning;

@@ -9,7 +9,7 @@ use crate::{
     error::{Error, Result, invalid},
     format::{
         current::Current,
-        manifest::Manifest,
+        manifest::{Class, Manifest},
         names::{ClassName, VersionId},
         values::Values,
     },
@@ -30,6 +30,14 @@ pub struct Plan {
     revision: Option<Revision>,
     /// What a deploy was given. A rollback has nothing to upload.
     deploy: Option<Deploy>,
+    /// Whether the target is the version right after the base, or right before it.
+    is_one_step: bool,
+}
+
+/// What is known of a version outside the bucket. Classes may be missing, and none has its configuration.
+pub struct RecordedVersion {
+    pub id: VersionId,
+    pub classes: BTreeMap<ClassName, Class>,
 }
 
 /// The current version, as it was read at one moment.
@@ -91,6 +99,38 @@ impl App {
     pub async fn plan_rollback(&self, allow_reopen: bool) -> Result<Plan> {
         let base = self.base().await?;
         let id = base.manifest.previous.clone().ok_or(Error::NoPreviousVersion)?;
+        self.plan_return(base, id, allow_reopen).await
+    }
+
+    /// Plans the return to any stored version, as [`App::plan_rollback`] does. If the current manifest can't be read,
+    /// `recorded` stands in for it, provided that it is of that version. A class that it lacks counts as closed.
+    pub async fn plan_rollback_to(
+        &self,
+        id: VersionId,
+        allow_reopen: bool,
+        recorded: RecordedVersion,
+    ) -> Result<Plan> {
+        let (current, revision) = self.current_with_revision().await?.unzip();
+        let mut manifest = Manifest::default();
+        let mut is_damaged = false;
+        if let Some(current) = &current {
+            match self.manifest(&current.version).await {
+                Err(Error::Damaged { .. } | Error::NoSuchVersion(_)) => is_damaged = true,
+                read => manifest = read?,
+            }
+            if is_damaged && recorded.id == current.version {
+                manifest.classes = recorded.classes;
+            }
+        }
+        let mut plan = self.plan_return(Base { current, revision, manifest }, id, allow_reopen).await?;
+        if is_damaged {
+            plan.differences.retain(|difference| !difference.is_about_value());
+            plan.warnings.insert(0, Warning::DamagedVersionReplaced);
+        }
+        Ok(Plan { is_one_step: false, ..plan })
+    }
+
+    async fn plan_return(&self, base: Base, id: VersionId, allow_reopen: bool) -> Result<Plan> {
         let manifest = self.manifest(&id).await?;
         // No node would take a version with a part missing, so the rollback would only seem to work.
         for (name, class) in &manifest.classes {
@@ -147,6 +187,7 @@ impl App {
             warnings,
             revision: base.revision,
             deploy: None,
+            is_one_step: true,
         })
     }
 
@@ -232,7 +273,11 @@ impl App {
         let key = self.key("current");
         let text = plan.target.to_string();
         match self.bucket().replace(&key, plan.revision.as_ref(), text.into()).await {
-            Err(Error::Conflict) if self.was_built_upon(plan).await? => Ok(()),
+            Err(Error::Conflict) if self.was_built_upon(plan).await? => {
+                // Two rollbacks of others can also end just after a version that lies further back.
+                let unknown = Error::Unavailable("other switches hide whether this one happened".into());
+                if plan.is_one_step { Ok(()) } else { Err(unknown) }
+            }
             replaced => replaced.map(drop),
         }
     }

@@ -19,6 +19,8 @@ pub enum Warning {
     NewClassIsOpen(ClassName),
     /// This deploy sets the marker, so nodes apply these rules instead of their flags.
     MarkerSet(Vec<(ClassName, AccessRule)>),
+    /// The manifest of the replaced version can't be read, so the differences are not all known.
+    DamagedVersionReplaced,
 }
 
 impl Warning {
@@ -29,6 +31,7 @@ impl Warning {
             Self::RestrictedClassRemoved(..) => "restricted_class_removed",
             Self::NewClassIsOpen(_) => "new_class_is_open",
             Self::MarkerSet(_) => "marker_set",
+            Self::DamagedVersionReplaced => "damaged_version_replaced",
         }
     }
 
@@ -93,6 +96,10 @@ impl fmt::Display for Warning {
             Self::NewClassIsOpen(class) => write!(
                 f,
                 "the new class {class} is open: if it replaces a removed one, give it a rule with --access {class}=MODE"
+            ),
+            Self::DamagedVersionReplaced => f.write_str(
+                "the manifest of the replaced version can't be read: values are not compared, \
+                 and a class whose rule the log lacks is shown as added",
             ),
             Self::MarkerSet(rules) => {
                 f.write_str("from now on nodes ignore --access and apply the deployed rules: ")?;

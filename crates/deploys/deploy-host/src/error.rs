@@ -14,6 +14,12 @@ pub enum AppError {
     /// The plan was refused, or the bucket failed. `current` is as it was.
     #[error(transparent)]
     Bucket(#[from] charter_deploy_bucket::Error),
+    /// Nothing can be built on the current version, because its manifest can't be read.
+    #[error(
+        "{cause}. This is the current version: choose another from `charter deploy ls --app {app}`, \
+         and run `charter deploy --app {app} --rollback --to VERSION`"
+    )]
+    CurrentIsDamaged { app: charter_deploy_bucket::AppName, cause: charter_deploy_bucket::Error },
     /// The bucket failed while `current` was written.
     #[error("the bucket did not confirm the switch: {0}")]
     OutcomeUnknown(String),

@@ -11,6 +11,7 @@ mod error;
 mod history;
 mod housekeeping;
 mod record;
+mod rollback;
 mod routes;
 mod summary;
 mod switch;

@@ -1,12 +1,14 @@
 //! What the log keeps of a switch. A manifest may be larger than an event, so long parts are cut off.
 
-use charter_deploy_bucket::{Current, Difference, Manifest};
+use charter_deploy_bucket::{Class, Current, Difference, Manifest, RecordedVersion, Result};
 use charter_events::{AppClass, AppSwitch, Offset};
+use std::collections::BTreeMap;
 
 /// JSON may double these, and the names and digests of 256 classes take 44 KiB more.
 const RULES_BYTES_MAX: usize = 48 * 1024;
 const DIFFERENCES_BYTES_MAX: usize = 32 * 1024;
 const LINE_BYTES_MAX: usize = 1024;
+const CUT_MARK: char = '…';
 
 /// The digests of configuration are left out, because a short value could be guessed from one.
 pub(crate) fn summary(
@@ -42,10 +44,21 @@ pub(crate) fn summary(
     }
 }
 
+/// Reads a summary back, without the classes whose rules may have been cut off.
+pub(crate) fn recorded_version(switch: &AppSwitch) -> Result<RecordedVersion> {
+    let mut classes = BTreeMap::new();
+    for logged in switch.classes.iter().filter(|class| !class.access.ends_with(CUT_MARK)) {
+        let class =
+            Class { component: logged.component.parse()?, access: logged.access.parse()?, config: None };
+        classes.insert(logged.name.parse()?, class);
+    }
+    Ok(RecordedVersion { id: switch.version.parse()?, classes })
+}
+
 fn cut(mut text: String, bytes_max: usize) -> String {
     if text.len() > bytes_max {
         text.truncate(text.floor_char_boundary(bytes_max));
-        text.push('…');
+        text.push(CUT_MARK);
     }
     text
 }
@@ -53,7 +66,7 @@ fn cut(mut text: String, bytes_max: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use charter_deploy_bucket::{AccessRule, CLASSES_MAX, Class, ClassName, Digest};
+    use charter_deploy_bucket::{AccessRule, CLASSES_MAX, ClassName, Digest};
     use charter_events::{AppDeployed, Event, registry::PAYLOAD_BYTES_MAX};
 
     #[test]
@@ -74,6 +87,7 @@ mod tests {
         assert!(
             switch.classes.len() == CLASSES_MAX && switch.classes.iter().all(|it| it.access.ends_with('…'))
         );
+        assert!(recorded_version(&switch).unwrap().classes.is_empty());
         let event = Event::from(AppDeployed { app: "a/b".parse().unwrap(), object: None, switch });
         assert!(event.encode().unwrap().len() <= PAYLOAD_BYTES_MAX);
     }

@@ -5,6 +5,7 @@ use crate::{
     components::require_runnable_components,
     error::{AppError, Result, unavailable},
     record::known_differences,
+    rollback::require_current_manifest,
     summary::summary,
 };
 use charter_commands::{Code, PlannedSwitch, RecordSwitch, Refusal, StartDeploy};
@@ -17,8 +18,10 @@ use charter_policy::Caller;
 pub enum Change {
     /// The current version with these changes.
     Deploy(Deploy),
-    /// The version that the current one replaced.
+    /// A version that was current before.
     Rollback {
+        /// By default, the one that the current version replaced.
+        to: Option<VersionId>,
         /// Whether a class may become more open.
         allow_reopen: bool,
     },
@@ -94,8 +97,10 @@ impl Apps {
         if request.dry_run || request.meta.preview.is_some() {
             self.require_space(&app, &plan).await?;
         } else {
-            if let Some(base) = &plan.base {
-                // Once it is replaced, nothing shows this switch any more.
+            if let Some(base) = &plan.base
+                && !plan.warnings.contains(&Warning::DamagedVersionReplaced)
+            {
+                // Once it is replaced, nothing shows this switch any more. Without its manifest it can't be recorded.
                 self.record_found(&app, base).await?;
             }
             let upload = async {
@@ -135,15 +140,22 @@ impl Apps {
         let (mut plan, classes_with_given_rule) = match change {
             Change::Deploy(deploy) => {
                 self.require_known_permissions(&deploy)?;
+                require_current_manifest(app).await?;
                 let classes = deploy.access.keys().cloned().collect();
                 (app.plan_deploy(deploy).await?, Some(classes))
             }
-            Change::Rollback { allow_reopen } => (app.plan_rollback(allow_reopen).await?, None),
+            Change::Rollback { to: None, allow_reopen } => {
+                require_current_manifest(app).await?;
+                (app.plan_rollback(allow_reopen).await?, None)
+            }
+            Change::Rollback { to: Some(id), allow_reopen } => {
+                (self.plan_rollback_to(app, id, allow_reopen).await?, None)
+            }
         };
-        if request.expected_sequence.is_some_and(|expected| expected != base_sequence(&plan)) {
-            return Err(Error::Conflict.into());
-        }
         let stored = base_sequence(&plan);
+        if let Some(expected) = request.expected_sequence.filter(|expected| *expected != stored) {
+            return Err(Error::OtherSequence { expected, found: stored }.into());
+        }
         if reached > stored && request.expected_sequence.is_none() {
             // The plan can't see which rules the nodes would lose.
             return Err(Error::Invalid(format!(

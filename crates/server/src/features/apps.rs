@@ -42,7 +42,7 @@ impl AppArgs {
         match probed.unwrap_or_else(|_| Err(Error::Unavailable("it did not answer in time".to_owned()))) {
             Ok(()) => {}
             // Access checks must not depend on the bucket.
-            Err(error @ Error::Unavailable(_)) => {
+            Err(error @ (Error::Unavailable(_) | Error::Throttled | Error::NoSuchBucket)) => {
                 tracing::warn!(%error, "the bucket was not probed, and is probed before the first deploy");
             }
             Err(error) => {

@@ -5,9 +5,12 @@ pub(crate) mod closed;
 mod conditions;
 mod faults;
 pub(crate) mod fixture;
+pub(crate) mod mock;
 mod permissions;
 pub(crate) mod proxy;
+mod rollback;
 mod versions;
+mod wrong_bucket;
 
 use charter_test_services::S3;
 use fixture::Fixture;
@@ -47,6 +50,8 @@ on_both_buckets!(
     faults::deploy_ends_although_its_client_is_gone,
     faults::switch_of_another_tool_is_recorded_by_the_system,
     faults::restored_bucket_continues_after_the_last_sequence,
+    rollback::rollback_goes_to_any_version_that_was_current,
+    rollback::damaged_current_version_has_a_way_out,
     versions::flags_are_checked_and_renames_are_warned_about,
     versions::versions_are_listed_compared_and_collected,
     versions::component_may_be_larger_than_other_bodies,
@@ -55,6 +60,7 @@ on_both_buckets!(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_case_holds_on_s3_with_two_servers() {
     let s3 = S3::start().unwrap();
+    wrong_bucket::missing_bucket_is_not_taken_for_an_empty_one(&s3).await;
     let mut fixture = Fixture::on_s3(&s3).await;
     run_every_case(&mut fixture).await;
     fixture.app = "acme/crashes".to_owned();

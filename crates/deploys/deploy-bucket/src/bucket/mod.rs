@@ -3,6 +3,7 @@
 mod folder;
 mod probe;
 mod s3;
+mod transport;
 
 use crate::{
     error::{Error, Result, invalid, shown},
@@ -12,15 +13,19 @@ use bytes::Bytes;
 use chrono::{DateTime, Utc};
 use futures_util::{StreamExt, TryStreamExt, stream::BoxStream};
 use object_store::{
-    ObjectStore, ObjectStoreExt, PutMode, UpdateVersion, local::LocalFileSystem, path::Path as Key,
+    ObjectStore, ObjectStoreExt, PutMode, PutOptions, UpdateVersion, local::LocalFileSystem,
+    path::Path as Key,
 };
 use std::{
     fmt,
     path::{Path, PathBuf},
     sync::Arc,
 };
+use transport::{Refused, WasAttempted};
 
 const CREATE_TRIES_MAX: usize = 3;
+/// A listing that begins with this many entries in order is taken to be sorted. They fit in its first page.
+const SORTED_ENTRIES_MIN: usize = 500;
 
 /// A bucket. `Display` writes its address, which has no credentials.
 #[derive(Clone)]
@@ -29,6 +34,7 @@ pub struct Bucket {
     address: String,
     /// `object_store` has no conditional write for folders.
     folder: Option<PathBuf>,
+    may_list_in_order: bool,
 }
 
 /// An object as it was read.
@@ -80,6 +86,7 @@ impl Bucket {
                     store: s3::open(rest, credentials)?,
                     address: address.into(),
                     folder: None,
+                    may_list_in_order: !s3::is_directory_bucket(rest),
                 });
             }
             Some(("file", path)) => path,
@@ -92,7 +99,17 @@ impl Bucket {
         let folder = folder.map_err(|error| unusable(&error))?;
         let store = LocalFileSystem::new_with_prefix(&folder).map_err(|error| unusable(&error))?;
         let store = Arc::new(store.with_fsync(true).with_automatic_cleanup(true));
-        Ok(Self { store, address: folder.display().to_string(), folder: Some(folder) })
+        Ok(Self {
+            store,
+            address: folder.display().to_string(),
+            folder: Some(folder),
+            may_list_in_order: false,
+        })
+    }
+
+    /// Returns the canonical path, if the bucket is a folder.
+    pub fn folder(&self) -> Option<&Path> {
+        self.folder.as_deref()
     }
 
     /// Reads an object, if it exists.
@@ -102,13 +119,13 @@ impl Bucket {
     pub async fn get(&self, key: &str, bytes_max: usize) -> Result<Option<Object>> {
         let found = match self.store.get(&parse_key(key)?).await {
             Err(object_store::Error::NotFound { .. }) => return self.require_folder().map(|()| None),
-            found => found.map_err(unavailable)?,
+            found => found.map_err(failure_of)?,
         };
         if found.meta.size > bytes_max as u64 {
             return Err(Error::damaged(key, format!("it has more than {bytes_max} bytes")));
         }
         let e_tag = found.meta.e_tag.clone();
-        let bytes = found.bytes().await.map_err(unavailable)?;
+        let bytes = found.bytes().await.map_err(failure_of)?;
         Ok(Some(Object { bytes: bytes.clone(), revision: Revision { e_tag, bytes } }))
     }
 
@@ -119,7 +136,7 @@ impl Bucket {
     pub async fn contains(&self, key: &str) -> Result<bool> {
         match self.store.head(&parse_key(key)?).await {
             Err(object_store::Error::NotFound { .. }) => self.require_folder().map(|()| false),
-            found => found.map(|_| true).map_err(unavailable),
+            found => found.map(|_| true).map_err(failure_of),
         }
     }
 
@@ -129,7 +146,7 @@ impl Bucket {
     /// Fails in an outage.
     pub async fn put(&self, key: &str, bytes: Bytes) -> Result<()> {
         self.require_folder()?;
-        self.store.put(&parse_key(key)?, bytes.into()).await.map(drop).map_err(unavailable)
+        self.store.put(&parse_key(key)?, bytes.into()).await.map(drop).map_err(failure_of)
     }
 
     /// Writes an object unless it exists.
@@ -143,7 +160,7 @@ impl Bucket {
                 // S3 also says this while another write of the key is under way, which may yet fail.
                 Err(object_store::Error::AlreadyExists { .. }) if !self.contains(key).await? => {}
                 Ok(_) | Err(object_store::Error::AlreadyExists { .. }) => return Ok(()),
-                Err(error) => return Err(unavailable(error)),
+                Err(error) => return Err(failure_of(error)),
             }
         }
         Err(Error::Unavailable(format!("`{key}` could not be created")))
@@ -152,11 +169,13 @@ impl Bucket {
     /// Writes an object only if it is still as it was read, or still absent. Returns its new revision.
     ///
     /// # Errors
-    /// [`Error::Conflict`] if the object holds something else. After [`Error::Unavailable`] the outcome is unknown.
+    /// [`Error::Conflict`] if the object holds something else, and [`Error::Throttled`] if it is written too often.
+    /// After [`Error::Unavailable`] the outcome is unknown.
     pub async fn replace(&self, key: &str, expected: Option<&Revision>, bytes: Bytes) -> Result<Revision> {
         self.require_folder()?;
         let failure = match self.write_if(key, expected, bytes.clone()).await {
             Ok(e_tag) => return Ok(Revision { e_tag, bytes }),
+            Err(Error::Throttled) => return Err(Error::Throttled),
             Err(failure) => failure,
         };
         // If only the response was lost, the client has repeated the write, and that was refused because of itself.
@@ -176,12 +195,14 @@ impl Bucket {
         let mode = expected.map_or(PutMode::Create, |revision| {
             PutMode::Update(UpdateVersion { e_tag: revision.e_tag.clone(), version: None })
         });
-        match self.store.put_opts(&key, bytes.into(), mode.into()).await {
+        let mut options = PutOptions::from(mode);
+        options.extensions.insert(WasAttempted::default());
+        match self.store.put_opts(&key, bytes.into(), options).await {
             Ok(written) => Ok(written.e_tag),
             Err(object_store::Error::Precondition { .. } | object_store::Error::AlreadyExists { .. }) => {
                 Err(Error::Conflict)
             }
-            Err(error) => Err(unavailable(error)),
+            Err(error) => Err(failure_of(error)),
         }
     }
 
@@ -198,7 +219,7 @@ impl Bucket {
         }
         self.store.copy(&parse_key(from)?, &parse_key(to)?).await.map_err(|error| match error {
             object_store::Error::NotFound { .. } => Error::damaged(from, "it is missing"),
-            error => unavailable(error),
+            error => failure_of(error),
         })
     }
 
@@ -209,7 +230,7 @@ impl Bucket {
     pub async fn delete(&self, key: &str) -> Result<()> {
         match self.store.delete(&parse_key(key)?).await {
             Err(object_store::Error::NotFound { .. }) => self.require_folder(),
-            deleted => deleted.map_err(unavailable),
+            deleted => deleted.map_err(failure_of),
         }
     }
 
@@ -229,14 +250,15 @@ impl Bucket {
         self.require_folder()?;
         let mut listing = self.entries(&parse_key(prefix)?);
         let mut entries = Vec::new();
+        let mut is_sorted = self.may_list_in_order;
         while let Some(entry) = listing.try_next().await? {
-            if entry.name.as_str() < end {
-                entries.push(entry);
-            } else if self.folder.is_none() {
-                // S3 lists in order, so its further pages are not needed.
+            is_sorted &= entries.last().is_none_or(|last: &Entry| last.name <= entry.name);
+            if is_sorted && entries.len() >= SORTED_ENTRIES_MIN && entry.name.as_str() >= end {
                 break;
             }
+            entries.push(entry);
         }
+        entries.retain(|entry| entry.name.as_str() < end);
         entries.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(entries)
     }
@@ -248,7 +270,7 @@ impl Bucket {
             written_at: object.last_modified,
             bytes: object.size,
         };
-        self.store.list(Some(prefix)).map_ok(entry).map_err(unavailable).boxed()
+        self.store.list(Some(prefix)).map_ok(entry).map_err(failure_of).boxed()
     }
 
     /// A folder that is gone is an outage, and not an empty bucket.
@@ -265,12 +287,22 @@ fn parse_key(key: &str) -> Result<Key> {
     Key::parse(key).or_else(|_| invalid(format!("{} is not the key of an object", shown(key))))
 }
 
+fn failure_of(error: object_store::Error) -> Error {
+    match Refused::behind(&error) {
+        Some(Refused::NoSuchBucket) => Error::NoSuchBucket,
+        Some(Refused::TooManyRequests { after_other_failure: false }) => Error::Throttled,
+        _ if matches!(error, object_store::Error::PermissionDenied { .. }) => unavailable(format!(
+            "check the credentials, and their policy, which needs s3:ListBucket too: {error}"
+        )),
+        _ => unavailable(error),
+    }
+}
+
 fn unavailable(error: impl fmt::Display) -> Error {
     // The body of an S3 error can repeat the request with its token, so only its code is kept.
     let text = error.to_string();
     let (before_body, body) = text.split_once('<').unwrap_or((&text, ""));
-    let code =
-        body.split_once("<Code>").and_then(|(_, rest)| rest.split_once('<')).map_or("", |(code, _)| code);
+    let code = transport::error_code(body).unwrap_or_default();
     Error::Unavailable(format!("{before_body}{code}"))
 }
 

@@ -1,5 +1,6 @@
 //! The client of an S3 bucket, from its address and the `AWS_…` variables.
 
+use super::transport::{Connector, RETRY_TIME_MAX};
 use crate::{
     error::{Error, Result, invalid, shown},
     format::values::Values,
@@ -9,10 +10,8 @@ use object_store::{
     aws::{AmazonS3Builder, AmazonS3ConfigKey as Setting, S3ConditionalPut},
     prefix::PrefixStore,
 };
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
-/// The client's default is three minutes, which is longer than any request or lease lasts.
-const RETRY_TIME_MAX: Duration = Duration::from_secs(5);
 const RETRIES_MAX: usize = 3;
 /// Long enough for the largest component.
 const REQUEST_TIME_MAX: &str = "120s";
@@ -32,13 +31,7 @@ pub(super) fn open(address: &str, credentials: Option<&Values>) -> Result<Arc<dy
         return invalid("the address names no bucket: write s3://NAME");
     }
     let mut builder = credentials.map_or_else(AmazonS3Builder::from_env, from_values);
-    let sources = [
-        Setting::AccessKeyId,
-        Setting::WebIdentityTokenFile,
-        Setting::ContainerCredentialsRelativeUri,
-        Setting::ContainerCredentialsFullUri,
-    ];
-    let mut has_credentials = sources.iter().any(|source| builder.get_config_value(source).is_some());
+    let mut may_use_instance = false;
     for (option, value) in form_urlencoded::parse(options.as_bytes()) {
         match (&*option, &*value) {
             ("endpoint", url) if url.starts_with("https://") || url.starts_with("http://") => {
@@ -46,7 +39,7 @@ pub(super) fn open(address: &str, credentials: Option<&Values>) -> Result<Arc<dy
                     builder.with_config(Setting::S3Endpoint, url).with_allow_http(url.starts_with("http:"));
             }
             ("region", region) => builder = builder.with_region(region),
-            ("credentials", "instance") => has_credentials = true,
+            ("credentials", "instance") => may_use_instance = true,
             _ => {
                 return invalid(format!(
                     "the option {} of the bucket is not endpoint=http(s)://HOST, region=REGION or credentials=instance",
@@ -55,17 +48,14 @@ pub(super) fn open(address: &str, credentials: Option<&Values>) -> Result<Arc<dy
             }
         }
     }
-    // Otherwise the client would silently ask the machine's metadata service, and time out wherever there is none.
-    if !has_credentials {
-        return invalid(
-            "the bucket needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, \
-             or add `?credentials=instance` to use the machine's role",
-        );
+    if !may_use_instance {
+        require_credentials(&builder)?;
     }
     let store = builder
         .with_bucket_name(name)
         .with_conditional_put(S3ConditionalPut::ETagMatch)
         .with_config(Setting::Client(ClientConfigKey::Timeout), REQUEST_TIME_MAX)
+        .with_http_connector(Connector)
         .with_disable_bulk_delete(true)
         .with_retry(RetryConfig {
             max_retries: RETRIES_MAX,
@@ -75,6 +65,34 @@ pub(super) fn open(address: &str, credentials: Option<&Values>) -> Result<Arc<dy
         .build()
         .map_err(|error| Error::Invalid(error.to_string()))?;
     Ok(Arc::new(PrefixStore::new(store, prefix)))
+}
+
+/// Without a whole source of credentials, the client would silently ask the machine's metadata service.
+fn require_credentials(builder: &AmazonS3Builder) -> Result<()> {
+    let has = |setting| builder.get_config_value(&setting).is_some();
+    let is_whole = has(Setting::AccessKeyId)
+        || has(Setting::ContainerCredentialsRelativeUri)
+        || has(Setting::WebIdentityTokenFile) && has(Setting::RoleArn)
+        || has(Setting::ContainerCredentialsFullUri) && has(Setting::ContainerAuthorizationTokenFile);
+    if is_whole {
+        return Ok(());
+    }
+    let missing = if has(Setting::WebIdentityTokenFile) {
+        "AWS_ROLE_ARN beside AWS_WEB_IDENTITY_TOKEN_FILE"
+    } else if has(Setting::ContainerCredentialsFullUri) {
+        "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE beside AWS_CONTAINER_CREDENTIALS_FULL_URI"
+    } else {
+        "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+    };
+    invalid(format!(
+        "the bucket needs credentials: set {missing}, or add `?credentials=instance` to use the machine's role"
+    ))
+}
+
+/// Amazon reserves these endings for directory buckets and their access points, whose listings have no order.
+pub(super) fn is_directory_bucket(address: &str) -> bool {
+    let name = address.split(['/', '?']).next().unwrap_or_default();
+    name.ends_with("--x-s3") || name.ends_with("--xa-s3")
 }
 
 /// Like the environment, a file may hold variables that mean nothing to the client.

@@ -4,6 +4,7 @@ use super::{
     problems::bucket_problem,
     views::{self, DEPLOY, READ, has_permission, path_app, require_apps},
 };
+use crate::rollback::require_current_manifest;
 use charter_api_types as dto;
 use charter_deploy_bucket::{ActorName, AppName, ClassName, VersionId};
 use charter_events::{Scope, names::APP};
@@ -46,6 +47,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AppDeta
     let app = path_app(&request, READ)?;
     let dto::AppSummary { name, object, sequence: recorded_sequence, .. } =
         views::summary(&request, app.name().as_str());
+    require_current_manifest(&app).await?;
     let (current, sequence) = match app.current().await.map_err(bucket_problem)? {
         Some(current) => (Some(views::version(&app, &current.version).await?), current.sequence),
         None => (None, 0),

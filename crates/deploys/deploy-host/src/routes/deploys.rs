@@ -57,8 +57,9 @@ pub(crate) async fn deploy(request: AuthenticatedRequest, unread: Request) -> Ap
     switch(&request, name, permit, Change::Deploy(deploy), options).await
 }
 
-/// Switches an app back to the version that the current one replaced, with its rules and its configuration.
+/// Switches an app back to an earlier version, with its rules and its configuration.
 ///
+/// That is `to`, which also works if the current version is damaged, or else the one that the current one replaced.
 /// If a class would become more open, the response is 409 `reopens`, unless `allow_reopen` is set.
 #[utoipa::path(post, path = "/api/v1/apps/{tenant}/{app}/rollback", operation_id = "roll_back_app", tag = "apps",
     params(("tenant" = String, Path, description = "The first part of the app's name"),
@@ -69,10 +70,12 @@ pub(crate) async fn rollback(
     request: AuthenticatedRequest,
     body: Body<dto::RollbackRequest>,
 ) -> ApiResult<dto::DeployResult> {
-    let dto::RollbackRequest { allow_reopen, bucket, expected_sequence, dry_run } = body.value;
+    let dto::RollbackRequest { to, allow_reopen, bucket, expected_sequence, dry_run } = body.value;
     let options = SwitchOptions { bucket, expected_sequence, dry_run, hash: body.hash };
     let (name, permit) = admit(&request)?;
-    switch(&request, name, permit, Change::Rollback { allow_reopen }, options).await
+    let to = to.map(|id| id.parse()).transpose();
+    let to = to.map_err(|error: Error| Problem::invalid_member("invalid_value", "to", error.to_string()))?;
+    switch(&request, name, permit, Change::Rollback { to, allow_reopen }, options).await
 }
 
 /// Deletes old versions of an app from the bucket.

@@ -16,21 +16,32 @@ pub(super) fn too_many_deploys() -> Problem {
 }
 
 pub(super) fn bucket_problem(error: Error) -> Problem {
-    let (status, code) = match &error {
+    problem_with_detail(&error, error.to_string())
+}
+
+fn problem_with_detail(error: &Error, detail: String) -> Problem {
+    let (status, code) = match error {
         Error::Invalid(_) => (StatusCode::UNPROCESSABLE_ENTITY, "invalid_deploy"),
         Error::Damaged { .. } => (StatusCode::CONFLICT, "damaged_version"),
         Error::NoSuchVersion(_) => (StatusCode::NOT_FOUND, "no_such_version"),
         Error::NoPreviousVersion => (StatusCode::CONFLICT, "no_previous_version"),
         Error::Reopens(_) => (StatusCode::CONFLICT, "reopens"),
-        Error::Conflict => (StatusCode::CONFLICT, "conflict"),
+        Error::NoSuchBucket => (StatusCode::CONFLICT, "no_such_bucket"),
+        Error::Conflict | Error::OtherSequence { .. } => (StatusCode::CONFLICT, "conflict"),
         Error::IgnoresConditions(_) => (StatusCode::CONFLICT, "bucket_ignores_conditions"),
+        Error::Throttled => {
+            return Problem::overloaded(
+                "bucket_unavailable",
+                "the bucket limits its writes: try again later",
+            );
+        }
         // The cause names the bucket's address, which is for operators.
         Error::Unavailable(_) => {
             tracing::error!(%error, "the bucket can't be reached");
             return Problem::overloaded("bucket_unavailable", "the bucket can't be reached: try again later");
         }
     };
-    Problem::new(status, code, error.to_string())
+    Problem::new(status, code, detail)
 }
 
 impl From<AppError> for Problem {
@@ -38,6 +49,7 @@ impl From<AppError> for Problem {
         match error {
             AppError::Command(error) => error.into(),
             AppError::Bucket(error) => bucket_problem(error),
+            AppError::CurrentIsDamaged { ref cause, .. } => problem_with_detail(cause, error.to_string()),
             AppError::OutcomeUnknown(_) => {
                 tracing::error!(%error, "the outcome of a deploy is unknown");
                 let detail = "the bucket did not confirm the switch, which may still take effect: look at the app \

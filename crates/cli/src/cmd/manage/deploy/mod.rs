@@ -11,7 +11,7 @@ use crate::{
     exit::{Exit, Failure, Outcome, ResultExt},
 };
 use charter_api_types::{DeployRequest, DeployResult, RollbackRequest};
-use charter_deploy_bucket::AppName;
+use charter_deploy_bucket::{AppName, VersionId};
 use charter_server::input::path_or_empty;
 use std::path::PathBuf;
 use verbs::{lines, printable};
@@ -42,6 +42,9 @@ pub(crate) struct Args {
     /// Go back to the version before, with its rules and its configuration
     #[arg(long, conflicts_with_all = ["actor", "access", "config"])]
     rollback: bool,
+    /// Roll back to this version of `deploy ls` instead, also if the current one is damaged
+    #[arg(long, value_name = "VERSION", requires = "rollback", conflicts_with_all = ["actor", "access", "config"])]
+    to: Option<VersionId>,
     /// Roll back even if a class becomes more open, or comes back
     #[arg(long, requires = "rollback")]
     allow_reopen: bool,
@@ -63,7 +66,8 @@ impl Args {
     fn has_options(&self) -> bool {
         let names_classes = !(self.actor.is_empty() && self.access.is_empty() && self.config.is_empty());
         let has_terms = self.bucket.is_some() || self.expect_sequence.is_some() || self.dry_run;
-        names_classes || has_terms || self.rollback || self.allow_reopen || self.wait.is_some()
+        let goes_back = self.rollback || self.to.is_some() || self.allow_reopen;
+        names_classes || has_terms || goes_back || self.wait.is_some()
     }
 }
 
@@ -78,7 +82,9 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
     let client = app.client()?;
     let bucket = args.bucket.as_deref().map(input::bucket_address);
     let response = if args.rollback {
-        let body = RollbackRequest { allow_reopen: args.allow_reopen, bucket, expected_sequence, dry_run };
+        let to = args.to.as_ref().map(ToString::to_string);
+        let body =
+            RollbackRequest { to, allow_reopen: args.allow_reopen, bucket, expected_sequence, dry_run };
         let body = serde_json::to_vec(&body).context("write JSON")?;
         client.upload(&format!("/apps/{name}/rollback"), body).await?
     } else {
