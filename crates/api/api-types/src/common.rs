@@ -131,6 +131,16 @@ pub struct SubjectRef {
     pub group: Option<GroupRef>,
 }
 
+/// The kind of subject that the deciding grants are for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum SubjectKind {
+    /// The user themselves.
+    User,
+    /// One or more groups that the user is a member of.
+    Group,
+}
+
 /// A scope: the whole platform, or an object and what lies below it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case", tag = "kind")]

@@ -1,6 +1,6 @@
 //! The denies that an escalation does not lift.
 
-use crate::questions::SubjectKind;
+use crate::common::SubjectKind;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;

@@ -59,8 +59,8 @@ pub use clusters::{
     DirectEscalationReport, REPORT_PERMISSION,
 };
 pub use common::{
-    Change, Done, GroupRef, Health, List, ObjectRef, ProblemBody, RoleRef, ScopeRef, Secret, SubjectRef,
-    UserRef, required,
+    Change, Done, GroupRef, Health, List, ObjectRef, ProblemBody, RoleRef, ScopeRef, Secret, SubjectKind,
+    SubjectRef, UserRef, required,
 };
 pub use demo::{DemoEscalation, DemoPlan, DemoRequest, DemoStage};
 pub use escalation_denies::{EscalationDenies, EscalationDeny};
@@ -105,8 +105,8 @@ pub use question_details::{ExplanationDetails, InactiveGrant};
 pub use questions::{
     AllowedObjectsRequest, AllowedObjectsResponse, CheckBatchRequest, CheckBatchResponse, CheckItem,
     CheckRequest, Decision, DecisionReason, EffectivePermission, EffectiveRequest, EffectiveResponse,
-    Explanation, LogInfo, PermissionState, ShortCheckBatchResponse, SubjectKind, UserAccess, Verdict,
-    WhoCanDetails, WhoCanRequest, WhoCanResponse,
+    Explanation, LogInfo, PermissionState, ShortCheckBatchResponse, UserAccess, Verdict, WhoCanDetails,
+    WhoCanRequest, WhoCanResponse,
 };
 pub use roles::{Role, RoleCreate, RolePatch};
 pub use schema::{

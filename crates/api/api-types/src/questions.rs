@@ -1,7 +1,7 @@
 //! Permission checks and searches. Every decision comes from the same evaluation and contains its reason.
 
 use crate::{
-    common::{GroupRef, ObjectRef, ScopeRef, UserRef},
+    common::{GroupRef, ObjectRef, ScopeRef, SubjectKind, UserRef},
     grants::Grant,
 };
 use charter_events::{GrantId, Offset, PermissionKey, Timestamp, UserId};
@@ -80,16 +80,6 @@ pub enum DecisionReason {
     TokenTooNarrow,
     /// The object does not exist, or the caller may not know it. Only in a batch with `deny_unknown_objects`.
     UnknownObject,
-}
-
-/// The kind of subject that the deciding grants are for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum SubjectKind {
-    /// The user themselves.
-    User,
-    /// One or more groups that the user is a member of.
-    Group,
 }
 
 /// A decision: whether a user has a permission on a scope, and why.
