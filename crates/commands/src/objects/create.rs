@@ -6,10 +6,13 @@
 //! `reserved_name`; `name_taken`.
 
 use super::app_names::require_may_claim;
-use super::{owner_grant, require_depth, require_external_id, require_may_create_in};
+use super::cluster_namespaces::is_reported_by_its_cluster;
+use super::{
+    owner_grant, require_depth, require_external_id, require_free_external_id, require_may_create_in,
+};
 use crate::{
     CommandEvents, Context,
-    authorize::require_global,
+    authorize::{has_permission, require_global},
     command::Decide,
     core_catalog::acl_set_type,
     delegation::require_held,
@@ -72,12 +75,17 @@ impl CreateObject {
         require_may_create_in(policy, ctx, known.definition, self.parent)?;
         self.require_no_escalation_needed(policy, ctx, &known.definition.create)?;
         require_depth(policy, ctx, self.parent, 1)?;
-        if self.external_id.is_some() {
-            require_external_id(policy, ctx, &known, self.external_id.as_ref())?;
+        let is_from_connector = self.is_from_connector(policy, ctx, &known.definition.create);
+        match &self.external_id {
+            Some(id) if is_from_connector => require_free_external_id(policy, ctx, &known, id)?,
+            Some(id) => require_external_id(policy, ctx, &known, Some(id))?,
+            None => {}
         }
         let object = ObjectId::new(ctx.ids.next());
         // The service of an integration needs no grant, and "owner" is to mean one of the application's users.
         let owner = ctx.caller.user().filter(|user| policy.integration_of_service(*user).is_none());
+        // As an owner, a connector could give the roles of the namespace away.
+        let owner = owner.filter(|_| !is_from_connector);
         let created = ObjectCreated {
             object,
             object_type: self.object_type.clone(),
@@ -93,6 +101,14 @@ impl CreateObject {
         }
         Ok(CommandEvents::created(object.as_uuid(), events))
     }
+
+    fn is_from_connector(&self, policy: &Policy, ctx: &Context<'_>, create: &PermissionKey) -> bool {
+        let Some(id) = &self.external_id else { return false };
+        let place = format!("{}:{id}", self.object_type);
+        self.parent.is_some_and(|parent| is_reported_by_its_cluster(policy, ctx, &place, parent))
+            && !has_permission(policy, ctx, create, Scope::Global)
+    }
+
     /// The creator owns the object for good, so an escalation is not enough.
     fn require_no_escalation_needed(
         &self,

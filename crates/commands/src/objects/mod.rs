@@ -1,6 +1,7 @@
 //! Objects and folders. Each command has its own file.
 
 mod app_names;
+mod cluster_namespaces;
 mod create;
 mod delete;
 mod inheritance_guard;
@@ -96,7 +97,15 @@ fn require_external_id(
                 })
         }
     })?;
-    let Some(external_id) = external_id else { return Ok(()) };
+    external_id.map_or(Ok(()), |id| require_free_external_id(policy, ctx, known, id))
+}
+
+fn require_free_external_id(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    known: &ObjectTypeView<'_>,
+    external_id: &ExternalId,
+) -> Result<(), Refusal> {
     require_no_object_id(policy, ctx, external_id)?;
     ctx.guard(Guard::NamesUnique, || {
         let taken = policy.object_by_external_id(known.definition.name.as_str(), external_id.as_str());
