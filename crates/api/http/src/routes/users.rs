@@ -76,11 +76,16 @@ pub(crate) async fn create(
 }
 
 /// Returns a user.
+///
+/// `login:NAME` finds them by the name that they sign in with now.
 #[utoipa::path(get, path = "/api/v1/users/{id}", operation_id = "get_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The user", body = dto::User)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::User> {
-    let id = path_user(&request, "core.user.read")?;
+    request.require_for_directory("core.user.read")?;
+    let name = request.path_param("id");
+    let id =
+        request.find_user(name).or_else(|| by_login_name(&request, name)).ok_or_else(Problem::not_found)?;
     let (user, changed_at) = user_details(&request, id).await?;
     Ok(ApiResponse::ok(request.policy.version(), user).etag(changed_at))
 }
@@ -256,6 +261,15 @@ pub(crate) async fn send_reset_link(
 fn path_user(request: &AuthenticatedRequest, key: &str) -> Result<UserId, Problem> {
     request.require_for_directory(key)?;
     request.find_user(request.path_param("id")).ok_or_else(Problem::not_found)
+}
+
+/// Login names belong to profiles, which neither an integration nor a reader of the log may search.
+fn by_login_name(request: &AuthenticatedRequest, reference: &str) -> Option<UserId> {
+    let name = reference.strip_prefix("login:")?;
+    if request.integration().is_some() || request.as_of.is_some() {
+        return None;
+    }
+    request.app.control.accounts().user_by_login_name(&request.policy, name)
 }
 
 async fn submit_change(
