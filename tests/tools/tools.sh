@@ -235,6 +235,28 @@ END
   expose usr/sbin/smbd usr/bin/{net,pdbedit,smbclient} usr/libexec/samba/{samba-dcerpcd,rpcd_lsad}
 }
 
+tool kerberos 'use Debian 12 or newer'
+works_kerberos() { [ -d "$folder" ] && klist -V; }
+install_kerberos() {
+  from_debian krb5-kdc krb5-admin-server krb5-user
+  ln -s usr/lib/*/krb5/plugins/kdb database-modules
+  expose usr/sbin/{krb5kdc,kdb5_util,kadmin.local}
+  # Debian 13 has them as `kinit.mit`.
+  for program in kinit klist kvno; do expose_as "$program" usr/bin/"$program"*; done
+}
+
+tool puppet 'install Puppet 7 or newer'
+works_puppet() { type -P puppet; }
+install_puppet() {
+  from_debian puppet-agent
+  # Ruby has the folders of its libraries compiled in.
+  local libraries=("$folder"/usr/lib{,/*-linux-gnu}/ruby/{vendor_ruby,[0-9]*})
+  libraries+=("$folder"/usr/{share/rubygems-integration,lib/ruby/gems}/*/gems/*/lib{,/concurrent-ruby})
+  variables=("RUBYLIB=$(IFS=: && echo "${libraries[*]}")" "PATH=$folder/usr/bin:\$PATH")
+  sed -i '1c #!/usr/bin/env ruby' usr/bin/puppet
+  expose usr/bin/puppet
+}
+
 # What Samba's authors recorded on Windows. It is under the GPL, and no part of this repository.
 tool sddl-vectors 'use Debian 12 or newer'
 works_sddl-vectors() { compgen -G "$folder/*.json"; }
