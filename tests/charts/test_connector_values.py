@@ -11,7 +11,7 @@ from support import CONNECTOR_CHART, PROGRAMS, CommandFailed, Json, objects_in, 
 
 ACCEPTED = [
     "{cluster_roles: [view]}",
-    "{namespaces: {'123': [Role/7], empty: []}, during_outages: end_access, lease: 90s, max_duration: 1.5h}",
+    "{namespaces: {'123': [Role/no], empty: []}, during_outages: end_access, lease: 90s, max_duration: 1.5h}",
     """{cluster_roles: [view, 'system:a.b_c', '1'], namespaces: {b: [edit, Role/x, admin], b-a: [edit]},
         user_name: login_name, user_prefix: 'oidc:', readers: [staff, 'R&D <a>'], job_image: pause, require_link: true,
         allow_rbac_changes: true, max_duration: 1000h}""",
@@ -64,10 +64,11 @@ def comparable(objects: list[Json]) -> Json:
     assert len(by_name) == len(objects)
     data = by_name["ConfigMap/kube-escalate/kube-escalate-config"]["data"]
     data["settings.json"] = json.loads(data["settings.json"])
-    # Helm creates the one, and is told to keep the other.
+    # Helm creates the one, and is told to keep what the records need.
     by_name.pop("Namespace//kube-escalate", None)
-    if records := by_name.get("Namespace//kube-escalate-records"):
-        records["metadata"].pop("annotations", None)
+    for name, item in by_name.items():
+        if "/kube-escalate-records" in name:
+            item["metadata"].pop("annotations", None)
     return {name: item for name, item in by_name.items() if item["kind"] not in WORKLOAD}
 
 

@@ -1,7 +1,8 @@
 //! The requests to Charter, and what their errors mean here. Server and sign-in are found as `charter` finds them.
 
+use crate::settings::{Settings, UserName};
 use anyhow::{Context, ensure};
-use charter_api_types::{CheckBatchResponse, Decision, Escalation, Role, Secret, User};
+use charter_api_types::{CheckBatchResponse, ClusterLinkState, Decision, Escalation, Role, Secret, User};
 use charter_client::{
     Client, Error, Method, Request, StatusCode,
     contexts::{self, Contexts, path_from_variable},
@@ -115,13 +116,83 @@ impl Charter {
         CharterError::Unreachable { server: self.client.server().to_owned(), cause: cause.to_string() }
     }
 
-    pub(crate) async fn active_escalations(&self) -> Result<Vec<Escalation>, CharterError> {
-        self.list("/escalations?state=active").await
+    /// Lists escalations on a cluster and its namespaces, newest first. Direct ones are only reports, and left out.
+    pub(crate) async fn escalations(
+        &self,
+        settings: &Settings,
+        query: &str,
+    ) -> Result<Vec<Escalation>, CharterError> {
+        let mut found: Vec<Escalation> = self.list(&format!("/escalations?{query}")).await?;
+        found.retain(|escalation| escalation.direct.is_none() && settings.has_scope(&escalation.scope));
+        Ok(found)
     }
 
     /// Finds a user by id, username or external id.
     pub(crate) async fn user(&self, name: &str) -> Result<User, CharterError> {
         self.signed_in()?.user(name).await.map_err(|error| self.error_of(error))
+    }
+
+    /// Finds the user whom the cluster calls by a name.
+    pub(crate) async fn user_called(
+        &self,
+        settings: &Settings,
+        name: &str,
+    ) -> Result<Option<User>, CharterError> {
+        // A name of dots alone can't be a segment of a URL.
+        let own_name =
+            name.strip_prefix(&settings.user_prefix).filter(|name| !name.trim_matches('.').is_empty());
+        let Some(own_name) = own_name else { return Ok(None) };
+        let kind = if settings.user_name == UserName::LoginName { "login:" } else { "" };
+        let user = match self.user(&format!("{kind}{own_name}")).await {
+            Err(error) if error.has_status(StatusCode::NOT_FOUND) => return Ok(None),
+            found => found?,
+        };
+        // Charter also finds users by their other names, which mean other users in the cluster.
+        Ok((settings.cluster_user(&user).as_deref() == Some(name)).then_some(user))
+    }
+
+    /// Whether the settings require a link to this name, and the user has none.
+    pub(crate) async fn lacks_link(
+        &self,
+        settings: &Settings,
+        user: &User,
+        name: &str,
+    ) -> Result<bool, CharterError> {
+        if !settings.require_link {
+            return Ok(false);
+        }
+        let question = json!({"cluster": settings.object(None), "user": user.id, "name": name});
+        Ok(!self.post::<ClusterLinkState>("/cluster-links/check", question).await?.linked)
+    }
+
+    pub(crate) async fn has_permission(&self, permission: &str, object: &str) -> Result<bool, CharterError> {
+        match self.post::<Decision>("/check", json!({"permission": permission, "object": object})).await {
+            Err(CharterError::Refused { .. }) => Ok(false),
+            decision => Ok(decision?.allowed),
+        }
+    }
+
+    /// Creates `TYPE:ID`. Returns `false` if it exists.
+    pub(crate) async fn create_object(
+        &self,
+        object: &str,
+        parent: Option<&str>,
+    ) -> Result<bool, CharterError> {
+        let (object_type, id) = object.split_once(':').unwrap_or_default();
+        self.create("/objects", json!({"type": object_type, "external_id": id, "name": id, "parent": parent}))
+            .await
+    }
+
+    /// Returns `false` if it exists.
+    pub(crate) async fn create(&self, path: &str, body: Value) -> Result<bool, CharterError> {
+        match self.post::<Value>(path, body).await {
+            Err(CharterError::Refused { status: StatusCode::CONFLICT, code, .. })
+                if code.ends_with("_taken") || code.starts_with("already_") =>
+            {
+                Ok(false)
+            }
+            created => created.map(|_| true),
+        }
     }
 
     pub(crate) async fn role(&self, slug: &str) -> Result<Role, CharterError> {

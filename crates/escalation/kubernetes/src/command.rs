@@ -3,8 +3,7 @@
 use crate::{
     charter::Charter,
     cluster::ClusterArgs,
-    connector::Connector,
-    install,
+    connector, install,
     program::{self, print},
     settings::{SETTINGS_BYTES_MAX, Settings},
     webhook,
@@ -49,7 +48,7 @@ enum Verb {
     Check,
     /// Run the connector
     Run {
-        /// Address and port of the metrics
+        /// Address and port of /metrics and /healthz
         #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8080")]
         metrics_listen: SocketAddr,
     },
@@ -83,16 +82,11 @@ async fn run(Args { cluster, verb }: Args) -> anyhow::Result<()> {
                 .await
         }
         Verb::Kubeconfig => print(install::kubeconfig(cluster.config().await?).await?.trim_end()),
-        Verb::Check => install::check(&Charter::from_environment()?, cluster.config().await?).await,
+        Verb::Check => install::check(cluster.config().await?).await,
         Verb::Run { metrics_listen } => {
             let _logs = start_logs();
             let stop = stop_signal()?;
-            let connector =
-                Connector::start(cluster.connect().await?, Charter::from_environment()?, metrics_listen);
-            tokio::select! {
-                () = connector.await?.run() => Ok(()),
-                () = stop => Ok(()),
-            }
+            connector::run(cluster.connect().await?, metrics_listen, stop).await
         }
         Verb::Webhook { listen, tls_certificate, tls_key } => {
             let _logs = start_logs();

@@ -2,12 +2,13 @@
 //! RoleBinding that the Job owns: Kubernetes itself ends the access, whatever happens to Charter or the connector.
 //!
 //! A client of Charter's API and of the cluster's. Must not contain permission rules: Charter's evaluator confirms
-//! every binding.
+//! every binding but those of direct escalations, which RBAC and admission bound.
 
 mod charter;
 mod cluster;
 pub mod command;
 mod connector;
+mod direct;
 mod install;
 mod names;
 mod objects;

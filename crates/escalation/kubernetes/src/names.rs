@@ -7,6 +7,11 @@ use sha2::{Digest, Sha256};
 pub(crate) const NAMESPACE: &str = "kube-escalate";
 /// The namespace of the service accounts that hold cluster-wide roles. A pod in it could use them.
 pub(crate) const ROLES_NAMESPACE: &str = "kube-escalate-roles";
+/// The namespace of the records of direct escalations.
+pub(crate) const RECORDS_NAMESPACE: &str = "kube-escalate-records";
+pub(crate) const OWN_NAMESPACES: [&str; 3] = [NAMESPACE, ROLES_NAMESPACE, RECORDS_NAMESPACE];
+/// The Role that a record refers to. It allows nothing that exists.
+pub(crate) const RECORD_ROLE: &str = "record";
 /// The service account of the connector, and the name of its roles.
 pub(crate) const CONNECTOR: &str = "charter-kubernetes";
 pub(crate) const SETTINGS_MAP: &str = "kube-escalate-config";
@@ -27,6 +32,10 @@ pub(crate) const SCOPE: &str = "charter/scope";
 pub(crate) const BEGAN_AT: &str = "charter/began-at";
 /// Charter's time when the Job was first seen running. The Job's own start is by the cluster's clock.
 pub(crate) const TIMER_STARTED_AT: &str = "charter/timer-started-at";
+/// Charter's time when the object was created. With its `creationTimestamp`, that relates the two clocks.
+pub(crate) const CREATED_AT: &str = "charter/created-at";
+/// The label of the binding and the Job of a direct escalation.
+pub(crate) const DIRECT: &str = "charter/direct";
 
 /// Returns the user name of a service account.
 pub(crate) fn service_account(namespace: &str, name: &str) -> String {

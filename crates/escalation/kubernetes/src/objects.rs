@@ -2,32 +2,25 @@
 
 use crate::{
     names::{self, FINALIZER, MANAGED},
-    settings::scope_text,
+    settings::{BoundRole, Seconds, Settings, scope_text},
 };
 use k8s_openapi::{
     api::{
         batch::v1::Job,
         rbac::v1::{RoleRef, Subject},
     },
-    apimachinery::pkg::apis::meta::v1::ObjectMeta,
-    jiff::Timestamp,
+    apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference},
+    jiff::{SignedDuration, Timestamp},
 };
+use kube::api::DynamicObject;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
-/// The role that a binding refers to.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct BoundRole {
-    /// `Role` or `ClusterRole`.
-    pub(crate) kind: String,
-    pub(crate) name: String,
-}
-
 /// What the annotations say about an escalation.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Record {
-    /// `None` for a binding of kube-escalate.
+    /// `None` for a direct escalation, and for a binding of kube-escalate.
     pub(crate) escalation: Option<Uuid>,
     pub(crate) requester: String,
     pub(crate) groups: String,
@@ -40,7 +33,7 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    fn read(metadata: &ObjectMeta) -> Self {
+    pub(crate) fn read(metadata: &ObjectMeta) -> Self {
         let text = |name| annotation(metadata, name).unwrap_or_default();
         Self {
             escalation: annotation(metadata, names::ESCALATION),
@@ -53,6 +46,15 @@ impl Record {
             // Then the ceiling ends it.
             expires_at: annotation(metadata, names::EXPIRES_AT).unwrap_or(Timestamp::MAX),
         }
+    }
+
+    pub(crate) fn with_ceiling(&self, ceiling: Seconds) -> Self {
+        Self { expires_at: self.expires_at.min(later(self.began_at, ceiling.duration())), ..self.clone() }
+    }
+
+    /// `None` for the whole cluster.
+    pub(crate) fn namespace(&self) -> Option<&str> {
+        self.scope.strip_prefix("ns/")
     }
 
     pub(crate) fn annotations(&self) -> BTreeMap<&'static str, String> {
@@ -69,7 +71,24 @@ impl Record {
     }
 }
 
-fn annotation<T: std::str::FromStr>(metadata: &ObjectMeta, name: &str) -> Option<T> {
+pub(crate) fn later(time: Timestamp, length: SignedDuration) -> Timestamp {
+    time.saturating_add(length).unwrap_or(time)
+}
+
+pub(crate) fn created_at(metadata: &ObjectMeta) -> Timestamp {
+    metadata.creation_timestamp.as_ref().map(|time| time.0).unwrap_or_default()
+}
+
+/// Returns how far the cluster's clock was ahead of Charter's when the connector created an object.
+fn cluster_ahead_by(metadata: &ObjectMeta) -> Option<SignedDuration> {
+    Some(created_at(metadata).duration_since(annotation(metadata, names::CREATED_AT)?))
+}
+
+pub(crate) fn is_direct(metadata: &ObjectMeta) -> bool {
+    metadata.labels.as_ref().is_some_and(|labels| labels.contains_key(names::DIRECT))
+}
+
+pub(crate) fn annotation<T: std::str::FromStr>(metadata: &ObjectMeta, name: &str) -> Option<T> {
     metadata.annotations.as_ref()?.get(name)?.parse().ok()
 }
 
@@ -104,6 +123,9 @@ pub(crate) struct Binding {
     /// A finalizer keeps a deleted binding in force.
     pub(crate) has_finalizers: bool,
     pub(crate) is_deleted: bool,
+    pub(crate) is_direct: bool,
+    pub(crate) version: String,
+    pub(crate) cluster_ahead_by: Option<SignedDuration>,
 }
 
 impl Binding {
@@ -113,15 +135,19 @@ impl Binding {
             _ => None,
         };
         let mut record = Record::read(&metadata);
-        if record.escalation.is_none() {
+        if record.escalation.is_none() || is_direct(&metadata) {
             // The requester wrote the annotations of such a binding themselves.
+            record.escalation = None;
             record.requester = user.clone().unwrap_or(record.requester);
             record.role.clone_from(&role.name);
             record.scope = scope_text(metadata.namespace.as_deref());
-            record.began_at = metadata.creation_timestamp.as_ref().map(|time| time.0).unwrap_or_default();
+            record.began_at = created_at(&metadata);
         }
         Self {
             place: Place::of(&metadata),
+            is_direct: is_direct(&metadata),
+            cluster_ahead_by: cluster_ahead_by(&metadata),
+            version: metadata.resource_version.unwrap_or_default(),
             uid: metadata.uid.unwrap_or_default(),
             record,
             role: BoundRole { kind: role.kind, name: role.name },
@@ -129,6 +155,25 @@ impl Binding {
             owners: metadata.owner_references.into_iter().flatten().map(|owner| owner.uid).collect(),
             has_finalizers: metadata.finalizers.is_some_and(|all| !all.is_empty()),
             is_deleted: metadata.deletion_timestamp.is_some(),
+        }
+    }
+
+    /// Returns its record with the end that counts. Charter's escalations have been shortened already.
+    pub(crate) fn effective_record(&self, settings: &Settings) -> Record {
+        match self.record.escalation {
+            Some(_) => self.record.clone(),
+            None if self.is_direct => self.record.with_ceiling(settings.direct_ceiling()),
+            None => self.record.with_ceiling(settings.max_duration),
+        }
+    }
+
+    /// Returns its end by the cluster's clock. Of a binding of an earlier connector, only its Job knows that.
+    pub(crate) fn ends_at(&self, settings: &Settings) -> Option<Timestamp> {
+        let end = self.effective_record(settings).expires_at;
+        match self.record.escalation.and(self.cluster_ahead_by) {
+            Some(ahead_by) => Some(later(end, ahead_by)),
+            None if self.record.escalation.is_some() && !self.owners.is_empty() => None,
+            None => Some(end),
         }
     }
 }
@@ -150,7 +195,12 @@ pub(crate) struct Timer {
     pub(crate) uid: String,
     pub(crate) record: Record,
     pub(crate) state: TimerState,
+    /// By Charter's clock, it started no later than this.
     pub(crate) started_at: Option<Timestamp>,
+    /// Its start by Charter's clock, to within a second. While it waits, that is its creation.
+    pub(crate) counts_from: Option<Timestamp>,
+    /// Its deadline by the cluster's clock, once it runs.
+    pub(crate) ends_at: Option<Timestamp>,
     /// In seconds from its start.
     pub(crate) deadline: i64,
     /// Its finalizer is removed once its end is reported.
@@ -165,39 +215,47 @@ impl From<Job> for Timer {
         let is_reported = !metadata.finalizers.iter().flatten().any(|name| name == FINALIZER);
         let has_ended = status.conditions.iter().flatten().any(|condition| condition.status == "True");
         let counts = spec.suspend != Some(true) && spec.ttl_seconds_after_finished == Some(0);
-        let state = match (
-            has_ended || is_reported || !counts || metadata.deletion_timestamp.is_some(),
-            status.start_time,
-        ) {
-            (true, _) => TimerState::Ended,
-            (false, Some(_)) => TimerState::Running,
-            (false, None) => TimerState::Waiting,
+        let start = status.start_time.map(|time| time.0);
+        let state = match start {
+            _ if has_ended || is_reported || !counts || metadata.deletion_timestamp.is_some() => {
+                TimerState::Ended
+            }
+            Some(_) => TimerState::Running,
+            None => TimerState::Waiting,
         };
+        let deadline = spec.active_deadline_seconds.unwrap_or(i64::MAX);
+        let by_charter = |ahead_by: SignedDuration| later(start.unwrap_or(created_at(&metadata)), -ahead_by);
         Self {
             place: Place::of(&metadata),
             record: Record::read(&metadata),
             started_at: annotation(&metadata, names::TIMER_STARTED_AT),
+            counts_from: cluster_ahead_by(&metadata).map(by_charter),
+            ends_at: start.map(|start| later(start, SignedDuration::from_secs(deadline))),
             uid: metadata.uid.unwrap_or_default(),
             state,
-            deadline: spec.active_deadline_seconds.unwrap_or(i64::MAX),
+            deadline,
             is_reported,
         }
     }
 }
 
-fn metadata(place: &Place, record: &Record, member: &str, value: Value) -> Value {
-    json!({
-        "namespace": place.namespace, "name": place.name, "labels": {MANAGED: "true"},
-        "annotations": record.annotations(), member: value,
-    })
+/// What a Job and its binding have in common.
+pub(crate) fn managed_metadata(place: &Place, record: &Record) -> ObjectMeta {
+    let annotations = record.annotations().into_iter().map(|(name, value)| (name.to_owned(), value));
+    ObjectMeta {
+        namespace: place.namespace.clone(),
+        name: Some(place.name.clone()),
+        labels: Some([(MANAGED.to_owned(), "true".to_owned())].into()),
+        annotations: Some(annotations.collect()),
+        ..ObjectMeta::default()
+    }
 }
 
-/// The finalizer is on the Job, so that the record survives an absent connector, and the access does not.
-pub(crate) fn new_job(place: &Place, record: &Record, deadline: i64) -> serde_json::Result<Job> {
+pub(crate) fn new_job(metadata: ObjectMeta, deadline: i64, image: &str) -> serde_json::Result<Job> {
     // Pod Security warns about a template that is not restricted, although it is never used.
-    let container = json!({"name": "none", "image": "none", "securityContext": restricted()});
+    let container = json!({"name": "none", "image": image, "securityContext": restricted()});
     serde_json::from_value(json!({
-        "metadata": metadata(place, record, "finalizers", json!([FINALIZER])),
+        "metadata": metadata,
         "spec": {
             "parallelism": 0, "activeDeadlineSeconds": deadline, "ttlSecondsAfterFinished": 0,
             // A Job does not end while it has a pod, and adopts every pod that it selects. The admission policy refuses
@@ -219,15 +277,30 @@ pub(crate) fn restricted() -> Value {
     })
 }
 
-pub(crate) fn owned_by(timer: &Timer) -> Value {
-    json!([{"apiVersion": "batch/v1", "kind": "Job", "name": timer.place.name, "uid": timer.uid}])
+pub(crate) fn owned_by(timer: &Timer, settings: &Settings) -> Vec<OwnerReference> {
+    vec![OwnerReference {
+        api_version: "batch/v1".to_owned(),
+        kind: "Job".to_owned(),
+        name: timer.place.name.clone(),
+        uid: timer.uid.clone(),
+        // Without this the cluster tries only once to delete the binding, and then sees an owner that its finalizer
+        // keeps. On some clusters it takes a right that earlier manifests lack.
+        block_owner_deletion: (!timer.is_reported && settings.reports_to_charter()).then_some(true),
+        ..OwnerReference::default()
+    }]
 }
 
-pub(crate) fn new_binding(timer: &Timer, record: &Record, role: &BoundRole) -> Value {
-    json!({
-        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
-        "metadata": metadata(&timer.place, record, "ownerReferences", owned_by(timer)),
+pub(crate) fn new_binding(
+    mut metadata: ObjectMeta,
+    owners: Option<Vec<OwnerReference>>,
+    role: &BoundRole,
+    user: &str,
+) -> serde_json::Result<DynamicObject> {
+    metadata.owner_references = owners;
+    serde_json::from_value(json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": Place::of(&metadata).binding_kind(),
+        "metadata": metadata,
         "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": role.kind, "name": role.name},
-        "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": record.requester}],
-    })
+        "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": user}],
+    }))
 }

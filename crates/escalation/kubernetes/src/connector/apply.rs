@@ -1,18 +1,20 @@
 //! Carries out the steps for one binding. Each change names the uid that was read, so it never hits a successor.
 
-use super::{desired::DesiredBinding, plan::Step, report::Reporter};
+use super::{
+    desired::DesiredBinding,
+    metrics,
+    plan::{Owner, Step},
+    round::Round,
+};
 use crate::{
-    charter::Charter,
-    cluster::{Cluster, unless_gone},
-    names::TIMER_STARTED_AT,
-    objects::{Binding, Place, Timer, new_binding, new_job, owned_by},
+    cluster::{OPTIONAL_JOB_TIME_MAX, has_code, unless_gone},
+    names::{CREATED_AT, FINALIZER, TIMER_STARTED_AT},
+    objects::{Binding, Place, Record, Timer, later, managed_metadata, new_binding, new_job, owned_by},
+    program::describe,
 };
-use anyhow::Context;
-use k8s_openapi::api::batch::v1::Job;
-use kube::{
-    Api,
-    api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions},
-};
+use anyhow::{Context, bail, ensure};
+use k8s_openapi::{api::batch::v1::Job, apimachinery::pkg::apis::meta::v1::OwnerReference};
+use kube::api::{DeleteParams, ObjectMeta, Patch, PatchParams, PostParams, Preconditions};
 use serde_json::{Value, json};
 
 /// One binding with its Job, as they are and as they should be.
@@ -26,60 +28,144 @@ pub(super) struct Work {
     pub(super) steps: Vec<Step>,
 }
 
+pub(super) struct Failure {
+    pub(super) step: Step,
+    pub(super) cause: String,
+    /// The object has changed since it was read, so the next round knows better.
+    pub(super) is_conflict: bool,
+}
+
 impl Work {
-    pub(super) fn reporter<'a>(&'a self, cluster: &'a Cluster, charter: &'a Charter) -> Reporter<'a> {
-        Reporter {
-            cluster,
-            charter,
-            place: self.binding.as_ref().map_or(&self.place, |binding| &binding.place),
+    /// Returns the first step that failed. Those after it are not tried.
+    pub(super) async fn apply(&self, round: &Round<'_>) -> Option<Failure> {
+        for step in &self.steps {
+            let result = if step.writes_job() && round.settings.keeps_access() {
+                self.apply_promptly(round, step).await
+            } else {
+                self.apply_step(round, step).await
+            };
+            let Err(error) = result else { continue };
+            // A Job that is not the connector's may have taken the name.
+            let is_conflict = !matches!(step, Step::CreateTimer { .. })
+                && error.downcast_ref().is_some_and(|error| has_code(error, 409));
+            if step.writes_job() && !is_conflict {
+                metrics::count_refused_job();
+            }
+            return Some(Failure { step: step.clone(), cause: describe(&error), is_conflict });
         }
+        None
     }
 
-    pub(super) async fn apply(&self, cluster: &Cluster, charter: &Charter) -> anyhow::Result<()> {
-        let jobs: Api<Job> =
-            Api::namespaced(cluster.0.clone(), self.place.namespace.as_deref().unwrap_or_default());
-        for step in &self.steps {
-            match step {
-                Step::CreateTimer { record, deadline } => {
-                    let job = new_job(&self.place, record, *deadline)?;
-                    jobs.create(&PostParams::default(), &job).await.context("the cluster refuses the Job")?;
-                }
-                Step::RenewTimer { record, started_at, deadline } => {
-                    let mut annotations = record.annotations();
-                    annotations.insert(TIMER_STARTED_AT, started_at.to_string());
-                    let metadata = json!({"uid": self.timer()?.uid, "annotations": annotations});
-                    let patch = json!({"metadata": metadata, "spec": {"activeDeadlineSeconds": deadline}});
-                    jobs.patch(&self.place.name, &PatchParams::default(), &Patch::Merge(patch)).await?;
-                }
-                Step::DeleteTimer => {
-                    let uid = &self.timer()?.uid;
-                    let patch = Patch::Merge(json!({"metadata": {"uid": uid, "finalizers": null}}));
-                    unless_gone(jobs.patch(&self.place.name, &PatchParams::default(), &patch).await)?;
-                    unless_gone(jobs.delete(&self.place.name, &delete_exactly(uid)).await)?;
-                }
-                Step::CreateBinding => {
-                    let DesiredBinding { record, role, .. } = self.desired()?;
-                    let binding = serde_json::from_value(new_binding(self.timer()?, record, role))?;
-                    let bindings = cluster.bindings(self.place.namespace.as_deref());
-                    let created = bindings.create(&PostParams::default(), &binding).await;
-                    created.context("the cluster refuses the binding")?;
-                }
-                Step::UpdateBinding => {
-                    let annotations = json!(self.desired()?.record.annotations());
-                    patch_binding(cluster, self.binding()?, "annotations", annotations).await?;
-                }
-                Step::AdoptBinding => {
-                    let binding = self.binding()?;
-                    patch_binding(cluster, binding, "finalizers", Value::Null).await?;
-                    if let Some(timer) = &self.timer {
-                        patch_binding(cluster, binding, "ownerReferences", owned_by(timer)).await?;
-                    }
-                }
-                Step::DeleteBinding => delete_binding(cluster, self.binding()?).await?,
-                Step::Report(record, end) => self.reporter(cluster, charter).end(record, *end).await?,
+    /// However many Jobs there are, a round waits only once for an admission webhook that hangs.
+    async fn apply_promptly(&self, round: &Round<'_>, step: &Step) -> anyhow::Result<()> {
+        const CAUSE: &str = "the cluster does not write Jobs in time";
+        ensure!(!round.jobs_hang.get(), CAUSE);
+        let Ok(result) = tokio::time::timeout(OPTIONAL_JOB_TIME_MAX, self.apply_step(round, step)).await
+        else {
+            round.jobs_hang.set(true);
+            bail!(CAUSE);
+        };
+        result
+    }
+
+    async fn apply_step(&self, round: &Round<'_>, step: &Step) -> anyhow::Result<()> {
+        let cluster = round.cluster;
+        let reporter = round.reporter(self.binding.as_ref().map_or(&self.place, |binding| &binding.place));
+        match step {
+            Step::CreateTimer { record, deadline } => self.create_timer(round, record, *deadline).await?,
+            Step::RenewTimer { record, started_at, deadline } => {
+                let mut annotations = record.annotations();
+                annotations.insert(TIMER_STARTED_AT, started_at.to_string());
+                let metadata = json!({"uid": self.timer()?.uid, "annotations": annotations});
+                let patch = json!({"metadata": metadata, "spec": {"activeDeadlineSeconds": deadline}});
+                self.jobs(round)
+                    .patch(&self.place.name, &PatchParams::default(), &Patch::Merge(patch))
+                    .await?;
             }
+            Step::DeleteTimer => self.delete_timer(round).await?,
+            Step::CreateBinding(owner) => {
+                let DesiredBinding { record, role, is_clamped, .. } = self.desired()?;
+                let binding =
+                    new_binding(self.metadata(record), self.owners(round, *owner)?, role, &record.requester)?;
+                let bindings = cluster.bindings(self.place.namespace.as_deref());
+                bindings
+                    .create(&PostParams::default(), &binding)
+                    .await
+                    .context("the cluster refuses the binding")?;
+                reporter.start(record, *is_clamped);
+            }
+            Step::UpdateBinding => {
+                let DesiredBinding { record, is_clamped, .. } = self.desired()?;
+                cluster.patch_binding(self.binding()?, "annotations", json!(record.annotations())).await?;
+                if record.escalation != self.binding()?.record.escalation {
+                    reporter.start(record, *is_clamped);
+                }
+            }
+            Step::SetOwner(owner) => {
+                let owners = json!(self.owners(round, *owner)?);
+                cluster.patch_binding(self.binding()?, "ownerReferences", owners).await?;
+            }
+            Step::AdoptBinding => {
+                cluster.patch_binding(self.binding()?, "finalizers", Value::Null).await?;
+                if let Some(timer) = &self.timer {
+                    cluster
+                        .patch_binding(
+                            self.binding()?,
+                            "ownerReferences",
+                            json!(owned_by(timer, &round.settings)),
+                        )
+                        .await?;
+                }
+            }
+            Step::DeleteBinding => {
+                cluster.delete_binding(self.binding()?).await?;
+            }
+            Step::EndBinding(end) => {
+                if cluster.delete_binding(self.binding()?).await? {
+                    let record = self.binding()?.effective_record(&round.settings);
+                    reporter.end(&record, round.end_of(&record, *end)).await?;
+                }
+            }
+            Step::Report(record, end) => reporter.end(record, round.end_of(record, *end)).await?,
         }
         Ok(())
+    }
+
+    async fn create_timer(&self, round: &Round<'_>, record: &Record, deadline: i64) -> anyhow::Result<()> {
+        // The finalizer is on the Job, so the record survives an absent connector, and the access does not.
+        let metadata = ObjectMeta { finalizers: Some(vec![FINALIZER.to_owned()]), ..self.metadata(record) };
+        let job = new_job(metadata, deadline, round.settings.job_image())?;
+        self.jobs(round).create(&PostParams::default(), &job).await.context("the cluster refuses the Job")?;
+        Ok(())
+    }
+
+    async fn delete_timer(&self, round: &Round<'_>) -> anyhow::Result<()> {
+        let uid = &self.timer()?.uid;
+        let patch = Patch::Merge(json!({"metadata": {"uid": uid, "finalizers": null}}));
+        unless_gone(self.jobs(round).patch(&self.place.name, &PatchParams::default(), &patch).await)?;
+        unless_gone(self.jobs(round).delete(&self.place.name, &delete_exactly(uid)).await)?;
+        Ok(())
+    }
+
+    fn jobs(&self, round: &Round<'_>) -> kube::Api<Job> {
+        round.cluster.jobs(self.place.namespace.as_deref().unwrap_or_default())
+    }
+
+    fn metadata(&self, record: &Record) -> ObjectMeta {
+        let mut metadata = managed_metadata(&self.place, record);
+        if let Some(desired) = &self.desired {
+            let passed = desired.received.and_then(|instant| instant.elapsed().try_into().ok());
+            let now = later(desired.now, passed.unwrap_or_default());
+            metadata.annotations.get_or_insert_default().insert(CREATED_AT.to_owned(), now.to_string());
+        }
+        metadata
+    }
+
+    fn owners(&self, round: &Round<'_>, owner: Owner) -> anyhow::Result<Option<Vec<OwnerReference>>> {
+        match owner {
+            Owner::Job => Ok(Some(owned_by(self.timer()?, &round.settings))),
+            Owner::Connector => Ok(None),
+        }
     }
 
     fn timer(&self) -> anyhow::Result<&Timer> {
@@ -93,21 +179,6 @@ impl Work {
     fn desired(&self) -> anyhow::Result<&DesiredBinding> {
         self.desired.as_ref().context("the plan needs an escalation that is not there")
     }
-}
-
-/// Kubernetes lets the connector change finalizers and owners of a binding whose role it may not bind.
-async fn patch_binding(cluster: &Cluster, binding: &Binding, member: &str, value: Value) -> kube::Result<()> {
-    let patch = Patch::Merge(json!({"metadata": {"uid": binding.uid, member: value}}));
-    let bindings = cluster.bindings(binding.place.namespace.as_deref());
-    unless_gone(bindings.patch(&binding.place.name, &PatchParams::default(), &patch).await)
-}
-
-async fn delete_binding(cluster: &Cluster, binding: &Binding) -> kube::Result<()> {
-    if binding.has_finalizers {
-        patch_binding(cluster, binding, "finalizers", Value::Null).await?;
-    }
-    let bindings = cluster.bindings(binding.place.namespace.as_deref());
-    unless_gone(bindings.delete(&binding.place.name, &delete_exactly(&binding.uid)).await)
 }
 
 /// By default, deleting a Job would leave its binding without an owner.

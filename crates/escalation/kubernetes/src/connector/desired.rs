@@ -2,15 +2,14 @@
 
 use crate::{
     charter::{Charter, CharterError, time},
-    objects::{BoundRole, Place, Record},
-    settings::{Settings, Target},
+    objects::{Place, Record},
+    settings::{BoundRole, Settings, Target},
 };
-use charter_api_types::{Decision, Escalation, User};
+use charter_api_types::{Escalation, User};
 use charter_events::{Pattern, PermissionKey};
 use futures_util::{StreamExt, stream};
 use k8s_openapi::jiff::Timestamp;
-use serde_json::json;
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Instant};
 use uuid::Uuid;
 
 /// How many escalations are confirmed at once.
@@ -25,6 +24,8 @@ pub(super) struct DesiredBinding {
     pub(super) role: BoundRole,
     /// Charter's time when it confirmed this.
     pub(super) now: Timestamp,
+    /// When that answer arrived.
+    pub(super) received: Option<Instant>,
     /// Whether a ceiling made it shorter than it was requested.
     pub(super) is_clamped: bool,
 }
@@ -42,24 +43,15 @@ enum Confirmation {
     Refused(&'static str),
 }
 
-/// Lists the active escalations on the cluster and its namespaces, newest first.
-pub(super) async fn active(charter: &Charter, settings: &Settings) -> Result<Vec<Escalation>, CharterError> {
-    let all = charter.active_escalations().await?;
-    Ok(all.into_iter().filter(|escalation| settings.has_scope(&escalation.scope)).collect())
-}
-
 /// Without the permission to read escalations, their list is empty and not refused.
 pub(super) async fn require_sight(charter: &Charter, settings: &Settings) -> anyhow::Result<()> {
     let object = settings.object(None);
-    let question = json!({"permission": "core.escalation.read", "object": object});
-    match charter.post::<Decision>("/check", question).await {
-        Ok(decision) if decision.allowed => Ok(()),
-        Ok(_) | Err(CharterError::Refused { .. }) => anyhow::bail!(
-            "its token may not read the escalations of {object}: run `charter-kubernetes register`, and use a token of {}",
-            settings.own_name()
-        ),
-        Err(error) => Err(error.into()),
-    }
+    anyhow::ensure!(
+        charter.has_permission("core.escalation.read", &object).await?,
+        "its token may not read the escalations of {object}: run `charter-kubernetes register`, and use a token of {}",
+        settings.own_name()
+    );
+    Ok(())
 }
 
 /// Has the evaluator confirm each escalation, so that a deny counts here as it does everywhere.
@@ -117,6 +109,11 @@ async fn bindings_of(
     let Some(name) = settings.cluster_user(&user) else {
         return Ok(Confirmation::Refused("the user has no name that the cluster could know them by"));
     };
+    if charter.lacks_link(settings, &user, &name).await? {
+        return Ok(Confirmation::Refused(
+            "the user's name is not linked: they run `kubectl escalate targets` once",
+        ));
+    }
     let decisions =
         charter.check(&user, given.iter().map(|target| (target.permission(), target.object.clone()))).await?;
     let allowed = given.iter().zip(decisions).filter(|(_, decision)| decision.allowed);
@@ -163,8 +160,15 @@ fn binding(
     };
     let is_clamped = escalation.seconds < escalation.requested_seconds
         || record.expires_at.as_second() < time(escalation.ends_at).as_second();
-    let (namespace, kind, role) = target.bound_role();
-    let place = Place { namespace: Some(namespace.to_owned()), name: target.binding_name(name) };
-    let role = BoundRole { kind: kind.to_owned(), name: role };
-    (place, DesiredBinding { record, escalations: vec![escalation.id], role, now, is_clamped })
+    let place =
+        Place { namespace: target.binding_namespace().map(str::to_owned), name: target.binding_name(name) };
+    let desired = DesiredBinding {
+        record,
+        escalations: vec![escalation.id],
+        role: target.bound_role(),
+        now,
+        received: Some(Instant::now()),
+        is_clamped,
+    };
+    (place, desired)
 }

@@ -3,6 +3,10 @@
 //! A Job counts its deadline from its own start. So the plan needs only lengths of time, all by Charter's clock: the
 //! clocks of the cluster and of the connector can be wrong.
 
+mod until_end;
+
+pub(super) use until_end::{Jobs, until_end};
+
 use super::desired::DesiredBinding;
 use crate::{
     objects::{Binding, Record, Timer, TimerState},
@@ -11,7 +15,7 @@ use crate::{
 use k8s_openapi::jiff::Timestamp;
 
 /// Deadlines are rounded down, and so is the start of a Job. One that ends within this time has ended on time.
-const EARLY_SECONDS_MAX: i64 = 3;
+pub(super) const EARLY_SECONDS_MAX: i64 = 3;
 
 /// The steps for one binding are done in order, until one fails.
 #[derive(Debug, Clone, PartialEq)]
@@ -26,12 +30,32 @@ pub(super) enum Step {
         deadline: i64,
     },
     DeleteTimer,
-    CreateBinding,
+    CreateBinding(Owner),
+    SetOwner(Owner),
     UpdateBinding,
     /// Removes the finalizers of a binding of kube-escalate, and lets its Job own it, if it has one.
     AdoptBinding,
     DeleteBinding,
+    /// Deletes a binding that no Job reports for, and reports its end unless it was gone already.
+    EndBinding(End),
     Report(Record, End),
+}
+
+impl Step {
+    pub(super) const fn writes_job(&self) -> bool {
+        matches!(self, Self::CreateTimer { .. } | Self::RenewTimer { .. } | Self::DeleteTimer)
+    }
+
+    pub(super) const fn deletes_binding(&self) -> bool {
+        matches!(self, Self::DeleteBinding | Self::EndBinding(_))
+    }
+}
+
+/// What ends a binding.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Owner {
+    Job,
+    Connector,
 }
 
 /// Why access ended.
@@ -39,6 +63,8 @@ pub(super) enum Step {
 pub(super) enum End {
     Expired,
     Revoked,
+    /// It was ended in the cluster, without Charter.
+    Deleted,
     /// The lease ran out while the escalation is live. It gets a new binding.
     Interrupted,
     /// Charter no longer confirms the escalation, and knows why.
@@ -47,20 +73,28 @@ pub(super) enum End {
     Replaced,
 }
 
+impl End {
+    /// For a binding that is gone, of which only the time is known.
+    pub(super) fn by_time(now: Timestamp, ends_at: Timestamp) -> Self {
+        if seconds(now, ends_at) < EARLY_SECONDS_MAX { Self::Expired } else { Self::Revoked }
+    }
+}
+
 /// What Charter says about a binding.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Verdict<'a> {
     Desired(&'a DesiredBinding),
     NotDesired,
-    /// Charter does not answer. Nothing is renewed, so access ends with its lease.
+    /// Charter does not answer. Nothing is renewed, so access ends with its Job.
     Unknown,
 }
 
-fn seconds(from: Timestamp, to: Timestamp) -> i64 {
+pub(super) fn seconds(from: Timestamp, to: Timestamp) -> i64 {
     to.duration_since(from).as_secs()
 }
 
-pub(super) fn for_escalation(
+/// Plans for an escalation whose access ends in an outage.
+pub(super) fn with_lease(
     lease: i64,
     verdict: Verdict<'_>,
     timer: Option<&Timer>,
@@ -94,10 +128,11 @@ pub(super) fn for_escalation(
 fn finish(timer: Option<&Timer>, binding: Option<&Binding>, end: End) -> Vec<Step> {
     let report =
         timer.filter(|timer| !timer.is_reported).map(|timer| Step::Report(timer.record.clone(), end));
-    [binding.map(|_| Step::DeleteBinding), report, timer.map(|_| Step::DeleteTimer)]
-        .into_iter()
-        .flatten()
-        .collect()
+    let delete = binding.map(|binding| {
+        let job_reports = timer.is_some_and(|timer| timer.record.escalation == binding.record.escalation);
+        if job_reports || !binding.owners.is_empty() { Step::DeleteBinding } else { Step::EndBinding(end) }
+    });
+    [delete, report, timer.map(|_| Step::DeleteTimer)].into_iter().flatten().collect()
 }
 
 fn keep(lease: i64, desired: &DesiredBinding, timer: &Timer, binding: Option<&Binding>) -> Vec<Step> {
@@ -114,7 +149,7 @@ fn keep(lease: i64, desired: &DesiredBinding, timer: &Timer, binding: Option<&Bi
         steps.push(Step::Report(timer.record.clone(), End::Replaced));
     }
     match binding {
-        None => steps.push(Step::CreateBinding),
+        None => steps.push(Step::CreateBinding(Owner::Job)),
         Some(binding) if !is_intact(binding, desired, timer) => steps.insert(0, Step::DeleteBinding),
         Some(binding) if binding.record != desired.record => steps.push(Step::UpdateBinding),
         Some(_) => {}
@@ -123,33 +158,36 @@ fn keep(lease: i64, desired: &DesiredBinding, timer: &Timer, binding: Option<&Bi
 }
 
 fn is_intact(binding: &Binding, desired: &DesiredBinding, timer: &Timer) -> bool {
-    binding.owners == [timer.uid.as_str()]
-        && !binding.has_finalizers
+    binding.owners == [timer.uid.as_str()] && gives_the_same(binding, desired)
+}
+
+fn gives_the_same(binding: &Binding, desired: &DesiredBinding) -> bool {
+    !binding.has_finalizers
         && binding.role == desired.role
         && binding.user.as_ref() == Some(&desired.record.requester)
 }
 
-/// Plans for a binding that kube-escalate made. Charter does not know it, so `now` is the connector's own time.
+/// Plans for a binding that kube-escalate made. Charter does not know it, so `now` is the cluster's time.
 pub(super) fn for_taken_over(
     settings: &Settings,
     now: Timestamp,
     timer: Option<&Timer>,
     binding: Option<&Binding>,
 ) -> Vec<Step> {
-    let end_of = |record: &Record| {
-        if seconds(now, record.expires_at) < EARLY_SECONDS_MAX { End::Expired } else { End::Revoked }
-    };
+    let end_of = |record: &Record| End::by_time(now, record.expires_at);
     let Some(binding) = binding else {
         return timer.map_or_else(Vec::new, |timer| finish(Some(timer), None, end_of(&timer.record)));
     };
-    let record = with_ceiling(settings, &binding.record);
+    let record = binding.effective_record(settings);
     if binding.is_deleted
         || now >= record.expires_at
         || timer.is_some_and(|timer| timer.state == TimerState::Ended)
     {
         let end = end_of(&record);
-        let steps = [Step::DeleteBinding, Step::Report(record, end)];
-        return steps.into_iter().chain(timer.map(|_| Step::DeleteTimer)).collect();
+        return match timer {
+            Some(_) => finish(timer, Some(binding), end),
+            None => vec![Step::EndBinding(end)],
+        };
     }
     let is_adopted =
         !binding.has_finalizers && timer.is_none_or(|timer| binding.owners == [timer.uid.as_str()]);
@@ -161,12 +199,6 @@ pub(super) fn for_taken_over(
         steps.push(Step::CreateTimer { record, deadline });
     }
     steps
-}
-
-/// Returns the record of a binding of kube-escalate, with the end that counts.
-pub(crate) fn with_ceiling(settings: &Settings, record: &Record) -> Record {
-    let ceiling = record.began_at.checked_add(settings.max_duration.duration()).unwrap_or(record.began_at);
-    Record { expires_at: record.expires_at.min(ceiling), ..record.clone() }
 }
 
 #[cfg(test)]

@@ -8,10 +8,15 @@ use crate::{
     objects::{Place, Record},
     program::describe,
 };
+use anyhow::Context;
 use charter_api_types::Escalation;
 use k8s_openapi::{api::core::v1::Event, jiff::Timestamp};
 use kube::{Api, api::PostParams};
-use serde_json::json;
+use serde_json::{Value, json};
+use tokio::sync::Semaphore;
+
+static WAITING: Semaphore = Semaphore::const_new(2_000);
+static WRITING: Semaphore = Semaphore::const_new(4);
 
 /// Reports about one binding.
 pub(super) struct Reporter<'a> {
@@ -21,18 +26,17 @@ pub(super) struct Reporter<'a> {
 }
 
 impl Reporter<'_> {
-    pub(super) async fn start(&self, record: &Record, is_clamped: bool) {
+    pub(super) fn start(&self, record: &Record, is_clamped: bool) {
         metrics::count_start(record);
         let until = format!("until {}", record.expires_at);
-        self.emit(record, "Normal", "EscalationGranted", &until).await;
+        self.emit(record, "Normal", "EscalationGranted", &until);
         if is_clamped {
             self.emit(
                 record,
                 "Warning",
                 "EscalationClamped",
                 &format!("shortened by a ceiling or an approver, {until}"),
-            )
-            .await;
+            );
         }
     }
 
@@ -53,25 +57,29 @@ impl Reporter<'_> {
         };
         match (end, state) {
             (End::Replaced, Some("active")) => {}
-            (_, Some("extended")) => self.emit(record, "Normal", "EscalationExtended", "extended").await,
+            (_, Some("extended")) => self.emit(record, "Normal", "EscalationExtended", "extended"),
+            (End::Deleted, _) => {
+                count(false, ended_at);
+                self.emit(record, "Normal", "EscalationRevoked", "ended in the cluster");
+            }
             (End::Interrupted, _) => {
-                self.emit(record, "Warning", "EscalationInterrupted", "its lease was not renewed").await;
+                self.emit(record, "Warning", "EscalationInterrupted", "its lease was not renewed");
             }
             (End::Expired, _) | (_, Some("expired")) => {
                 count(true, record.expires_at);
                 let text = format!("expired at {}", record.expires_at);
-                self.emit(record, "Warning", "EscalationExpired", &text).await;
+                self.emit(record, "Warning", "EscalationExpired", &text);
             }
             _ => {
                 count(false, ended_at.min(Timestamp::now()));
-                self.emit(record, "Normal", "EscalationRevoked", &revocation(escalation)).await;
+                self.emit(record, "Normal", "EscalationRevoked", &revocation(escalation));
             }
         }
         Ok(())
     }
 
-    /// An event that can't be written holds nothing up: a namespace that is being deleted takes none.
-    async fn emit(&self, record: &Record, kind: &str, reason: &str, text: &str) {
+    /// An event holds nothing up: a namespace that is being deleted takes none, and a webhook may hang on it.
+    fn emit(&self, record: &Record, kind: &str, reason: &str, text: &str) {
         let Record { requester, role, scope, .. } = record;
         let escalation = record.escalation.map(tracing::field::display);
         tracing::info!(
@@ -96,12 +104,19 @@ impl Reporter<'_> {
         });
         let events: Api<Event> =
             Api::namespaced(self.cluster.0.clone(), place.namespace.as_deref().unwrap_or("default"));
-        let written =
-            async { Ok(events.create(&PostParams::default(), &serde_json::from_value(event)?).await?) };
-        if let Err(error) = written.await {
-            tracing::warn!(error = describe(&error), "an event can't be written");
-        }
+        tokio::spawn(async move {
+            if let Err(error) = write(events, event).await {
+                tracing::warn!(error = describe(&error), "an event can't be written");
+            }
+        });
     }
+}
+
+async fn write(events: Api<Event>, event: Value) -> anyhow::Result<()> {
+    let _waiting = WAITING.try_acquire().context("too many wait")?;
+    let _writing = WRITING.acquire().await?;
+    events.create(&PostParams::default(), &serde_json::from_value(event)?).await?;
+    Ok(())
 }
 
 fn revocation(escalation: Option<Escalation>) -> String {

@@ -1,15 +1,16 @@
 //! The check after installing. Each part can be in place while no user can escalate, and that would only show in an
 //! emergency.
 
+use super::manifests::policy_names;
 use crate::{
     charter::{Charter, CharterError},
-    cluster::{Cluster, unless_gone},
+    cluster::{Cluster, Identity, dry_run, unless_gone},
     connector::{ROUND_EVERY, gives},
+    direct::DirectEscalation,
     names::{CONNECTOR, NAMESPACE, service_account},
-    objects::{BoundRole, Place, Record, Timer, new_binding, new_job},
+    objects::{Place, Record, Timer, managed_metadata, new_binding, new_job, owned_by},
     program::{describe, print},
     settings::{Settings, Target},
-    status::Status,
 };
 use anyhow::{Context, bail, ensure};
 use charter_api_types::{Eligibility, List, UserRef, UserStatus};
@@ -23,11 +24,12 @@ use kube::{
 };
 use std::time::Duration;
 
-pub(crate) async fn check(charter: &Charter, mut config: Config) -> anyhow::Result<()> {
+pub(crate) async fn check(config: Config) -> anyhow::Result<()> {
     let cluster = Cluster::new(config.clone())?;
     let settings = cluster.settings().await?;
-    config.auth_info.impersonate = Some(service_account(NAMESPACE, CONNECTOR));
-    let as_connector = Cluster::new(config)?;
+    let charter = &Charter::from_environment()?;
+    let connector_identity = Identity { name: service_account(NAMESPACE, CONNECTOR), groups: Vec::new() };
+    let as_connector = acting_as(&config, &connector_identity)?;
     let mut problems = 0;
     let mut report = |what: &str, result: anyhow::Result<String>| match result {
         Ok(text) => print(&format!("ok       {what}: {text}")),
@@ -36,19 +38,25 @@ pub(crate) async fn check(charter: &Charter, mut config: Config) -> anyhow::Resu
             print(&format!("problem  {what}: {}", describe(&error)))
         }
     };
-    report("connector", connector(&cluster).await)?;
-    report("admission policies", policies(&cluster).await)?;
-    report("timers", timers(&cluster).await)?;
-    let eligibilities: Vec<Eligibility> = charter.list("/eligibilities").await?;
+    report("connector", connector(&cluster, &settings).await)?;
+    report("admission policies", policies(&cluster, &settings).await)?;
+    report("timers", timers(&cluster, &settings).await)?;
+    let eligibilities: Vec<Eligibility> =
+        if settings.standalone { Vec::new() } else { charter.list("/eligibilities").await? };
     let mut usable = 0;
     for target in settings.targets() {
         let checked = async {
-            can_be_bound(&cluster, &as_connector, &target).await?;
+            can_be_bound(&cluster, &as_connector, &settings, &target).await?;
             eligible(charter, &settings, &target, &eligibilities).await
         };
         let checked = checked.await;
         usable += usize::from(checked.is_ok());
         report(&format!("{} in {}", target.role, target.scope()), checked)?;
+    }
+    for target in settings.direct_targets() {
+        let checked = can_be_bound_directly(&cluster, &config, &settings, &target).await;
+        usable += usize::from(checked.is_ok());
+        report(&format!("{} in {}, directly", target.role, target.scope()), checked)?;
     }
     ensure!(usable > 0, "no user can escalate in this cluster");
     ensure!(problems == 0, "the installation is not complete");
@@ -57,28 +65,30 @@ pub(crate) async fn check(charter: &Charter, mut config: Config) -> anyhow::Resu
     )
 }
 
-async fn connector(cluster: &Cluster) -> anyhow::Result<String> {
-    let first = Status::read(cluster).await?.report;
+async fn connector(cluster: &Cluster, settings: &Settings) -> anyhow::Result<String> {
+    let first = cluster.status().await?.report;
     let deadline = tokio::time::Instant::now() + ROUND_EVERY * 3;
     while tokio::time::Instant::now() < deadline {
         tokio::time::sleep(Duration::from_millis(200)).await;
-        let status = Status::read(cluster).await?;
+        let status = cluster.status().await?;
         match status.charter_error {
             _ if status.report == first => {}
             Some(error) => bail!("it runs, but {error}"),
+            None if !status.problems.is_empty() => bail!("it runs, but {}", status.problems.join("; ")),
+            None if settings.standalone => return Ok("it runs".to_owned()),
             None => return Ok("it runs, and reaches Charter".to_owned()),
         }
     }
-    bail!("it does not run, so no user can escalate: start `charter-kubernetes run`")
+    bail!("it does not run: start `charter-kubernetes run`")
 }
 
 /// Lets a Job run out, as that of an escalation would. It is not managed, so the connector leaves it alone.
-async fn timers(cluster: &Cluster) -> anyhow::Result<String> {
+async fn timers(cluster: &Cluster, settings: &Settings) -> anyhow::Result<String> {
     let jobs: Api<Job> = Api::namespaced(cluster.0.clone(), NAMESPACE);
     // A Job without labels gets those of its template, and would be a managed one.
     let labels = Some([("app.kubernetes.io/name".to_owned(), CONNECTOR.to_owned())].into());
     let metadata = ObjectMeta { generate_name: Some("check-".to_owned()), labels, ..ObjectMeta::default() };
-    let job = Job { metadata, ..new_job(&Place::default(), &Record::default(), 1)? };
+    let job = new_job(metadata, 1, settings.job_image())?;
     let name = jobs.create(&PostParams::default(), &job).await?.metadata.name.unwrap_or_default();
     let deadline = tokio::time::Instant::now() + ROUND_EVERY * 3;
     while tokio::time::Instant::now() < deadline {
@@ -88,33 +98,68 @@ async fn timers(cluster: &Cluster) -> anyhow::Result<String> {
         }
     }
     unless_gone(jobs.delete(&name, &DeleteParams::background()).await)?;
-    bail!(
-        "the cluster did not delete a Job at its deadline, so no user can escalate: is its controller manager running?"
-    )
+    bail!("the cluster did not delete a Job at its deadline: is its controller manager running?")
 }
 
-async fn policies(cluster: &Cluster) -> anyhow::Result<String> {
-    for name in ["charter-kubernetes-limits", "charter-kubernetes-protection"] {
+async fn policies(cluster: &Cluster, settings: &Settings) -> anyhow::Result<String> {
+    for name in &policy_names(settings)? {
         Api::<ValidatingAdmissionPolicy>::all(cluster.0.clone()).get(name).await?;
         Api::<ValidatingAdmissionPolicyBinding>::all(cluster.0.clone()).get(name).await?;
     }
-    Ok("both are installed".to_owned())
+    Ok("all are installed".to_owned())
 }
 
 /// Tries what the connector would do, in its name and without storing it: RBAC, quotas and policies all have a say.
-async fn can_be_bound(cluster: &Cluster, as_connector: &Cluster, target: &Target) -> anyhow::Result<()> {
-    ensure!(cluster.role(target).await?.is_some(), "the cluster has no {} of this name", target.kind);
-    let (namespace, kind, role) = target.bound_role();
-    let place = Place { namespace: Some(namespace.to_owned()), name: target.binding_name("check") };
-    let record = Record { requester: "check".to_owned(), ..Record::default() };
-    let dry_run = PostParams { dry_run: true, ..PostParams::default() };
-    let jobs: Api<Job> = Api::namespaced(as_connector.0.clone(), namespace);
-    let job =
-        jobs.create(&dry_run, &new_job(&place, &record, 60)?).await.context("the cluster refuses the Job")?;
-    let role = BoundRole { kind: kind.to_owned(), name: role };
-    let binding = serde_json::from_value(new_binding(&Timer::from(job), &record, &role))?;
-    let created = as_connector.bindings(Some(namespace)).create(&dry_run, &binding).await;
+async fn can_be_bound(
+    cluster: &Cluster,
+    as_connector: &Cluster,
+    settings: &Settings,
+    target: &Target,
+) -> anyhow::Result<()> {
+    require_role(cluster, target).await?;
+    let namespace = target.binding_namespace();
+    let place = Place { namespace: namespace.map(str::to_owned), name: target.binding_name("check") };
+    let metadata = managed_metadata(&place, &Record::default());
+    let mut owners = None;
+    if let Some(namespace) = namespace {
+        let job = new_job(metadata.clone(), 60, settings.job_image())?;
+        let created = as_connector.jobs(namespace).create(&dry_run(), &job).await;
+        owners = Some(owned_by(&Timer::from(created.context("the cluster refuses the Job")?), settings));
+    }
+    let binding = new_binding(metadata, owners, &target.bound_role(), "check")?;
+    let created = as_connector.bindings(namespace).create(&dry_run(), &binding).await;
     created.map(drop).context("the cluster refuses the binding")
+}
+
+/// Does the same for the plug-in, as the first of the users, or as a member of the groups.
+async fn can_be_bound_directly(
+    cluster: &Cluster,
+    config: &Config,
+    settings: &Settings,
+    target: &Target,
+) -> anyhow::Result<String> {
+    require_role(cluster, target).await?;
+    let direct = settings.direct.as_ref().context("direct escalation is off")?;
+    let name = direct.users.first().map_or("check", String::as_str);
+    let user = Identity { name: name.to_owned(), groups: direct.groups.clone() };
+    let now = cluster.now().await?;
+    let escalation = DirectEscalation::new(settings, target, &user, "check", now, settings.direct_ceiling());
+    escalation.rehearse(&acting_as(config, &user)?).await?;
+    let groups = direct.groups.iter().map(|group| format!("group:{group}"));
+    let subjects: Vec<String> = direct.users.iter().cloned().chain(groups).collect();
+    Ok(format!("{} can escalate", subjects.join(", ")))
+}
+
+async fn require_role(cluster: &Cluster, target: &Target) -> anyhow::Result<()> {
+    ensure!(cluster.role(target).await?.is_some(), "the cluster has no {} of this name", target.kind);
+    Ok(())
+}
+
+fn acting_as(config: &Config, user: &Identity) -> anyhow::Result<Cluster> {
+    let mut config = config.clone();
+    config.auth_info.impersonate = Some(user.name.clone());
+    config.auth_info.impersonate_groups = Some(user.groups.clone());
+    Cluster::new(config)
 }
 
 async fn eligible(
@@ -135,7 +180,8 @@ async fn eligible(
         "the connector may not read escalations there"
     );
     let mut subjects = Vec::new();
-    for eligibility in eligibilities.iter().filter(|eligibility| eligibility.scope == target.object) {
+    for eligibility in eligibilities.iter().filter(|eligibility| settings.reaches(&eligibility.scope, target))
+    {
         let role = charter.role(&eligibility.role).await?;
         if gives(&role.permissions.iter().map(ToString::to_string).collect::<Vec<_>>(), target) {
             subjects.extend(usable_subject(charter, settings, eligibility).await?);

@@ -5,6 +5,7 @@ use crate::{
     names::{CONNECTOR, NAMESPACE},
 };
 use anyhow::{Context, bail};
+use base64::{Engine, engine::general_purpose::STANDARD};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Config, api::PostParams};
 use serde_json::json;
@@ -14,6 +15,9 @@ use std::time::Duration;
 pub(crate) async fn kubeconfig(config: Config) -> anyhow::Result<String> {
     let server = config.cluster_url.to_string();
     let server_name = config.tls_server_name.clone();
+    // Behind a proxy, the cluster's own authority has not signed the certificate at this URL.
+    let authorities = config.root_cert.as_deref().map(|certificates| STANDARD.encode(as_pem(certificates)));
+    let proxy = config.proxy_url.as_ref().map(ToString::to_string);
     let secrets: Api<Secret> = Api::namespaced(Cluster::new(config)?.0, NAMESPACE);
     let secret = serde_json::from_value(json!({
         "metadata": {"name": CONNECTOR, "annotations": {"kubernetes.io/service-account.name": CONNECTOR}},
@@ -27,9 +31,9 @@ pub(crate) async fn kubeconfig(config: Config) -> anyhow::Result<String> {
     for _ in 0..100 {
         let data = secrets.get(CONNECTOR).await?.data.unwrap_or_default();
         if let Some(token) = data.get("token") {
-            // Bytes are written in Base64.
             let cluster = json!({
-                "server": server, "tls-server-name": server_name, "certificate-authority-data": data.get("ca.crt"),
+                "server": server, "tls-server-name": server_name, "certificate-authority-data": authorities,
+                "proxy-url": proxy,
             });
             return Ok(serde_norway::to_string(&json!({
                 "apiVersion": "v1", "kind": "Config", "current-context": CONNECTOR,
@@ -41,4 +45,12 @@ pub(crate) async fn kubeconfig(config: Config) -> anyhow::Result<String> {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     bail!("the cluster did not fill the Secret `{NAMESPACE}/{CONNECTOR}` with a token")
+}
+
+fn as_pem(certificates: &[Vec<u8>]) -> String {
+    let block = |certificate: &Vec<u8>| {
+        let lines: Vec<String> = certificate.chunks(48).map(|line| STANDARD.encode(line)).collect();
+        format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", lines.join("\n"))
+    };
+    certificates.iter().map(block).collect()
 }

@@ -1,32 +1,21 @@
 //! What Charter needs: the catalog, the objects, a role for each role of the cluster, and the connector's user. What
 //! exists stays as it is, so this can run again after every change of the settings.
 
-use crate::{
-    charter::{Charter, CharterError},
-    program::print,
-    settings::Settings,
-};
-use anyhow::Context;
-use charter_api_types::Permission;
-use charter_client::StatusCode;
+use crate::{charter::Charter, program::print, settings::Settings};
+use anyhow::{Context, ensure};
+use charter_api_types::{Permission, REPORT_PERMISSION};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 const TYPES: [&str; 2] = ["cluster", "namespace"];
 
 pub(crate) async fn register(charter: &Charter, settings: &Settings) -> anyhow::Result<()> {
+    ensure!(!settings.standalone, "a standalone cluster has nothing to register");
     let name = settings.own_name();
-    let targets = settings.targets();
+    let targets = [settings.targets(), settings.group_targets()].concat();
     let catalog = catalog(charter, settings).await?;
     charter.put("/catalog/kubernetes", catalog).await.context("can't register the catalog")?;
-    let folder = format!("folder:{name}");
-    let places = settings.namespaces.keys().map(|namespace| settings.object(Some(namespace)));
-    for object in [folder.clone(), settings.object(None)].into_iter().chain(places) {
-        let (object_type, id) = object.split_once(':').context("an object has no type")?;
-        let parent = (object != folder).then_some(&folder);
-        let body = json!({"type": object_type, "external_id": id, "name": id, "parent": parent});
-        create(charter, "/objects", body, &object).await?;
-    }
+    create_objects(charter, settings).await?;
     let roles: BTreeMap<_, _> =
         targets.iter().map(|target| (target.charter_role(), target.permission())).collect();
     for (slug, permission) in roles {
@@ -35,24 +24,41 @@ pub(crate) async fn register(charter: &Charter, settings: &Settings) -> anyhow::
     }
     create(charter, "/users", json!({"username": name, "kind": "service"}), &format!("service {name}"))
         .await?;
-    let on_folder = (&*folder, ["core.decision.read", "core.escalation.read"]);
-    for (scope, keys) in [on_folder, ("global", ["core.group.read", "core.user.read"])] {
+    let grant = async |keys: &[&str], scope: &str| {
         let body = json!({"subject": format!("user:{name}"), "permissions": keys, "scope": scope, "effect": "allow"});
-        create(charter, "/grants", body, &format!("its grant of {} on {scope}", keys.join(" and "))).await?;
+        create(charter, "/grants", body, &format!("its grant of {} on {scope}", keys.join(" and "))).await
+    };
+    grant(&["core.decision.read", "core.escalation.read"], &settings.folder()).await?;
+    grant(&["core.group.read", "core.user.read"], "global").await?;
+    if settings.reports_to_charter() {
+        grant(&[REPORT_PERMISSION], &settings.folder()).await?;
+    }
+    for group in settings.namespace_groups.keys() {
+        grant(&["kubernetes.namespace.create", "kubernetes.namespace.read"], &settings.group_folder(group))
+            .await?;
+    }
+    Ok(())
+}
+
+async fn create_objects(charter: &Charter, settings: &Settings) -> anyhow::Result<()> {
+    let folder = settings.folder();
+    let mut objects = vec![folder.clone(), settings.object(None)];
+    objects.extend(settings.namespaces.keys().map(|namespace| settings.object(Some(namespace))));
+    objects.extend(settings.namespace_groups.keys().map(|group| settings.group_folder(group)));
+    for object in objects {
+        let parent = (object != folder).then_some(folder.as_str());
+        if charter.create_object(&object, parent).await.with_context(|| format!("can't create {object}"))? {
+            print(&format!("Created {object}."))?;
+        }
     }
     Ok(())
 }
 
 async fn create(charter: &Charter, path: &str, body: Value, what: &str) -> anyhow::Result<()> {
-    match charter.post::<Value>(path, body).await {
-        Ok(_) => print(&format!("Created {what}.")),
-        Err(CharterError::Refused { status: StatusCode::CONFLICT, code, .. })
-            if code.ends_with("_taken") || code.starts_with("already_") =>
-        {
-            Ok(())
-        }
-        Err(error) => Err(error).with_context(|| format!("can't create {what}")),
+    if charter.create(path, body).await.with_context(|| format!("can't create {what}"))? {
+        print(&format!("Created {what}."))?;
     }
+    Ok(())
 }
 
 /// All clusters share the catalog, so the roles of the others stay in it.
@@ -67,7 +73,7 @@ async fn catalog(charter: &Charter, settings: &Settings) -> anyhow::Result<Value
             add(known.key.to_string(), known.description, json!(known.object_types));
         }
     }
-    for target in settings.targets() {
+    for target in [settings.targets(), settings.group_targets()].concat() {
         add(target.permission(), format!("Have the Kubernetes role {}", target.role), json!(TYPES));
     }
     let object_types = TYPES.map(|name| {

@@ -1,12 +1,16 @@
 //! Requests an escalation, and waits until the cluster has it.
 
-use super::session::Session;
+use super::{
+    account::Account,
+    direct,
+    session::{Session, Whose},
+};
 use crate::{
     charter::{CharterError, time},
     connector::end_in_cluster,
     program::{print, warn},
     settings::{Seconds, scope_text},
-    status::State,
+    status::{State, Status},
 };
 use anyhow::{Context, bail};
 use charter_api_types::Escalation;
@@ -32,15 +36,39 @@ pub(super) struct Request {
     /// Use your eligibility for emergencies, which raises an alarm
     #[arg(long)]
     break_glass: bool,
+    /// Create the binding yourself, without Charter and the connector; that raises an alarm too
+    #[arg(long)]
+    direct: bool,
 }
 
 pub(super) async fn run(session: &Session, request: Request) -> anyhow::Result<()> {
-    session.require_same_user().await?;
-    end_those_past_the_ceiling(session).await?;
-    let escalation = submit(session, &request).await?;
-    let user = &session.cluster_user;
+    if request.direct || session.settings.standalone {
+        let ticket = request.ticket.map(|ticket| format!("{ticket}: ")).unwrap_or_default();
+        return direct::run(session, &request.to, request.duration, &(ticket + &request.reason)).await;
+    }
+    let account = Account::open(session).await.inspect_err(|_| suggest_direct(session))?;
+    through_charter(&account, &request).await.inspect_err(|error| {
+        if matches!(error.downcast_ref(), Some(CharterError::Unreachable { .. })) {
+            suggest_direct(session);
+        }
+    })
+}
+
+fn suggest_direct(session: &Session) {
+    if session.settings.direct.is_some() {
+        warn("hint: in an emergency, `--direct` escalates without Charter and the connector");
+    }
+}
+
+async fn through_charter(account: &Account<'_>, request: &Request) -> anyhow::Result<()> {
+    let session = account.session;
+    account.require_same_user().await?;
+    account.link().await?;
+    end_those_that_the_cluster_ended(account).await?;
+    let escalation = submit(account, request).await?;
+    let user = &session.user.name;
     let role = session.roles_of(&escalation);
-    let scope = session.scope_of(&escalation);
+    let scope = session.settings.scope_in_cluster(&escalation.scope);
     if escalation.state != "active" {
         print(&format!("✓ Requested  requester={user}  role={role}  scope={scope}"))?;
         return print(&format!("  It waits for approval: charter escalate approve {}", escalation.id));
@@ -50,37 +78,39 @@ pub(super) async fn run(session: &Session, request: Request) -> anyhow::Result<(
         let ceiling = Seconds(escalation.seconds).min(session.settings.max_duration);
         warn(&format!("warning: the ceiling shortens it to {ceiling}"));
     }
-    wait_for_binding(session, &escalation).await?;
+    let status = wait_for_binding(account, &escalation).await?;
     print(&format!("✓ Escalated  requester={user}  role={role}  scope={scope}  expires={end}"))?;
     for target in session.targets_of(&escalation) {
-        print(&format!("  Resource: RoleBinding/{}", target.binding_name(user)))?;
+        print(&format!("  Resource: {}", target.resource(user)))?;
         if let Some(account) = target.impersonated() {
             print(&format!("  Use it with: kubectl --as={account} COMMAND"))?;
+            print("  Or without that flag in: kubectl escalate shell")?;
         }
+    }
+    if status.bindings.values().any(|seen| seen.escalations.contains(&escalation.id) && !seen.has_job) {
+        warn("warning: it has no Job, so it ends on time only while the connector runs");
     }
     Ok(())
 }
 
 /// Charter does not know the ceiling of the cluster, and would refuse a new escalation while the old one is active.
-async fn end_those_past_the_ceiling(session: &Session) -> anyhow::Result<()> {
-    for escalation in session.open_escalations(false).await? {
-        let end = end_in_cluster(&session.settings, &escalation);
-        let now = Timestamp::now();
-        if escalation.state == "active"
-            && end.as_second() < time(escalation.ends_at).as_second()
-            && end <= now
-        {
-            let reason = json!({"reason": "the ceiling of the cluster has ended it"});
-            session
-                .charter
-                .post::<Escalation>(&format!("/escalations/{}/revoke", escalation.id), reason)
-                .await?;
+async fn end_those_that_the_cluster_ended(account: &Account<'_>) -> anyhow::Result<()> {
+    let session = account.session;
+    let ended = session.cluster.status().await?.ended;
+    let open = account.open_escalations(&Whose::User(session.user.name.clone())).await?;
+    for escalation in open.iter().filter(|escalation| escalation.state == "active") {
+        let end = end_in_cluster(&session.settings, escalation);
+        if end.as_second() < time(escalation.ends_at).as_second() && end <= Timestamp::now() {
+            account.revoke(escalation.id, "the ceiling of the cluster has ended it").await?;
+        } else if ended.contains(&escalation.id) {
+            account.revoke(escalation.id, "it was ended in the cluster").await?;
         }
     }
     Ok(())
 }
 
-async fn submit(session: &Session, request: &Request) -> anyhow::Result<Escalation> {
+async fn submit(account: &Account<'_>, request: &Request) -> anyhow::Result<Escalation> {
+    let session = account.session;
     let mut targets = session.settings.targets();
     targets.retain(|target| target.namespace == session.namespace);
     let scope = scope_text(session.namespace.as_deref());
@@ -94,7 +124,7 @@ async fn submit(session: &Session, request: &Request) -> anyhow::Result<Escalati
         "seconds": request.duration.0,
         "reason": request.reason, "ticket": request.ticket, "break_glass": request.break_glass,
     });
-    match session.charter.post("/escalations", body).await {
+    match account.charter.post("/escalations", body).await {
         Err(CharterError::Refused { code, .. }) if code == "not_eligible" => {
             bail!("you may not escalate to `{}` in {scope}: {HINT}", request.to)
         }
@@ -103,17 +133,21 @@ async fn submit(session: &Session, request: &Request) -> anyhow::Result<Escalati
 }
 
 /// An escalation that the cluster refuses is ended, so that it does not begin later unnoticed.
-async fn wait_for_binding(session: &Session, escalation: &Escalation) -> anyhow::Result<()> {
+async fn wait_for_binding(account: &Account<'_>, escalation: &Escalation) -> anyhow::Result<Status> {
     let id = escalation.id;
-    let state = session
-        .wait_for(|mut status| status.escalations.remove(&id).filter(|state| *state != State::Changing));
-    let cause = match state.await? {
-        Some(State::Bound) => return Ok(()),
+    let is_decided =
+        |status: &Status| status.escalations.get(&id).is_some_and(|state| *state != State::Changing);
+    let status =
+        account.session.wait_for(|status| Some(status).filter(is_decided)).await?.unwrap_or_default();
+    let cause = match status.escalations.get(&id) {
+        Some(State::Bound) => return Ok(status),
         Some(State::Refused(cause)) => cause,
-        _ => "the connector made no binding in time: `charter-kubernetes check` says why".to_owned(),
+        _ => {
+            suggest_direct(account.session);
+            "the connector made no binding in time: `charter-kubernetes check` says why"
+        }
     };
-    let reason = json!({"reason": format!("{cause:.900}")});
-    let revoked = session.charter.post::<Escalation>(&format!("/escalations/{id}/revoke"), reason).await;
+    let revoked = account.revoke(id, &format!("{cause:.900}")).await;
     revoked.with_context(|| format!("{cause}; and the escalation {id} can't be ended"))?;
     bail!("you are not escalated: {cause}")
 }

@@ -1,86 +1,172 @@
 //! `status` and `targets`.
 
-use super::session::Session;
+use super::{
+    account::Account,
+    direct,
+    held::Held,
+    session::{Session, Whose},
+};
 use crate::{
     cluster::has_code,
     connector::end_in_cluster,
     program::print,
-    settings::{Seconds, scope_text},
+    settings::{Seconds, Target},
 };
-use charter_api_types::Eligibility;
+use anyhow::ensure;
+use charter_api_types::{Eligibility, EscalationRules};
 use k8s_openapi::jiff::Timestamp;
+use std::collections::BTreeMap;
 
-pub(super) async fn status(session: &Session, of_all: bool) -> anyhow::Result<()> {
-    let times = |end: Timestamp| {
-        let left = u32::try_from(end.duration_since(Timestamp::now()).as_secs()).unwrap_or(0);
-        (end.to_string(), Seconds(left).to_string())
+/// Lists Charter's escalations with what the cluster has of them, and then what only the cluster has.
+pub(super) async fn status(session: &Session, whose: &Whose) -> anyhow::Result<()> {
+    let account = Account::open_if_possible(session).await;
+    let mut held = Held::read(session, whose).await?;
+    let now = held.now;
+    let left = |end: Timestamp| match u32::try_from(end.duration_since(now).as_secs()) {
+        Ok(seconds) => Seconds(seconds).to_string(),
+        Err(_) => "overdue".to_owned(),
     };
     let mut rows = Vec::new();
-    for escalation in session.open_escalations(of_all).await? {
-        let (end, left) = match escalation.state.as_str() {
-            "active" => times(end_in_cluster(&session.settings, &escalation)),
-            state => ("-".to_owned(), state.to_owned()),
+    if let Some(account) = &account {
+        let open = account.open_escalations(whose).await?;
+        for escalation in &open {
+            let end = (escalation.state == "active").then(|| end_in_cluster(&session.settings, escalation));
+            let is_held = held.has(escalation.id);
+            let remaining = match end {
+                Some(end) if is_held => left(end),
+                Some(_) => String::new(),
+                None => escalation.state.clone(),
+            };
+            rows.push([
+                account.requester_of(escalation),
+                session.roles_of(escalation),
+                session.settings.scope_in_cluster(&escalation.scope),
+                end.map(|end| end.to_string()).unwrap_or_default(),
+                remaining,
+                if is_held { "yes" } else { "no" }.to_owned(),
+            ]);
+        }
+        held.roles.retain(|role| !open.iter().any(|escalation| role.escalations.contains(&escalation.id)));
+    }
+    for role in held.roles {
+        let state = match role.binding {
+            Some(binding) if binding.is_direct && !session.settings.standalone => "yes, directly",
+            _ if account.is_some() && !role.escalations.is_empty() => "yes, but Charter does not list it",
+            _ => "yes",
         };
-        rows.push([
-            session.requester_of(&escalation),
-            session.roles_of(&escalation),
-            session.scope_of(&escalation),
-            end,
-            left,
-        ]);
+        let until = format!("{:.0}", role.until);
+        rows.push([role.requester, role.role, role.scope, until, left(role.until), state.to_owned()]);
     }
-    for record in session.taken_over(of_all).await?.into_iter().map(|binding| binding.record) {
-        let (end, left) = times(record.expires_at);
-        rows.push([record.requester, record.role, record.scope, end, left]);
-    }
-    table(["REQUESTER", "ROLE", "SCOPE", "EXPIRES AT", "REMAINING"], rows, "No active escalations.")
+    let if_empty = match account {
+        _ if held.is_partial => "No active escalations that you may see.",
+        None if !session.settings.standalone => "No active escalations in the cluster.",
+        _ => "No active escalations.",
+    };
+    table(["REQUESTER", "ROLE", "SCOPE", "EXPIRES AT", "REMAINING", "IN CLUSTER"], rows, if_empty)
 }
 
 pub(super) async fn targets(session: &Session) -> anyhow::Result<()> {
-    session.require_same_user().await?;
     let settings = &session.settings;
-    let mut rows = Vec::new();
-    let eligibilities: Vec<Eligibility> = session.charter.list("/user/me/eligibilities").await?;
-    let targets = settings.targets();
-    for eligibility in eligibilities.into_iter().filter(|eligibility| settings.has_scope(&eligibility.scope))
-    {
-        let scope = scope_text(eligibility.scope.strip_prefix(&settings.object(Some(""))));
-        if !session.selects(&scope) {
-            continue;
+    let account = Account::open_if_possible(session).await;
+    let mut offers = Offers { session, rows: Vec::new(), descriptions: BTreeMap::new() };
+    if let Some(account) = &account {
+        account.require_same_user().await?;
+        let targets = settings.targets();
+        for eligibility in account.charter.list::<Eligibility>("/user/me/eligibilities").await? {
+            offers.add_eligibility(&targets, eligibility).await?;
         }
-        let target = targets
-            .iter()
-            .find(|target| target.object == eligibility.scope && target.charter_role() == eligibility.role);
-        let role = match target {
-            Some(target) => match session.cluster.role(target).await {
-                Err(error) if has_code(&error, 403) => None,
-                role => role?,
-            },
-            None => None,
-        };
-        let needs = [
-            (eligibility.rules.break_glass, "--break-glass"),
-            (eligibility.rules.ticket_required, "--ticket"),
-            (eligibility.rules.approvals.unwrap_or(0) > 0, "approval"),
-        ];
-        let needs: Vec<&str> =
-            needs.into_iter().filter_map(|(applies, what)| applies.then_some(what)).collect();
-        let ceiling =
-            eligibility.rules.max_seconds.map_or(settings.max_duration, Seconds).min(settings.max_duration);
-        rows.push([
-            target.map_or(eligibility.role, |target| target.role.clone()),
-            scope,
-            role.and_then(|role| role.description).unwrap_or_default(),
-            ceiling.to_string(),
-            needs.join(", "),
-        ]);
+        if !offers.rows.is_empty() {
+            account.link().await?;
+        }
     }
+    for target in settings.direct_targets() {
+        if direct::may_use(session, &target).await? {
+            offers
+                .add(&target, settings.direct_ceiling(), if settings.standalone { "" } else { "--direct" })
+                .await?;
+        }
+    }
+    let mut rows = offers.rows;
+    rows.retain(|[_, scope, ..]| session.selects(scope));
     rows.sort();
+    rows.dedup();
+    ensure!(
+        account.is_some() || settings.standalone || !rows.is_empty(),
+        "you can't escalate without Charter"
+    );
     table(
         ["TARGET", "SCOPE", "DESCRIPTION", "MAX DURATION", "NEEDS"],
         rows,
         "You may not escalate to any role.",
     )
+}
+
+struct Offers<'a> {
+    session: &'a Session,
+    rows: Vec<[String; 5]>,
+    /// Many namespaces offer the same ClusterRole.
+    descriptions: BTreeMap<String, String>,
+}
+
+impl Offers<'_> {
+    async fn add_eligibility(&mut self, targets: &[Target], eligibility: Eligibility) -> anyhow::Result<()> {
+        let settings = &self.session.settings;
+        let ceiling =
+            eligibility.rules.max_seconds.map_or(settings.max_duration, Seconds).min(settings.max_duration);
+        let needs = needs(&eligibility.rules);
+        let reached: Vec<&Target> =
+            targets.iter().filter(|target| settings.reaches(&eligibility.scope, target)).collect();
+        if reached.iter().any(|target| target.charter_role() == eligibility.role) {
+            for target in reached.iter().filter(|target| target.charter_role() == eligibility.role) {
+                self.add(target, ceiling, &needs).await?;
+            }
+            return Ok(());
+        }
+        // It may be a role of Charter that holds several of the cluster's.
+        for target in reached {
+            self.rows.push([
+                eligibility.role.clone(),
+                target.scope(),
+                String::new(),
+                ceiling.to_string(),
+                needs.clone(),
+            ]);
+        }
+        Ok(())
+    }
+
+    async fn add(&mut self, target: &Target, ceiling: Seconds, needs: &str) -> anyhow::Result<()> {
+        let key = if target.kind == "Role" {
+            format!("{}/{}", target.scope(), target.role)
+        } else {
+            target.role.clone()
+        };
+        if !self.descriptions.contains_key(&key) {
+            let role = match self.session.cluster.role(target).await {
+                Err(error) if has_code(&error, 403) => None,
+                role => role?,
+            };
+            self.descriptions.insert(key.clone(), role.and_then(|role| role.description).unwrap_or_default());
+        }
+        let description = self.descriptions.get(&key).cloned().unwrap_or_default();
+        self.rows.push([
+            target.role.clone(),
+            target.scope(),
+            description,
+            ceiling.to_string(),
+            needs.to_owned(),
+        ]);
+        Ok(())
+    }
+}
+
+fn needs(rules: &EscalationRules) -> String {
+    let needs = [
+        rules.break_glass.then_some("--break-glass"),
+        rules.ticket_required.then_some("--ticket"),
+        (rules.approvals.unwrap_or(0) > 0).then_some("approval"),
+    ];
+    needs.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 /// Prints columns as kubectl does.

@@ -1,15 +1,19 @@
-//! `kubectl escalate`, with the commands and the output of kube-escalate. It asks Charter, and needs no right in the
+//! `kubectl escalate`, with the commands and the output of kube-escalate. Through Charter, it needs no right in the
 //! cluster that other users lack.
 
+mod account;
+mod direct;
 mod escalate;
+mod held;
 mod lists;
 mod revoke;
 mod session;
+mod shell;
 
 use crate::{cluster::ClusterArgs, names::NAMESPACE, program};
 use clap::Parser;
-use session::Session;
-use std::process::ExitCode;
+use session::{Session, Whose};
+use std::{ffi::OsString, process::ExitCode};
 
 /// Takes a role in this cluster for a time. Sign in with `charter login` first.
 #[derive(Debug, Parser)]
@@ -40,9 +44,21 @@ enum Verb {
         /// End those of all users, as far as you may see them
         #[arg(long)]
         all: bool,
+        /// End those of this user, by their name in the cluster
+        #[arg(long, value_name = "NAME", conflicts_with = "all")]
+        requester: Option<String>,
         /// Why; it is recorded in Charter
         #[arg(long, default_value = "kubectl escalate revoke")]
         reason: String,
+    },
+    /// Start a shell, or run a command, with your cluster-wide role
+    Shell {
+        /// Which role, if you have several
+        #[arg(long)]
+        role: Option<String>,
+        /// The command and its arguments [default: your shell]
+        #[arg(last = true)]
+        command: Vec<OsString>,
     },
     /// List the roles that you may escalate to
     #[command(visible_alias = "list")]
@@ -59,11 +75,19 @@ pub fn main() -> ExitCode {
 
 async fn run(args: Args) -> anyhow::Result<()> {
     let session = Session::open(&args.cluster, args.namespace).await?;
+    let whose = |all: bool, requester: Option<String>| {
+        if all { Whose::All } else { Whose::User(requester.unwrap_or_else(|| session.user.name.clone())) }
+    };
     match (args.request, args.verb) {
         (Some(request), None) => escalate::run(&session, request).await,
-        (None, Some(Verb::Status { all })) => lists::status(&session, all).await,
+        (None, Some(Verb::Status { all })) => lists::status(&session, &whose(all, None)).await,
         (None, Some(Verb::Targets { .. })) => lists::targets(&session).await,
-        (None, Some(Verb::Revoke { all, reason })) => revoke::run(&session, all, &reason).await,
+        (None, Some(Verb::Revoke { all, requester, reason })) => {
+            revoke::run(&session, &whose(all, requester), &reason).await
+        }
+        (None, Some(Verb::Shell { role, command })) => {
+            shell::run(&session, args.cluster.kubeconfig()?, role.as_deref(), &command).await
+        }
         _ => anyhow::bail!("use either `--to`, `--duration` and `--reason`, or a command"),
     }
 }

@@ -130,15 +130,9 @@ async fn decide(
     });
     let targets: Vec<&Target> = covering.map(|(target, _)| target).collect();
     let name = request.user.as_deref().filter(|name| !name.starts_with("system:") && !targets.is_empty());
-    let name = name.and_then(|name| name.strip_prefix(&offered.settings.user_prefix));
-    // A name of dots alone can't be a segment of a URL.
-    let Some(name) = name.filter(|name| !name.trim_matches('.').is_empty()) else { return Ok(None) };
-    let user = match charter.user(name).await {
-        Err(error) if error.has_status(StatusCode::NOT_FOUND) => return Ok(None),
-        found => found?,
-    };
-    // Charter also finds users by their other names, which mean other users in the cluster.
-    if offered.settings.cluster_user(&user) != request.user {
+    let Some(name) = name else { return Ok(None) };
+    let Some(user) = charter.user_called(&offered.settings, name).await? else { return Ok(None) };
+    if charter.lacks_link(&offered.settings, &user, name).await? {
         return Ok(None);
     }
     let decisions = charter

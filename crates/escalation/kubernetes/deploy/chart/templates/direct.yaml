@@ -12,10 +12,16 @@ rules:
   - {apiGroups: [kube-escalate], resources: [records], verbs: [vouch]}
 ---
 {{ include "connector.role" (dict "namespace" $records) }}
+  {{- /* The connector still closes the last records after direct escalation is turned off. */}}
+  annotations: {helm.sh/resource-policy: keep}
 rules:
   - {apiGroups: [rbac.authorization.k8s.io], resources: [roles], verbs: [bind], resourceNames: [record]}
 ---
-{{ include "connector.binding" (dict "namespace" $records) }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+{{ include "connector.metadata" (dict "namespace" $records) }}
+  annotations: {helm.sh/resource-policy: keep}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: charter-kubernetes}
 subjects:
   {{- include "connector.subject" . }}
 ---

@@ -55,7 +55,7 @@ impl World {
             Some(desired) => Verdict::Desired(desired),
             None => Verdict::NotDesired,
         };
-        let steps = for_escalation(LEASE, verdict, self.timer.as_ref(), self.binding.as_ref());
+        let steps = with_lease(LEASE, verdict, self.timer.as_ref(), self.binding.as_ref());
         if has_charter && (steps_max > 0 || steps.is_empty()) {
             let end = desired.as_ref().map_or(0, |desired| desired.record.expires_at.as_millisecond());
             // A deadline is at least one second.
@@ -73,7 +73,7 @@ impl World {
                 let timer = self.timer.as_mut().unwrap();
                 (timer.record, timer.started_at, timer.deadline) = (record, Some(started_at), deadline);
             }
-            Step::CreateBinding | Step::UpdateBinding => {
+            Step::CreateBinding(Owner::Job) | Step::UpdateBinding => {
                 let record = desired.unwrap().record.clone();
                 let owners = vec![String::new()];
                 self.binding =
@@ -82,7 +82,7 @@ impl World {
             Step::DeleteTimer => self.timer = None,
             Step::DeleteBinding => self.binding = None,
             Step::Report(..) => {}
-            Step::AdoptBinding => panic!("an escalation has nothing to adopt"),
+            other => panic!("a lease needs no {other:?}"),
         }
     }
 
