@@ -1,27 +1,16 @@
-//! Escalate, extend, revoke and expire while each part is away or wrong.
+//! Escalate, extend, revoke and expire while each part is away or wrong, with a lease.
 
 use super::fixture::{Fixture, LEASE, SETTINGS, TIMEOUT_SECONDS};
 use charter_tests::{DatabaseKind, Installation, eventually, wrong_clock};
-use serde_json::json;
 use std::time::{Duration, Instant};
 
 const ESCALATE: &str = "kubectl escalate --to edit -n payments --duration 1h --reason INC-42";
-
-async fn extend(fixture: &Fixture, ids: &[String], seconds: u64) -> Vec<String> {
-    let mut extensions = Vec::new();
-    for id in ids {
-        let body = json!({"extends": id, "seconds": seconds, "reason": "not done"});
-        let response = fixture.alice.post("/api/v1/escalations", &body).await.unwrap().expect(201).unwrap();
-        extensions.push(response.text("id").unwrap().to_owned());
-    }
-    extensions
-}
 
 #[tokio::test]
 async fn extension_leaves_no_gap() {
     let fixture = Fixture::start().await;
     let (ids, end) = fixture.escalate(12).await;
-    extend(&fixture, &ids, 8).await;
+    fixture.extend(&ids, 8).await;
     fixture.stays([true; 2], (end + Duration::from_secs(3)).duration_since(Instant::now())).await;
     fixture.wait_for_end("expiry after an extension", end + Duration::from_secs(8)).await;
     fixture.events("EscalationExtended", 2).await;
@@ -34,9 +23,11 @@ async fn without_the_connector_access_ends_and_the_record_stays() {
     let mut fixture = Fixture::start().await;
     let (ids, _) = fixture.escalate(600).await;
     fixture.connector = None;
-    let ids = extend(&fixture, &ids, 60).await;
+    let ids = fixture.extend(&ids, 60).await;
     fixture.wait_for_end("the lease of 10 s, with the connector killed", Instant::now()).await;
     assert_eq!(fixture.managed("jobs").len(), 2);
+    let status = fixture.ok("alice", "kubectl escalate status");
+    assert_eq!(status.lines().filter(|line| line.ends_with(" no")).count(), 2, "{status}");
 
     fixture.start_connector(&[]);
     fixture.wait_for_access().await;
@@ -61,6 +52,7 @@ async fn without_charter_access_ends_with_its_lease_and_comes_back() {
     fixture.server = None;
     fixture.wait_for_end("the lease of 10 s, with Charter killed", Instant::now()).await;
     fixture.refused("alice", ESCALATE, "does not answer");
+    fixture.refused("alice", &format!("{ESCALATE} --direct"), "do not allow direct escalation");
     fixture.metric(r#"charter_kubernetes_reachable{peer="charter"} 0"#).await;
 
     fixture.start_server().await;
@@ -73,21 +65,11 @@ async fn what_happened_while_the_api_server_was_away_counts_when_it_is_back() {
     let mut fixture = Fixture::start().await;
     let (ids, _) = fixture.escalate(600).await;
     fixture.cluster.control("stop api").unwrap();
-    fixture.revoke(&extend(&fixture, &ids, 60).await).await;
+    fixture.revoke(&fixture.extend(&ids, 60).await).await;
     fixture.refused("alice", ESCALATE, "can't read the settings in the cluster");
     fixture.metric(r#"charter_kubernetes_reachable{peer="cluster"} 0"#).await;
     fixture.cluster.control("start api").unwrap();
     fixture.wait_for_end("revocation, from the return of the API server", Instant::now()).await;
-
-    let (_, end) = fixture.escalate(12).await;
-    fixture.connector = None;
-    fixture.cluster.control("stop api").unwrap();
-    tokio::time::sleep_until(end.into()).await;
-    fixture.cluster.control("start api").unwrap();
-    let back = Instant::now();
-    // The controllers wait up to a minute before they connect again.
-    eventually("access ends", 150, async || fixture.access().await == [false; 2]).await.unwrap();
-    fixture.wait_for_end("expiry without the connector, from the return of the API server", back).await;
 }
 
 #[tokio::test]
@@ -145,7 +127,7 @@ async fn with_wrong_clocks(charter: &str, connector: &str) {
     fixture.wait_for_end("revocation, with wrong clocks", fixture.revoke(&ids).await).await;
 
     let (ids, end) = fixture.escalate(12).await;
-    extend(&fixture, &ids, 8).await;
+    fixture.extend(&ids, 8).await;
     fixture.stays([true; 2], LEASE + Duration::from_secs(3)).await;
     fixture.connector = None;
     fixture

@@ -1,4 +1,4 @@
-//! One test for each row of kube-escalate's security model, which each test quotes.
+//! Each row of kube-escalate's security model, quoted, for escalations through Charter.
 
 use super::fixture::{AS_CLUSTER_ADMIN, Fixture, LEASE, SETTINGS, TARGETS, TIMEOUT_SECONDS};
 use charter_tests::{DatabaseKind, Installation, eventually};
@@ -73,11 +73,17 @@ fn binding(namespace: &str, role: &str, metadata: Value) -> String {
     format!("kubectl create -n {namespace} -f - <<<'{binding}'")
 }
 
-/// "the operator can never create a binding". Ours creates them, so it is held to the offered roles and to Jobs.
 #[tokio::test]
-async fn least_privilege_operator() {
-    let fixture = Fixture::start().await;
+async fn connector_needs_few_rights_no_database_and_no_crd() {
+    let mut fixture = Fixture::start().await;
     fixture.escalate(600).await;
+    no_database(&mut fixture).await;
+    least_privilege_operator(&fixture);
+    no_crd(&fixture);
+}
+
+/// "the operator can never create a binding". Ours creates them, so it is held to the offered roles and to Jobs.
+fn least_privilege_operator(fixture: &Fixture) {
     let labels = json!({"kube-escalate/managed": "true"});
     let owners = json!([{"apiVersion": "batch/v1", "kind": "Job", "name": "x", "uid": "x"}]);
     let right = json!({"labels": labels, "ownerReferences": owners});
@@ -160,10 +166,7 @@ async fn no_admission_webhook() {
 }
 
 /// "Uses standard rbac.authorization.k8s.io/v1"
-#[tokio::test]
-async fn no_crd() {
-    let fixture = Fixture::start().await;
-    fixture.escalate(600).await;
+fn no_crd(fixture: &Fixture) {
     assert_eq!(fixture.ok("admin", "kubectl get customresourcedefinitions,pods -A -o name"), "");
     let bindings = fixture.managed("rolebindings,clusterrolebindings");
     let kinds: Vec<String> =
@@ -183,18 +186,15 @@ async fn no_crd() {
 }
 
 /// "All state lives in Kubernetes etcd"
-#[tokio::test]
-async fn no_database() {
-    let mut fixture = Fixture::start().await;
-    fixture.escalate(600).await;
+async fn no_database(fixture: &mut Fixture) {
     let uids = |fixture: &Fixture| {
         fixture.managed("rolebindings").iter().map(|it| it["metadata"]["uid"].clone()).collect()
     };
-    let before: Vec<Value> = uids(&fixture);
+    let before: Vec<Value> = uids(fixture);
     fixture.connector = None;
     fixture.start_connector(&[("HOME", "/nonexistent".to_owned())]);
     fixture.stays([true; 2], LEASE + Duration::from_secs(2)).await;
-    assert_eq!(uids(&fixture), before);
+    assert_eq!(uids(fixture), before);
 }
 
 /// "Every expiry, revocation, and clamp emits a Kubernetes Event; requester and reason are stored as annotations"
@@ -214,7 +214,11 @@ async fn audit_trail() {
         assert_eq!(object["metadata"]["finalizers"].is_array(), object["kind"] == "Job");
     }
     assert_eq!(fixture.ok("admin", "kubectl escalate status --all").matches("\nalice ").count(), 2);
-    assert_eq!(fixture.ok("bob", "kubectl escalate status --all"), "No active escalations.\n");
+    assert!(
+        fixture
+            .ok("bob", "kubectl escalate status --all")
+            .ends_with("No active escalations that you may see.\n")
+    );
     let labels = [r#"role="edit",namespace="ns/payments""#, r#"role="cluster-admin",namespace="cluster""#];
     for labels in labels {
         fixture.metric(&format!("kube_escalate_active_escalations{{user=\"alice\",{labels}}} 1")).await;
@@ -289,6 +293,16 @@ async fn escalated_user_cannot_prolong_their_access() {
         }
     }
     fixture.connector = None;
+    // A binding waits for what it owns, which the cluster finds by the uid alone.
+    let uid = fixture.ok(
+        "alice",
+        "kubectl get rolebindings -n payments -l kube-escalate/managed -o jsonpath={.items[0].metadata.uid}",
+    );
+    let owner =
+        json!({"apiVersion": "v1", "kind": "Pod", "name": "x", "uid": uid, "blockOwnerDeletion": true});
+    let metadata = json!({"name": "stays", "namespace": "payments", "ownerReferences": [owner]});
+    let dependent = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata});
+    fixture.refused("alice", &super::site::create(&dependent), "can't own other objects");
     // A Job waits for its pods, and a finalizer keeps a pod.
     for job in fixture.managed("jobs").iter().filter(|job| job["metadata"]["namespace"] == "payments") {
         let name = &job["metadata"]["name"];

@@ -38,7 +38,8 @@ async fn start() -> (Fixture, Background) {
     fixture.ok("admin", &format!("kubectl create -f - <<<\"{NARROW}\""));
     let address = format!("127.0.0.1:{}", free_port().unwrap());
     for name in ["authorization.yaml", "webhook.yaml"] {
-        let text = documented_file("kubernetes.md", name).unwrap().replace("127.0.0.1:7404", &address);
+        let text =
+            documented_file("kubernetes/webhook.md", name).unwrap().replace("127.0.0.1:7404", &address);
         fixture.write(
             name,
             &text.replace("/etc/kubernetes/charter", fixture.cluster.folder().to_str().unwrap()),
