@@ -1,4 +1,4 @@
-//! Runs the installation of `docs/kubernetes.md` as printed, on a fresh cluster.
+//! Runs `docs/kubernetes.md`, and then `docs/kubernetes/direct.md`, as printed, on a fresh cluster.
 
 use crate::transcripts::Terminal;
 use charter_test_services::{Kubernetes, path_with_tools, signal};
@@ -16,14 +16,16 @@ impl Drop for Connector<'_> {
     }
 }
 
+fn first_file(page: &Path) -> String {
+    fs::read_to_string(page).unwrap().split("```").nth(1).unwrap().trim_start_matches("yaml").to_owned()
+}
+
 #[test]
 fn installation_works_as_printed() {
     let cluster = Kubernetes::start().unwrap();
     let page = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kubernetes.md"));
     let folder = cluster.folder();
-    let text = fs::read_to_string(page).unwrap();
-    fs::write(folder.join("prod.yaml"), text.split("```").nth(1).unwrap().trim_start_matches("yaml"))
-        .unwrap();
+    fs::write(folder.join("prod.yaml"), first_file(page)).unwrap();
     let mut terminal = Terminal::new();
     terminal.path = path_with_tools();
     terminal.variables =
@@ -34,4 +36,9 @@ fn installation_works_as_printed() {
     let printed = terminal.check(page, folder);
     assert!(!printed.contains("[exit "), "{printed}");
     assert_eq!(terminal.run("charter-kubernetes register", folder), "");
+
+    let page = page.with_file_name("kubernetes/direct.md");
+    fs::write(folder.join("direct.yaml"), first_file(&page)).unwrap();
+    let printed = terminal.check(&page, folder);
+    assert!(!printed.contains("[exit "), "{printed}");
 }
