@@ -192,6 +192,8 @@ async fn no_database(fixture: &mut Fixture) {
     };
     let before: Vec<Value> = uids(fixture);
     fixture.connector = None;
+    // Manifests of an earlier release have no Lease.
+    fixture.ok("admin", "kubectl delete lease charter-kubernetes -n kube-escalate");
     fixture.start_connector(&[("HOME", "/nonexistent".to_owned())]);
     fixture.stays([true; 2], LEASE + Duration::from_secs(2)).await;
     assert_eq!(uids(fixture), before);

@@ -28,10 +28,10 @@ impl Answer {
         desired::require_sight(charter, &round.settings).await?;
         round.settings.selected = namespaces::select(round, outcome).await?;
         let settings = &round.settings;
-        let mut answer = Self::default();
         // Records of direct escalations can outlast the setting.
-        answer.can_report = charter.has_permission(REPORT_PERMISSION, &settings.object(None)).await?;
-        let confirms = answer.can_report && settings.reports_to_charter();
+        let can_report = charter.has_permission(REPORT_PERMISSION, &settings.object(None)).await?;
+        let mut answer = Self { can_report, ..Self::default() };
+        let confirms = can_report && settings.reports_to_charter();
         if confirms {
             // These are read first, so that none of them, and none that they continue, is among the active ones.
             answer.unconfirmed = charter.escalations(settings, "state=unconfirmed").await?;
