@@ -277,6 +277,8 @@ impl Games {
     async fn receive(&self, server: &mut Server, arrival: Arrival) -> Result {
         // They come from another node, so they are checked like a user's.
         server.stored.settings = arrival.settings.with(serde_json::Map::new())?;
+        // A move claims again once its game has stopped. This releases its first claim.
+        self.quotas.measure(&server.id).await?;
         self.quotas.claim_bytes(&server.id, arrival.bytes, &self.host_settings()?).await?;
         Ok(server.save()?)
     }

@@ -4,8 +4,8 @@ mod backups;
 
 use super::{games::Games, quotas::Quotas};
 use crate::{
-    settings::HostSettings,
-    tasks::{Action, Adoption},
+    settings::{HostSettings, ServerSettings},
+    tasks::{Action, Adoption, Arrival},
 };
 use charter_module_sdk::{Error, Task};
 use serde_json::json;
@@ -54,6 +54,17 @@ fn write(server: u128, path: &str, bytes: usize) -> Task {
 
 fn adopt(server: u128, has_own_quota: bool) -> Task {
     Task { input: json!(Adoption { has_own_quota }).to_string().into(), ..Action::Adopt.task(&id(server)) }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn arriving_server_counts_once() {
+    let host = Host::with("mib_per_owner = 1\nreserve_mib = 0");
+    let arrival = Arrival { settings: ServerSettings::default(), bytes: 700 * 1024 };
+    let receive = || Action::Receive.task_with(&id(1), &arrival);
+    host.run("", receive()).await.unwrap();
+    host.run("olga", adopt(1, false)).await.unwrap();
+    host.run("", receive()).await.unwrap();
+    assert_eq!(host.run("olga", write(2, "a", 400 * KIB)).await.unwrap_err(), "quota_exceeded");
 }
 
 #[tokio::test(flavor = "multi_thread")]
