@@ -73,7 +73,12 @@ async fn restore_changes_mods_only_with_the_permission() {
     let code = "worldmods/mine/init.lua";
     host.run("ada", write(1, code, 1)).await.unwrap();
     let backup = host.run("olga", Action::Backup.task(&id(1))).await.unwrap();
-    for change in [write(1, code, 2), on_path(Action::DeleteFile, 1, code), write(1, "game/init.lua", 1)] {
+    for change in [
+        write(1, code, 2),
+        on_path(Action::DeleteFile, 1, code),
+        write(1, "game/init.lua", 1),
+        write(1, "worldmods/Charter/init.lua", 1),
+    ] {
         host.run("olga", restore(1, &backup, false)).await.unwrap();
         host.run("ada", change).await.unwrap();
         assert_eq!(host.run("olga", restore(1, &backup, false)).await.unwrap_err(), "invalid_state");
