@@ -87,6 +87,7 @@ impl Move {
         if servers.moves.record(&object.id)?.is_some() {
             return Err(invalid_state("the last move still has to clean up: connect both of its nodes"));
         }
+        placement::require_not_lost(servers, request, &object).await?;
         if servers.host.jobs(&object.reference()).await?.iter().any(Job::is_open) {
             return Err(invalid_state("the server has open jobs: wait for them, or cancel them"));
         }

@@ -68,6 +68,9 @@ async fn inventories(servers: &Servers, request: &Request) -> Result<Vec<Invento
 
 /// A server without a placement must not begin an empty world on `local` while a node has its real one.
 pub(crate) async fn require_not_lost(servers: &Servers, request: &Request, object: &Object) -> Result {
+    if servers.placement(&object.id).await?.is_some() {
+        return Ok(());
+    }
     if inventories(servers, request).await?.iter().any(|it| it.node.id != LOCAL_NODE && it.has(object)) {
         return Err(invalid_state(
             "the module has lost the node of this server: an administrator finds it with `POST find-servers`",

@@ -47,10 +47,12 @@ async fn outlook(servers: &Servers, wait: Duration) -> Result<UninstallOutlook> 
                         "server {name} on the removed node {node}: its game may still run, and its world is in \
                          `runtimes/minetest/servers/{id}` there"
                     )),
-Err(Error::Refused(problem)) if matches!(problem.code.as_str(), "node_unavailable" | "node_failed") => {
-faults.insert(node.clone(), format!("{}. {}", problem.detail, way_out(&nodes, &node)));
-}
-Err(error) => outlook.objections.push(format!("server {name} can't be read: {error}")),
+                    Err(Error::Refused(problem))
+                        if matches!(problem.code.as_str(), "node_unavailable" | "node_failed") =>
+                    {
+                        faults.insert(node.clone(), format!("{}. {}", problem.detail, way_out(&nodes, &node)));
+                    }
+                    Err(error) => outlook.objections.push(format!("server {name} can't be read: {error}")),
                 }
             }
             outlook.objections.extend(faults.get(&node).map(|fault| format!("server {name}: {fault}")));

@@ -3,7 +3,7 @@
 use super::{
     adoption, backups,
     catalog::{INSTALL_MODS, supported_by},
-    jobs,
+    jobs, placement,
     servers::Servers,
 };
 use crate::{
@@ -55,6 +55,10 @@ impl Work<'_> {
         require_support(self.node.as_ref(), self.permission)?;
         if self.action.takes_resources() {
             adoption::require_placed(self.servers, self.request, &self.object).await?;
+        }
+        // Settings on `local` would hide it from `find-servers`, and only its node knows whether it is protected.
+        if matches!(self.action, Action::Configure | Action::Delete) {
+            placement::require_not_lost(self.servers, self.request, &self.object).await?;
         }
         // Each part would be taken for the whole file.
         let is_part = self.request.query.split('&').any(|parameter| parameter.starts_with("offset="));

@@ -76,6 +76,9 @@ async fn new_servers_go_to_nodes_and_are_found_there_after_a_loss() {
 
     fs::remove_dir_all(fixture.data().join("placements")).unwrap();
     fixture.refused("module call NAME POST servers/island/start", "find-servers");
+    fixture.refused("module call NAME DELETE servers/island", "find-servers");
+    fixture.call(&olga, "PATCH servers/island", json!({"motd": "hello"}), 409).await;
+    fixture.call(&fixture.admin, "POST servers/island/move", json!({"node": "files"}), 409).await;
     fixture.call(&olga, "POST find-servers", Value::Null, 403).await;
     assert_eq!(
         fixture.call(&fixture.admin, "POST find-servers", Value::Null, 200).await,
