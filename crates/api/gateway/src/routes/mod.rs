@@ -233,9 +233,27 @@ impl Routes {
     ) -> Result<Match<'_>, Refusal> {
         // Any client can send the headers of a preflight, so they must not take it past a route for `OPTIONS`.
         match self.find_for_any(&["OPTIONS", announced], host, target) {
-            Ok(found) if found.preflight => Ok(Match { access: Access::Public, ..found }),
+            Ok(found) if found.preflight && !self.could_be_guarded(&found, host, target) => {
+                Ok(Match { access: Access::Public, ..found })
+            }
             _ => self.find("OPTIONS", host, target),
         }
+    }
+
+    /// Whether a preflight could be read as a request of an earlier route for `OPTIONS`. That this route needs the same
+    /// as the found one is no help here, because a preflight needs nothing.
+    fn could_be_guarded(&self, found: &Match<'_>, host: Option<&str>, target: &str) -> bool {
+        let Ok(path) = path::segments(target) else { return true };
+        let ambiguous = AmbiguousPath::of(&path);
+        let host = host.and_then(host_name);
+        let earlier = self.routes.iter().take(found.number - 1);
+        earlier
+            .filter(|route| route.is_for("OPTIONS", host.as_deref()))
+            .filter(|route| route.access != Access::Public && !route.preflight)
+            .any(|route| {
+                route.path.fit(&path) != Fit::No
+                    || ambiguous.as_ref().is_some_and(|path| route.path.could_fit(path))
+            })
     }
 
     /// Returns the routes that name what the catalog lacks. They refuse every request.

@@ -182,14 +182,19 @@ fn preflight_is_open_only_by_the_first_route_that_is_for_it() {
 routes:
   - {request: OPTIONS /api/files, permission: game.all.edit}
   - {request: PUT /api/closed, allow: signed-in}
-  - {request: PUT /api/**, allow: signed-in, preflight: true}
+  - {request: OPTIONS /api/dav/**, allow: signed-in}
+  - {request: PUT /api/**, allow: signed-in, preflight: true, rest_may_have: [encoded-slash, semicolon]}
 ";
     let routes = Routes::parse(file).unwrap();
     let is_open = |method, path| {
         routes.find_preflight(method, None, path).is_ok_and(|found| found.access == Access::Public)
     };
     assert!(is_open("PUT", "/api/a"));
+    assert!(is_open("PUT", "/api/a%2Fb"));
     assert!(!is_open("DELETE", "/api/a"));
+    for path in ["/api/dav.json", "/api/dav%2Fa", "/api/dav;a"] {
+        assert!(!is_open("PUT", path), "{path}");
+    }
     for path in ["/api/files", "/api/Files", "/api/files.json", "/api/closed", "/api/../a"] {
         assert!(!is_open("PUT", path), "{path}");
     }
