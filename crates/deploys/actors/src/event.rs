@@ -73,9 +73,11 @@ pub(crate) enum Kind {
     SocketClose(SocketId),
     /// Asks whether a silent socket may stay open. It runs no code of the actor.
     SocketCheck(SocketId),
+    /// Deletes the actor. Only a writer of the bucket can send it, and no rule applies.
+    Delete,
 }
 
-/// When an alarm is due, and which write of the actor's record set it.
+/// When an alarm is due, and the earliest write of the actor's record that can have set it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct AlarmId {
     pub(crate) at: u64,
@@ -135,7 +137,7 @@ impl Output {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Reply {
-    /// Requests and refused sockets have a response.
+    /// Requests have a response, and so do sockets that are refused or get a protocol.
     pub(crate) outcome: Result<Option<Response>, Refusal>,
     /// The version and the sequence whose rule decided, and whose code ran.
     pub(crate) decided_by: Option<(VersionId, u64)>,

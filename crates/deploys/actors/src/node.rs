@@ -5,7 +5,8 @@ use crate::{
     cluster::{lease::Lease, members::Members, protocol::Identity},
     event::{Event, Kind, now},
     faults::Faults,
-    ingress,
+    ingress, metrics_listener,
+    node_metrics::Metrics,
     node_state::{NodeState, RUNS_MAX},
     open_sockets::OpenSockets,
     options::Options,
@@ -18,7 +19,7 @@ use crate::{
 use anyhow::{Context, Result};
 use charter_deploy_bucket::Error;
 use charter_http_server::{ServerOptions, Tls, raise_open_files_limit, serve_with};
-use futures_util::{StreamExt, stream};
+use futures_util::{StreamExt, future::OptionFuture, stream};
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 use tokio::{
     net::TcpListener,
@@ -46,6 +47,7 @@ pub struct Node {
     pub(crate) router: Arc<Router>,
     clients: Listener,
     peers: Listener,
+    metrics: Option<Listener>,
     sockets: TaskTracker,
     periodic: JoinSet<()>,
     stop_actors: DropGuard,
@@ -85,6 +87,10 @@ impl Node {
         let tls = files.map(|(certificate, key)| Tls::from_files(certificate, key)).transpose()?;
         let clients = bind(options.listen).await?;
         let peers = bind(options.peer_listen).await?;
+        let metrics = match options.metrics_listen {
+            Some(address) => Some(bind(address).await?),
+            None => None,
+        };
         let address = clients.local_addr()?;
         let url = format!("{}://{address}", if tls.is_some() { "https" } else { "http" });
         let node_state = Arc::new(share(options, address, peers.local_addr()?).await?);
@@ -95,10 +101,13 @@ impl Node {
         let sockets = TaskTracker::new();
         let ingress = ingress::routes(Arc::clone(&router), stop_clients.clone(), sockets.clone());
         let peer_routes = peer_listener::routes(Arc::clone(&router));
+        let metrics_routes = metrics_listener::routes(Arc::clone(&router));
         Ok(Self {
             url,
             clients: Listener::start(clients, tls, ingress, stop_clients),
             peers: Listener::start(peers, Some(node_state.identity.tls.clone()), peer_routes, stop_peers),
+            metrics: metrics
+                .map(|listener| Listener::start(listener, None, metrics_routes, CancellationToken::new())),
             periodic: periodic_work(&router),
             router,
             sockets,
@@ -109,7 +118,8 @@ impl Node {
     /// Lets running requests finish, closes the sockets, and gives up the lease.
     pub async fn stop(mut self) {
         self.sockets.close();
-        let clients = async { tokio::join!(self.clients.drain(), self.sockets.wait()) };
+        let metrics = OptionFuture::from(self.metrics.map(Listener::drain));
+        let clients = async { tokio::join!(self.clients.drain(), self.sockets.wait(), metrics) };
         if timeout(DRAIN_TIME_MAX, clients)
             .await
             .and(timeout(DRAIN_TIME_MAX, self.peers.drain()).await)
@@ -146,6 +156,7 @@ async fn share(options: Options, clients: SocketAddr, peers: SocketAddr) -> Resu
         members: Members::new(app.clone()),
         sockets: OpenSockets::new(),
         runs: RUNS_MAX.map(Semaphore::new),
+        metrics: Metrics::new()?,
         faults: Faults::default(),
         identity,
         app,
@@ -172,6 +183,7 @@ fn periodic_work(router: &Arc<Router>) -> JoinSet<()> {
                 outage => outage,
             });
             node_state.sockets.close_all_but(node_state.lease.id().as_ref());
+            node_state.metrics.compact();
         }
     });
     let node_state = Arc::clone(&router.node_state);

@@ -8,6 +8,7 @@ use crate::{
     },
     event::{CALL_DEPTH_MAX, Output, SocketId},
     faults::Faults,
+    node_metrics::Metrics,
     open_sockets::OpenSockets,
     options::Options,
     permissions::Permissions,
@@ -34,6 +35,7 @@ pub(crate) struct NodeState {
     pub(crate) permissions: Permissions,
     pub(crate) sockets: OpenSockets,
     pub(crate) runs: [Semaphore; CALL_DEPTH_MAX + 1],
+    pub(crate) metrics: Metrics,
     pub(crate) faults: Faults,
 }
 

@@ -56,6 +56,10 @@ impl OpenSockets {
         Some(Registration { id, outputs, queues: Arc::clone(&self.queues) })
     }
 
+    pub(crate) fn len(&self) -> usize {
+        lock(&self.queues).len()
+    }
+
     /// Closes the sockets of a lease that is over: their actors can no longer reach them.
     pub(crate) fn close_all_but(&self, home: Option<&NodeId>) {
         lock(&self.queues).retain(|socket, _| Some(&socket.home) == home);

@@ -46,6 +46,15 @@ pub struct Options {
     /// How other nodes reach --peer-listen [default: that address]
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) peer_address: Option<String>,
+    /// Where Prometheus gets /metrics, without TLS or a credential
+    #[arg(long, value_name = "ADDRESS")]
+    pub(crate) metrics_listen: Option<SocketAddr>,
+    /// Where compiled components are kept between starts, or `off` [default: charter-actors in the user's cache]
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) cache: Option<PathBuf>,
+    /// The cache without `--cache`. The program that starts the node chooses it.
+    #[arg(skip)]
+    pub default_cache: Option<PathBuf>,
     /// The node's name in lists [default: the host's name and the port]
     #[arg(long)]
     pub(crate) name: Option<String>,
@@ -110,7 +119,7 @@ fn of_class<T: FromStr<Err: std::error::Error + Send + Sync + 'static>>(
     Ok((class.trim().parse()?, value.parse()?))
 }
 
-fn duration(text: &str) -> Result<Duration> {
+pub(crate) fn duration(text: &str) -> Result<Duration> {
     let units = [("ms", 1), ("s", 1_000), ("m", 60_000)];
     let milliseconds = units
         .iter()

@@ -9,6 +9,7 @@ use std::{collections::BTreeMap, io::ErrorKind, path::PathBuf, time::Duration};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 const FILE: &str = "apps.toml";
+const CACHE: &str = "cache";
 const READ_EVERY: Duration = Duration::from_secs(2);
 
 /// The runtime `actors`.
@@ -102,12 +103,13 @@ fn parse(text: &str) -> Result<Vec<(Vec<String>, Options)>> {
                 });
             }
         }
-        let options = Options::try_parse_from(&flags).map_err(|error| {
+        let mut options = Options::try_parse_from(&flags).map_err(|error| {
             let message = error.to_string();
             let first_paragraph =
                 message.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
             anyhow::anyhow!("{app}: {}", first_paragraph.split_whitespace().collect::<Vec<_>>().join(" "))
         })?;
+        options.default_cache = Some(CACHE.into());
         nodes.push((flags, options));
     }
     Ok(nodes)

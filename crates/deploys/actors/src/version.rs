@@ -1,11 +1,16 @@
 //! A version as a node runs it. Code, rules, values and sequence are one value, so they can only change together.
 
 use crate::{
-    guest::engine::{Code, Engine},
+    guest::{
+        cache,
+        engine::{Code, Engine},
+    },
     options::{Options, by_class},
 };
 use anyhow::{Context, Result, ensure};
-use charter_deploy_bucket::{AccessRule, ClassName, Current, Deploy, Digest, Manifest, Values, Version};
+use charter_deploy_bucket::{
+    AccessRule, Bucket, ClassName, Current, Deploy, Digest, Manifest, Values, Version,
+};
 use std::{collections::BTreeMap, sync::Arc};
 
 pub(crate) struct RunningVersion {
@@ -24,19 +29,19 @@ pub(crate) struct ActorClass {
 
 /// Builds versions, with what the node's flags add to them.
 pub(crate) struct Builder {
-    engine: Engine,
+    pub(crate) engine: Engine,
     pub(crate) access: BTreeMap<ClassName, AccessRule>,
     env: BTreeMap<ClassName, Values>,
     can_ask_charter: bool,
 }
 
 impl Builder {
-    pub(crate) fn new(options: &Options) -> Result<Self> {
+    pub(crate) fn new(options: &Options, bucket: &Bucket) -> Result<Self> {
         let env = by_class("--env", &options.env)?
             .into_iter()
             .map(|(class, path)| Ok((class, Values::read(&path)?)));
         Ok(Self {
-            engine: Engine::new()?,
+            engine: Engine::new(cache::open(options, bucket)?)?,
             access: by_class("--access", &options.access)?,
             env: env.collect::<Result<_>>()?,
             can_ask_charter: options.server.is_some(),

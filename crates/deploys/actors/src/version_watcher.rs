@@ -23,6 +23,10 @@ pub(crate) struct Status {
 }
 
 impl Status {
+    pub(crate) fn is_ready(&self) -> bool {
+        self.running.is_some() && self.problem.is_none()
+    }
+
     pub(crate) fn has_reached(&self, sequence: u64) -> bool {
         self.running.as_ref().is_some_and(|running| running.current.sequence >= sequence)
     }
@@ -31,7 +35,7 @@ impl Status {
 pub(crate) struct VersionWatcher {
     /// A node with `--actor` follows none.
     app: Option<App>,
-    builder: Arc<Builder>,
+    pub(crate) builder: Arc<Builder>,
     status: watch::Sender<Status>,
     /// What `current` said last.
     wanted: watch::Sender<Result<Option<Current>, Error>>,
@@ -42,7 +46,7 @@ pub(crate) struct VersionWatcher {
 impl VersionWatcher {
     /// Fails if the flags contradict what is deployed, or if that can't be known.
     pub(crate) async fn new(app: &App, options: &Options) -> Result<Self> {
-        let builder = Arc::new(Builder::new(options)?);
+        let builder = Arc::new(Builder::new(options, app.bucket())?);
         let mut status = Status::default();
         let mut wanted = None;
         if options.app.is_none() {

@@ -1,8 +1,11 @@
 //! Nodes as processes, beside real servers that deploy to their bucket.
 
 mod agent;
+mod buckets;
+mod deletion;
 mod flags;
 mod node;
+mod operation;
 mod permissions;
 mod python;
 mod recovery;
@@ -37,6 +40,7 @@ async fn run_every_case(mut fixture: Fixture) {
         flags::access_flag_lasts_until_rules_are_deployed,
         flags::values_stay_out_of_the_log_and_secrets_out_of_the_bucket,
         flags::open_app_and_missing_class_are_warned_about,
+        deletion::actor_is_deleted_with_or_without_its_node,
         recovery::state_survives_kill_and_continues_on_the_other_node,
     );
 }

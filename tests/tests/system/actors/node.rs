@@ -2,7 +2,7 @@
 
 use crate::deploy_cli::fixture::Fixture;
 use charter_test_services::{free_port, signal};
-use charter_tests::{Background, Caller, companion, eventually};
+use charter_tests::{Background, Caller, Metrics, companion, eventually};
 use reqwest::{Method, RequestBuilder};
 use serde_json::Value;
 use std::{
@@ -102,13 +102,32 @@ impl Drop for Node {
     }
 }
 
+/// Where a node offers its metrics.
+pub(super) struct Scraper(pub(super) Caller);
+
+impl Scraper {
+    pub(super) fn new() -> Self {
+        Self(Caller::new(&format!("http://127.0.0.1:{}", free_port().unwrap()), None))
+    }
+
+    pub(super) fn flag(&self) -> String {
+        self.0.url().replace("http://", "--metrics-listen ")
+    }
+
+    /// Returns the value of `charter_actors_NAME`. A name without labels means the sum.
+    pub(super) async fn value(&self, name: &str) -> u64 {
+        let metrics = Metrics::fetch(&self.0).await.unwrap();
+        metrics.value(&format!("charter_actors_{name}")).unwrap_or_default() as u64
+    }
+}
+
 /// Returns the path of `charter-NAME`.
 pub(super) fn program(name: &str) -> PathBuf {
     companion(&format!("charter-{name}")).unwrap()
 }
 
 /// Returns the variables with which the fixture's servers reach the bucket.
-fn credentials(fixture: &Fixture) -> Vec<(String, String)> {
+pub(super) fn credentials(fixture: &Fixture) -> Vec<(String, String)> {
     let server = fixture.fleet.installation().command().unwrap();
     let variables = server.get_envs().filter_map(|(name, value)| Some((name.to_str()?, value?.to_str()?)));
     let wanted = variables.filter(|(name, _)| name.starts_with("AWS_"));

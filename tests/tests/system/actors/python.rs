@@ -33,7 +33,9 @@ async fn room_chats_keeps_its_history_and_calls_the_counter() {
     let client = &node.client;
     client.get("counter/messages").await.refused(404, "no_such_actor");
 
-    let mut early = Socket::open(client, "room/room%201", None).await.unwrap();
+    let offered = ("sec-websocket-protocol", "charter, cht_secret, mqtt, chat".to_owned());
+    let mut early = Socket::open(client, "room/room%201", Some(offered)).await.unwrap();
+    assert_eq!(early.protocol.as_deref(), Some("chat"));
     early.send("Grüß Gott").await;
     let first = next_message(&mut early).await;
     assert!(first["text"] == "Grüß Gott" && first["author"] == "anonymous", "{first}");

@@ -168,7 +168,7 @@ async fn node_runs_the_app_of_the_bucket_with_its_state() {
     let address = format!("127.0.0.1:{}", free_port().unwrap());
     let mut command = Command::new(companion("charter-actors").unwrap());
     command.args(["serve", "--app", "acme/site", "--bucket", "bucket", "--heartbeat", "300ms"]);
-    command.args(["--listen", &address]).current_dir(upgraded.files.path(""));
+    command.env_clear().args(["--listen", &address]).current_dir(upgraded.files.path(""));
     let _node = Background(command.spawn().unwrap());
     let client = Caller::new(&format!("http://{address}"), None);
     let is_ready = async || client.get("/readyz").await.is_ok_and(|response| response.status == 200);

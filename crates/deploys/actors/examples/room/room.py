@@ -13,6 +13,7 @@ from wit_world.imports import actors, alarm, env, host, sockets, storage, types
 
 HISTORY_MESSAGES_MAX = 100
 MESSAGE_BYTES_MAX = 2000
+PROTOCOL = "chat"
 REFUSAL = f"A message is a text of 1 to {MESSAGE_BYTES_MAX} bytes."
 
 
@@ -34,7 +35,9 @@ class WitWorld(wit_world.WitWorld):
     def on_socket_open(self, socket: str, caller: types.Caller, request: types.Request) -> types.Response | None:
         for message in history():
             sockets.send(socket, types.Message_Text(message))
-        return None  # A response would refuse the socket.
+        if PROTOCOL in offered_protocols(request):
+            return types.Response(101, [("sec-websocket-protocol", PROTOCOL)], b"")
+        return None  # This accepts it too. Any response but 101 would refuse it.
 
     def on_socket_message(self, socket: str, caller: types.Caller, message: types.Message) -> None:
         if isinstance(message, types.Message_Text) and is_message(message.value):
@@ -50,6 +53,11 @@ class WitWorld(wit_world.WitWorld):
         expired = storage.Value_Integer(host.now() - keep_milliseconds())
         storage.execute("DELETE FROM messages WHERE at <= ?", [expired])
         schedule_pruning()
+
+
+def offered_protocols(request: types.Request) -> list[str]:
+    lists = [value for name, value in request.headers if name == "sec-websocket-protocol"]
+    return [protocol.strip() for protocol in ",".join(lists).split(",")]
 
 
 def is_message(text: str) -> bool:

@@ -1,17 +1,20 @@
 //! One event of one actor: it takes a version once, is admitted by that version's rule, and runs that version's code.
 
 use super::{
-    record::{Record, State},
-    resident::{Admitted, BUCKET_TIMEOUT, Resident},
+    erase::{Erasure, erase},
+    record::{BUCKET_TIMEOUT, Record, State},
+    resident::{Admitted, Resident, Staged, forget_closed_sockets},
+    writer::{Receipt, Writer},
 };
 use crate::{
-    bindings::{Caller, Response, types},
-    event::{Address, Dispatch, Event, Handled, Kind, Refusal, Reply, Source},
+    bindings::{Caller, types},
+    event::{Address, Dispatch, Event, Handled, Kind, Output, Refusal, Reply, Source},
     faults::{Mutant, Point},
     node_state::NodeState,
     sync::within,
     version::{ActorClass, RunningVersion},
 };
+use axum::extract::ws::close_code;
 use charter_deploy_bucket::{Admission, Error};
 use std::sync::Arc;
 
@@ -32,35 +35,111 @@ struct Needs {
 
 /// How an attempt to claim an actor ends, if the bucket answers.
 enum Claim {
-    Owned(Box<Resident>),
+    Owned(Arc<Writer>),
     Declined(Handled),
+}
+
+/// What came of an event, provided that it gets stored. The actor goes on with its next event meanwhile.
+pub(super) struct Unconfirmed {
+    handled: Handled,
+    receipt: Receipt,
+}
+
+impl Unconfirmed {
+    pub(super) async fn confirmed(self) -> Handled {
+        match (self.receipt.wait().await, self.handled) {
+            (Err(refusal), Handled::Replied(reply)) => {
+                Handled::Replied(Reply { outcome: Err(refusal), ..reply })
+            }
+            (_, handled) => handled,
+        }
+    }
+}
+
+impl From<Handled> for Unconfirmed {
+    fn from(handled: Handled) -> Self {
+        Self { handled, receipt: Receipt::ready(Ok(())) }
+    }
 }
 
 impl Actor {
     /// Returns the next event that the actor's state calls for, and its time.
     pub(super) fn next_own_event(&self) -> Option<(u64, Kind)> {
-        let state = self.resident.as_ref()?.record.state();
-        let close = state.lost_sockets.first().map(|socket| (0, Kind::SocketClose(socket.clone())));
-        close.or(state.alarm.map(|alarm| (alarm.at, Kind::Alarm(alarm))))
+        self.resident.as_ref()?.writer.read(|draft| {
+            let close = draft.state.lost_sockets.first().map(|socket| (0, Kind::SocketClose(socket.clone())));
+            close.or(draft.state.alarm.map(|alarm| (alarm.at, Kind::Alarm(alarm))))
+        })
+    }
+
+    pub(super) fn pending_write(&self) -> Option<Receipt> {
+        self.resident.as_ref().map(|resident| resident.writer.latest()).filter(Receipt::is_pending)
+    }
+
+    /// Takes back what a failed write has left in memory.
+    pub(super) fn recover(&mut self) {
+        self.resident = self.resident.take().and_then(Resident::recovered);
+    }
+
+    /// Waits until nothing is being written. A new claim would make such a write fail.
+    pub(super) async fn settle(&mut self) {
+        let Some(writer) = self.resident.as_ref().map(|resident| Arc::clone(&resident.writer)) else {
+            return;
+        };
+        if writer.settle().await.is_err() {
+            self.recover();
+        }
+    }
+
+    pub(super) async fn unload(&mut self) {
+        self.settle().await;
+        self.resident = None;
     }
 
     /// `forwarded_at` is the sequence of the node that has forwarded the event, if one has.
-    pub(super) async fn handle(&mut self, event: &Event, forwarded_at: Option<u64>) -> Handled {
-        let Some(version) = self.node_state.version_watcher.take() else { return Handled::Behind(0) };
+    pub(super) async fn handle(&mut self, event: &Event, forwarded_at: Option<u64>) -> Unconfirmed {
+        if matches!(event.kind, Kind::Delete) {
+            return self.delete().await.into();
+        }
+        if self.resident.as_ref().is_some_and(|resident| resident.writer.is_full()) {
+            self.settle().await;
+        }
+        let Some(version) = self.node_state.version_watcher.take() else { return Handled::Behind(0).into() };
         if forwarded_at.is_some_and(|theirs| theirs > version.current.sequence) {
             // The client must not get an older rule than their own node has, so that node gets the actor.
-            return self
-                .release()
-                .await
-                .map_or_else(|error| self.unavailable(&error), |()| Handled::Elsewhere(None));
+            let released = self.release().await;
+            return released
+                .map_or_else(|error| self.unavailable(&error), |()| Handled::Elsewhere(None))
+                .into();
         }
-        let outcome = match self.admit_and_run(&version, event, forwarded_at).await {
-            Ok(response) => Ok(response),
-            Err(Handled::Replied(reply)) => reply.outcome,
-            Err(not_here) => return not_here,
-        };
         let decided_by = Some((version.current.version.clone(), version.current.sequence));
-        Handled::Replied(Reply { outcome, decided_by })
+        match self.admit_and_run(&version, event, forwarded_at).await {
+            Ok(Staged { response, receipt }) => Unconfirmed {
+                handled: Handled::Replied(Reply { outcome: Ok(response), decided_by }),
+                receipt,
+            },
+            Err(Handled::Replied(reply)) => Handled::Replied(Reply { decided_by, ..reply }).into(),
+            Err(not_here) => not_here.into(),
+        }
+    }
+
+    async fn delete(&mut self) -> Handled {
+        self.unload().await;
+        let node_state = &self.node_state;
+        let sockets = match erase(&node_state.app, &node_state.members, &self.address, node_state.lease.id())
+            .await
+        {
+            Ok(Erasure::Done { sockets }) => sockets,
+            Ok(Erasure::NeverExisted) => return Refusal::NoSuchActor.into(),
+            Ok(Erasure::OwnedBy(owner)) => return Handled::Elsewhere(Some(owner)),
+            Err(error) => {
+                tracing::warn!(actor = %self.address, "the deletion of the actor was not completed: {error}");
+                return Refusal::OutcomeUnknown.into();
+            }
+        };
+        tracing::info!(actor = %self.address, "the actor was deleted");
+        let close = |socket| (socket, Output::Close(close_code::AWAY, "the actor was deleted".into()));
+        node_state.deliver(sockets.into_iter().map(close).collect()).await;
+        Handled::Replied(Reply { outcome: Ok(None), decided_by: None })
     }
 
     async fn admit_and_run(
@@ -68,7 +147,7 @@ impl Actor {
         version: &RunningVersion,
         event: &Event,
         forwarded_at: Option<u64>,
-    ) -> Result<Option<Response>, Handled> {
+    ) -> Result<Staged, Handled> {
         let node_state = Arc::clone(&self.node_state);
         let dispatch = Arc::clone(&self.dispatch);
         let class = version.classes.get(&event.to.class).ok_or(Refusal::NoSuchClass)?;
@@ -97,7 +176,7 @@ impl Actor {
             callers,
         };
         if is_new {
-            resident.forget_closed_sockets(&admitted).await.map_err(|_| Refusal::Unavailable)?;
+            forget_closed_sockets(&resident.writer).await?;
         }
         let outcome = resident.run(&admitted, caller, event.kind.clone()).await;
         if !matches!(outcome, Err(Refusal::OutcomeUnknown)) {
@@ -109,8 +188,12 @@ impl Actor {
     /// Returns the actor if this node owns it or can claim it, and whether it was just read.
     async fn own(&mut self, needs: Needs) -> Result<(Resident, bool), Handled> {
         let lease = self.node_state.lease.id();
-        self.resident.take_if(|resident| lease.is_none() || resident.record.state().owner != lease);
-        self.resident.iter().try_for_each(|resident| needs.check(resident.record.state()))?;
+        self.recover();
+        self.resident
+            .take_if(|resident| lease.is_none() || resident.writer.read(|draft| draft.state.owner != lease));
+        self.resident
+            .iter()
+            .try_for_each(|resident| resident.writer.read(|draft| needs.check(&draft.state)))?;
         if let Some(resident) = self.resident.take() {
             return Ok((resident, false));
         }
@@ -131,10 +214,10 @@ impl Actor {
             // This also happens if the node is the owner: it fences a write of its own that it gave up waiting for.
             record.write(State { owner: Some(own), ..record.state().clone() }, None).await?;
             record.load_snapshot().await?;
-            Ok(Claim::Owned(Box::new(Resident::new(record))))
+            Ok(Claim::Owned(Writer::new(Arc::clone(node_state), address.clone(), record)))
         };
         match within(BUCKET_TIMEOUT, claim).await {
-            Ok(Claim::Owned(resident)) => Ok((*resident, true)),
+            Ok(Claim::Owned(writer)) => Ok((Resident::new(writer), true)),
             Ok(Claim::Declined(handled)) => Err(handled),
             Err(Error::Conflict) => Err(Handled::Elsewhere(None)),
             Err(error) => Err(self.unavailable(&error)),
@@ -142,7 +225,7 @@ impl Actor {
     }
 
     async fn release(&mut self) -> Result<(), Error> {
-        self.resident = None;
+        self.unload().await;
         let node_state = &self.node_state;
         let address = &self.address;
         within(BUCKET_TIMEOUT, async {

@@ -1,7 +1,10 @@
 //! Each actor in memory has a task with a mailbox, so it gets one event at a time. An idle actor sleeps: its task ends,
 //! and only its record remains.
 
-use super::handling::Actor;
+use super::{
+    handling::{Actor, Unconfirmed},
+    writer::Receipt,
+};
 use crate::{
     event::{Address, Dispatch, Event, Handled, Kind, Refusal, Reply, now},
     node_state::NodeState,
@@ -30,7 +33,7 @@ const IDLE_TIME_MAX: Duration = Duration::from_secs(60);
 struct Job {
     event: Arc<Event>,
     forwarded_at: Option<u64>,
-    reply: oneshot::Sender<Handled>,
+    reply: oneshot::Sender<Unconfirmed>,
 }
 
 pub(crate) struct Mailboxes {
@@ -50,9 +53,12 @@ impl Mailboxes {
     /// Queues an event on this node. If the future is dropped before the event's turn, the event does not run.
     pub(crate) async fn post(self: &Arc<Self>, event: Arc<Event>, forwarded_at: Option<u64>) -> Handled {
         let (reply, handled) = oneshot::channel();
-        match self.enqueue(Job { event, forwarded_at, reply }) {
-            Ok(()) => handled.await.unwrap_or_else(|_| Refusal::OutcomeUnknown.into()),
-            Err(refusal) => refusal.into(),
+        if let Err(refusal) = self.enqueue(Job { event, forwarded_at, reply }) {
+            return refusal.into();
+        }
+        match handled.await {
+            Ok(unconfirmed) => unconfirmed.confirmed().await,
+            Err(_) => Refusal::OutcomeUnknown.into(),
         }
     }
 
@@ -91,16 +97,20 @@ impl Mailboxes {
         let mut actor = Actor { node_state, dispatch, address, resident: None };
         loop {
             let mut is_sleepy = false;
+            // A write may fail or find closed sockets, so the next own event is chosen again after it.
+            let pending_write = actor.pending_write();
             tokio::select! {
                 Some(job) = jobs.recv() => if !job.reply.is_closed() {
                     // The client may have left meanwhile.
                     drop(job.reply.send(actor.handle(&job.event, job.forwarded_at).await));
                 },
                 kind = when_due(actor.next_own_event()) => handle_own_event(&mut actor, kind).await,
+                () = when_written(pending_write) => actor.recover(),
                 () = sleep(IDLE_TIME_MAX) => is_sleepy = true,
                 () = self.crowded.notified() => is_sleepy = self.is_crowded(),
             }
             if is_sleepy || actor.resident.is_none() {
+                actor.settle().await;
                 // Events are queued under this lock, so none can arrive in a mailbox that is gone.
                 let mut open = lock(&self.open);
                 if jobs.is_empty() {
@@ -116,12 +126,10 @@ impl Mailboxes {
         }
     }
 
-    #[cfg(test)]
     pub(crate) fn waiting_events(&self) -> usize {
         lock(&self.open).values().map(|mailbox| mailbox.max_capacity() - mailbox.capacity()).sum()
     }
 
-    #[cfg(test)]
     pub(crate) fn len(&self) -> usize {
         lock(&self.open).len()
     }
@@ -133,10 +141,16 @@ async fn when_due(event: Option<(u64, Kind)>) -> Kind {
     kind
 }
 
+async fn when_written(receipt: Option<Receipt>) {
+    let Some(receipt) = receipt else { return std::future::pending().await };
+    // The writer logs a failure, and the events of its group report it.
+    let _stored = receipt.wait().await;
+}
+
 async fn handle_own_event(actor: &mut Actor, kind: Kind) {
-    let handled = actor.handle(&Event::of_node(actor.address.clone(), kind), None).await;
+    let handled = actor.handle(&Event::of_node(actor.address.clone(), kind), None).await.confirmed().await;
     if !matches!(handled, Handled::Replied(Reply { outcome: Ok(_), .. })) {
         // Trying again at once would spin. The event stays in the record, and an alarm's marker wakes the actor.
-        actor.resident = None;
+        actor.unload().await;
     }
 }

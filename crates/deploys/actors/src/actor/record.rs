@@ -12,8 +12,9 @@ use crate::{
 use bytes::Bytes;
 use charter_deploy_bucket::{ActorName, App, Digest, Error, NodeId, Revision};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, time::Duration};
 
+pub(super) const BUCKET_TIMEOUT: Duration = Duration::from_secs(20);
 const FORMAT: u32 = 1;
 const RECORD_BYTES_MAX: usize = 2 << 20;
 
@@ -42,6 +43,7 @@ impl State {
 #[derive(Clone, Serialize, Deserialize)]
 struct Header {
     format: u32,
+    /// For people. An actor that does not exist has the digest of its name here, so a deletion leaves no name.
     name: ActorName,
     /// Counts the writes, so that no two have the same content.
     write: u64,
@@ -118,8 +120,22 @@ impl Record {
         Ok(())
     }
 
-    /// Stores a state, and a new image if there is one. After a failure the record has to be read again.
-    pub(super) async fn write(&mut self, state: State, image: Option<Image>) -> Result<(), Error> {
+    pub(super) fn is_stored(&self) -> bool {
+        self.revision.is_some()
+    }
+
+    /// Deletes all state. An empty record stays: a bucket deletes without a condition, and so could hit a new actor.
+    pub(super) async fn erase(mut self) -> Result<(), Error> {
+        let alarm = self.header.state.alarm.take();
+        self.header.snapshot = None;
+        let empty = State { sequence: self.state().sequence, ..State::default() };
+        self.write(empty, Some(Image::default())).await?;
+        clean_up(&self.app, &self.address, alarm, Some((self.key("snapshots"), self.next_write()))).await
+    }
+
+    /// Stores a state, and a new image if there is one. After any failure but [`Error::Throttled`], the record has to
+    /// be read again. Returns how many bytes it uploaded.
+    pub(super) async fn write(&mut self, state: State, image: Option<Image>) -> Result<usize, Error> {
         let write = self.next_write();
         let bucket = self.app.bucket();
         let mut image = image.unwrap_or_else(|| self.image.clone());
@@ -136,9 +152,13 @@ impl Record {
             alarm_markers::write(&self.app, &self.address, alarm).await?;
         }
         let pages = image.pages.values().map(AsRef::as_ref).collect::<Vec<&[u8]>>().concat();
+        let name = match state.initialized_by {
+            Some(_) => self.address.name.clone(),
+            None => self.address.name_digest().as_str().parse()?,
+        };
         let header = Header {
             format: FORMAT,
-            name: self.address.name.clone(),
+            name,
             write,
             state,
             snapshot,
@@ -147,7 +167,8 @@ impl Record {
             changed_pages_digest: Digest::of(&pages),
         };
         let line = serde_json::to_vec(&header).map_err(|error| Error::Invalid(error.to_string()))?;
-        let bytes = [&line[..], b"\n", &pages].concat().into();
+        let bytes: Bytes = [&line[..], b"\n", &pages].concat().into();
+        let uploaded_bytes = bytes.len() + if has_new_snapshot { image.snapshot.len() } else { 0 };
         self.revision = Some(bucket.replace(&self.key("record"), self.revision.as_ref(), bytes).await?);
         (self.header, self.image) = (header, image);
         if has_new_snapshot || old_alarm.is_some() {
@@ -160,7 +181,7 @@ impl Record {
                 }
             });
         }
-        Ok(())
+        Ok(uploaded_bytes)
     }
 }
 

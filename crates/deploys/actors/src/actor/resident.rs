@@ -1,7 +1,9 @@
-//! An actor that this node owns and has in memory. It runs a handler, stores what that did, and only then lets anything
-//! leave.
+//! An actor that this node owns and has in memory. It runs a handler, and hands what that did to its writer.
 
-use super::record::{Record, State};
+use super::{
+    record::BUCKET_TIMEOUT,
+    writer::{Change, Draft, Receipt, Writer},
+};
 use crate::{
     alarm_markers,
     bindings::{Caller, Response},
@@ -11,24 +13,20 @@ use crate::{
         Turn,
         instance::{Effects, Handler, Instance, Run},
     },
-    image::Image,
     node_state::NodeState,
     sync::within,
     version::ActorClass,
 };
 use charter_deploy_bucket::{AccessRule, Digest, Values};
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use futures_util::FutureExt;
+use std::{sync::Arc, time::Instant};
 
-pub(super) const BUCKET_TIMEOUT: Duration = Duration::from_secs(20);
 const SOCKETS_MAX: usize = 1_000;
 /// The pause after a failed alarm doubles from one second to about an hour.
 const ALARM_DOUBLINGS_MAX: u32 = 12;
 
 pub(super) struct Resident {
-    pub(super) record: Record,
+    pub(super) writer: Arc<Writer>,
     /// The instance, with the component and the values that it was made for.
     instance: Option<(Instance, Digest, Arc<Values>)>,
 }
@@ -43,26 +41,53 @@ pub(super) struct Admitted<'a> {
     pub(super) callers: &'a [Address],
 }
 
-type Outcome = Result<Option<Response>, Refusal>;
+/// An event that has run. Its response must wait for its receipt.
+pub(super) struct Staged {
+    pub(super) response: Option<Response>,
+    pub(super) receipt: Receipt,
+}
+
+impl Staged {
+    fn nothing() -> Self {
+        Self { response: None, receipt: Receipt::ready(Ok(())) }
+    }
+}
+
+type Outcome = Result<Staged, Refusal>;
+
+/// What a handler's success changes in the state, whatever its code does.
+enum Occasion {
+    Init,
+    AlarmRang,
+    SocketOpened(SocketId),
+    SocketClosed(SocketId),
+    Other,
+}
 
 impl Resident {
-    pub(super) fn new(record: Record) -> Self {
-        Self { record, instance: None }
+    pub(super) fn new(writer: Arc<Writer>) -> Self {
+        Self { writer, instance: None }
+    }
+
+    /// After a failed write the memory is ahead of the bucket. Returns nothing if the record has to be read again.
+    pub(super) fn recovered(self) -> Option<Self> {
+        if self.writer.has_failed() { self.writer.restart().map(Self::new) } else { Some(self) }
     }
 
     /// After [`Refusal::OutcomeUnknown`], the actor has to be read from the bucket again.
     pub(super) async fn run(&mut self, event: &Admitted<'_>, caller: Caller, kind: Kind) -> Outcome {
-        let is_open = |socket| self.record.state().sockets.contains(socket);
+        let is_open = |socket| self.writer.read(|draft| draft.state.sockets.contains(socket));
+        let has_room = || self.writer.read(|draft| draft.state.sockets.len() < SOCKETS_MAX);
         match &kind {
             Kind::Alarm(alarm) => return self.ring(event, *alarm).await,
             Kind::SocketMessage(socket, _) | Kind::SocketCheck(socket) if !is_open(socket) => {
                 return Err(Refusal::Unavailable);
             }
-            Kind::SocketCheck(_) => return Ok(None),
+            Kind::SocketCheck(_) => return Ok(Staged::nothing()),
             Kind::SocketClose(socket) => return self.close(event, caller, socket).await,
-            Kind::SocketOpen(..) if self.record.state().sockets.len() >= SOCKETS_MAX => {
-                self.forget_closed_sockets(event).await?;
-                if self.record.state().sockets.len() >= SOCKETS_MAX {
+            Kind::SocketOpen(..) if !has_room() => {
+                forget_closed_sockets(&self.writer).await?;
+                if !has_room() {
                     return Err(Refusal::Busy);
                 }
             }
@@ -72,16 +97,18 @@ impl Resident {
     }
 
     async fn initialize_and_handle(&mut self, event: &Admitted<'_>, handler: Handler) -> Outcome {
-        if self.record.state().initialized_by.as_ref() != Some(&event.class.digest) {
-            self.handle(event, Handler::Init).await?;
+        if self.writer.read(|draft| draft.state.initialized_by.as_ref() != Some(&event.class.digest)) {
+            // Rules ask whether an actor exists, so that is never left open.
+            self.handle(event, Handler::Init).await?.receipt.wait().await?;
         }
         self.handle(event, handler).await
     }
 
     async fn close(&mut self, event: &Admitted<'_>, caller: Caller, socket: &SocketId) -> Outcome {
-        let State { sockets, lost_sockets, .. } = self.record.state();
-        if !sockets.contains(socket) && !lost_sockets.contains(socket) {
-            return Ok(None);
+        let is_known =
+            |draft: &Draft| draft.state.sockets.contains(socket) || draft.state.lost_sockets.contains(socket);
+        if !self.writer.read(is_known) {
+            return Ok(Staged::nothing());
         }
         // A close comes from outside, also if a node has noticed it.
         if event.class.access != AccessRule::Internal {
@@ -93,72 +120,83 @@ impl Resident {
                 outcome => return outcome,
             }
         }
-        let mut state = self.record.state().clone();
-        state.forget(socket);
-        self.store(event, state, None).await.map(|()| None)
+        Ok(self.change_state(|draft| draft.state.forget(socket)))
     }
 
     async fn ring(&mut self, event: &Admitted<'_>, alarm: AlarmId) -> Outcome {
-        if self.record.state().alarm != Some(alarm) {
+        // Only the stored state may decide that a marker is outdated.
+        self.writer.settle().await?;
+        if self.alarm() != Some(alarm) {
             // A later write than this node knows of means that another node has the actor.
-            if alarm.write >= self.record.next_write() {
+            if alarm.write >= self.writer.read(|draft| draft.next_write) {
                 return Err(Refusal::OutcomeUnknown);
             }
-            let deleted =
-                within(BUCKET_TIMEOUT, alarm_markers::delete(&event.node_state.app, event.address, alarm))
-                    .await;
-            return deleted.map(|()| None).map_err(|error| not_stored(event, &error));
+            let deletion = alarm_markers::delete(&event.node_state.app, event.address, alarm);
+            return within(BUCKET_TIMEOUT, deletion).await.map(|()| Staged::nothing()).map_err(|error| {
+                tracing::warn!(actor = %event.address, "an old alarm could not be deleted: {error}");
+                Refusal::Unavailable
+            });
         }
         if alarm.at > now() {
-            return Ok(None);
+            return Ok(Staged::nothing());
         }
         match self.initialize_and_handle(event, Handler::Event(Caller::Anonymous, Kind::Alarm(alarm))).await {
-            Err(Refusal::ActorFailed) if self.record.state().alarm == Some(alarm) => {
-                let mut state = self.record.state().clone();
-                let at = now() + (1_000 << state.alarm_failures.min(ALARM_DOUBLINGS_MAX));
-                state.alarm = Some(AlarmId { at, write: self.record.next_write() });
-                state.alarm_failures = state.alarm_failures.saturating_add(1);
-                self.store(event, state, None).await.map(|()| None)
-            }
+            Err(Refusal::ActorFailed) if self.alarm() == Some(alarm) => Ok(self.change_state(|draft| {
+                let failures = draft.state.alarm_failures;
+                draft.set_alarm(Some(now() + (1_000 << failures.min(ALARM_DOUBLINGS_MAX))));
+                draft.state.alarm_failures = failures.saturating_add(1);
+            })),
             outcome => outcome,
         }
     }
 
+    fn alarm(&self) -> Option<AlarmId> {
+        self.writer.read(|draft| draft.state.alarm)
+    }
+
+    fn change_state(&self, change: impl FnOnce(&mut Draft)) -> Staged {
+        Staged { response: None, receipt: self.writer.stage(Change::default(), change) }
+    }
+
     async fn handle(&mut self, event: &Admitted<'_>, handler: Handler) -> Outcome {
-        let mut state = State { sequence: event.sequence, ..self.record.state().clone() };
-        let mut opened = None;
-        match &handler {
-            Handler::Init => state.initialized_by = Some(event.class.digest.clone()),
+        let occasion = match &handler {
+            Handler::Init => Occasion::Init,
             // `on-init` may have set another alarm just before.
-            Handler::Event(_, Kind::Alarm(alarm)) if state.alarm == Some(*alarm) => {
-                (state.alarm, state.alarm_failures) = (None, 0)
-            }
-            Handler::Event(_, Kind::SocketOpen(socket, _)) => {
-                state.sockets.insert(socket.clone());
-                opened = Some(socket.clone());
-            }
-            Handler::Event(_, Kind::SocketClose(socket)) => state.forget(socket),
-            Handler::Event(..) => {}
-        }
-        let Effects { instance, response, image, alarm, sockets, outputs } =
-            self.perform(event, &state, handler).await?;
-        state.sockets = sockets;
-        if let Some(refused) = opened.filter(|_| response.is_some()) {
-            state.sockets.remove(&refused);
-        }
-        if alarm != state.alarm.map(|alarm| alarm.at) {
-            state.alarm = alarm.map(|at| AlarmId { at, write: self.record.next_write() });
-            state.alarm_failures = 0;
-        }
-        self.store(event, state, image).await?;
+            Handler::Event(_, Kind::Alarm(alarm)) if self.alarm() == Some(*alarm) => Occasion::AlarmRang,
+            Handler::Event(_, Kind::SocketOpen(socket, _)) => Occasion::SocketOpened(socket.clone()),
+            Handler::Event(_, Kind::SocketClose(socket)) => Occasion::SocketClosed(socket.clone()),
+            Handler::Event(..) => Occasion::Other,
+        };
+        let Effects { instance, response, image, alarm, outputs, has_called } =
+            self.perform(event, &occasion, handler).await?;
         self.instance = Some((instance, event.class.digest.clone(), Arc::clone(&event.class.values)));
-        self.deliver(event, outputs).await.map(|()| response)
+        let closes = outputs.iter().filter(|(_, output)| matches!(output, Output::Close(..)));
+        let closed: Vec<_> = closes.map(|(socket, _)| socket.clone()).collect();
+        let response_bytes = response.as_ref().map_or(0, |response| response.body.len());
+        // The writer may have lost sockets meanwhile, so the state is changed and not replaced.
+        let receipt = self.writer.stage(Change { image, outputs, response_bytes, has_called }, |draft| {
+            draft.state.sequence = event.sequence;
+            if matches!(occasion, Occasion::AlarmRang) || alarm != draft.state.alarm.map(|alarm| alarm.at) {
+                draft.set_alarm(alarm);
+                draft.state.alarm_failures = 0;
+            }
+            match occasion {
+                Occasion::Init => draft.state.initialized_by = Some(event.class.digest.clone()),
+                Occasion::SocketOpened(socket) if response.as_ref().is_none_or(Response::accepts_socket) => {
+                    draft.state.sockets.insert(socket);
+                }
+                Occasion::SocketClosed(socket) => draft.state.forget(&socket),
+                _ => {}
+            }
+            closed.iter().for_each(|socket| draft.state.forget(socket));
+        });
+        Ok(Staged { response, receipt })
     }
 
     async fn perform(
         &mut self,
         event: &Admitted<'_>,
-        state: &State,
+        occasion: &Occasion,
         handler: Handler,
     ) -> Result<Effects, Refusal> {
         let Admitted { node_state, class, .. } = event;
@@ -176,68 +214,60 @@ impl Resident {
             instance: instance.map(|(instance, ..)| instance),
             address: event.address.clone(),
             code: class.code.clone(),
-            stored: self.record.image.clone(),
-            turn: Turn {
-                values: Arc::clone(&class.values),
-                deadline: Instant::now() + node_state.options.event_timeout,
-                dispatch: Arc::clone(event.dispatch),
-                callers: event.callers.to_vec(),
-                alarm: state.alarm.map(|alarm| alarm.at),
-                sockets: state.sockets.clone(),
-                outputs: Vec::new(),
-            },
+            before: self.writer.read(|draft| draft.image.clone()),
+            turn: self.turn(event, occasion),
             handler,
         };
+        let began = Instant::now();
         let performed = tokio::task::spawn_blocking(move || run.perform()).await;
-        performed.map_err(|panic| panic.to_string()).flatten().map_err(|error| {
+        let performed = performed.map_err(|panic| panic.to_string()).flatten();
+        node_state.metrics.count_event(&event.address.class, performed.is_ok(), began.elapsed());
+        performed.map_err(|error| {
             tracing::warn!(actor = %event.address, "an event failed: {error}");
             Refusal::ActorFailed
         })
     }
 
-    /// Writes the record if anything has changed. Otherwise only the lease shows that the state was the newest.
-    async fn store(
-        &mut self,
-        event: &Admitted<'_>,
-        state: State,
-        image: Option<Image>,
-    ) -> Result<(), Refusal> {
-        if image.is_some() || state != *self.record.state() {
-            let written = within(BUCKET_TIMEOUT, self.record.write(state, image)).await;
-            return written.map_err(|error| not_stored(event, &error));
+    fn turn(&self, event: &Admitted<'_>, occasion: &Occasion) -> Turn {
+        let mut alarm = self.alarm().map(|alarm| alarm.at);
+        let mut sockets = self.writer.read(|draft| draft.state.sockets.clone());
+        match occasion {
+            Occasion::AlarmRang => alarm = None,
+            Occasion::SocketOpened(socket) => drop(sockets.insert(socket.clone())),
+            Occasion::SocketClosed(socket) => drop(sockets.remove(socket)),
+            Occasion::Init | Occasion::Other => {}
         }
-        if event.node_state.lease.id() == state.owner { Ok(()) } else { Err(Refusal::OutcomeUnknown) }
-    }
-
-    async fn deliver(
-        &mut self,
-        event: &Admitted<'_>,
-        outputs: Vec<(SocketId, Output)>,
-    ) -> Result<(), Refusal> {
-        let gone = event.node_state.deliver(outputs).await;
-        if gone.is_empty() {
-            return Ok(());
+        Turn {
+            values: Arc::clone(&event.class.values),
+            deadline: Instant::now() + event.node_state.options.event_timeout,
+            dispatch: dispatch_after(self.writer.latest(), Arc::clone(event.dispatch)),
+            callers: event.callers.to_vec(),
+            alarm,
+            sockets,
+            outputs: Vec::new(),
+            has_called: false,
         }
-        let mut state = self.record.state().clone();
-        for socket in gone {
-            state.lost_sockets.extend(state.sockets.take(&socket));
-        }
-        self.store(event, state, None).await
-    }
-
-    pub(super) async fn forget_closed_sockets(&mut self, event: &Admitted<'_>) -> Result<(), Refusal> {
-        let probes =
-            self.record.state().sockets.iter().map(|socket| (socket.clone(), Output::Nothing)).collect();
-        self.deliver(event, probes).await
     }
 }
 
-fn not_stored(event: &Admitted<'_>, error: &charter_deploy_bucket::Error) -> Refusal {
-    match error {
-        charter_deploy_bucket::Error::Conflict => {
-            tracing::warn!(actor = %event.address, "another node has taken the actor")
+/// A call could tell another actor what earlier events have done, so it waits until they are stored.
+fn dispatch_after(earlier: Receipt, dispatch: Dispatch) -> Dispatch {
+    Arc::new(move |call| {
+        let earlier = earlier.clone();
+        let dispatch = Arc::clone(&dispatch);
+        async move {
+            match earlier.wait().await {
+                Ok(()) => dispatch(call).await,
+                Err(_) => Refusal::Unavailable.into(),
+            }
         }
-        error => tracing::warn!(actor = %event.address, "an event could not be stored: {error}"),
-    }
-    Refusal::OutcomeUnknown
+        .boxed()
+    })
+}
+
+pub(super) async fn forget_closed_sockets(writer: &Arc<Writer>) -> Result<(), Refusal> {
+    let probe = |socket: &SocketId| (socket.clone(), Output::Nothing);
+    let outputs = writer.read(|draft| draft.state.sockets.iter().map(probe).collect());
+    let receipt = writer.stage(Change { outputs, ..Change::default() }, |_| {});
+    receipt.wait().await.map_err(|_| Refusal::Unavailable)
 }

@@ -85,13 +85,13 @@ impl Database {
         Ok((Rows { columns, rows }, changes))
     }
 
-    /// Returns the new image, if the database differs from the stored one.
-    pub(super) fn changes_since(&mut self, stored: &Image) -> Result<Option<Image>> {
+    /// Returns the new image, if the database differs from this one.
+    pub(super) fn changes_since(&mut self, before: &Image) -> Result<Option<Image>> {
         ensure!(self.connection.is_autocommit(), "a savepoint was not released");
         if !std::mem::take(&mut self.may_have_changed) {
             return Ok(None);
         }
-        Ok(stored.updated_to(&self.connection.serialize(MAIN_DB)?))
+        Ok(before.updated_to(&self.connection.serialize(MAIN_DB)?))
     }
 }
 

@@ -25,6 +25,7 @@ pub(crate) struct Turn {
     pub(crate) alarm: Option<u64>,
     pub(crate) sockets: BTreeSet<SocketId>,
     pub(crate) outputs: Vec<(SocketId, Output)>,
+    pub(crate) has_called: bool,
 }
 
 pub(super) struct Context {
@@ -91,6 +92,7 @@ impl actors::Host for Context {
             return Err("a request has at most 4 MiB".into());
         }
         let event = Event::new(to, Source::Inside { callers }, Kind::Request(request));
+        self.turn.has_called = true;
         let called =
             async { tokio::time::timeout_at(self.turn.deadline.into(), (self.turn.dispatch)(event)).await };
         let reply = Handle::current()

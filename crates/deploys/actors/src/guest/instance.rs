@@ -13,7 +13,7 @@ use crate::{
 };
 use anyhow::{Result, anyhow, ensure};
 use axum::http::{HeaderName, HeaderValue};
-use std::{collections::BTreeSet, time::Instant};
+use std::time::Instant;
 use wasmtime::{Store, Trap};
 
 /// Handles are kept in the node's memory, outside the actor's limit.
@@ -37,7 +37,8 @@ pub(crate) struct Run {
     pub(crate) instance: Option<Instance>,
     pub(crate) address: Address,
     pub(crate) code: Code,
-    pub(crate) stored: Image,
+    /// The database as the event before has left it.
+    pub(crate) before: Image,
     pub(crate) turn: Turn,
     pub(crate) handler: Handler,
 }
@@ -48,12 +49,12 @@ pub(crate) struct Effects {
     pub(crate) response: Option<Response>,
     pub(crate) image: Option<Image>,
     pub(crate) alarm: Option<u64>,
-    pub(crate) sockets: BTreeSet<SocketId>,
+    pub(crate) has_called: bool,
     pub(crate) outputs: Vec<(SocketId, Output)>,
 }
 
 impl Run {
-    /// A failure drops the instance with its database, so the next run begins at what is stored.
+    /// A failure drops the instance with its database, so the next run begins where this one did.
     pub(crate) fn perform(self) -> Result<Effects, String> {
         self.try_perform().map_err(|error| for_log(&format!("{error:#}")))
     }
@@ -65,26 +66,36 @@ impl Run {
                 begin_turn(&mut instance.store)?;
                 instance
             }
-            None => Instance::new(&self.code, self.address, &self.stored, self.turn)?,
+            None => Instance::new(&self.code, self.address, &self.before, self.turn)?,
+        };
+        let offered_protocols = match &self.handler {
+            Handler::Event(_, Kind::SocketOpen(_, request)) => Some(request.offered_protocols()),
+            _ => None,
         };
         let response = instance.call(self.handler).map_err(explained)?.map_err(|text| anyhow!(text))?;
-        response.iter().try_for_each(check_response)?;
+        match (&response, offered_protocols) {
+            (Some(response), Some(offered)) if response.accepts_socket() => {
+                response.check_protocol(&offered)?
+            }
+            (Some(response), _) => check_response(response)?,
+            (None, _) => {}
+        }
         let Context { database, turn, .. } = instance.store.data_mut();
         ensure!(Instant::now() <= turn.deadline, LATE);
-        let image = database.changes_since(&self.stored)?;
+        let image = database.changes_since(&self.before)?;
         let alarm = turn.alarm;
-        let sockets = std::mem::take(&mut turn.sockets);
+        let has_called = turn.has_called;
         let outputs = std::mem::take(&mut turn.outputs);
-        Ok(Effects { instance, response, image, alarm, sockets, outputs })
+        Ok(Effects { instance, response, image, alarm, has_called, outputs })
     }
 }
 
 const LATE: &str = "it took longer than --event-timeout";
 
 impl Instance {
-    fn new(Code(code): &Code, address: Address, stored: &Image, turn: Turn) -> Result<Self> {
+    fn new(Code(code): &Code, address: Address, image: &Image, turn: Turn) -> Result<Self> {
         let limits = MemoryLimit::default();
-        let database = Database::open(stored)?;
+        let database = Database::open(image)?;
         let context = Context { address, database, limits, turn, output_bytes: 0, log_lines: 0 };
         let mut store = Store::new(code.engine(), context);
         store.limiter(|context| &mut context.limits);
@@ -114,7 +125,7 @@ impl Instance {
             Kind::SocketClose(socket) => {
                 without_response(actor.call_on_socket_close(store, &socket.to_string())?)
             }
-            Kind::SocketCheck(_) => Ok(None),
+            Kind::SocketCheck(_) | Kind::Delete => Ok(None),
         })
     }
 }

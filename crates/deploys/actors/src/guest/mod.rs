@@ -1,5 +1,6 @@
 //! Runs an actor's code. Everything here blocks its thread, and stores nothing in the bucket.
 
+pub(crate) mod cache;
 mod database;
 pub(crate) mod engine;
 mod imports;

@@ -62,10 +62,16 @@ impl Target {
                     .into();
             }
             let may_hold_credential = name == header::AUTHORIZATION || name == header::SEC_WEBSOCKET_PROTOCOL;
-            match value.split([' ', ',']).find(|word| may_hold_credential && is_credential(word)) {
-                Some(found) => credential = Some(found.to_owned()),
-                None => headers.push((name.to_string(), value.into_owned())),
+            if let Some(found) = credential_in(&value).filter(|_| may_hold_credential) {
+                credential = Some(found.to_owned());
+                if name == header::AUTHORIZATION {
+                    continue;
+                }
+                let protocols =
+                    value.split(',').map(str::trim).filter(|entry| credential_in(entry).is_none());
+                value = protocols.collect::<Vec<_>>().join(", ").into();
             }
+            headers.push((name.to_string(), value.into_owned()));
         }
         let path = head.uri.query().map_or_else(|| format!("/{path}"), |query| format!("/{path}?{query}"));
         let request = bindings::Request { method: head.method.to_string(), path, headers, body: Vec::new() };
@@ -73,8 +79,9 @@ impl Target {
     }
 }
 
-fn is_credential(word: &str) -> bool {
-    CREDENTIAL_PREFIXES.iter().any(|prefix| word.starts_with(prefix))
+fn credential_in(text: &str) -> Option<&str> {
+    text.split([' ', '\t', ','])
+        .find(|word| CREDENTIAL_PREFIXES.iter().any(|prefix| word.starts_with(prefix)))
 }
 
 fn is_cookie_of_charter(pair: &str) -> bool {

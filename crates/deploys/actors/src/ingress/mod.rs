@@ -1,5 +1,6 @@
 //! Where clients connect. It may refuse a request early, but it never admits one: the event does that.
 
+mod handshake;
 mod known_callers;
 mod messages;
 mod sockets;
@@ -11,16 +12,20 @@ use crate::{
 use axum::{
     Json,
     body::Body,
-    extract::{FromRequestParts, Request, State, WebSocketUpgrade},
+    extract::{Request, State},
     http::StatusCode,
     response::{IntoResponse, Response},
     routing::{any, get},
 };
 use charter_deploy_bucket::Admission;
 use futures_util::StreamExt;
+use handshake::Handshake;
 use known_callers::KnownCallers;
 use messages::{Problem, Target};
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -55,7 +60,7 @@ pub(crate) fn routes(router: Arc<Router>, stopping: CancellationToken, sockets: 
 async fn readiness(State(ingress): State<Arc<Ingress>>) -> impl IntoResponse {
     let status = ingress.router.node_state.version_watcher.status();
     let current = status.running.as_ref().map(|running| &running.current);
-    let is_ready = current.is_some() && status.problem.is_none();
+    let is_ready = status.is_ready();
     let body = serde_json::json!({
         "ready": is_ready,
         "version": current.map(|current| &current.version),
@@ -65,15 +70,22 @@ async fn readiness(State(ingress): State<Arc<Ingress>>) -> impl IntoResponse {
     (if is_ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }, Json(body))
 }
 
-async fn to_actor(State(ingress): State<Arc<Ingress>>, request: Request) -> Result<Response, Problem> {
+async fn to_actor(State(ingress): State<Arc<Ingress>>, request: Request) -> Response {
+    let began = Instant::now();
+    let response = respond(&ingress, request).await.into_response();
+    ingress.router.node_state.metrics.count_request(response.status().as_u16(), began.elapsed());
+    response
+}
+
+async fn respond(ingress: &Arc<Ingress>, request: Request) -> Result<Response, Problem> {
     let (mut head, body) = request.into_parts();
     let Target { to, credential, mut request } = Target::of(&head)?;
     if let Some(refused) = ingress.refuse_early(&to, credential.as_deref()).await {
         return Ok(messages::response(refused));
     }
     let source = Source::Outside { credential };
-    if let Ok(upgrade) = WebSocketUpgrade::from_request_parts(&mut head, &()).await {
-        return sockets::open(&ingress, upgrade, to, source, request).await;
+    if let Some(handshake) = Handshake::of(&mut head).await {
+        return sockets::open(ingress, handshake, to, source, request).await;
     }
     let read = tokio::time::timeout(BODY_TIMEOUT, ingress.read(body, &mut request.body)).await;
     let space =

@@ -2,22 +2,25 @@
 
 use super::{
     Ingress,
+    handshake::{Handshake, WebSocket},
     messages::{self, Problem, SOCKET_PROTOCOL},
 };
 use crate::{
     bindings::{Message, Request},
-    event::{Address, BODY_BYTES_MAX, Event, Kind, Output, Refusal, Reply, Source},
+    event::{Address, Event, Kind, Output, Refusal, Reply, Source},
     open_sockets::Registration,
 };
-use axum::{
-    extract::ws::{CloseFrame, Message as Frame, WebSocket, WebSocketUpgrade, close_code},
-    response::Response,
-};
-use futures_util::StreamExt;
+use axum::{extract::ws::close_code, response::Response};
+use futures_util::{SinkExt, StreamExt};
 use std::{sync::Arc, time::Duration};
-use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
+use tokio::{
+    io::AsyncWriteExt,
+    time::{Instant, MissedTickBehavior, interval_at, timeout},
+};
+use tokio_tungstenite::tungstenite::{Error, Message as Frame, protocol::CloseFrame};
 
-const READ_BUFFER_BYTES: usize = 8 * 1024;
+/// How long a client may go on sending a message that was refused.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 struct Connection {
@@ -32,7 +35,7 @@ type End = Option<CloseFrame>;
 
 pub(super) async fn open(
     ingress: &Arc<Ingress>,
-    upgrade: WebSocketUpgrade,
+    handshake: Handshake,
     to: Address,
     source: Source,
     request: Request,
@@ -43,18 +46,20 @@ pub(super) async fn open(
         .register(node_state.lease.id().ok_or(Refusal::Unavailable)?)
         .ok_or(Refusal::Busy)?;
     let connection = Connection { ingress: Arc::clone(ingress), to, source, registration };
+    let fallback = request.offered_protocols().into_iter().find(|name| name == SOCKET_PROTOCOL);
     let reply = connection.dispatch(Kind::SocketOpen(connection.registration.id.clone(), request)).await;
-    if !matches!(reply.outcome, Ok(None)) {
-        return Ok(messages::response(reply));
-    }
-    let tracked = ingress.sockets.token();
-    let upgrade = upgrade.protocols([SOCKET_PROTOCOL]).read_buffer_size(READ_BUFFER_BYTES);
-    Ok(upgrade.max_message_size(BODY_BYTES_MAX).max_frame_size(BODY_BYTES_MAX).on_upgrade(
-        |socket| async move {
-            connection.serve(socket).await;
-            drop(tracked);
-        },
-    ))
+    let response = match &reply.outcome {
+        Ok(None) => handshake.response(fallback.as_deref())?,
+        Ok(Some(given)) if given.accepts_socket() => handshake.response(given.chosen_protocol())?,
+        _ => return Ok(messages::response(reply)),
+    };
+    ingress.sockets.spawn(async move {
+        match handshake.socket().await {
+            Ok(socket) => connection.serve(socket).await,
+            Err(_client_is_gone) => connection.report_close().await,
+        }
+    });
+    Ok(response)
 }
 
 impl Connection {
@@ -71,16 +76,12 @@ impl Connection {
 
     async fn serve(mut self, mut socket: WebSocket) {
         let Err(frame) = self.relay(&mut socket).await;
-        let close = async {
-            // If this fails, the client is gone or has closed first. Reading to the end completes the handshake.
-            drop(socket.send(Frame::Close(frame)).await);
-            socket.count().await
-        };
+        tokio::join!(close(socket, frame), self.report_close());
+    }
+
+    async fn report_close(&self) {
         // If the actor does not learn of it now, it does when it next sends to the socket.
-        drop(tokio::join!(
-            timeout(CLOSE_TIMEOUT, close),
-            self.dispatch(Kind::SocketClose(self.registration.id.clone()))
-        ));
+        self.dispatch(Kind::SocketClose(self.registration.id.clone())).await;
     }
 
     async fn relay(&mut self, socket: &mut WebSocket) -> Result<std::convert::Infallible, End> {
@@ -108,7 +109,7 @@ impl Connection {
                     send(socket, output).await?;
                     continue;
                 }
-                frame = socket.recv() => {
+                frame = socket.next() => {
                     silent_periods = 0;
                     let Some(message) = received(frame)? else { continue };
                     Kind::SocketMessage(id.clone(), message)
@@ -116,6 +117,25 @@ impl Connection {
             };
             self.dispatch(kind).await.outcome.map_err(refused)?;
         }
+    }
+}
+
+/// If a step fails, the client is gone or has closed first.
+async fn close(mut socket: WebSocket, frame: End) {
+    let code = frame.as_ref().map(|frame| u16::from(frame.code));
+    let handshake = async {
+        drop(socket.send(Frame::Close(frame)).await);
+        socket.by_ref().count().await
+    };
+    drop(timeout(CLOSE_TIMEOUT, handshake).await);
+    if matches!(code, Some(close_code::SIZE | close_code::INVALID | close_code::PROTOCOL)) {
+        // Unread bytes would reset the connection, and the client would never see the code.
+        let connection = socket.get_mut();
+        let drain = async {
+            connection.shutdown().await?;
+            tokio::io::copy(connection, &mut tokio::io::sink()).await
+        };
+        drop(timeout(DRAIN_TIMEOUT, drain).await);
     }
 }
 
@@ -129,13 +149,15 @@ async fn send(socket: &mut WebSocket, output: Output) -> Result<(), End> {
     socket.send(frame).await.map_err(|_| None)
 }
 
-fn received(frame: Option<Result<Frame, axum::Error>>) -> Result<Option<Message>, End> {
+fn received(frame: Option<Result<Frame, Error>>) -> Result<Option<Message>, End> {
     match frame {
         Some(Ok(Frame::Text(text))) => Ok(Some(Message::Text(text.as_str().to_owned()))),
         Some(Ok(Frame::Binary(bytes))) => Ok(Some(Message::Binary(bytes.into()))),
-        Some(Ok(Frame::Ping(_) | Frame::Pong(_))) => Ok(None),
+        Some(Ok(Frame::Ping(_) | Frame::Pong(_) | Frame::Frame(_))) => Ok(None),
         Some(Ok(Frame::Close(_))) | None => Err(None),
-        Some(Err(_)) => Err(closed(close_code::PROTOCOL, "a message is not valid, or has more than 4 MiB")),
+        Some(Err(Error::Capacity(_))) => Err(closed(close_code::SIZE, "a message has at most 4 MiB")),
+        Some(Err(Error::Utf8(_))) => Err(closed(close_code::INVALID, "a text is not UTF-8")),
+        Some(Err(_)) => Err(closed(close_code::PROTOCOL, "a frame is not valid")),
     }
 }
 
@@ -150,5 +172,5 @@ fn refused(refusal: Refusal) -> End {
 }
 
 fn closed(code: u16, reason: &str) -> End {
-    Some(CloseFrame { code, reason: reason.into() })
+    Some(CloseFrame { code: code.into(), reason: reason.into() })
 }

@@ -28,7 +28,7 @@ fn with_memory(limits: &[u8]) -> Vec<u8> {
 
 #[test]
 fn server_and_node_agree_on_components() {
-    let engine = Engine::new().unwrap();
+    let engine = Engine::new(None).unwrap();
     for (bytes, problem) in [
         (COUNTER.to_vec(), None),
         (replaced(b"@0.1.0", b"@0.1.7"), None),
