@@ -79,7 +79,7 @@ BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
   images package-charts charts lint-packaging example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
   lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust \
-  go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
+  bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   lint-python generated-clients fuzz fmt schemas dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
 
@@ -150,6 +150,16 @@ bench: need-cargo need-cc ## measure against the goals and the peers; writes tar
 	@$(MAKE) --no-print-directory --silent $(CERBOS) || echo "NOT MEASURED: Cerbos, which needs npm and Linux on x86-64"
 	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-bench
 	$(BUILT)/dist/charter-bench --sizes $(SIZES) $$([ ! -x $(CERBOS) ] || echo --cerbos $(CERBOS)) $(BENCH)
+	$(if $(BENCH),,$(MAKE) --no-print-directory bench-actors && cat target/bench/actors.md >> target/bench/report.md)
+
+bench-actors: need-cargo need-cc ## only the part of `bench` for the actor node; writes target/bench/actors.md
+	@$(SETUP) seaweedfs || echo "NOT MEASURED: writes to SeaweedFS"
+	@$(SETUP) componentize && $(MAKE) --no-print-directory python-actor || echo "NOT MEASURED: the Python example"
+	$(CARGO) build $(FLAGS) --profile dist --package charter-actors --bin charter-actors --example actor-bench
+	@mkdir -p target/bench
+	$(BUILT)/dist/examples/actor-bench --node $(BUILT)/dist/charter-actors \
+	  --counter crates/deploys/actors/examples/counter.wasm \
+	  $$([ ! -f target/guests/room.wasm ] || echo --room target/guests/room.wasm) | tee target/bench/actors.md
 
 $(CERBOS):
 	npm install --silent --no-save --ignore-scripts --prefix target/tools/cerbos @cerbos/cerbos-linux-x64@0.55.0
