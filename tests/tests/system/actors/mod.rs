@@ -40,7 +40,10 @@ async fn run_every_case(mut fixture: Fixture) {
         flags::access_flag_lasts_until_rules_are_deployed,
         flags::values_stay_out_of_the_log_and_secrets_out_of_the_bucket,
         flags::open_app_and_missing_class_are_warned_about,
-        deletion::actor_is_deleted_with_or_without_its_node,
         recovery::state_survives_kill_and_continues_on_the_other_node,
     );
+    // `make compat` runs the others with an earlier node, which can't delete.
+    if std::env::var_os("CHARTER_EARLIER").is_none() {
+        run!(deletion::actor_is_deleted_with_or_without_its_node);
+    }
 }
