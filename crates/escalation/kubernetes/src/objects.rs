@@ -277,15 +277,15 @@ pub(crate) fn restricted() -> Value {
     })
 }
 
-pub(crate) fn owned_by(timer: &Timer, settings: &Settings) -> Vec<OwnerReference> {
+pub(crate) fn owned_by(timer: &Timer) -> Vec<OwnerReference> {
     vec![OwnerReference {
         api_version: "batch/v1".to_owned(),
         kind: "Job".to_owned(),
         name: timer.place.name.clone(),
         uid: timer.uid.clone(),
-        // Without this the cluster tries only once to delete the binding, and then sees an owner that its finalizer
-        // keeps. On some clusters it takes a right that earlier manifests lack.
-        block_owner_deletion: (!timer.is_reported && settings.reports_to_charter()).then_some(true),
+        // Otherwise the cluster can finish with the Job first. It then takes one that our finalizer keeps for a live
+        // owner, and leaves the binding. The Job of a direct escalation has no finalizer.
+        block_owner_deletion: (!timer.is_reported).then_some(true),
         ..OwnerReference::default()
     }]
 }

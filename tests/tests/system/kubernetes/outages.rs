@@ -1,7 +1,9 @@
 //! Escalate, extend, revoke and expire while each part is away or wrong, with a lease.
 
 use super::fixture::{Fixture, LEASE, SETTINGS, TIMEOUT_SECONDS};
+use super::site::create;
 use charter_tests::{DatabaseKind, Installation, eventually, wrong_clock};
+use serde_json::json;
 use std::time::{Duration, Instant};
 
 const ESCALATE: &str = "kubectl escalate --to edit -n payments --duration 1h --reason INC-42";
@@ -43,6 +45,28 @@ async fn without_the_connector_access_ends_and_the_record_stays() {
         .await
         .unwrap();
     assert_eq!(fixture.access().await, [false; 2]);
+}
+
+#[tokio::test]
+async fn binding_ends_even_if_its_first_deletion_fails() {
+    let mut fixture = Fixture::start().await;
+    let rule = json!({"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["DELETE"], "resources": ["rolebindings"]});
+    let policy =
+        json!({"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]});
+    let binding = json!({"policyName": "keeps", "validationActions": ["Deny"]});
+    for (kind, spec) in [("ValidatingAdmissionPolicy", policy), ("ValidatingAdmissionPolicyBinding", binding)]
+    {
+        let version = "admissionregistration.k8s.io/v1";
+        let object =
+            json!({"apiVersion": version, "kind": kind, "metadata": {"name": "keeps"}, "spec": spec});
+        fixture.ok("admin", &create(&object));
+    }
+    fixture.escalate(600).await;
+    fixture.connector = None;
+    fixture.prints("admin", "kubectl get jobs -n payments -o yaml", "deletionTimestamp").await;
+    fixture.stays([true; 2], Duration::from_secs(1)).await;
+    fixture.ok("admin", "kubectl delete validatingadmissionpolicybinding keeps");
+    fixture.wait_for_end("the lease, from when deletions work again", Instant::now()).await;
 }
 
 #[tokio::test]

@@ -86,7 +86,7 @@ impl Work {
             Step::CreateBinding(owner) => {
                 let DesiredBinding { record, role, is_clamped, .. } = self.desired()?;
                 let binding =
-                    new_binding(self.metadata(record), self.owners(round, *owner)?, role, &record.requester)?;
+                    new_binding(self.metadata(record), self.owners(*owner)?, role, &record.requester)?;
                 let bindings = cluster.bindings(self.place.namespace.as_deref());
                 bindings
                     .create(&PostParams::default(), &binding)
@@ -102,19 +102,13 @@ impl Work {
                 }
             }
             Step::SetOwner(owner) => {
-                let owners = json!(self.owners(round, *owner)?);
+                let owners = json!(self.owners(*owner)?);
                 cluster.patch_binding(self.binding()?, "ownerReferences", owners).await?;
             }
             Step::AdoptBinding => {
                 cluster.patch_binding(self.binding()?, "finalizers", Value::Null).await?;
                 if let Some(timer) = &self.timer {
-                    cluster
-                        .patch_binding(
-                            self.binding()?,
-                            "ownerReferences",
-                            json!(owned_by(timer, &round.settings)),
-                        )
-                        .await?;
+                    cluster.patch_binding(self.binding()?, "ownerReferences", json!(owned_by(timer))).await?;
                 }
             }
             Step::DeleteBinding => {
@@ -161,9 +155,9 @@ impl Work {
         metadata
     }
 
-    fn owners(&self, round: &Round<'_>, owner: Owner) -> anyhow::Result<Option<Vec<OwnerReference>>> {
+    fn owners(&self, owner: Owner) -> anyhow::Result<Option<Vec<OwnerReference>>> {
         match owner {
-            Owner::Job => Ok(Some(owned_by(self.timer()?, &round.settings))),
+            Owner::Job => Ok(Some(owned_by(self.timer()?))),
             Owner::Connector => Ok(None),
         }
     }

@@ -7,7 +7,7 @@ use crate::{
     cluster::{Cluster, Identity, dry_run, unless_gone},
     connector::{ROUND_EVERY, gives},
     direct::DirectEscalation,
-    names::{CONNECTOR, NAMESPACE, service_account},
+    names::{CONNECTOR, FINALIZER, NAMESPACE, service_account},
     objects::{Place, Record, Timer, managed_metadata, new_binding, new_job, owned_by},
     program::{describe, print},
     settings::{Settings, Target},
@@ -122,9 +122,10 @@ async fn can_be_bound(
     let metadata = managed_metadata(&place, &Record::default());
     let mut owners = None;
     if let Some(namespace) = namespace {
-        let job = new_job(metadata.clone(), 60, settings.job_image())?;
+        let of_job = ObjectMeta { finalizers: Some(vec![FINALIZER.to_owned()]), ..metadata.clone() };
+        let job = new_job(of_job, 60, settings.job_image())?;
         let created = as_connector.jobs(namespace).create(&dry_run(), &job).await;
-        owners = Some(owned_by(&Timer::from(created.context("the cluster refuses the Job")?), settings));
+        owners = Some(owned_by(&Timer::from(created.context("the cluster refuses the Job")?)));
     }
     let binding = new_binding(metadata, owners, &target.bound_role(), "check")?;
     let created = as_connector.bindings(namespace).create(&dry_run(), &binding).await;

@@ -97,7 +97,7 @@ async fn create_binding(
     timer: Option<&Timer>,
 ) -> anyhow::Result<()> {
     let bindings = session.cluster.bindings(escalation.place.namespace.as_deref());
-    let binding = escalation.binding(timer.map(|timer| owned_by(timer, &session.settings)))?;
+    let binding = escalation.binding(timer.map(owned_by))?;
     let deadline = Instant::now() + RECORD_DELAY_MAX;
     loop {
         match bindings.create(&PostParams::default(), &binding).await {
