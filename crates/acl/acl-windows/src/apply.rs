@@ -80,8 +80,26 @@ impl<'a> Writer<'a> {
         self.warnings.extend(line_about("new since the plan, and changed by inheritance", &new));
         let steps = Steps { objects, ..steps };
         self.check_writable(&steps, &written).await?;
+        let gone_before = self.gone.len();
         self.write(&steps, &written).await?;
+        if self.gone.len() > gone_before {
+            self.require_none_renamed(&steps).await.map_err(|cause| self.partial(&steps, &[], &cause))?;
+        }
         self.finish(&steps)
+    }
+
+    /// A server answers alike for what was deleted and for what was renamed, which keeps its access.
+    async fn require_none_renamed(&self, steps: &Steps) -> Result<(), Error> {
+        let tree = Scanner::new(self.volume).scan(&steps.roots).await?;
+        let lost = steps.roots.iter().find(|root| !tree.nodes.contains_key(root));
+        let stale = tree
+            .nodes
+            .iter()
+            .find(|(path, node)| tree.propagated(path, node) != node.before && !steps.roots.contains(path));
+        match lost.or(stale.map(|(path, _)| path)) {
+            Some(path) => Err(Error::Failed(format!("{path} came or went during the apply"))),
+            None => Ok(()),
+        }
     }
 
     /// Makes sure that the planned objects which the scan did not find are deleted. A hidden one would keep its access.

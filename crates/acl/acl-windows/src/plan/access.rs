@@ -67,7 +67,7 @@ pub(crate) fn compare(tree: &Tree, accounts: &Accounts, plan: &mut Plan) {
 /// Finds a user who gains or loses a right in the `present` tree, and does so nowhere in the `reviewed` one. It also
 /// finds a lock-out where the review had none. Returns what it found, for a message.
 pub(crate) fn beyond_review(present: &Tree, reviewed: &Tree, accounts: &Accounts) -> Option<String> {
-    let people = accounts.people(&reviewed.sids());
+    let people = accounts.people(&(&reviewed.sids() | &present.sids()));
     let mut gained = HashMap::<usize, u32>::new();
     let mut lost = HashMap::<usize, u32>::new();
     for (_, (person, gains, loses)) in distinct_differences(reviewed, &people) {

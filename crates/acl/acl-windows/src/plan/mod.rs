@@ -99,11 +99,13 @@ impl Planner<'_> {
     fn warn_of_abbreviations(&self, tree: &Tree, plan: &mut Plan) {
         let sids = tree.sids();
         for one in abbreviations::all() {
-            let is_open = sids.contains(&one.stand_in) && self.accounts.name(&one.stand_in) == one.name;
-            for (identity, _) in self.identities.iter().filter(|(_, sid)| is_open && one.may_mean(sid)) {
+            let is_unnamed = self.accounts.name(&one.stand_in) == one.name;
+            let is_open =
+                |sid: &Sid| sids.contains(&one.stand_in) && (is_unnamed || !self.accounts.knows(sid));
+            for (identity, _) in self.identities.iter().filter(|(_, sid)| is_open(sid) && one.may_mean(sid)) {
                 let message = format!(
                     "`{identity}` and the file's `{0}` count as two accounts. If they are one, write `{0}` as its \
-                     `sid` in the file of accounts",
+                     `sid` in the file of accounts, and declare it by its name",
                     one.letters
                 );
                 plan.warnings.push(Warning { kind: WarningKind::Other, path: String::new(), message });

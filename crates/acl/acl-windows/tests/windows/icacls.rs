@@ -75,6 +75,8 @@ async fn an_abbreviation_is_an_account_of_the_table_only_if_nothing_else_fits() 
     }
     let stated = plan(&ACCOUNTS.replace("S-1-5-21-7-8-9-500", "LA"), "Administrator").await;
     assert_eq!(changes(&stated), [r"/orders Remove allow CORP\Administrator full"]);
+    let by_sid = plan(&ACCOUNTS.replace("S-1-5-21-7-8-9-500", "LA"), "S-1-5-21-7-8-9-500").await;
+    assert!(by_sid.warnings.iter().any(|one| one.message.contains("count as two accounts")));
 }
 
 #[tokio::test]
@@ -92,4 +94,13 @@ async fn the_rights_of_creators_change_only_where_the_creator_is_known() {
     assert!(plan.warnings[0].message.contains("does not name its creator"));
     let saved = fs::read_to_string(folder.path().join("acls")).unwrap();
     assert!(saved.ends_with("D:AI(A;ID;0x1301bf;;;LA)(A;ID;FA;;;BA)\n"), "{saved}");
+
+    // The creator of a new file is in no table, and the plan did not show them.
+    let folder = tempfile::tempdir().unwrap();
+    let saved = "orders\nO:BAD:AI(A;OICI;FA;;;BA)\n";
+    let mut target = open(folder.path(), saved.as_bytes(), b"").unwrap();
+    let plan = target.plan(&narrower).await.unwrap();
+    let with_new_file = format!("{saved}orders\\n.txt\nO:S-1-5-21-7-8-9-1105D:AI(A;ID;FA;;;BA)\n");
+    fs::write(folder.path().join("acls"), with_new_file).unwrap();
+    assert_fails(target.apply(&plan, None).await, "would gain or lose");
 }

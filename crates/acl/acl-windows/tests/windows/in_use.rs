@@ -74,6 +74,18 @@ async fn an_apply_passes_over_what_is_deleted_while_it_writes_and_resumes_with_n
     for path in ["/temp/a/early.txt", "/temp/a/late.txt"] {
         lab.assert_entries(path, AS_CREATED).await;
     }
+
+    // What is renamed is not gone.
+    let temp = lab.samba.shared_folder().join("temp");
+    let port = proxy(lab.samba.port, move || {
+        if temp.join("a").exists() {
+            fs::rename(temp.join("a"), temp.join("renamed")).unwrap();
+        }
+        false
+    });
+    let mut target = lab.target_at(&format!("smb://admin@127.0.0.1:{port}/files")).await;
+    let plan = target.plan(&everyone_may_read()).await.unwrap();
+    assert!(matches!(target.apply(&plan, None).await, Err(Error::Partial { .. })));
 }
 
 #[tokio::test]
