@@ -24,6 +24,16 @@ pub(crate) async fn delete(app: &App, actor: &Address, alarm: AlarmId) -> Result
     app.bucket().delete(&key(app, actor, alarm)).await
 }
 
+/// Also deletes those that no record names any more. A later one belongs to a new actor.
+pub(crate) async fn delete_before(app: &App, actor: &Address, write: u64) -> Result<(), Error> {
+    for marker in due(app, u64::MAX).await? {
+        if marker.alarm.write < write && marker.key == key(app, actor, marker.alarm) {
+            app.bucket().delete(&marker.key).await?;
+        }
+    }
+    Ok(())
+}
+
 pub(crate) async fn due(app: &App, now: u64) -> Result<Vec<Marker>, Error> {
     let prefix = format!("alarms/{}", app.name());
     let marker = |name: &str| match name.split('.').collect::<Vec<_>>()[..] {

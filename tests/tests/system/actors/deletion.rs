@@ -28,6 +28,8 @@ pub(super) async fn actor_is_deleted_with_or_without_its_node(fixture: &Fixture)
     assert_eq!(socket.next().await, "hello");
     fixture.deploy("--access room=existing --wait").await.done();
     assert!(is_in_bucket(fixture, "private-note").await);
+    let alarms = format!("alarms/{}", fixture.app);
+    let marker = fixture.stored().bucket().list(&alarms).await.unwrap().remove(0).name;
 
     delete(fixture, "room private-name").await.done();
 
@@ -43,6 +45,8 @@ pub(super) async fn actor_is_deleted_with_or_without_its_node(fixture: &Fixture)
     node.signal("KILL");
     node.exit_code().await;
     delete(fixture, "--wait 10ms room private-name").await.fails(1, "was not deleted");
+    // An interrupted deletion leaves this behind.
+    fixture.stored().bucket().put(&format!("{alarms}/{marker}"), "private-name".into()).await.unwrap();
     delete(fixture, "room private-name").await.done();
     assert!(!is_in_bucket(fixture, "private-n").await);
 }

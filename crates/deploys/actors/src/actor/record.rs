@@ -130,7 +130,8 @@ impl Record {
         self.header.snapshot = None;
         let empty = State { sequence: self.state().sequence, ..State::default() };
         self.write(empty, Some(Image::default())).await?;
-        clean_up(&self.app, &self.address, alarm, Some((self.key("snapshots"), self.next_write()))).await
+        clean_up(&self.app, &self.address, alarm, Some((self.key("snapshots"), self.next_write()))).await?;
+        alarm_markers::delete_before(&self.app, &self.address, self.next_write()).await
     }
 
     /// Stores a state, and a new image if there is one. After any failure but [`Error::Throttled`], the record has to
