@@ -137,6 +137,7 @@ impl Apps {
             self.record_current(app).await?;
             self.require_may_deploy(&request.caller, &request.name)?;
         }
+        let must_not_reopen = matches!(change, Change::Rollback { allow_reopen: false, .. });
         let (mut plan, classes_with_given_rule) = match change {
             Change::Deploy(deploy) => {
                 self.require_known_permissions(&deploy)?;
@@ -162,6 +163,10 @@ impl Apps {
 "the bucket is at sequence {stored} and the log at {reached}, so the rules that were deployed in between \
                  would be lost: compare them, give them again, and add --expect-sequence {stored}"
 )).into());
+        }
+        if reached > stored && must_not_reopen {
+            let cause = "the bucket was restored, so the nodes may have stricter rules than it shows";
+            return Err(Error::Reopens(vec![cause.to_owned()]).into());
         }
         plan.follow_sequence(reached)?;
         if let Some(named) = &classes_with_given_rule {

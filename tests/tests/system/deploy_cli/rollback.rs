@@ -31,6 +31,13 @@ pub(super) async fn rollback_goes_to_any_version_that_was_current(fixture: &Fixt
     }
     let rollbacks: Vec<_> = fixture.recorded().await.iter().map(|switch| switch.rollback).collect();
     assert_eq!(rollbacks, [false, false, false, true, true]);
+
+    // After a restore of the bucket, the nodes still run the closed version.
+    let key = format!("apps/{}/current", fixture.app);
+    fixture.stored().bucket().put(&key, format!("{first} 1 2").into()).await.unwrap();
+    let flags = format!("--rollback --to {first} --expect-sequence 1");
+    fixture.deploy(&flags).await.fails(5, "--allow-reopen");
+    assert_eq!(deploy(fixture, &format!("{flags} --allow-reopen")).await, first);
 }
 
 pub(super) async fn damaged_current_version_has_a_way_out(fixture: &Fixture) {
