@@ -305,7 +305,7 @@ lint-python:
 	ruff format --quiet --no-cache --diff docs/examples
 	ruff check --quiet --no-cache docs/examples
 	python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy \
-	  --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" docs/examples
+	  --config-file docs/examples/mypy.ini --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" docs/examples
 
 lint-packaging: SOURCES := crates/cli/deploy tests/charts
 lint-packaging:

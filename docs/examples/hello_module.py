@@ -21,8 +21,8 @@ READ = "hello.greeting.read"
 SERVING = b"\x08\x01"
 
 call_ids = itertools.count()
-unsent_calls = asyncio.Queue()
-awaited_replies = {}
+unsent_calls: asyncio.Queue[pb.HostCall] = asyncio.Queue()
+awaited_replies: dict[int, asyncio.Future[pb.HostReply]] = {}
 exit_requested = asyncio.Event()
 
 
