@@ -48,6 +48,66 @@ servers:
       - $ref: '#/components/securitySchemes/password'
       - $ref: '#/components/securitySchemes/credentials'
 channels:
+  access_request.declined:
+    address: charter.{log}.access_request.declined
+    title: access_request.declined
+    description: "A request was declined. If its object is hidden, the requester is not told, and it lapses later."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_request.declined.v1'
+  access_request.granted:
+    address: charter.{log}.access_request.granted
+    title: access_request.granted
+    description: "A request was answered with a grant. The same command issues it, unless it existed."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_request.granted.v1'
+  access_request.lapsed:
+    address: charter.{log}.access_request.lapsed
+    title: access_request.lapsed
+    description: "A request can no longer be granted."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_request.lapsed.v1'
+  access_request.opened:
+    address: charter.{log}.access_request.opened
+    title: access_request.opened
+    description: "A user asked for access to an object. It gives them nothing."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_request.opened.v1'
+  access_request.withdrawn:
+    address: charter.{log}.access_request.withdrawn
+    title: access_request.withdrawn
+    description: "The requester withdrew a request."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_request.withdrawn.v1'
   agent.bootstrap_issued:
     address: charter.{log}.agent.bootstrap_issued
     title: agent.bootstrap_issued
@@ -1285,6 +1345,46 @@ channels:
       v1:
         $ref: '#/components/messages/user.suspended.v1'
 operations:
+  access_request.declined:
+    action: send
+    summary: Charter publishes each `access_request.declined`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_request.declined'
+    messages:
+      - $ref: '#/channels/access_request.declined/messages/v1'
+  access_request.granted:
+    action: send
+    summary: Charter publishes each `access_request.granted`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_request.granted'
+    messages:
+      - $ref: '#/channels/access_request.granted/messages/v1'
+  access_request.lapsed:
+    action: send
+    summary: Charter publishes each `access_request.lapsed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_request.lapsed'
+    messages:
+      - $ref: '#/channels/access_request.lapsed/messages/v1'
+  access_request.opened:
+    action: send
+    summary: Charter publishes each `access_request.opened`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_request.opened'
+    messages:
+      - $ref: '#/channels/access_request.opened/messages/v1'
+  access_request.withdrawn:
+    action: send
+    summary: Charter publishes each `access_request.withdrawn`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_request.withdrawn'
+    messages:
+      - $ref: '#/channels/access_request.withdrawn/messages/v1'
   agent.bootstrap_issued:
     action: send
     summary: Charter publishes each `agent.bootstrap_issued`.
@@ -2111,6 +2211,201 @@ operations:
       - $ref: '#/channels/user.suspended/messages/v1'
 components:
   messages:
+    access_request.declined.v1:
+      name: access_request.declined.v1
+      title: access_request.declined, version 1
+      summary: "A request was declined. If its object is hidden, the requester is not told, and it lapses later."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_request.declined.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_request.declined
+              schema:
+                const: 1
+              payload:
+                $ref: './access_request.declined.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_request.declined.v1"
+            charter-hash: "952cc1430bf15be42b5f48968ac8fe26f3507a0ae8a04574fbb159605b5dfc56"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_request.declined","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"request":"019b0000-0000-7000-8000-0000000000f1","by":"019b0000-0000-7000-8000-0000000000a1","reason":"Ask for the one server, please."},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"952cc1430bf15be42b5f48968ac8fe26f3507a0ae8a04574fbb159605b5dfc56"}
+    access_request.granted.v1:
+      name: access_request.granted.v1
+      title: access_request.granted, version 1
+      summary: "A request was answered with a grant. The same command issues it, unless it existed."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_request.granted.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_request.granted
+              schema:
+                const: 1
+              payload:
+                $ref: './access_request.granted.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_request.granted.v1"
+            charter-hash: "d255211fc4525b7ae1ae7c089e82a27ec0eeb03b7160374d61fafb952df9d828"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_request.granted","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"request":"019b0000-0000-7000-8000-0000000000f1","grant":"019b0000-0000-7000-8000-0000000000d1","by":"019b0000-0000-7000-8000-0000000000a1","reason":""},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"d255211fc4525b7ae1ae7c089e82a27ec0eeb03b7160374d61fafb952df9d828"}
+    access_request.lapsed.v1:
+      name: access_request.lapsed.v1
+      title: access_request.lapsed, version 1
+      summary: "A request can no longer be granted."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_request.lapsed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_request.lapsed
+              schema:
+                const: 1
+              payload:
+                $ref: './access_request.lapsed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_request.lapsed.v1"
+            charter-hash: "2c9de13fc20fecaa53e1e3f30845e514f8b6dfec042ee800a1a0406f4fae07e2"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_request.lapsed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"request":"019b0000-0000-7000-8000-0000000000f1","cause":"role_grew"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"2c9de13fc20fecaa53e1e3f30845e514f8b6dfec042ee800a1a0406f4fae07e2"}
+    access_request.opened.v1:
+      name: access_request.opened.v1
+      title: access_request.opened, version 1
+      summary: "A user asked for access to an object. It gives them nothing."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_request.opened.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_request.opened
+              schema:
+                const: 1
+              payload:
+                $ref: './access_request.opened.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_request.opened.v1"
+            charter-hash: "c66cc4b42a069028e8ff8cc52e800ff0eab340afd0c9ff9996f5b36e7b9d2e72"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_request.opened","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"request":"019b0000-0000-7000-8000-0000000000f1","user":"019b0000-0000-7000-8000-0000000000a3","reference":"server:survival","object":"019b0000-0000-7000-8000-0000000000b1","is_hidden":false,"content":{"keys":["minecraft.server.restart"]},"seconds":14400,"reason":"Players are stuck on the loading screen.","lapses_at":"2026-03-08T12:00:00.000000Z","integration":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c66cc4b42a069028e8ff8cc52e800ff0eab340afd0c9ff9996f5b36e7b9d2e72"}
+    access_request.withdrawn.v1:
+      name: access_request.withdrawn.v1
+      title: access_request.withdrawn, version 1
+      summary: "The requester withdrew a request."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_request.withdrawn.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_request.withdrawn
+              schema:
+                const: 1
+              payload:
+                $ref: './access_request.withdrawn.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_request.withdrawn.v1"
+            charter-hash: "2712ad66c2555a8425c78664832cc7e8dc46d63d34b9f415fb3f1f296fa525c7"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_request.withdrawn","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"request":"019b0000-0000-7000-8000-0000000000f1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"2712ad66c2555a8425c78664832cc7e8dc46d63d34b9f415fb3f1f296fa525c7"}
     agent.bootstrap_issued.v1:
       name: agent.bootstrap_issued.v1
       title: agent.bootstrap_issued, version 1

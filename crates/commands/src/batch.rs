@@ -8,6 +8,7 @@
 use crate::{
     AddMember, Command, CommandEvents, Context, SetGroupExternalId,
     command::Decide,
+    confinement::has_steps,
     context::require_event_limit,
     groups::CreateGroup,
     last_administrator::apply_events,
@@ -73,7 +74,7 @@ impl Decide for CommandBatch {
         let mut staged = StagedPolicy::new(policy);
         for step in &self.steps {
             let command = &step.to_command(created)?;
-            if matches!(command, Command::CommandBatch(_) | Command::ApplyChanges(_) | Command::Undo(_)) {
+            if has_steps(command) || matches!(command, Command::OffboardUser(_)) {
                 let detail = format!("`{}` can't be combined with other changes", command.name());
                 return Err(Refusal::new(Code::InvalidState, detail));
             }

@@ -2,6 +2,7 @@
 
 use crate::{
     Command, CommandEvents, Context, Guard,
+    access_request_lapses::lapse_dependent_requests,
     agents::end_work_of_revoked_tokens,
     confinement::{decide_confined, record_of_acting},
     context::require_event_limit,
@@ -26,7 +27,8 @@ pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Resu
     let stated_purpose = require_purpose(policy, command, ctx)?;
     let mut decided = decide_confined(policy, command, ctx)?;
     end_dependent_escalations(policy, &mut decided.events, ctx)?;
-    decided.ended_credentials = end_exceeding_credentials(policy, &mut decided.events, ctx)?;
+    lapse_dependent_requests(policy, &mut decided.events, ctx);
+    decided.ended_credentials += end_exceeding_credentials(policy, &mut decided.events, ctx)?;
     end_work_of_revoked_tokens(policy, &mut decided.events, ctx)?;
     if !decided.events.is_empty() {
         decided.events.splice(0..0, record_of_acting(ctx).into_iter().chain(stated_purpose));

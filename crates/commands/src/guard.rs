@@ -177,6 +177,12 @@ guards! {
     IntegrationResourcesStayInside,
     /// The folder of an integration overlaps no other, and holds only folders and objects of its types.
     IntegrationFolder,
+    /// The number of access requests that a user opens in a day is limited.
+    AccessRequestsPerDay,
+    /// To decline an access request, the caller could grant it.
+    HoldToDecline,
+    /// An access request lapses when its role gets more permissions.
+    RequestLapsesWithItsRole,
 }
 
 #[cfg(feature = "mutants")]

@@ -8,6 +8,8 @@
 //! The list at the end of this file has one line for each command. [`Command`], the dispatch and the export follow from
 //! it.
 
+mod access_request_lapses;
+pub mod access_requests;
 pub mod agents;
 mod applicability;
 pub mod apps;
@@ -23,6 +25,7 @@ pub mod credentials;
 mod decide;
 mod delegation;
 pub mod escalations;
+mod free_text;
 pub mod grants;
 pub mod groups;
 mod guard;
@@ -35,6 +38,7 @@ mod last_administrator;
 mod limits;
 pub mod modules;
 pub mod objects;
+pub mod offboarding;
 pub mod operations;
 mod purpose;
 mod recorded_reason;
@@ -104,6 +108,11 @@ commands! {
     "escalation.report_direct" escalations::ReportDirectEscalation;
     "escalation.confirm_end" escalations::ConfirmEscalationEnd;
     "escalation.link_cluster" escalations::LinkCluster;
+    "access_request.open" access_requests::OpenAccessRequest;
+    "access_request.grant" access_requests::GrantAccessRequest;
+    "access_request.decline" access_requests::DeclineAccessRequest;
+    "access_request.withdraw" access_requests::WithdrawAccessRequest;
+    "access_request.lapse" access_request_lapses::LapseAccessRequests;
     "role.create" roles::CreateRole;
     "role.change" roles::ChangeRole;
     "role.delete" roles::DeleteRole;
@@ -135,6 +144,7 @@ commands! {
     "user.schedule_deletion" users::ScheduleDeletion;
     "user.cancel_deletion" users::CancelDeletion;
     "user.erase" users::EraseUser;
+    "user.offboard" offboarding::OffboardUser;
     "credential.change_password" credentials::ChangePassword;
     "credential.issue_token" credentials::IssueToken;
     "credential.renew_token" credentials::RenewToken;

@@ -41,6 +41,8 @@ pub struct Limits {
     pub uninstall_step_events: usize,
     /// The longest escalation, whatever its eligibility says.
     pub escalation_seconds: u32,
+    /// The access requests of one user in 24 hours. With 0 there are none.
+    pub access_requests_a_day: usize,
     /// Whether an undo and the apply of a set begin with an event that says so. Earlier builds stop at those.
     pub writes_history_events: bool,
 }
@@ -66,6 +68,7 @@ impl Default for Limits {
             expired_grants: 10_000,
             uninstall_step_events: 2_000,
             escalation_seconds: 86_400,
+            access_requests_a_day: 20,
             writes_history_events: false,
         }
     }

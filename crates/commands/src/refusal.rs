@@ -125,6 +125,10 @@ codes! {
     QuotaExceeded "quota_exceeded" Conflict;
     /// Another deploy changed the app first.
     Conflict "conflict" Conflict;
+    /// The caller has a pending request for the same access.
+    AlreadyRequested "already_requested" Conflict;
+    /// The caller has opened as many access requests in 24 hours as the installation allows.
+    TooManyAccessRequests "too_many_access_requests" Conflict;
 
     /// The target changed since the caller saw it.
     Stale "stale" PreconditionFailed;

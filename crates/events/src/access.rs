@@ -28,6 +28,16 @@ pub enum Scope {
     Object(ObjectId),
 }
 
+impl Scope {
+    /// Returns the object, unless the scope is the platform.
+    pub const fn object(self) -> Option<ObjectId> {
+        match self {
+            Self::Global => None,
+            Self::Object(object) => Some(object),
+        }
+    }
+}
+
 /// The permissions of a grant: either a role, or a list of keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

@@ -88,6 +88,8 @@ ids! {
     EligibilityId,
     /// An escalation.
     EscalationId,
+    /// An access request.
+    AccessRequestId,
 }
 
 /// The bits of a UUID that hold its version.

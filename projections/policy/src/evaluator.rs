@@ -47,6 +47,11 @@ impl<'p> Principal<'p> {
         Self { user, groups: &node.groups, subjects: node.subjects }
     }
 
+    /// Returns an imaginary user in these groups, to whom no grant is addressed.
+    pub(crate) fn member_of(groups: &'p [GroupIx]) -> Self {
+        Self { user: UserIx::IMAGINARY, groups, subjects: SubjectFilter::of(UserIx::IMAGINARY, groups) }
+    }
+
     /// Whether a subject is the user or a group of theirs.
     #[inline]
     pub(crate) fn includes(&self, subject: SubjectIx) -> bool {

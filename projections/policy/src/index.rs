@@ -68,6 +68,11 @@ pub(crate) enum UserOrGroup {
     Group(GroupIx),
 }
 
+impl UserIx {
+    /// No user has it. As a subject it sorts after all users, and before all groups.
+    pub(crate) const IMAGINARY: Self = Self(GROUP - 1);
+}
+
 impl SubjectIx {
     pub(crate) const fn user(user: UserIx) -> Self {
         Self(user.0)

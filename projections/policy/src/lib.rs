@@ -10,6 +10,8 @@
 #![warn(missing_docs)]
 
 mod access_control;
+mod access_map;
+mod access_request_parties;
 mod administrators;
 mod allowed_objects;
 mod ancestry;
@@ -45,12 +47,16 @@ mod views;
 mod who_can;
 
 pub use access_control::{AccessControl, AccessError, At};
+pub use access_map::{AccessMap, CellPart, MapRow};
 pub use built_in_groups::BuiltInGroup;
 pub use caller::Caller;
 pub use clock_corrections::ClockCorrection;
 pub use credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker};
 pub use diff::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffRow, DiffScope};
 pub use error::{FoldError, SnapshotError};
+pub use features::access_requests::{
+    AccessRequest, AccessRequestAnswer, AccessRequestEnd, AccessRequestState,
+};
 pub use features::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
 pub use features::apps::{AppDeploys, LastSwitch, StartedDeploy};
 pub use features::integrations::{FOLDER_PERMISSIONS, Integration};

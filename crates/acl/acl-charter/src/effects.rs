@@ -30,6 +30,7 @@ async fn preview(
 ) -> Result<PreviewResponse, Error> {
     let own_key = own_permission.map(str::parse::<PermissionKey>).transpose();
     let request = PreviewRequest {
+        map: false,
         method: "POST".to_owned(),
         path: format!("/api/v1{path}"),
         body: Some(body.clone()),

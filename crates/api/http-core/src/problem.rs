@@ -1,6 +1,8 @@
 //! The one place where an error becomes a response: `application/problem+json` (RFC 9457) with a stable code.
 
 mod backups;
+mod gateway;
+mod history;
 mod oidc;
 mod operations;
 mod sign_in;
@@ -15,8 +17,7 @@ use axum::{
 use charter_api_types::{ProblemBody, UndoBlocker};
 use charter_commands::{Class, Refusal};
 use charter_control::{
-    AsOfError, CommandError, DiffError, INVITATION_PREFIX, RESET_PREFIX, SESSION_PREFIX, TOKEN_PREFIX,
-    VersionNotReached,
+    CommandError, INVITATION_PREFIX, RESET_PREFIX, SESSION_PREFIX, TOKEN_PREFIX, VersionNotReached,
 };
 use charter_policy::AccessError;
 use charter_store::{StoreError, causes};
@@ -41,6 +42,7 @@ struct ProblemData {
     detail: Option<String>,
     field: Option<String>,
     kind: Option<String>,
+    ask_url: Option<String>,
     resource: MissingResource,
     missing: Vec<String>,
     more: bool,
@@ -70,6 +72,7 @@ impl Problem {
             detail: Some(detail.into()),
             field: None,
             kind: None,
+            ask_url: None,
             resource: MissingResource::None,
             missing: Vec::new(),
             more: false,
@@ -489,41 +492,6 @@ impl From<VersionNotReached> for Problem {
     }
 }
 
-impl From<DiffError> for Problem {
-    fn from(error: DiffError) -> Self {
-        match error {
-            DiffError::Busy => {
-                Self::overloaded("overloaded", "too many comparisons are running: try again later")
-            }
-            DiffError::Failed => Self::internal(),
-        }
-    }
-}
-
-impl From<AsOfError> for Problem {
-    fn from(error: AsOfError) -> Self {
-        let code = error.code();
-        let detail = error.to_string();
-        match error {
-            AsOfError::BeyondHead { .. } | AsOfError::BeforeFirstEvent { .. } => {
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, detail).with_field("as_of")
-            }
-            AsOfError::Busy | AsOfError::StillReplaying => {
-                Self::new(StatusCode::SERVICE_UNAVAILABLE, code, detail)
-                    .with_header(header::RETRY_AFTER, RETRY_SECONDS)
-            }
-            AsOfError::Unavailable(_) => {
-                tracing::error!(error = %causes(&error), "a historical state can't be read");
-                Self::overloaded(code, "the database can't be reached: try again later")
-            }
-            AsOfError::Unreadable(_) => {
-                tracing::error!(error = %causes(&error), "a historical state can't be replayed");
-                Self::internal()
-            }
-        }
-    }
-}
-
 impl From<StoreError> for Problem {
     fn from(error: StoreError) -> Self {
         tracing::error!(error = %causes(&error), "the database can't be reached");
@@ -542,6 +510,7 @@ impl IntoResponse for Problem {
             code: data.code.to_owned(),
             detail: data.detail,
             field: data.field,
+            ask_url: data.ask_url,
             resource: match data.resource {
                 MissingResource::OfKind(kind) => Some(kind),
                 MissingResource::None | MissingResource::Unnamed => None,

@@ -47,7 +47,7 @@ pub(crate) fn record_of_acting(ctx: &Context<'_>) -> Option<Event> {
 }
 
 /// Whether all events of a command come from steps, each of which passes [`decide_confined`].
-const fn has_steps(command: &Command) -> bool {
+pub(crate) const fn has_steps(command: &Command) -> bool {
     matches!(command, Command::CommandBatch(_) | Command::ApplyChanges(_) | Command::Undo(_))
 }
 

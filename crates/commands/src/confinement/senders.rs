@@ -21,6 +21,9 @@ pub(super) fn require_may_send(
         return result;
     }
     if matches!(caller, Caller::ActingFor { .. }) {
+        if matches!(command, Command::OpenAccessRequest(_) | Command::WithdrawAccessRequest(_)) {
+            return Ok(());
+        }
         return Err(refusal(format!("an integration can't send `{}` for a user", command.name())));
     }
     let result = sender.management(command);
@@ -90,6 +93,8 @@ impl Sender<'_> {
             Command::RevokeGrant(it) => {
                 found("grant", self.policy.grant(it.grant).is_some_and(|grant| self.contains(grant.scope)))
             }
+            // It sees only the requests in its folder, and the grant of a yes is checked as a step.
+            Command::GrantAccessRequest(_) | Command::DeclineAccessRequest(_) => Ok(()),
             _ => return None,
         })
     }

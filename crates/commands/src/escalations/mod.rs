@@ -20,7 +20,12 @@ pub use record::{ExpireEscalations, RecordNotified};
 pub use report_direct::ReportDirectEscalation;
 pub use request::{EscalationPlan, EscalationTarget, RequestEscalation, effective_rules};
 
-use crate::{Code, Context, Refusal, authorize::token_too_narrow, delegation::require_held};
+use crate::{
+    Code, Context, Refusal,
+    authorize::token_too_narrow,
+    delegation::require_held,
+    free_text::{cut_to_line, single_line},
+};
 use charter_events::{EscalationId, Pattern, Reach, RoleId, Scope};
 use charter_policy::{Escalation, Policy, RequiredDuration};
 
@@ -58,20 +63,6 @@ fn require_token_covers(policy: &Policy, ctx: &Context<'_>, role: RoleId) -> Res
         .iter()
         .find(is_outside)
         .map_or(Ok(()), |item| Err(token_too_narrow(item.as_str())))
-}
-
-/// Pasted text may have line breaks, and must not add lines to a table or an e-mail.
-fn single_line(field: &str, text: &str, chars_max: usize) -> Result<String, Refusal> {
-    if text.chars().nth(chars_max).is_some() {
-        return Err(Refusal::limit(field, &format!("characters in the {field}"), chars_max));
-    }
-    Ok(cut_to_line(text, chars_max))
-}
-
-/// For what a cluster reports. That has happened, so no text in it is a reason to refuse the record.
-fn cut_to_line(text: &str, chars_max: usize) -> String {
-    let start: String = text.chars().take(chars_max).collect();
-    start.replace(char::is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 fn reason_pattern(text: &str) -> Result<regex_lite::Regex, Refusal> {

@@ -3,8 +3,8 @@
 //! Refusals: `forbidden` without `core.clock.confirm` on the platform.
 
 use crate::{
-    CommandEvents, Context, authorize::require_global, command::Decide, escalations::early_end,
-    refusal::Refusal,
+    CommandEvents, Context, access_request_lapses::lapse_at_correction, authorize::require_global,
+    command::Decide, escalations::early_end, refusal::Refusal,
 };
 use charter_events::{
     AgentBootstrapRevoked, AgentCredentialRevoked, AgentJobFinished, ClockCorrected, CredentialTokenRevoked,
@@ -42,6 +42,7 @@ impl Decide for CorrectClock {
         events.extend(policy.grants().filter_map(|grant| end_of_grant(&grant, &correction)));
         events.extend(tokens.filter_map(|token| end_of_token(&token, &correction)));
         events.extend(policy.agents().flat_map(|agent| ends_of_agent(agent, &correction)));
+        events.extend(lapse_at_correction(policy, &correction));
         events.push(correction.into());
         Ok(CommandEvents::new(events))
     }

@@ -23,6 +23,7 @@ pub use reactivate::ReactivateUser;
 pub use register::RegisterUser;
 pub use renew_invitation::RenewInvitation;
 pub use schedule_deletion::ScheduleDeletion;
+pub(crate) use schedule_deletion::require_owns_nothing;
 pub use suspend::SuspendUser;
 pub use withdraw_invitation::WithdrawInvitation;
 

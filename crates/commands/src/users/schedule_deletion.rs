@@ -61,7 +61,7 @@ impl Decide for ScheduleDeletion {
 }
 
 /// Objects must be transferred or deleted first, so that none is lost unexpectedly with an account.
-pub(super) fn require_owns_nothing(policy: &Policy, ctx: &Context<'_>, user: UserId) -> Result<(), Refusal> {
+pub(crate) fn require_owns_nothing(policy: &Policy, ctx: &Context<'_>, user: UserId) -> Result<(), Refusal> {
     if policy.owned_objects(user).next().is_none() {
         return Ok(());
     }

@@ -7,6 +7,7 @@
 #[macro_use]
 mod cases;
 
+mod access_requests;
 mod accounts;
 mod agents;
 mod all_people;
@@ -35,6 +36,7 @@ mod issuer_limit;
 mod last_administrator;
 mod modules;
 mod no_escalation;
+mod offboarding;
 mod random_commands;
 #[cfg(feature = "mutants")]
 mod removed_guards;
@@ -53,6 +55,7 @@ mod visibility;
 #[cfg(feature = "mutants")]
 fn all_cases() -> Vec<(&'static str, fn())> {
     [
+        access_requests::CASES,
         accounts::CASES,
         all_people::CASES,
         catalog::CASES,
@@ -73,6 +76,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         escalation_duties::CASES,
         agents::CASES,
         apps::CASES,
+        offboarding::CASES,
         roles::CASES,
         rules_catalog_and_users::CASES,
         rules_grants_and_roles::CASES,

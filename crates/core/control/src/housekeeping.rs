@@ -7,7 +7,9 @@ use crate::{
     control::{ControlPlane, ControlState},
     erasures,
 };
-use charter_commands::{Command, EraseUser, ExpireEscalations, ExpireGrants, UpsertCoreCatalog};
+use charter_commands::{
+    Command, EraseUser, ExpireEscalations, ExpireGrants, LapseAccessRequests, UpsertCoreCatalog,
+};
 use charter_engine::{CommandError, Request};
 use charter_events::{Timestamp, UserId};
 use charter_policy::UserStatus;
@@ -54,6 +56,9 @@ impl ControlPlane {
             if self.policy().unfinished_escalations().any(|it| it.ends_at <= self.now()) {
                 // A failure is logged, and the next round tries again.
                 drop(self.submit_as_system(ExpireEscalations {}.into(), Vec::new()).await);
+            }
+            if self.policy().unfinished_access_requests().any(|it| it.asked.lapses_at <= self.now()) {
+                drop(self.submit_as_system(LapseAccessRequests {}.into(), Vec::new()).await);
             }
         }
         // A server whose erasures wait looks in each round, because the clock may be confirmed at another one.

@@ -8,6 +8,7 @@
 //! A released version is frozen, except that it may gain an optional member. Any other change needs a new version: the
 //! old struct stays, with a `From` to the current one, and `upcast` names it here. It is converted when it is read.
 
+mod access_request;
 mod agent;
 mod app;
 mod catalog;
@@ -24,6 +25,7 @@ mod operations;
 mod role;
 mod user;
 
+pub use access_request::LapseCause;
 pub use agent::{AgentCertificate, AgentConnection, AgentRuntime, BootstrapToken, JobOrder, JobOutcome};
 pub use app::{AppClass, AppSwitch};
 pub use catalog::{AliasDefinition, ObjectTypeDefinition, PermissionDefinition};
@@ -171,6 +173,13 @@ areas! {
             Acted = "integration.acted" v 1 IntegrationActed;
             RemovalStarted = "integration.removal_started" v 1 IntegrationRemovalStarted;
             Removed = "integration.removed" v 1 IntegrationRemoved;
+        }
+        AccessRequest(AccessRequestEvent) in access_request {
+            Opened = "access_request.opened" v 1 AccessRequestOpened;
+            Granted = "access_request.granted" v 1 AccessRequestGranted;
+            Declined = "access_request.declined" v 1 AccessRequestDeclined;
+            Withdrawn = "access_request.withdrawn" v 1 AccessRequestWithdrawn;
+            Lapsed = "access_request.lapsed" v 1 AccessRequestLapsed;
         }
     }
 }

@@ -158,6 +158,7 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "eligibility_withdrawn",
         "rolled_back",
         "undone",
+        "withdrawn",
     ];
     let names: BTreeSet<_> = EVENT_TYPES.iter().map(|t| t.name).collect();
     assert_eq!(names.len(), EVENT_TYPES.len(), "each name is unique");

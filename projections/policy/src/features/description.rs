@@ -10,6 +10,8 @@ pub struct AuditDetails {
     pub summary: Option<String>,
     /// The object that the event is about.
     pub object: Option<ObjectId>,
+    /// The user that the event is about.
+    pub user: Option<UserId>,
     /// The scope on which a permission was used.
     pub scope: Option<Scope>,
     /// The user who requested what the system did.

@@ -4,6 +4,7 @@
 //!
 //! To add one, implement `Feature` in a new module, and list it at the end of `features!`.
 
+pub mod access_requests;
 pub mod agents;
 pub mod apps;
 mod description;
@@ -24,4 +25,5 @@ features! {
     Agent => agents::Agents;
     App => apps::Apps;
     Integration => integrations::Integrations;
+    AccessRequest => access_requests::AccessRequests;
 }

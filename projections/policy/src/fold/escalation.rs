@@ -86,15 +86,17 @@ impl Fold<'_> {
 
     /// Keeps the range of offsets that the webhook has not been sent yet.
     fn note_unnotified(&mut self, event: EscalationEvent<'_>) {
+        let EscalationEvent::Notified(e) = event else { return self.note_for_webhook() };
+        let range = &mut self.policy.escalations.unnotified;
+        *range =
+            range.filter(|(_, last)| *last > e.through).map(|(after, last)| (after.max(e.through), last));
+    }
+
+    /// Adds this event to those that the webhook has to get.
+    pub(super) fn note_for_webhook(&mut self) {
         let before = self.policy.version;
-        let state = &mut self.policy.escalations;
-        state.unnotified = match event {
-            EscalationEvent::Notified(e) => state
-                .unnotified
-                .filter(|(_, last)| *last > e.through)
-                .map(|(after, last)| (after.max(e.through), last)),
-            _ => Some((state.unnotified.map_or(before, |(after, _)| after), self.meta.offset)),
-        };
+        let range = &mut self.policy.escalations.unnotified;
+        *range = Some((range.map_or(before, |(after, _)| after), self.meta.offset));
     }
 
     fn escalation_requested(&mut self, e: &EscalationRequested) -> FoldResult {

@@ -283,8 +283,8 @@ impl Policy {
             && !controls(other, user)
     }
 
-    /// Returns the range of the log with the escalation events that the webhook has not got: after one offset, up to
-    /// another.
+    /// Returns the range of the log with the events of escalations and access requests that the webhook has not got:
+    /// after one offset, up to another.
     pub const fn unnotified_escalation_events(&self) -> Option<(Offset, Offset)> {
         self.escalations.unnotified
     }

@@ -178,6 +178,9 @@ fn feature_entry<'a>(entry: Entry<'a>, event: FeatureEvent<'_>) -> Entry<'a> {
     if let Some(object) = details.object {
         entry = entry.object(object);
     }
+    if let Some(user) = details.user {
+        entry = entry.user(user);
+    }
     if let Some(scope) = details.scope {
         entry = entry.scope(scope);
     }

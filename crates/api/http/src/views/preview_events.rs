@@ -1,11 +1,11 @@
 //! The events of a preview, as far as the caller may see them. Callers see the effects that their request names. They
 //! see side effects, such as grants or memberships that end, only if they may read those or the whole log.
 
-use super::{BeforeAndAfter, can_see_grant};
+use super::{BeforeAndAfter, access_requests, can_see_grant};
 use charter_api_types as dto;
 use charter_events::{
-    Area, CredentialEvent, EscalationEvent, EscalationId, Event, GrantEvent, GrantId, GroupEvent, GroupId,
-    Scope, StoredEvent, TokenId, UserEvent, UserId,
+    AccessRequestEvent, Area, CredentialEvent, EscalationEvent, EscalationId, Event, FeatureEvent,
+    GrantEvent, GrantId, GroupEvent, GroupId, Scope, StoredEvent, TokenId, UserEvent, UserId,
 };
 use charter_http_core::problem::Problem;
 use std::collections::BTreeSet;
@@ -27,6 +27,8 @@ pub(crate) struct VisibleEvents {
 enum Visibility {
     All,
     WithoutNames,
+    /// The object that an access request names may be hidden.
+    WithoutObject,
     Nothing,
 }
 
@@ -80,6 +82,11 @@ fn to_dto(stored: &StoredEvent, visibility: Visibility) -> Result<dto::PreviewEv
     {
         *profile = ENCRYPTED.into();
     }
+    if visibility == Visibility::WithoutObject
+        && let Some(members) = payload.as_object_mut()
+    {
+        members.remove("object");
+    }
     Ok(dto::PreviewEvent { type_name: stored.type_name.clone(), schema: stored.schema, payload })
 }
 
@@ -119,6 +126,14 @@ impl<'s> Reader<'s> {
             Area::Group(GroupEvent::MemberRemoved(e)) => self.member(e.group, e.user),
             Area::Credential(CredentialEvent::TokenRenewed(e)) => self.token(e.token),
             Area::Credential(CredentialEvent::TokenRevoked(e)) => self.token(e.token),
+            Area::Feature(FeatureEvent::AccessRequest(AccessRequestEvent::Opened(e))) if e.is_hidden => {
+                Visibility::WithoutObject
+            }
+            Area::Feature(FeatureEvent::AccessRequest(AccessRequestEvent::Lapsed(e))) => {
+                let before = &self.sides.before;
+                let request = before.policy.access_request(e.request);
+                Visibility::all_if(request.is_some_and(|it| access_requests::can_see(before, it)))
+            }
             // Effects that the request itself names.
             Area::Escalation(EscalationEvent::Revoked(e)) => self.escalation(e.escalation),
             Area::Escalation(EscalationEvent::Cancelled(e)) => self.escalation(e.escalation),

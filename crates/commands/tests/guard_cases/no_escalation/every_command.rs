@@ -7,7 +7,7 @@ use crate::{
     random_commands::{ACTORS, CommandGenerator, EXTRA_KEY, MODULE},
     undo::LoggedCommand,
 };
-use charter_commands::*;
+use charter_commands::{offboarding::AccountEnd, *};
 use charter_events::{
     BackupRestored, BackupTaken, GroupId, Hash, Namespace, ObjectTypeDefinition, Offset,
     PermissionDefinition, ProfileField, ProjectionRebuilt, SessionId, TokenId, UserId, UserKind,
@@ -222,6 +222,12 @@ impl CommandGenerator {
             "user.schedule_deletion" => {
                 let times = [self.world.now.plus_seconds(1_800), at(SOON), at("2026-04-01T00:00:00Z")];
                 ScheduleDeletion { user, erase_at: *self.rng.pick(&times) }.into()
+            }
+            "user.offboard" => {
+                let successor = self.rng.percent(80).then(|| self.person());
+                let deletion = AccountEnd::Delete(at("2026-04-01T00:00:00Z"));
+                let account = *self.rng.pick(&[AccountEnd::Suspend, AccountEnd::Suspend, deletion]);
+                OffboardUser { user, successor, account, keeps_issued_tokens: self.rng.percent(50) }.into()
             }
             "user.cancel_deletion" => {
                 CancelDeletion { user: self.user_with_status(UserStatus::AwaitingDeletion) }.into()

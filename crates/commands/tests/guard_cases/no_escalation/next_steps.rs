@@ -26,7 +26,7 @@ impl CommandGenerator {
         names.extend(self.possible_node_steps());
         let is_uninstalling = self.world.policy.modules().any(|(_, it)| it.uninstall.is_under_way());
         if is_uninstalling {
-            names.extend(["module.report", "module.continue_uninstall"]);
+            names.extend(["module.report", "module.continue_uninstall", "module.abandon_uninstall"]);
         }
         let later_step = self.rng.any(&names).filter(|_| self.rng.percent(60));
         let name = later_step.unwrap_or_else(|| *self.rng.pick(&FIRST_STEPS));

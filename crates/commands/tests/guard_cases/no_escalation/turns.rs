@@ -19,12 +19,13 @@ use charter_testkit::{at, history::parsed, ids};
 
 /// Accounts without permissions, whose credentials every help desk may make.
 pub(super) const NEWCOMERS: [&str; 2] = ["new0", "new1"];
-const FEATURE_KEYS: [&str; 5] = [
+const FEATURE_KEYS: [&str; 6] = [
     "core.agent.enroll",
     "core.agent.revoke",
     "core.app.create",
     "core.escalation.configure",
     "core.escalation.revoke",
+    "core.user.read",
 ];
 
 /// One command, and who really sends it.
@@ -89,6 +90,7 @@ impl CommandGenerator {
             47..54 => self.help_desk_command(),
             54..64 => return self.escalation_turn(actor),
             64..69 => return self.next_step(log),
+            69..74 => return self.access_request_turn(actor),
             _ => self.any_command(actor, log),
         };
         Turn::of(self.caller(actor, &command), command)
@@ -153,6 +155,8 @@ impl CommandGenerator {
                     "integration.remove",
                     "group.change_slug",
                     "user.confirm_identity",
+                    "user.offboard",
+                    "operations.correct_clock",
                 ];
                 let name = *self.rng.pick(&names);
                 self.command_named(name, user("root"), log)

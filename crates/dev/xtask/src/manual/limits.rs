@@ -31,6 +31,7 @@ pub(super) fn table() -> String {
         expired_grants: _,
         uninstall_step_events: _,
         escalation_seconds: _,
+        access_requests_a_day: _,
         writes_history_events: _,
     } = Limits::default();
     let rows = [
@@ -47,6 +48,10 @@ pub(super) fn table() -> String {
         ("object types of a permission", permission_object_types),
         ("aliases of an object type", type_aliases),
         ("bytes of a segment of a permission key, or of a type's name", SEGMENT_BYTES_MAX),
+        (
+            "objects, grants, groups and tokens of one offboarding",
+            charter_commands::offboarding::OFFBOARDING_STEPS_MAX,
+        ),
         ("modules", MODULES_MAX),
         ("agents", AGENTS_MAX),
         ("integrations", INTEGRATIONS_MAX),

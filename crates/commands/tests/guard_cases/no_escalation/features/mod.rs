@@ -1,6 +1,7 @@
 //! The part of each feature in the search: its commands, and who may cause its events. The commands name what exists,
 //! so that many are accepted. A new feature does not compile until [`may_cause`] names it.
 
+mod access_requests;
 mod agents;
 mod apps;
 mod integrations;
@@ -13,7 +14,7 @@ use charter_events::{FeatureEvent, UserId};
 
 /// For each feature, the commands that only the server sends.
 pub(super) const SENT_BY_SYSTEM: &[&[&str]] =
-    &[modules::SENT_BY_SYSTEM, agents::SENT_BY_SYSTEM, apps::SENT_BY_SYSTEM];
+    &[modules::SENT_BY_SYSTEM, agents::SENT_BY_SYSTEM, apps::SENT_BY_SYSTEM, access_requests::SENT_BY_SYSTEM];
 
 pub(super) fn command(generator: &mut CommandGenerator, area: &str, name: &str) -> Option<Command> {
     match area {
@@ -21,6 +22,7 @@ pub(super) fn command(generator: &mut CommandGenerator, area: &str, name: &str) 
         "agent" => generator.agent_command(name),
         "app" => generator.app_command(name),
         "integration" => generator.integration_command(name),
+        "access_request" => generator.access_request_command(name),
         _ => None,
     }
 }
@@ -31,6 +33,7 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Featur
         FeatureEvent::Module(event) => modules::may_cause(act, caller, event),
         FeatureEvent::Agent(event) => agents::may_cause(act, caller, event),
         FeatureEvent::App(event) => apps::may_cause(act, caller, event),
+        FeatureEvent::AccessRequest(event) => access_requests::may_cause(act, caller, event),
         // This search has no caller of an integration: `integrations` is the search for those.
         FeatureEvent::Integration(_) => act.has_permanently(caller, "*"),
     }

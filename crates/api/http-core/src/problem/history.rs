@@ -1,0 +1,41 @@
+//! The problems of questions about earlier versions, and of comparisons.
+
+use super::{Problem, RETRY_SECONDS};
+use axum::http::{StatusCode, header};
+use charter_control::{AsOfError, DiffError};
+use charter_store::causes;
+
+impl From<DiffError> for Problem {
+    fn from(error: DiffError) -> Self {
+        match error {
+            DiffError::Busy => {
+                Self::overloaded("overloaded", "too many comparisons are running: try again later")
+            }
+            DiffError::Failed => Self::internal(),
+        }
+    }
+}
+
+impl From<AsOfError> for Problem {
+    fn from(error: AsOfError) -> Self {
+        let code = error.code();
+        let detail = error.to_string();
+        match error {
+            AsOfError::BeyondHead { .. } | AsOfError::BeforeFirstEvent { .. } => {
+                Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, detail).with_field("as_of")
+            }
+            AsOfError::Busy | AsOfError::StillReplaying => {
+                Self::new(StatusCode::SERVICE_UNAVAILABLE, code, detail)
+                    .with_header(header::RETRY_AFTER, RETRY_SECONDS)
+            }
+            AsOfError::Unavailable(_) => {
+                tracing::error!(error = %causes(&error), "a historical state can't be read");
+                Self::overloaded(code, "the database can't be reached: try again later")
+            }
+            AsOfError::Unreadable(_) => {
+                tracing::error!(error = %causes(&error), "a historical state can't be replayed");
+                Self::internal()
+            }
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! What makes an access request lapse: its time, and any command that changes what it asks for. So no other command has
+//! to know of requests.
+//!
+//! Refusals: `system_only`.
+
+use crate::{CommandEvents, Context, Guard, Refusal, authorize::require_system, command::Decide};
+use charter_events::{
+    AccessRequestId, AccessRequestLapsed, ClockCorrected, Content, Event, LapseCause, ObjectId,
+    PermissionKey, RoleId, UserId,
+};
+use charter_policy::{AccessRequest, Policy};
+use std::collections::BTreeSet;
+
+/// Records the requests whose time has passed. They can't be granted since then, whether or not that is recorded.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LapseAccessRequests {}
+
+impl Decide for LapseAccessRequests {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        require_system(ctx)?;
+        let due = policy.unfinished_access_requests().filter(|request| request.asked.lapses_at <= ctx.now);
+        let events = due.take(ctx.limits.expired_grants).map(|request| lapsed(request, LapseCause::Time));
+        Ok(CommandEvents::new(events.collect()))
+    }
+}
+
+/// Ends the requests that would return, or wait longer, after a correction of the clock.
+pub(crate) fn lapse_at_correction(policy: &Policy, correction: &ClockCorrected) -> Vec<Event> {
+    let end = |request: &AccessRequest| {
+        if request.asked.lapses_at <= correction.from {
+            return Some(lapsed(request, LapseCause::Time));
+        }
+        (request.opened_at > correction.to).then(|| lapsed(request, LapseCause::ClockCorrected))
+    };
+    policy.unfinished_access_requests().filter_map(end).collect()
+}
+
+/// Adds to the events of a command the lapses that they cause.
+pub(crate) fn lapse_dependent_requests(before: &Policy, events: &mut Vec<Event>, ctx: &Context<'_>) {
+    if before.unfinished_access_requests().next().is_none() {
+        return;
+    }
+    let mut changes = Changes::default();
+    events.iter().for_each(|event| changes.note(before, event));
+    if !changes.concern_requests() {
+        return;
+    }
+    let waiting = before
+        .unfinished_access_requests()
+        .filter(|request| ctx.now < request.asked.lapses_at && !changes.finished.contains(&request.id()));
+    let lapses: Vec<Event> =
+        waiting.filter_map(|request| Some(lapsed(request, changes.cause(before, ctx, request)?))).collect();
+    events.extend(lapses);
+}
+
+fn lapsed(request: &AccessRequest, cause: LapseCause) -> Event {
+    AccessRequestLapsed { request: request.id(), cause }.into()
+}
+
+/// What a command changes of what requests name.
+#[derive(Default)]
+struct Changes<'e> {
+    grown_roles: BTreeSet<RoleId>,
+    /// A role with a wildcard grows with the catalog.
+    new_keys: Vec<&'e PermissionKey>,
+    deleted_roles: BTreeSet<RoleId>,
+    deleted_objects: BTreeSet<ObjectId>,
+    inactive_users: BTreeSet<UserId>,
+    /// The requests that a step of the command has ended already.
+    finished: BTreeSet<AccessRequestId>,
+}
+
+impl<'e> Changes<'e> {
+    fn note(&mut self, before: &Policy, event: &'e Event) {
+        match event {
+            Event::RolePermissionsChanged(e) if !e.added.is_empty() => self.grown_roles.extend([e.role]),
+            Event::PermissionsRegistered(e) => {
+                let keys = e.permissions.iter().map(|permission| &permission.key);
+                self.new_keys.extend(keys.filter(|key| before.permission(key.as_str()).is_none()));
+            }
+            Event::RoleDeleted(e) => self.deleted_roles.extend([e.role]),
+            Event::ObjectDeleted(e) => self.deleted_objects.extend([e.object]),
+            Event::UserSuspended(e) => self.inactive_users.extend([e.user]),
+            Event::UserDeletionScheduled(e) => self.inactive_users.extend([e.user]),
+            Event::AccessRequestGranted(e) => self.finished.extend([e.request]),
+            Event::AccessRequestWithdrawn(e) => self.finished.extend([e.request]),
+            Event::AccessRequestLapsed(e) => self.finished.extend([e.request]),
+            _ => {}
+        }
+    }
+
+    fn concern_requests(&self) -> bool {
+        !self.grown_roles.is_empty()
+            || !self.new_keys.is_empty()
+            || !self.deleted_roles.is_empty()
+            || !self.deleted_objects.is_empty()
+            || !self.inactive_users.is_empty()
+    }
+
+    fn cause(&self, before: &Policy, ctx: &Context<'_>, request: &AccessRequest) -> Option<LapseCause> {
+        let asked = &request.asked;
+        if self.inactive_users.contains(&asked.user) {
+            return Some(LapseCause::RequesterInactive);
+        }
+        // The end of a request for a hidden object would show that there was one.
+        if !asked.is_hidden && asked.object.is_some_and(|object| self.deleted_objects.contains(&object)) {
+            return Some(LapseCause::ObjectDeleted);
+        }
+        let Content::Role(role) = asked.content else { return None };
+        if self.deleted_roles.contains(&role) {
+            return Some(LapseCause::RoleDeleted);
+        }
+        let items = before.role(role)?.permissions;
+        let has_grown = self.grown_roles.contains(&role)
+            || self.new_keys.iter().any(|key| items.iter().any(|item| item.matches(key)));
+        (has_grown && ctx.is_guard_enabled(Guard::RequestLapsesWithItsRole)).then_some(LapseCause::RoleGrew)
+    }
+}

@@ -1,0 +1,189 @@
+//! Takes everything from a user who leaves, in one command. Each step is an ordinary command with every guard, and all
+//! are accepted or none. Denies stay, because they give nothing.
+//!
+//! Refusals: `forbidden` without `core.user.read` and the permission for the account's end; `not_found`;
+//! `invalid_state` for the caller's own account, or as successor; `owns_objects` without a successor; `limit_exceeded`;
+//! every refusal of a step.
+
+use crate::{
+    Code, Command, CommandEvents, Context, Refusal, RemoveMember, RevokeGrant, RevokeToken, ScheduleDeletion,
+    SuspendUser, TransferObject, WithdrawEligibility, WithdrawInvitation,
+    authorize::require_global,
+    batch::StagedPolicy,
+    command::Decide,
+    users::{find_user, require_owns_nothing},
+};
+use charter_events::{
+    Effect, EligibilityId, GrantId, GroupId, ObjectId, Subject, Timestamp, TokenId, UserId,
+};
+use charter_policy::Policy;
+
+/// The most objects, grants, memberships, eligibilities and tokens of one offboarding.
+pub const OFFBOARDING_STEPS_MAX: usize = 10_000;
+
+/// What becomes of the account of a user who leaves.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AccountEnd {
+    /// It stays, suspended.
+    Suspend,
+    /// It is erased at this time.
+    Delete(Timestamp),
+    /// It was only invited, and is erased at once.
+    WithdrawInvitation,
+}
+
+/// Ends an account's use, gives its objects to a successor, and removes all that it has.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OffboardUser {
+    /// The user who leaves.
+    pub user: UserId,
+    /// The new owner of their objects.
+    pub successor: Option<UserId>,
+    /// What becomes of the account.
+    pub account: AccountEnd,
+    /// Whether the tokens stay that the user issued for other accounts, although the user may know them.
+    pub keeps_issued_tokens: bool,
+}
+
+/// What an offboarding takes from a user.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Belongings {
+    /// The objects that they own.
+    pub objects: Vec<ObjectId>,
+    /// Their allows, but for those of an owner.
+    pub grants: Vec<GrantId>,
+    /// The groups that they were added to.
+    pub groups: Vec<GroupId>,
+    /// The eligibilities that name them.
+    pub eligibilities: Vec<EligibilityId>,
+    /// Their API tokens.
+    pub tokens: Vec<TokenId>,
+    /// The API tokens that they issued for other accounts.
+    pub issued_tokens: Vec<TokenId>,
+}
+
+impl Belongings {
+    /// Collects what a user has.
+    pub fn of(policy: &Policy, user: UserId, now: Timestamp) -> Self {
+        let subject = Subject::User(user);
+        let allows = policy
+            .grants_of(subject)
+            .filter(|grant| grant.effect == Effect::Allow && !grant.is_owner_grant && !grant.has_ended(now));
+        let eligibilities = policy.eligibilities_naming(user.as_uuid()).filter(|it| it.subject == subject);
+        let others = policy.users().filter(|other| other.id != user);
+        let issued = others
+            .flat_map(|other| policy.tokens_of(other.id))
+            .filter(|token| token.made_by == Some(user) && token.expires_at.is_none_or(|end| now < end));
+        Self {
+            objects: policy.owned_objects(user).collect(),
+            grants: allows.map(|grant| grant.id).collect(),
+            groups: policy.joined_groups_of(user).collect(),
+            eligibilities: eligibilities.map(|it| it.id).collect(),
+            tokens: policy.tokens_of(user).map(|token| token.id).collect(),
+            issued_tokens: issued.map(|token| token.id).collect(),
+        }
+    }
+}
+
+impl Decide for OffboardUser {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        self.require_valid(policy, ctx)?;
+        let mut has = Belongings::of(policy, self.user, ctx.now);
+        if self.account == AccountEnd::WithdrawInvitation {
+            // The account is erased at once, so its denies can't stay.
+            let all = policy.grants_of(Subject::User(self.user)).filter(|grant| !grant.is_owner_grant);
+            has.grants = all.map(|grant| grant.id).collect();
+        }
+        let steps = self.steps(has);
+        if steps.len() > OFFBOARDING_STEPS_MAX {
+            let detail = format!(
+                "this user has more than {OFFBOARDING_STEPS_MAX} objects, grants, groups and tokens: suspend them, \
+                 and transfer or revoke some first"
+            );
+            return Err(Refusal::new(Code::LimitExceeded, detail));
+        }
+        let mut staged = StagedPolicy::new(policy);
+        for step in steps.iter().chain([&self.end_of_account()]) {
+            if has_target(staged.policy(), step) {
+                staged.decide_next(step, ctx).map_err(|refusal| in_step(step, refusal))?;
+            }
+        }
+        Ok(CommandEvents::new(staged.events))
+    }
+}
+
+impl OffboardUser {
+    fn require_valid(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
+        let key = if self.account == AccountEnd::Suspend { "core.user.suspend" } else { "core.user.delete" };
+        require_global(policy, ctx, key)?;
+        require_global(policy, ctx, "core.user.read")?;
+        find_user(policy, self.user)?;
+        if ctx.caller.user() == Some(self.user) {
+            return Err(Refusal::for_field(Code::InvalidState, "user", "another user has to offboard you"));
+        }
+        match self.successor {
+            Some(successor) if successor == self.user => {
+                Err(Refusal::for_field(Code::InvalidState, "successor", "the successor must be another user"))
+            }
+            Some(successor) => {
+                find_user(policy, successor).map(drop).map_err(|_| Refusal::not_found("successor"))
+            }
+            None => require_owns_nothing(policy, ctx, self.user).map_err(|refusal| Refusal {
+                field: Some("successor".to_owned()),
+                detail: "the user owns objects: name a successor for them".to_owned(),
+                ..refusal
+            }),
+        }
+    }
+
+    /// Tokens come first: later steps would end some of them as a side effect.
+    fn steps(&self, has: Belongings) -> Vec<Command> {
+        let issued_tokens = if self.keeps_issued_tokens { Vec::new() } else { has.issued_tokens };
+        let mut steps: Vec<Command> = Vec::new();
+        steps.extend(has.tokens.into_iter().chain(issued_tokens).map(|token| RevokeToken { token }.into()));
+        steps.extend(
+            has.eligibilities.into_iter().map(|eligibility| WithdrawEligibility { eligibility }.into()),
+        );
+        if let Some(owner) = self.successor {
+            steps.extend(has.objects.into_iter().map(|object| TransferObject { object, owner }.into()));
+        }
+        steps.extend(has.groups.into_iter().map(|group| RemoveMember { group, user: self.user }.into()));
+        steps.extend(has.grants.into_iter().map(|grant| RevokeGrant { grant }.into()));
+        steps
+    }
+
+    fn end_of_account(&self) -> Command {
+        let user = self.user;
+        match self.account {
+            AccountEnd::Suspend => SuspendUser { user }.into(),
+            AccountEnd::Delete(erase_at) => ScheduleDeletion { user, erase_at }.into(),
+            AccountEnd::WithdrawInvitation => WithdrawInvitation { user }.into(),
+        }
+    }
+}
+
+/// An earlier step may have ended a grant or a token, with the escalation that it rested on.
+fn has_target(policy: &Policy, step: &Command) -> bool {
+    match step {
+        Command::RevokeGrant(it) => policy.grant(it.grant).is_some(),
+        Command::RevokeToken(it) => policy.token(it.token).is_some(),
+        _ => true,
+    }
+}
+
+/// A step names what the caller did not, so its refusal says what it was for.
+fn in_step(step: &Command, refusal: Refusal) -> Refusal {
+    let what = match step {
+        Command::RevokeToken(_) => "revoke one of the tokens",
+        Command::WithdrawEligibility(_) => "withdraw one of their eligibilities",
+        Command::TransferObject(_) => "transfer one of their objects",
+        Command::RemoveMember(_) => "remove them from one of their groups",
+        Command::RevokeGrant(_) => "revoke one of their grants",
+        _ => return refusal,
+    };
+    if refusal.code == Code::NotFound {
+        return Refusal::new(Code::Forbidden, format!("you can't {what}: ask an administrator"));
+    }
+    let field = (refusal.field.as_deref() == Some("owner")).then(|| "successor".to_owned());
+    Refusal { detail: format!("you can't {what}: {}", refusal.detail), field, ..refusal }
+}

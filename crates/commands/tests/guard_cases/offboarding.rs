@@ -1,0 +1,53 @@
+//! Offboarding takes everything from a user, or nothing.
+
+use crate::{commands::*, fixture::*};
+use charter_commands::{
+    offboarding::{AccountEnd, Belongings},
+    *,
+};
+use charter_events::Scope;
+
+const START: &str = "srv.server.start";
+
+fn offboard(who: &str, successor: Option<&str>) -> OffboardUser {
+    OffboardUser {
+        user: user(who),
+        successor: successor.map(user),
+        account: AccountEnd::Suspend,
+        keeps_issued_tokens: false,
+    }
+}
+
+/// `b` owns the server `o`, and has a grant and a token.
+fn world() -> World {
+    let mut w = World::with(server_of_b);
+    w.ok("root", issue("b", &[START], Scope::Global));
+    w.ok("b", token("b", None, None));
+    w
+}
+
+cases! {
+    fn offboarded_user_has_nothing_even_if_they_return() {
+        let mut w = world();
+        w.refused("root", offboard("b", None), Code::OwnsObjects);
+        w.refused("root", offboard("b", Some("b")), Code::InvalidState);
+        w.refused("root", offboard("root", Some("a")), Code::InvalidState);
+
+        w.ok("root", offboard("b", Some("a")));
+
+        assert!(!w.policy.user(user("b")).unwrap().is_active());
+        assert_eq!(Belongings::of(&w.policy, user("b"), w.now), Belongings::default());
+        assert!(w.can("a", START, on_server("o")));
+        assert!(w.ok("root", offboard("b", None)).events.is_empty());
+        w.ok("root", ReactivateUser { user: user("b") });
+        assert!(!w.can("b", START, on_server("o")));
+    }
+
+    fn help_desk_takes_over_no_object_by_an_offboarding() {
+        let mut w = world();
+        w.given(|h| allow(h, "d", &["core.user.suspend", "core.user.read", "core.user.edit"]));
+        w.accepts("d", offboard("c", None));
+        w.refused("d", offboard("b", Some("d")), Code::Forbidden);
+        w.refused("c", offboard("a", None), Code::Forbidden);
+    }
+}
