@@ -2,8 +2,11 @@
 
 use crate::webhook::failure::Cause;
 use charter_control::ControlPlane;
-use charter_events::{EscalationId, StoredEvent};
+use charter_events::{AccessRequestId, EscalationId, StoredEvent};
+use charter_policy::{AccessRequest, Policy};
 use serde_json::{Value, json};
+
+const ANSWERERS_MAX: usize = 50;
 
 /// Whether a body has what the requester wrote.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -12,12 +15,19 @@ pub(crate) enum FreeText {
     Omitted,
 }
 
+/// An event for the webhook, and what it is about.
+pub(crate) struct Pending {
+    pub(crate) stored: StoredEvent,
+    pub(crate) escalation: Option<EscalationId>,
+    pub(crate) access_request: Option<AccessRequestId>,
+}
+
 pub(crate) async fn body(
     control: &ControlPlane,
-    stored: &StoredEvent,
-    escalation: Option<EscalationId>,
+    event: &Pending,
     free_text: FreeText,
 ) -> Result<String, Cause> {
+    let Pending { stored, escalation, access_request } = event;
     let policy = control.policy();
     let mut about = Value::Null;
     if let Some(it) = escalation.and_then(|id| policy.escalation(id)) {
@@ -42,6 +52,25 @@ pub(crate) async fn body(
     let payload: Value = serde_json::from_slice(&stored.payload)?;
     let offset = stored.offset;
     let actor = &stored.command.actor;
-    let data = json!({"offset": offset, "actor": actor, "payload": payload, "escalation": about});
+    let mut data = json!({"offset": offset, "actor": actor, "payload": payload, "escalation": about});
+    if let (Some(it), Some(members)) =
+        (access_request.and_then(|id| policy.access_request(id)), data.as_object_mut())
+    {
+        members.insert("access_request".to_owned(), describe_request(control, &policy, it).await);
+    }
     Ok(json!({"type": stored.type_name, "timestamp": stored.recorded_at, "data": data}).to_string())
+}
+
+async fn describe_request(control: &ControlPlane, policy: &Policy, request: &AccessRequest) -> Value {
+    let asked = &request.asked;
+    let username = control.accounts().profile(asked.user).await.map(|names| names.username);
+    let mut answerers = policy.answerers(request, control.now());
+    answerers.truncate(ANSWERERS_MAX);
+    let profiles = control.accounts().profiles(&answerers).await;
+    let answerers: Vec<_> = answerers.iter().filter_map(|user| Some(&profiles.get(user)?.username)).collect();
+    json!({
+        "id": request.id(), "user": asked.user, "username": username, "access": policy.content_name(&asked.content),
+        "object": asked.reference, "seconds": asked.seconds, "reason": asked.reason, "hidden": asked.is_hidden,
+        "answerers": answerers,
+    })
 }

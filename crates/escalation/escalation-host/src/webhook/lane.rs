@@ -2,13 +2,13 @@
 //! delay one.
 
 use crate::webhook::{
-    body::{FreeText, body},
+    body::{FreeText, Pending, body},
     endpoint::Endpoint,
     failure::{Cause, Failure},
     queue::{Entry, Queue, Rules},
 };
 use charter_control::ControlPlane;
-use charter_events::{Area, EscalationEvent, EscalationId, Offset, StoredEvent};
+use charter_events::{Area, EscalationEvent, FeatureEvent, Offset, StoredEvent};
 use charter_store::causes;
 use std::{
     convert::Infallible,
@@ -35,11 +35,6 @@ pub(crate) struct Progress {
     /// It needs no event up to this offset any more.
     pub(crate) position: Offset,
     pub(crate) is_failing: bool,
-}
-
-struct Pending {
-    stored: StoredEvent,
-    escalation: Option<EscalationId>,
 }
 
 pub(crate) struct Lane<'a> {
@@ -100,13 +95,23 @@ impl<'a> Lane<'a> {
 
     fn select(&self, stored: StoredEvent) -> Result<Option<Pending>, Cause> {
         let decoded = stored.decode()?;
-        let Area::Escalation(event) = decoded.area() else { return Ok(None) };
+        let event = match decoded.area() {
+            Area::Escalation(event) => event,
+            Area::Feature(FeatureEvent::AccessRequest(event)) if self.kind == Kind::OtherEvents => {
+                return Ok(Some(Pending { escalation: None, access_request: Some(event.request()), stored }));
+            }
+            _ => return Ok(None),
+        };
         let kind = match event {
             EscalationEvent::Notified(_) => return Ok(None),
             EscalationEvent::AlarmRaised(_) => Kind::Alarms,
             _ => Kind::OtherEvents,
         };
-        Ok((kind == self.kind).then(|| Pending { escalation: event.escalation(), stored }))
+        Ok((kind == self.kind).then(|| Pending {
+            escalation: event.escalation(),
+            access_request: None,
+            stored,
+        }))
     }
 
     async fn attempt(&mut self, entry: Entry<Pending>) {
@@ -138,7 +143,7 @@ impl<'a> Lane<'a> {
     }
 
     async fn send(&self, event: &Pending, free_text: FreeText) -> Result<(), Failure> {
-        let body = body(self.control, &event.stored, event.escalation, free_text).await;
+        let body = body(self.control, event, free_text).await;
         let body = body.map_err(Failure::without_response)?;
         let unix_seconds = self.control.now().as_micros() / 1_000_000;
         self.endpoint.send(&event.stored.event_id.to_string(), unix_seconds, body).await

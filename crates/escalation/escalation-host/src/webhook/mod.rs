@@ -1,4 +1,4 @@
-//! Sends the events of escalations to a webhook, signed as Standard Webhooks prescribes.
+//! Sends the events of escalations and access requests to a webhook, signed as Standard Webhooks prescribes.
 
 mod addresses;
 mod body;
