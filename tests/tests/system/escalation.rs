@@ -1,6 +1,7 @@
 //! Escalations with real servers: their end under wrong clocks, their notifications, and their metrics.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
+mod access_requests;
 mod alarms;
 mod alert_rules;
 mod denies;

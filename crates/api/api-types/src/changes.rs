@@ -111,6 +111,9 @@ pub struct PreviewRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 1000)]
     pub names: Option<u32>,
+    /// Whether the response has `map`.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub map: bool,
     /// Limits `summary` and `changes` to this permission of the caller. That shows whether they would lock themselves
     /// out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -171,6 +174,10 @@ pub struct PreviewResponse {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub eligibilities: Option<EligibilityChanges>,
+    /// If it was asked for: the cells of the map of access that would change, and the rows above them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub map: Option<crate::map::AccessMap>,
 }
 
 /// The gains of a command that begin later: when an allow begins, or a deny ends.

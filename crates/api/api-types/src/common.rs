@@ -46,6 +46,9 @@ pub struct ProblemBody {
     /// Whether the caller lacks more permissions than `missing` lists.
     #[serde(default, skip_serializing_if = "is_false")]
     pub more: bool,
+    /// For a gateway's `forbidden`: the page on which the user can ask for access.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ask_url: Option<String>,
     /// For `owns_objects`: the ids of the first 20 objects that the caller may read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objects: Vec<String>,

@@ -50,6 +50,10 @@ pub struct Grant {
     /// Present if this is the grant of an escalation, which ends when the grant is revoked.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub escalation_grant: bool,
+    /// The id of the access request that it answered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = Uuid, nullable = false)]
+    pub access_request: Option<charter_events::AccessRequestId>,
     /// When the grant was issued.
     #[schema(value_type = String, format = DateTime)]
     pub issued_at: Timestamp,

@@ -27,6 +27,13 @@ pub struct InvitationCreate {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 256)]
     pub external_id: Option<ExternalId>,
+    /// The ids or slugs of groups that the account joins.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 100)]
+    pub groups: Vec<String>,
+    /// The id, username or external id of a user whose groups and grants the account gets too, as by `copy-access`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub same_access_as: Option<String>,
 }
 
 /// How the user gets their link.

@@ -6,6 +6,7 @@
 #![warn(missing_docs)]
 
 mod access;
+mod access_requests;
 mod agents;
 mod apps;
 mod audit;
@@ -23,9 +24,12 @@ mod grants;
 mod groups;
 mod integrations;
 mod invitations;
+mod map;
 mod modules;
 mod objects;
+mod offboarding;
 mod oidc;
+mod own_access;
 mod projections;
 mod question_details;
 mod questions;
@@ -39,6 +43,10 @@ mod undo;
 mod users;
 
 pub use access::{ObjectAccess, PermissionEntry, PermissionSource, SharingOptions, SubjectAccess};
+pub use access_requests::{
+    AccessRequest, AccessRequestAnswer, AccessRequestCreate, AccessRequestDecline, AccessRequestGrant,
+    AccessRequestOptions, AccessRequestState, RequestableRole,
+};
 pub use agents::{Agent, AgentCertificate, AgentEnrollment, AgentRuntime, AgentStatus, BootstrapTokenIssued};
 pub use apps::{
     ActorCheck, ActorCheckRequest, AppClass, AppDetails, AppDifference, AppDifferenceKind, AppNode,
@@ -87,6 +95,10 @@ pub use invitations::{
     Delivery, EmailStatus, ForgotPasswordRequest, Invitation, InvitationAccept, InvitationCreate,
     PendingInvitation, ResetLink, ResetRequest,
 };
+pub use map::{
+    AccessMap, Activity, ActivityPeriod, MapAccess, MapCell, MapChange, MapColumn, MapEligibility, MapGap,
+    MapRequest, MapRow,
+};
 pub use modules::{
     Module, ModuleInstall, ModuleStatus, ModuleUninstall, ModuleUpgrade, ReducedRole, UninstallOutlook,
     UninstallPreview,
@@ -94,10 +106,12 @@ pub use modules::{
 pub use objects::{
     InheritanceRequest, MoveRequest, ObjectCreate, ObjectList, ObjectPatch, ObjectRow, TransferRequest,
 };
+pub use offboarding::{Belongings, CopiedAccess, CopyAccessRequest, IssuedToken, OffboardRequest};
 pub use oidc::{
     DeviceAuthorization, DeviceTokenRequest, OidcInvitationRequest, OidcRedirect, SignInMethods,
     SignInProvider,
 };
+pub use own_access::{OwnAccess, OwnGrant};
 pub use projections::{
     BackupResult, Operation, Projection, ProjectionFault, ProjectionGeneration, RebuildRequest, SkipRequest,
 };

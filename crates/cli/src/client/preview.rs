@@ -26,6 +26,7 @@ impl Client {
         body: Option<&Value>,
     ) -> Outcome<ApiResponse> {
         let preview = PreviewRequest {
+            map: false,
             method: method.to_string(),
             path: format!("/api/v1{path}"),
             body: body.cloned(),

@@ -10,7 +10,10 @@ use crate::{
     secret::{OneTimeLink, SecretText},
     users::PreparedUser,
 };
-use charter_commands::{AcceptInvitation, InviteUser, RenewInvitation, WithdrawInvitation};
+use charter_commands::{
+    AcceptInvitation, Command, CommandBatch, InviteUser, OffboardUser, RenewInvitation, WithdrawInvitation,
+    offboarding::AccountEnd,
+};
 use charter_engine::{CommandError, Receipt, Request, RequestMeta};
 use charter_events::{DisplayName, Identity, Profile, SealedProfile, Timestamp, UserId, UserKind};
 use charter_policy::{Caller, Policy, UserStatus, UserView};
@@ -57,18 +60,38 @@ impl Accounts {
         profile: Profile,
         meta: RequestMeta,
     ) -> Result<IssuedInvitation, IdentityError> {
+        self.invite_with(caller, profile, |_| Vec::new(), meta).await
+    }
+
+    /// Does the same as [`Accounts::invite`], in one command with further ones for the new account.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn invite_with(
+        &self,
+        caller: Caller,
+        profile: Profile,
+        further: impl FnOnce(UserId) -> Vec<Command>,
+        meta: RequestMeta,
+    ) -> Result<IssuedInvitation, IdentityError> {
         // The link is bound to the login name as it is stored.
         let profile = self.with_valid_names(profile, None)?;
         let delivery = self.delivery_to(&caller, profile.email.as_deref())?;
         let PreparedUser { user, profile: encrypted, key } = self.prepare_user(&profile)?;
         let shown = matches!(delivery, Delivery::Shown);
         let link = self.new_link(LinkPurpose::Invitation, user, Some(&profile), shown)?;
-        let command = InviteUser { user, kind: UserKind::Person, profile: encrypted };
+        let invite = Command::from(InviteUser { user, kind: UserKind::Person, profile: encrypted });
+        let further = further(user);
+        let command = if further.is_empty() {
+            invite
+        } else {
+            CommandBatch::of([invite].into_iter().chain(further)).into()
+        };
         let request = Request {
             secrets: vec![key],
             credential: Some(link.credential.clone()),
             returns_secret: shown,
-            ..Request::new(caller, command.into(), meta)
+            ..Request::new(caller, command, meta)
         };
         let receipt = self.engine.submit(request).await?;
         // A repeated request gets the account that the first one created.
@@ -147,13 +170,34 @@ impl Accounts {
         user: UserId,
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
+        self.erase_invited(user, Request::new(caller, WithdrawInvitation { user }.into(), meta)).await
+    }
+
+    /// Takes everything from a user who leaves. If they were only invited, their account and its link are removed.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn offboard(
+        &self,
+        caller: Caller,
+        command: OffboardUser,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let OffboardUser { user, account, .. } = command;
+        let request = Request::new(caller, command.into(), meta);
+        match account {
+            AccountEnd::WithdrawInvitation => self.erase_invited(user, request).await,
+            AccountEnd::Suspend | AccountEnd::Delete(_) => Ok(self.engine.submit(request).await?),
+        }
+    }
+
+    async fn erase_invited(&self, user: UserId, request: Request) -> Result<Receipt, IdentityError> {
         let secrets = vec![
             SecretWrite::DestroyUserKey { user },
             SecretWrite::RemovePassword { user },
             SecretWrite::RemoveCredentialsOf { user, kind: None },
         ];
-        let request = Request { secrets, ..Request::new(caller, WithdrawInvitation { user }.into(), meta) };
-        let receipt = self.engine.submit(request).await?;
+        let receipt = self.engine.submit(Request { secrets, ..request }).await?;
         self.forget(user);
         Ok(receipt)
     }

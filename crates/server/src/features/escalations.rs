@@ -12,7 +12,10 @@ pub(crate) struct EscalationArgs {
     #[arg(long, env = "CHARTER_ESCALATION_MAX", value_name = "DURATION", default_value = "24h")]
     #[arg(value_parser = parse_seconds)]
     pub(crate) escalation_max: u32,
-    /// URL that gets the events of escalations
+    /// How often one user can ask for access in 24 hours; 0 turns access requests off
+    #[arg(long, env = "CHARTER_ACCESS_REQUESTS_PER_DAY", value_name = "NUMBER", default_value_t = 20)]
+    pub(crate) access_requests_per_day: u16,
+    /// URL that gets the events of escalations and access requests
     #[arg(long, env = "CHARTER_WEBHOOK_URL", hide_env_values = true, value_name = "URL")]
     webhook_url: Option<SecretArg>,
     /// Key that signs the requests to the webhook: 24 to 64 bytes in Base64

@@ -4,7 +4,10 @@ use crate::support::{Api, access_table};
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 31] = [
+const MISSPELT: [(&str, &str, &str, u16); 34] = [
+    ("/access-requests", "state", "pendng", 400),
+    ("/access-requests", "view", "mine", 400),
+    ("/objects/{type}/{id}/request-options", "permission", "minecraft.server.restrat", 422),
     ("/eligibilities", "user", "alicia", 404),
     ("/escalations", "user", "alicia", 404),
     ("/escalations", "state", "activ", 400),

@@ -31,6 +31,7 @@ struct ExistingIds {
     grant: String,
     eligibility: String,
     escalation: String,
+    access_request: String,
     token: String,
     session: String,
     operation: String,
@@ -56,8 +57,11 @@ impl ExistingIds {
         let escalation = api
             .admin("POST", "/escalations", json!({"role": "fixer", "seconds": 60, "reason": "a test"}))
             .await;
+        let wanted = json!({"object": "server:s1", "permissions": ["minecraft.server.restart"]});
+        let access_request = api.admin("POST", "/access-requests", wanted).await.ok(201);
         Self {
             grant,
+            access_request: access_request.body["id"].as_str().unwrap().to_owned(),
             eligibility: eligibility["id"].as_str().unwrap().to_owned(),
             escalation: escalation.ok(201).body["id"].as_str().unwrap().to_owned(),
             token: issued.body["token"]["id"].as_str().unwrap().to_owned(),
@@ -80,6 +84,7 @@ impl ExistingIds {
             path if path.contains("/roles/") => ("viewer", ""),
             path if path.contains("/groups/") => ("ops", "dana"),
             path if path.contains("/objects/") => ("s1", ""),
+            path if path.contains("/access-requests/") => (self.access_request.as_str(), ""),
             path if path.contains("/grants/") => (self.grant.as_str(), ""),
             path if path.contains("/operations/") => (self.operation.as_str(), ""),
             path if path.contains("/jobs/") => (self.job.as_str(), ""),
@@ -116,6 +121,11 @@ fn may_create_object(row: &RouteRule) -> bool {
     row.method == "PUT" && row.path == "/api/v1/objects/{type}/{id}"
 }
 
+/// These succeed for a hidden object and for a missing one. `access_requests` compares their responses.
+fn asks_for_access(row: &RouteRule) -> bool {
+    row.path.ends_with("/request-options") || row.path == "/api/v1/access-requests"
+}
+
 fn names_resource(row: &RouteRule) -> bool {
     // The files of the dashboard, and resources that the SCIM standard defines, exist for every caller.
     let public = ["/assets/", "/scim/v2/Schemas/", "/scim/v2/ResourceTypes/"];
@@ -138,7 +148,7 @@ async fn unprivileged_callers(fixture: &RouteFixture) -> [String; 2] {
 async fn existing_and_missing_id_in_path_get_the_same_response() {
     let mut fixture = RouteFixture::new().await;
     let callers = unprivileged_callers(&fixture).await;
-    for row in access_table().iter().filter(|row| names_resource(row)) {
+    for row in access_table().iter().filter(|row| names_resource(row) && !asks_for_access(row)) {
         // Personal resources such as sessions belong to the administrator.
         let prepared = fixture.prepare(row, ADMIN).await;
         let head = fixture.api.head();
@@ -286,7 +296,7 @@ async fn existing_and_missing_id_in_body_get_the_same_response() {
     let mut tried = 0;
     // Public routes are left out: a sign-in shows whether it succeeds, and each client has a separate limit on
     // attempts.
-    for row in access_table().iter().filter(|row| row.gate != Gate::Public) {
+    for row in access_table().iter().filter(|row| row.gate != Gate::Public && !asks_for_access(row)) {
         let prepared = fixture.prepare(row, ADMIN).await;
         let Some(body) = prepared.body().map(Value::to_string) else { continue };
         for other in with_missing_names(&body, prepared.n) {
@@ -488,7 +498,7 @@ async fn unusual_spelling_of_id_is_refused_on_every_route() {
         let last =
             row.path.split('/').position(|part| part == "{id}" || part == "{name}" || part == "{namespace}");
         // There, another spelling is the key of another object: see `changes`.
-        let Some(at) = last.filter(|_| !may_create_object(row)) else { continue };
+        let Some(at) = last.filter(|_| !may_create_object(row) && !asks_for_access(row)) else { continue };
         for spelling in [
             "%2e%2e%2fID",
             "..%2FID",

@@ -139,6 +139,10 @@ async fn fixture() -> (Api, Vec<(&'static str, String)>) {
     api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
     api.admin("PUT", "/groups/ops/members/u1", Value::Null).await.ok(204);
     api.grant("group:ops", &["minecraft.server.restart"], "server:s2").await;
+    for ((_, secret), object) in callers[1..].iter().zip(["server:s1", "server:s2", "server:ghost"]) {
+        let wanted = json!({"object": object, "permissions": ["minecraft.server.restart"]});
+        api.by(secret, "POST", "/access-requests", wanted).await.ok(201);
+    }
     api.admin("POST", "/users/u5/suspend", Value::Null).await.ok(200);
     api.admin("POST", "/users/u5/reactivate", Value::Null).await.ok(200);
     api.user_without_token("gone").await;

@@ -1,6 +1,8 @@
 //! Escalations over HTTP and AuthZEN, and their part of the tests of all routes.
 
+use crate::route_fixture::{ADMIN, PreparedRequest, RouteFixture};
 use crate::support::Api;
+use charter_http::RouteRule;
 use serde_json::{Value, json};
 
 const REASON: &str = "the lobby is down for all players";
@@ -25,6 +27,18 @@ pub(crate) async fn make_eligible(
     let eligibility =
         json!({"subject": format!("user:{user}"), "role": name, "scope": "folder:eu", "rules": rules});
     api.admin("POST", "/eligibilities", eligibility).await.ok(200).body
+}
+
+pub(crate) async fn prepare_row(
+    fixture: &RouteFixture,
+    row: &RouteRule,
+    mut prepared: PreparedRequest,
+) -> PreparedRequest {
+    let (id, body) =
+        prepare(&fixture.api, fixture.secrets[ADMIN].as_ref().unwrap(), row.path, prepared.n).await;
+    prepared.set("{id}", id);
+    prepared.body = (row.method == "POST").then_some(body);
+    prepared
 }
 
 /// Returns the id in the path and the body with which the user `boss` succeeds on a route.

@@ -2,6 +2,7 @@
 //! for all routes are in the files whose names begin with `all_`.
 #![expect(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
+mod access_requests;
 mod agents;
 mod all_access_table;
 mod all_bad_input;
@@ -47,10 +48,12 @@ mod groups;
 mod integration_mirror;
 mod integrations;
 mod invitations;
+mod map;
 mod modules;
 mod multi_item_requests;
 mod object_paths;
 mod objects;
+mod offboarding;
 mod old_names;
 mod openapi;
 mod pages;

@@ -288,8 +288,8 @@ async fn assert_preview_of_fixture_agrees(row: &charter_http::RouteRule) {
     let prepared = fixture.prepare(row, ADMIN).await;
     let path = prepared.path(row);
     let body = prepared.body().cloned().unwrap_or_default();
-    let api = &fixture.api;
-    assert_preview_agrees(api, &api.admin, row.method, path.trim_start_matches("/api/v1"), body).await;
+    let secret = fixture.secrets[ADMIN].as_ref().unwrap();
+    assert_preview_agrees(&fixture.api, secret, row.method, path.trim_start_matches("/api/v1"), body).await;
 }
 
 /// Previewed in the tests of projections, because it needs a projection that has stopped.

@@ -147,6 +147,7 @@ impl RouteFixture {
         let mailer = Arc::new(RecordingMailer::default());
         let config = Config::default().with(|config| {
             config.engine.clock = clock.clone();
+            config.engine.limits.access_requests_a_day = 1_000;
             config.accounts.mailer = Some(mailer.clone());
             config.accounts.public_url = Some("https://charter.example".to_owned());
             config.backups = Some(Arc::new(EndlessBackups));
@@ -202,7 +203,7 @@ impl RouteFixture {
         let path = row.path.trim_start_matches("/api/v1");
         let area = path.trim_start_matches('/').split('/').next().unwrap();
         if ["escalation", "eligibilities", "/requests", "/cluster-"].iter().any(|part| path.contains(part)) {
-            return self.prepare_escalation(row, prepared).await;
+            return crate::escalations::prepare_row(self, row, prepared).await;
         }
         match area {
             "user" => self.prepare_own(row, USERNAMES[column], &mut prepared).await,
@@ -237,6 +238,7 @@ impl RouteFixture {
             }
             "agents" | "jobs" => self.prepare_node(area, &mut prepared).await,
             "apps" => self.prepare_app(&mut prepared).await,
+            "access-requests" => return crate::access_requests::prepare(self, row, column, prepared).await,
             "integrations" => return integrations::prepare(self, row, USERNAMES[column], prepared).await,
             "modules" => {
                 crate::modules::register(&self.api).await;
@@ -288,18 +290,6 @@ impl RouteFixture {
         for name in ["{version}", "{from}", "{to}"] {
             prepared.set(name, &version);
         }
-    }
-
-    async fn prepare_escalation(&self, row: &RouteRule, mut prepared: PreparedRequest) -> PreparedRequest {
-        let (id, body) = crate::escalations::prepare(
-            &self.api,
-            self.secrets[ADMIN].as_ref().unwrap(),
-            row.path,
-            prepared.n,
-        )
-        .await;
-        prepared.set("{id}", id);
-        PreparedRequest { body: (row.method == "POST").then_some(body), ..prepared }
     }
 
     /// Returns the request with the caller's credential.
@@ -414,7 +404,7 @@ impl RouteFixture {
     }
 
     /// Creates a server that `olga` owns, and returns the id of a grant on it.
-    async fn create_owned_server(&self, n: usize) -> String {
+    pub(crate) async fn create_owned_server(&self, n: usize) -> String {
         let api = &self.api;
         let server = json!({"type": "server", "name": "Mine", "external_id": format!("t{n}")});
         api.admin("POST", "/objects", server).await.ok(201);
@@ -519,7 +509,8 @@ impl RouteFixture {
                 json!({"username": format!("new{n}"), "email": "new@example.org", "password": PASSWORD})
             }
             ("PATCH", "/users/{id}") => json!({"display_name": "Other", "email": "other@example.org"}),
-            ("POST", "/users/{id}/schedule-deletion") => json!({}),
+            ("POST", "/users/{id}/schedule-deletion" | "/users/{id}/offboard" | "/map") => json!({}),
+            ("POST", "/users/{id}/copy-access") => json!({"from": "olga"}),
             ("POST", "/users/{id}/credential-reset") => json!({"password": "another good one"}),
             ("PUT", "/users/{id}/identity") => {
                 json!({"issuer": "https://id.example.org", "subject": format!("s{n}")})

@@ -197,7 +197,7 @@ impl Api {
     /// Builds a request to a path below `/api/v1`, or to one with another known root.
     pub(crate) fn call(&self, method: &str, path: &str) -> Call<'_> {
         let roots =
-            ["/api", "/access", "/.well-known", "/scim", "/healthz", "/readyz", "/metrics", "/assets"];
+            ["/api", "/access/", "/.well-known", "/scim", "/healthz", "/readyz", "/metrics", "/assets"];
         let pages = ["/", "/invitation", "/reset-password"];
         let rooted = roots.iter().any(|root| path.starts_with(root))
             || pages.contains(&path.split('?').next().unwrap());

@@ -304,6 +304,7 @@ pub fn grant(request: &AuthenticatedRequest, view: &GrantView<'_>, names: &UserN
         warnings: Vec::new(),
         owner_grant: view.is_owner_grant,
         escalation_grant: view.expires_at.is_some() && request.policy.is_escalation_grant(view.id),
+        access_request: request.policy.access_request_of_grant(view.id),
         issued_at: view.issued_at,
         issued_by: view.issued_by.clone(),
         changed_at: view.changed_at,

@@ -30,6 +30,12 @@ const FOR_USERS: &[(&str, &str)] = &[
     ("GET POST", "/api/v1/grants"),
     ("POST", "/api/v1/grants/batch"),
     ("GET DELETE", "/api/v1/grants/{id}"),
+    ("GET", "/api/v1/objects/{type}/{id}/request-options"),
+    ("GET POST", "/api/v1/access-requests"),
+    ("GET", "/api/v1/access-requests/{id}"),
+    ("POST", "/api/v1/access-requests/{id}/grant"),
+    ("POST", "/api/v1/access-requests/{id}/decline"),
+    ("POST", "/api/v1/access-requests/{id}/withdraw"),
 ];
 
 /// Those that it calls only as itself.

@@ -63,6 +63,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
         "",
         "Only objects directly in this folder, as `folder:<id or external id>`, or `none` for the top level",
     ),
+    ("permission", "/request-options", "Only roles that give this permission"),
     ("permission", "", "Only this permission"),
     ("q", "/sharing", "A part of the name of a user or group: at least 2 characters"),
     ("q", "", "Only entries that contain this text, in any case, with or without accents"),
@@ -94,6 +95,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
         "/escalations",
         "Only those in this state, `unreviewed` or `unconfirmed` ones, or `open` ones: those two, and all not ended",
     ),
+    ("state", "/access-requests", "Only those in this state, as the caller knows it"),
     ("state", "", "The `state` that was sent to the identity provider"),
     ("status", "", "Only accounts with this status"),
     (
@@ -113,6 +115,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("user", "/eligibilities", "Only those that this user can escalate by"),
     ("user", "/escalations", "Only those that this user requested"),
     ("user", "", "Only permissions of this user: id, username or external id"),
+    ("view", "", "Only the caller's own, or only those that wait for an answer that the caller can give"),
     (
         "words",
         "",
@@ -134,6 +137,10 @@ fn schema(name: &str, path: &str) -> Schema {
         "shape" => one_of(&["flat", "tree"]),
         "kind" => one_of(&["person", "service"]),
         "status" => one_of(&["active", "invited", "suspended", "awaiting_deletion", "erased"]),
+        "state" if path.ends_with("/access-requests") => {
+            one_of(&["pending", "granted", "declined", "withdrawn", "lapsed"])
+        }
+        "view" => one_of(&["own", "to_answer"]),
         "administrator" => one_of(&["true", "false"]),
         "sortOrder" => one_of(&["ascending", "descending"]),
         "inherited" | "every_place" | "details" | "digest" => one_of(&["true", "false"]),

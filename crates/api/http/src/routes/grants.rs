@@ -217,9 +217,17 @@ fn to_command(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<
 }
 
 pub(super) fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<Content, Problem> {
-    match (&new.role, &new.permissions) {
+    content_of(request, new.role.as_deref(), new.permissions.as_deref())
+}
+
+pub(super) fn content_of(
+    request: &AuthenticatedRequest,
+    role: Option<&str>,
+    permissions: Option<&[charter_events::PermissionKey]>,
+) -> Result<Content, Problem> {
+    match (role, permissions) {
         (Some(role), None) => Ok(Content::Role(request.resolve_role(role).unwrap_or(RoleId::UNKNOWN))),
-        (None, Some(keys)) => Ok(Content::Keys(keys.clone())),
+        (None, Some(keys)) => Ok(Content::Keys(keys.to_vec())),
         (None, None) => {
             Err(Problem::invalid_member("missing_member", "role", "a grant needs a `role` or `permissions`"))
         }

@@ -1,5 +1,6 @@
 //! Invitations and password resets. Both use one-time links.
 
+use super::offboarding::Access;
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
 use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, RequestMeta, SecretText};
@@ -12,9 +13,14 @@ use charter_http_core::{
 };
 use charter_policy::UserStatus;
 
+const GROUPS_MAX: usize = 100;
+
 /// Invites a person.
 ///
-/// The account can be used once the invitation is accepted; it can get grants before that. The link is sent to the
+/// The account can be used once the invitation is accepted; it can get grants before that, and with
+/// `groups` and `same_access_as` in the same command.
+///
+/// The link is sent to the
 /// given e-mail address. Without an address, or if the server sends no e-mail, the response contains the link, which is
 /// never shown again.
 #[utoipa::path(post, path = "/api/v1/invitations", operation_id = "invite", tag = "users",
@@ -25,6 +31,7 @@ pub(crate) async fn invite(
     body: Body<dto::InvitationCreate>,
 ) -> ApiResult<dto::Invitation> {
     let Body { value: new, hash } = body;
+    let access = first_access(&request, &new)?;
     let profile = Profile {
         username: new.username,
         display_name: new.display_name,
@@ -37,10 +44,33 @@ pub(crate) async fn invite(
         .app
         .control
         .accounts()
-        .invite(request.caller.clone(), profile, request.meta(hash).await?)
+        .invite_with(
+            request.caller.clone(),
+            profile,
+            |user| access.commands_for(user),
+            request.meta(hash).await?,
+        )
         .await?;
     let location = format!("/api/v1/users/{}", invited.user);
     Ok(ApiResponse::created(invited.receipt.last, location, to_response(&request, invited).await?))
+}
+
+fn first_access(request: &AuthenticatedRequest, new: &dto::InvitationCreate) -> Result<Access, Problem> {
+    if new.groups.len() > GROUPS_MAX {
+        let detail = format!("must have at most {GROUPS_MAX} groups");
+        return Err(Problem::invalid_member("limit_exceeded", "groups", detail));
+    }
+    let colleague =
+        new.same_access_as.as_deref().map(|name| Access::of_colleague(request, name, "same_access_as"));
+    let mut access = colleague.transpose()?.unwrap_or_default();
+    for name in &new.groups {
+        request.require("core.group.manage", Scope::Global)?;
+        let group = request
+            .resolve_group(name)
+            .ok_or_else(|| Problem::no_such("group", name).with_field("groups"))?;
+        access.groups.push(group);
+    }
+    Ok(access)
 }
 
 /// Lists the invitations that were not accepted yet, oldest first.

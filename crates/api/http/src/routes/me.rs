@@ -1,5 +1,6 @@
 //! The caller's own account: profile, permissions, password, identity and sessions.
 
+use crate::views::own_access::own_access;
 use crate::{routes::session, views::UserNames};
 use axum::http::header;
 use charter_api_types as dto;
@@ -155,4 +156,16 @@ pub(crate) async fn end_session(request: AuthenticatedRequest, body: NoBody) -> 
         .end_session(request.caller.clone(), request.user, session, meta)
         .await?;
     Ok(ApiResponse::no_content(receipt.last))
+}
+
+/// Lists what the caller has: the grants to them and to their groups.
+///
+/// A grant on an object that they can't see has a hidden scope, and is left out if it gives them nothing.
+#[utoipa::path(get, path = "/api/v1/user/me/access", operation_id = "own_access", tag = "me",
+    responses((status = 200, description = "One page of grants", body = dto::OwnAccess)))]
+pub(crate) async fn access(request: AuthenticatedRequest) -> ApiResult<dto::OwnAccess> {
+    request.require_unlimited_token()?;
+    let page = request.page_from_query()?;
+    let access = own_access(&request, page).await?;
+    Ok(ApiResponse::ok(request.policy.version(), access))
 }

@@ -1,6 +1,7 @@
 //! The access table of the core, and its handlers, one file for each area. A handler parses the request, calls a use
 //! case, and builds the response.
 
+mod access_requests;
 mod audit;
 mod backups;
 mod changes;
@@ -16,9 +17,11 @@ mod health;
 mod history;
 mod integrations;
 mod invitations;
+mod map;
 mod me;
 mod object_access;
 mod objects;
+mod offboarding;
 mod oidc;
 mod operations;
 mod permissions;
@@ -72,6 +75,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/session/device", Public, [], oidc::begin_device;
     read   POST   "/api/v1/session/device/token", Public, [], oidc::finish_device;
     read   GET    "/api/v1/user/me", SignedIn, [], me::me;
+    read   GET    "/api/v1/user/me/access", SignedIn, ["limit", "cursor"], me::access;
     write  PUT    "/api/v1/user/me/password", SignedIn, [], me::change_password;
     read   GET    "/api/v1/user/me/sessions", SignedIn, [], me::sessions;
     write  DELETE "/api/v1/user/me/sessions", SignedIn, [], me::end_sessions;
@@ -91,6 +95,9 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/users/{id}/reactivate", Key("core.user.suspend"), [], users::reactivate;
     write  POST   "/api/v1/users/{id}/schedule-deletion", Key("core.user.delete"), [], users::schedule_deletion;
     write  POST   "/api/v1/users/{id}/restore", Key("core.user.delete"), [], users::restore;
+    read   GET    "/api/v1/users/{id}/belongings", Key("core.user.read"), [], offboarding::belongings;
+    write  POST   "/api/v1/users/{id}/offboard", Key("core.user.read"), [], offboarding::offboard;
+    write  POST   "/api/v1/users/{id}/copy-access", Key("core.user.read"), [], offboarding::copy_access;
     write  POST   "/api/v1/users/{id}/credential-reset", Key("core.user.edit"), [], users::credential_reset;
     write  PUT    "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::link_identity;
     write  DELETE "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::unlink_identity;
@@ -161,6 +168,16 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/grants/{id}", Key("core.grant.read"), ["as_of"], grants::get;
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke;
 
+    // Asking needs no permission, and the grant of a yes is checked like any other.
+    read   GET    "/api/v1/objects/{type}/{id}/request-options", SignedIn, ["permission"], access_requests::options;
+    read   GET    "/api/v1/access-requests", SignedIn,
+           ["limit", "cursor", "state", "view"], access_requests::list;
+    write  POST   "/api/v1/access-requests", SignedIn, [], access_requests::create;
+    read   GET    "/api/v1/access-requests/{id}", SignedIn, [], access_requests::get;
+    write  POST   "/api/v1/access-requests/{id}/grant", SignedIn, [], access_requests::grant;
+    write  POST   "/api/v1/access-requests/{id}/decline", SignedIn, [], access_requests::decline;
+    write  POST   "/api/v1/access-requests/{id}/withdraw", SignedIn, [], access_requests::withdraw;
+
     write  POST   "/api/v1/changes", SignedIn, [], changes::apply;
 
     check  POST   "/api/v1/check", SignedIn, ["as_of"], decisions::check;
@@ -171,11 +188,13 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/allowed-objects", SignedIn, ["as_of"], decisions::allowed_objects;
     read   POST   "/api/v1/filter", SignedIn, ["as_of"], filter::filter;
     read   POST   "/api/v1/who-can", Key("core.decision.read"), ["details", "as_of"], decisions::who_can;
+    read   POST   "/api/v1/map", Key("core.decision.read"), ["as_of"], map::map;
 
     read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview;
     read   GET    "/api/v1/history/diff", Key("core.audit.read"),
            ["from", "to", "user", "object", "permission", "every_place", "rows", "lines", "lines_from", "names"],
            diff::diff;
+    read   GET    "/api/v1/history/activity", Key("core.audit.read"), [], map::activity;
 
     read   GET    "/api/v1/audit", Key("core.audit.read"),
            ["limit", "cursor", "actor", "subject", "object", "type", "from", "to", "q", "inherited"], audit::list;

@@ -5,7 +5,7 @@ use crate::{
     preview_router::PreviewRouter,
     views::{
         BeforeAndAfter, SummaryPage, SummaryRequest, VisibleEvents, access_summary, decode_all, later_gains,
-        warnings,
+        map::map_of_change, warnings,
     },
 };
 use axum::{
@@ -68,11 +68,12 @@ pub(crate) async fn preview(
         .map_err(|invalid| Problem::invalid_member("invalid_value", invalid.name, invalid.detail))?;
     let key = body.value.own_permission.clone();
     let filter = DiffFilter { user: key.is_some().then_some(request.user), key, ..DiffFilter::default() };
+    let wants_map = body.value.map;
     let slot = PreviewSlot::default();
     let response = commands.call(build_request(&request, body.value, &slot)?).await;
     match slot.get() {
         Some(preview) => {
-            let options = PreviewOptions { filter, rows_max, page };
+            let options = PreviewOptions { filter, rows_max, page, wants_map };
             Ok(to_preview_response(&request, preview, options).await?.into_response())
         }
         None if response.status().is_success() => {
@@ -89,6 +90,7 @@ pub(crate) async fn preview(
                 others_hidden: false,
                 later: None,
                 eligibilities: None,
+                map: None,
             };
             Ok(ApiResponse::ok(request.policy.version(), nothing).into_response())
         }
@@ -143,6 +145,7 @@ struct PreviewOptions {
     filter: DiffFilter,
     rows_max: usize,
     page: SummaryPage,
+    wants_map: bool,
 }
 
 /// Converts a preview to the response, as far as the caller may read it.
@@ -181,7 +184,11 @@ async fn to_preview_response(
         others_hidden,
         later: None,
         eligibilities: sides.eligibility_changes(&all).await,
+        map: None,
     };
+    if options.wants_map {
+        answer.map = Some(map_of_change(&sides, &all, others_hidden).await?);
+    }
     if options.rows_max > 0 {
         let filter = if others_hidden { own_filter } else { options.filter };
         add_rows(&mut answer, &sides, &all, filter, options.rows_max).await?;

@@ -41,7 +41,7 @@ pub(crate) async fn on_scope(
 }
 
 /// Returns the eligibilities that reach a scope with a matching item of their role, nearest scope first.
-fn reaching(
+pub(super) fn reaching(
     request: &AuthenticatedRequest,
     scope: Scope,
     matches: impl Fn(&Pattern) -> bool,

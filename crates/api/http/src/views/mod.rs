@@ -1,6 +1,7 @@
 //! The views that only the native API has, beside those that all protocols share. Features use the public ones.
 
 mod access_changes;
+pub(crate) mod access_requests;
 mod access_summary;
 mod audit;
 pub(crate) mod audit_rows;
@@ -10,9 +11,11 @@ pub mod filters;
 mod inactive_grants;
 pub(crate) mod inherited_history;
 mod later_gains;
+pub(crate) mod map;
 mod object_access;
 pub(crate) mod object_words;
 mod operations;
+pub(crate) mod own_access;
 mod preview_events;
 pub(crate) mod question_details;
 mod reach;

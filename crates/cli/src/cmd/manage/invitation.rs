@@ -87,6 +87,12 @@ pub(crate) struct Invite {
     /// Id of the user in another system
     #[arg(long, value_name = "ID")]
     external_id: Option<ExternalId>,
+    /// Group that they join. Repeat it for several
+    #[arg(long = "group", value_name = "GROUP")]
+    groups: Vec<String>,
+    /// User whose groups and grants they get too
+    #[arg(long, value_name = "USER")]
+    same_access_as: Option<String>,
 }
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
@@ -118,6 +124,8 @@ pub(super) async fn invite(app: &App, client: &Client, args: Invite) -> Outcome<
         display_name: args.name,
         login_name: args.login_name,
         external_id: args.external_id,
+        groups: args.groups,
+        same_access_as: args.same_access_as,
     };
     let response = client.post("/invitations", &body).await?;
     print_invitation(app, &response.parse()?, &response.body)

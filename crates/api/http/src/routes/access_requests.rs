@@ -1,0 +1,198 @@
+//! The routes with which users ask for access, and answer.
+
+use super::grants::content_of;
+use crate::views::access_requests as views;
+use charter_api_types as dto;
+use charter_commands::{
+    Command, DeclineAccessRequest, GrantAccessRequest, OpenAccessRequest, WithdrawAccessRequest,
+};
+use charter_events::{AccessRequestId, ExternalId, Hash, ObjectType, PermissionKey};
+use charter_http_core::{
+    body::{Body, NoBody},
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+    views::require_in_catalog,
+};
+use charter_policy::AccessRequest;
+use uuid::Uuid;
+
+const STATES: &[&str] = &["pending", "granted", "declined", "withdrawn", "lapsed"];
+const REFERENCE_FORM: &str = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
+
+/// Lists access requests, newest first.
+///
+/// A caller sees their own, and those on objects where they have `core.grant.read` or `core.grant.manage`. With
+/// `core.audit.read` they see all. `view=own` leaves out those of others, and `view=to_answer` keeps those that wait
+/// for an answer that the caller can give.
+#[utoipa::path(get, path = "/api/v1/access-requests", operation_id = "list_access_requests", tag = "access-requests",
+    responses((status = 200, description = "One page", body = dto::List<dto::AccessRequest>)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AccessRequest>> {
+    let page = request.page_from_query()?;
+    let state = request.params.one_of("state", STATES)?;
+    let view = request.params.one_of("view", &["own", "to_answer"])?;
+    let before: AccessRequestId = page.start.key.parse().unwrap_or(Uuid::max().into());
+    let (rows, next) = {
+        let policy = &request.policy;
+        let newest_first: Box<dyn Iterator<Item = &AccessRequest>> = match view {
+            Some("own") => Box::new(policy.access_requests_of(request.user).rev()),
+            Some(_) => Box::new(
+                policy.unfinished_access_requests().rev().filter(|it| views::can_answer(&request, it)),
+            ),
+            None => Box::new(policy.access_requests().rev()),
+        };
+        let found = newest_first.filter(|it| {
+            it.id() < before
+                && state.is_none_or(|state| views::state(&request, it).as_str() == state)
+                && views::can_see(&request, it)
+        });
+        page.take_page_by_key(found, |it| it.id().to_string())
+    };
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        dto::List { items: views::requests(&request, &rows).await, next },
+    ))
+}
+
+/// Returns an access request.
+#[utoipa::path(get, path = "/api/v1/access-requests/{id}", operation_id = "get_access_request",
+    tag = "access-requests", params(("id" = String, Path, description = "Its id")),
+    responses((status = 200, description = "The request", body = dto::AccessRequest)))]
+pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AccessRequest> {
+    let id = path_id(&request)?;
+    request
+        .policy
+        .access_request(id)
+        .filter(|it| views::can_see(&request, it))
+        .ok_or_else(Problem::not_found)?;
+    Ok(ApiResponse::ok(request.policy.version(), to_response(&request, id).await?))
+}
+
+/// Lists the roles and permissions that the caller can ask for on an object.
+///
+/// The response is the same for an object that the caller can't see and for one that does not exist. With `permission`,
+/// it has only the roles that give it.
+#[utoipa::path(get, path = "/api/v1/objects/{type}/{id}/request-options", operation_id = "access_request_options",
+    tag = "access-requests",
+    params(("type" = String, Path, description = "The object's type"),
+        ("id" = String, Path, description = "The object's id or external id")),
+    responses((status = 200, description = "Roles and permissions", body = dto::AccessRequestOptions)))]
+pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::AccessRequestOptions> {
+    if request.integration().is_none() {
+        request.require_unlimited_token()?;
+    }
+    let permission: Option<PermissionKey> = request.params.get("permission")?;
+    if let Some(key) = &permission {
+        require_in_catalog(&request, key, "permission")?;
+    }
+    let type_name = request.path_param("type");
+    let known =
+        request.policy.object_type(type_name).ok_or_else(|| Problem::no_such("object type", type_name))?;
+    let object = request.resolve_object_of(type_name, request.path_param("id"));
+    let wanted = views::Wanted {
+        object_type: &known.definition.name,
+        read: &known.definition.read,
+        object: object.and_then(|id| request.policy.object(id)).filter(|object| request.can_see(object)),
+        permission: permission.as_ref(),
+    };
+    Ok(ApiResponse::ok(request.policy.version(), views::options(&request, &wanted).await))
+}
+
+/// Asks for a role, or for permissions, on an object.
+///
+/// It needs no permission. Those who may issue the grant are notified, and it lapses after 7 days without an answer.
+/// The response, and all that the caller learns later but a yes, is the same for an object that they can't see and for
+/// one that does not exist.
+#[utoipa::path(post, path = "/api/v1/access-requests", operation_id = "request_access", tag = "access-requests",
+    request_body(content = dto::AccessRequestCreate,
+        example = json!({"object": "folder:eu", "permissions": ["core.folder.read"], "seconds": 3600})),
+    responses((status = 201, description = "The request", body = dto::AccessRequest)))]
+pub(crate) async fn create(
+    request: AuthenticatedRequest,
+    body: Body<dto::AccessRequestCreate>,
+) -> ApiResult<dto::AccessRequest> {
+    let dto::AccessRequestCreate { object, role, permissions, seconds, reason } = body.value;
+    let (object_type, name) = parse_reference(&object)
+        .ok_or_else(|| Problem::invalid_member("invalid_reference", "object", REFERENCE_FORM))?;
+    let command = OpenAccessRequest {
+        object: request.resolve_object_of(object_type.as_str(), name.as_str()),
+        object_type,
+        name,
+        content: content_of(&request, role.as_deref(), permissions.as_deref())?,
+        seconds,
+        reason,
+    };
+    let receipt = request.submit(command, body.hash).await?;
+    let id = receipt.created.ok_or_else(Problem::internal)?.into();
+    let created = to_response(&request.after_version(receipt.last).await?, id).await?;
+    Ok(ApiResponse::created(receipt.last, format!("/api/v1/access-requests/{id}"), created))
+}
+
+/// Answers a request with the grant that it asks for.
+///
+/// The caller needs what issuing that grant needs, and is refused in the same way.
+#[utoipa::path(post, path = "/api/v1/access-requests/{id}/grant", operation_id = "grant_access_request",
+    tag = "access-requests", params(("id" = String, Path, description = "Its id")),
+    request_body = dto::AccessRequestGrant,
+    responses((status = 200, description = "The request", body = dto::AccessRequest)))]
+pub(crate) async fn grant(
+    request: AuthenticatedRequest,
+    body: Body<dto::AccessRequestGrant>,
+) -> ApiResult<dto::AccessRequest> {
+    let dto::AccessRequestGrant { seconds, reason } = body.value;
+    submit(&request, GrantAccessRequest { request: path_id(&request)?, seconds, reason }, body.hash).await
+}
+
+/// Answers a request with a no.
+///
+/// Only a caller who could grant it can decline it.
+#[utoipa::path(post, path = "/api/v1/access-requests/{id}/decline", operation_id = "decline_access_request",
+    tag = "access-requests", params(("id" = String, Path, description = "Its id")),
+    request_body(content = dto::AccessRequestDecline, example = json!({"reason": "Ask for the one server, please."})),
+    responses((status = 200, description = "The request", body = dto::AccessRequest)))]
+pub(crate) async fn decline(
+    request: AuthenticatedRequest,
+    body: Body<dto::AccessRequestDecline>,
+) -> ApiResult<dto::AccessRequest> {
+    submit(
+        &request,
+        DeclineAccessRequest { request: path_id(&request)?, reason: body.value.reason },
+        body.hash,
+    )
+    .await
+}
+
+/// Withdraws a pending request of the caller.
+#[utoipa::path(post, path = "/api/v1/access-requests/{id}/withdraw", operation_id = "withdraw_access_request",
+    tag = "access-requests", params(("id" = String, Path, description = "Its id")),
+    responses((status = 200, description = "The request", body = dto::AccessRequest)))]
+pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::AccessRequest> {
+    submit(&request, WithdrawAccessRequest { request: path_id(&request)? }, body.hash).await
+}
+
+async fn submit(
+    request: &AuthenticatedRequest,
+    command: impl Into<Command>,
+    body: Hash,
+) -> ApiResult<dto::AccessRequest> {
+    let receipt = request.submit(command, body).await?;
+    let after = request.after_version(receipt.last).await?;
+    Ok(ApiResponse::ok(receipt.last, to_response(&after, path_id(request)?).await?))
+}
+
+async fn to_response(
+    request: &AuthenticatedRequest,
+    id: AccessRequestId,
+) -> Result<dto::AccessRequest, Problem> {
+    let found = request.policy.access_request(id).ok_or_else(Problem::internal)?;
+    views::requests(request, &[found]).await.pop().ok_or_else(Problem::internal)
+}
+
+fn path_id(request: &AuthenticatedRequest) -> Result<AccessRequestId, Problem> {
+    request.path_param("id").parse().map_err(|_| Problem::not_found())
+}
+
+fn parse_reference(text: &str) -> Option<(ObjectType, ExternalId)> {
+    let (object_type, name) = text.split_once(':')?;
+    Some((object_type.parse().ok()?, name.parse().ok()?))
+}

@@ -1,0 +1,179 @@
+//! Access requests as the API shows them, and what can be asked for.
+
+use super::{UserNames, object_ref, permission};
+use charter_api_types as dto;
+use charter_events::{Content, ObjectType, Pattern, PermissionKey, Scope};
+use charter_http_core::request_context::AuthenticatedRequest;
+use charter_policy::{
+    AccessRequest, AccessRequestAnswer, AccessRequestState, ObjectView, PermissionView, RoleView,
+};
+
+const ROLES_MAX: usize = 100;
+
+/// Whether the caller may see a request.
+pub(crate) fn can_see(request: &AuthenticatedRequest, it: &AccessRequest) -> bool {
+    let policy = &request.policy;
+    policy.is_requester(&request.caller, it)
+        || policy.can_read_access_request(&request.caller, it, request.now)
+}
+
+/// Returns the state of a request as the caller may know it.
+pub(crate) fn state(request: &AuthenticatedRequest, it: &AccessRequest) -> AccessRequestState {
+    if it.asked.user == request.user { it.state_for_requester(request.now) } else { it.state(request.now) }
+}
+
+/// Whether a request waits for an answer that the caller can give.
+pub(crate) fn can_answer(request: &AuthenticatedRequest, it: &AccessRequest) -> bool {
+    it.state(request.now) == AccessRequestState::Pending
+        && request.policy.can_answer(&request.caller, it, request.now)
+}
+
+/// Converts requests that the caller may see.
+pub(crate) async fn requests(
+    request: &AuthenticatedRequest,
+    all: &[&AccessRequest],
+) -> Vec<dto::AccessRequest> {
+    let users = all.iter().flat_map(|it| {
+        let owner = visible_object(request, it).and_then(|object| object.owner);
+        [Some(it.asked.user), known_answer(request, it).map(|answer| answer.by), owner]
+    });
+    let names = UserNames::of(request, users.flatten().collect::<Vec<_>>()).await;
+    all.iter().map(|it| convert(request, it, &names)).collect()
+}
+
+fn convert(request: &AuthenticatedRequest, it: &AccessRequest, names: &UserNames) -> dto::AccessRequest {
+    let asked = &it.asked;
+    let state = state(request, it);
+    let object = visible_object(request, it);
+    let role = match asked.content {
+        Content::Role(role) => request.policy.role(role),
+        Content::Keys(_) => None,
+    };
+    let lists_permissions = state == AccessRequestState::Pending || matches!(asked.content, Content::Keys(_));
+    let items = if lists_permissions { request.policy.content_items(&asked.content) } else { Vec::new() };
+    let object_type = asked.reference.split(':').next().and_then(|name| name.parse().ok());
+    let given = object_type.iter().flat_map(|object_type| matching(request, &items, object_type));
+    dto::AccessRequest {
+        id: it.id().as_uuid(),
+        user: names.user(asked.user),
+        reference: asked.reference.clone(),
+        object: object.as_ref().map(|object| object_ref(request, object)),
+        owner: object.and_then(|object| object.owner).map(|owner| names.user(owner)),
+        hidden: asked.is_hidden,
+        role: role.as_ref().map(role_ref),
+        permissions: given.map(|known| permission(&known)).collect(),
+        seconds: asked.seconds,
+        reason: asked.reason.clone(),
+        state: match state {
+            AccessRequestState::Pending => dto::AccessRequestState::Pending,
+            AccessRequestState::Granted => dto::AccessRequestState::Granted,
+            AccessRequestState::Declined => dto::AccessRequestState::Declined,
+            AccessRequestState::Withdrawn => dto::AccessRequestState::Withdrawn,
+            AccessRequestState::Lapsed(_) => dto::AccessRequestState::Lapsed,
+        },
+        opened_at: it.opened_at,
+        lapses_at: asked.lapses_at,
+        lapse_cause: match state {
+            AccessRequestState::Lapsed(cause) => Some(cause.as_str().to_owned()),
+            _ => None,
+        },
+        answer: known_answer(request, it).map(|known| answer(request, known, names)),
+        can_answer: can_answer(request, it),
+    }
+}
+
+fn answer(
+    request: &AuthenticatedRequest,
+    answer: &AccessRequestAnswer,
+    names: &UserNames,
+) -> dto::AccessRequestAnswer {
+    let grant = answer.grant.and_then(|id| request.policy.grant(id));
+    dto::AccessRequestAnswer {
+        by: names.user(answer.by),
+        at: answer.at,
+        reason: answer.reason.clone(),
+        grant: answer.grant.map(|id| id.as_uuid()),
+        grant_active: grant.as_ref().is_some_and(|grant| grant.is_active(request.now)),
+        expires_at: grant.and_then(|grant| grant.expires_at),
+    }
+}
+
+fn known_answer<'a>(
+    request: &AuthenticatedRequest,
+    it: &'a AccessRequest,
+) -> Option<&'a AccessRequestAnswer> {
+    if it.asked.user == request.user { it.answer_for_requester() } else { it.answer.as_ref() }
+}
+
+/// Those who may grant on an object may know it, as they do when they share it.
+fn visible_object<'a>(request: &'a AuthenticatedRequest, it: &AccessRequest) -> Option<ObjectView<'a>> {
+    request.policy.object(it.asked.object?).filter(|object| {
+        request.can_see(object) || request.has_core_permission("core.grant.manage", Scope::Object(object.id))
+    })
+}
+
+fn matching<'a>(
+    request: &'a AuthenticatedRequest,
+    items: &'a [Pattern],
+    object_type: &'a ObjectType,
+) -> impl Iterator<Item = PermissionView<'a>> {
+    let catalog = request.policy.permissions().take_while(|_| !items.is_empty());
+    catalog.filter(|known| {
+        known.applies_to_type(object_type) && items.iter().any(|item| item.matches(known.key))
+    })
+}
+
+pub(crate) fn role_ref(role: &RoleView<'_>) -> dto::RoleRef {
+    dto::RoleRef { id: role.id, slug: role.slug.to_string(), name: role.name.to_string() }
+}
+
+/// What a caller wants to know before they ask.
+pub(crate) struct Wanted<'a> {
+    pub(crate) object_type: &'a ObjectType,
+    /// The permission to see objects of that type.
+    pub(crate) read: &'a PermissionKey,
+    /// The object, if the caller can see it.
+    pub(crate) object: Option<ObjectView<'a>>,
+    /// The permission that each role has to give.
+    pub(crate) permission: Option<&'a PermissionKey>,
+}
+
+/// Returns what the caller can ask for. The built-in roles are for running Charter itself, so they come last.
+pub(crate) async fn options(
+    request: &AuthenticatedRequest,
+    wanted: &Wanted<'_>,
+) -> dto::AccessRequestOptions {
+    let policy = &request.policy;
+    let integration = wanted.object.and_then(|object| policy.integration_of_object(object.id));
+    let counts_there = |role: &RoleView<'_>| {
+        policy.integration_of_role(role.id).is_none_or(|owner| {
+            !wanted.object_type.is_folder() || integration.is_some_and(|it| it.service == owner.service)
+        })
+    };
+    let gives = |role: &RoleView<'_>, key| role.permissions.iter().any(|item| item.matches(key));
+    let mut roles: Vec<_> = policy
+        .roles()
+        .filter(|role| wanted.permission.is_none_or(|key| gives(role, key)))
+        .filter(|role| counts_there(role) && policy.is_requestable(&request.caller, role, wanted.object_type))
+        .map(|role| {
+            let keys = matching(request, role.permissions, wanted.object_type).map(|known| known.key.clone());
+            (role, dto::RequestableRole { role: role_ref(&role), permissions: keys.collect() })
+        })
+        .collect();
+    roles.sort_by_key(|(role, shown)| {
+        (role.seeded.is_some(), !gives(role, wanted.read), shown.permissions.len())
+    });
+    let owner = wanted.object.and_then(|object| object.owner);
+    let names = UserNames::of(request, owner).await;
+    let applicable =
+        policy.permissions().filter(|it| it.applies_to_type(wanted.object_type) && !it.deprecated);
+    dto::AccessRequestOptions {
+        enabled: request.app.control.limits().access_requests_a_day > 0,
+        object: wanted.object.map(|object| object_ref(request, &object)),
+        owner: owner.map(|owner| names.user(owner)),
+        more: roles.len() > ROLES_MAX,
+        roles: roles.into_iter().take(ROLES_MAX).map(|(_, shown)| shown).collect(),
+        permissions: applicable.map(|known| permission(&known)).collect(),
+        read_permission: wanted.read.clone(),
+    }
+}

@@ -1,0 +1,77 @@
+//! What the caller of a map may know. In a preview, they have to be allowed it both before and after the change.
+
+use charter_events::{PermissionKey, Scope, Subject};
+use charter_http_core::{
+    problem::Problem,
+    request_context::{AuthenticatedRequest, core_key},
+};
+use charter_policy::{AccessControl, Decision, DecisionReason, GrantView};
+
+/// A permission that is asked about on many scopes.
+struct Right {
+    key: PermissionKey,
+    /// Whether no deny and no folder without inheritance can take it away.
+    holds_everywhere: bool,
+}
+
+pub(super) struct Reader<'r> {
+    pub(super) before: &'r AuthenticatedRequest,
+    /// The state that the map shows.
+    pub(super) request: &'r AuthenticatedRequest,
+    pub(super) reads_groups: bool,
+    decisions: Right,
+    grants: Right,
+}
+
+impl<'r> Reader<'r> {
+    /// Outside a preview, both states are the same.
+    pub(super) fn new(
+        before: &'r AuthenticatedRequest,
+        request: &'r AuthenticatedRequest,
+    ) -> Result<Self, Problem> {
+        let right = |text| -> Result<Right, Problem> {
+            let key = core_key(text)?;
+            let is_administrator = |side: &AuthenticatedRequest| {
+                decision(side, &key, Scope::Global)
+                    .is_some_and(|it| it.because == DecisionReason::Administrator)
+            };
+            let holds_everywhere =
+                request.as_of.is_some() || (is_administrator(before) && is_administrator(request));
+            Ok(Right { key, holds_everywhere })
+        };
+        Ok(Self {
+            before,
+            request,
+            reads_groups: before.has_core_permission("core.group.read", Scope::Global),
+            decisions: right("core.decision.read")?,
+            grants: right("core.grant.read")?,
+        })
+    }
+
+    pub(super) const fn reads_all_decisions(&self) -> bool {
+        self.decisions.holds_everywhere
+    }
+
+    pub(super) fn reads_decisions(&self, scope: Scope) -> bool {
+        self.has(&self.decisions, scope)
+    }
+
+    pub(super) fn reads_grants(&self, scope: Scope) -> bool {
+        self.has(&self.grants, scope)
+    }
+
+    pub(super) fn reads_grant(&self, grant: &GrantView<'_>) -> bool {
+        grant.subject == Subject::User(self.request.user) || self.reads_grants(grant.scope)
+    }
+
+    fn has(&self, right: &Right, scope: Scope) -> bool {
+        let is_allowed = |side| decision(side, &right.key, scope).is_some_and(|it| it.allowed());
+        right.holds_everywhere
+            || (is_allowed(self.request)
+                && (std::ptr::eq(self.before, self.request) || is_allowed(self.before)))
+    }
+}
+
+fn decision(request: &AuthenticatedRequest, key: &PermissionKey, scope: Scope) -> Option<Decision> {
+    request.policy.at(request.now).is_allowed(&request.caller, key, scope).ok()
+}

@@ -1,0 +1,118 @@
+//! E-mails about access requests: to those who can answer one, and to its requester when it has ended.
+
+use crate::{
+    accounts::Accounts,
+    email_templates::{greeting, installation_name},
+    mail_port::Email,
+    mail_queue::log_dropped_notice,
+};
+use charter_engine::ClientKey;
+use charter_events::{AccessRequestEvent, Area, Event, FeatureEvent, Offset, UserId, duration_text};
+use charter_policy::{AccessRequest, Policy};
+use std::sync::Arc;
+
+const RECIPIENTS_MAX: usize = 50;
+
+/// Returns the event of an access request that an event is.
+pub(crate) const fn as_request_event(event: &Event) -> Option<AccessRequestEvent<'_>> {
+    match event.area() {
+        Area::Feature(FeatureEvent::AccessRequest(event)) => Some(event),
+        _ => None,
+    }
+}
+
+struct Notice {
+    recipients: Vec<UserId>,
+    headline: &'static str,
+    first_line: String,
+    /// The object as the recipients may know it.
+    object: String,
+}
+
+fn notice(
+    policy: &Policy,
+    request: &AccessRequest,
+    event: AccessRequestEvent<'_>,
+    requester: &str,
+) -> Option<Notice> {
+    let asked = &request.asked;
+    let to_requester = |headline, first_line| Notice {
+        recipients: vec![asked.user],
+        headline,
+        first_line,
+        object: asked.reference.clone(),
+    };
+    match event {
+        AccessRequestEvent::Opened(_) => {
+            let name = policy.object(asked.object?)?.name;
+            Some(Notice {
+                recipients: policy.answerers(request, policy.recorded_at()),
+                headline: "Access requested",
+                first_line: format!(
+                    "{requester} asks for access. The request lapses at {}.",
+                    asked.lapses_at
+                ),
+                object: format!("{name} ({})", asked.reference),
+            })
+        }
+        AccessRequestEvent::Granted(e) => {
+            let end = policy.grant(e.grant).and_then(|grant| grant.expires_at);
+            let end = end.map_or_else(|| "has no end".to_owned(), |end| format!("ends at {end}"));
+            let line = format!("Your request was granted. The access {end}. {}", e.reason);
+            Some(to_requester("Access granted", line.trim_end().to_owned()))
+        }
+        AccessRequestEvent::Declined(e) if !asked.is_hidden => {
+            Some(to_requester("Access declined", format!("Your request was declined: {}", e.reason)))
+        }
+        AccessRequestEvent::Lapsed(e) if policy.user(asked.user)?.is_active() => {
+            Some(to_requester("Request lapsed", format!("Your request has lapsed: {}.", e.cause.text())))
+        }
+        AccessRequestEvent::Declined(_)
+        | AccessRequestEvent::Lapsed(_)
+        | AccessRequestEvent::Withdrawn(_) => None,
+    }
+}
+
+impl Accounts {
+    pub(crate) async fn send_access_request_notices(self: Arc<Self>, events: Vec<Event>, version: Offset) {
+        let Ok(policy) = self.engine.wait_for_version(version).await else {
+            return tracing::warn!("e-mails about an access request were not sent");
+        };
+        for event in events.iter().filter_map(as_request_event) {
+            let Some(request) = policy.access_request(event.request()) else { continue };
+            let user = request.asked.user;
+            let requester =
+                self.profile(user).await.map_or_else(|| user.to_string(), |it| it.username.to_string());
+            let Some(notice) = notice(&policy, request, event, &requester) else { continue };
+            let installation = installation_name(policy.installation());
+            let subject = format!("{}: {requester} on {} at {installation}", notice.headline, notice.object);
+            let text = self.text_of(&policy, request, &notice);
+            for recipient in notice.recipients.into_iter().take(RECIPIENTS_MAX) {
+                let names = self.profile(recipient).await;
+                let Some(to) = names.as_ref().and_then(|names| names.email.clone()) else { continue };
+                let text = format!("{}\n\n{text}", greeting(names.as_ref())).into();
+                match self.mail.reserve_for_notice(ClientKey::User(user)) {
+                    Ok(slot) => {
+                        self.mail.enqueue(slot, recipient, None, Email { to, subject: subject.clone(), text })
+                    }
+                    Err(_) => log_dropped_notice(recipient),
+                }
+            }
+        }
+    }
+
+    fn text_of(&self, policy: &Policy, request: &AccessRequest, notice: &Notice) -> String {
+        let asked = &request.asked;
+        let id = request.id();
+        let link = self.config.public_url.as_deref().map(|url| format!("    {url}/#/access-requests/{id}\n"));
+        format!(
+            "{}\n\nAccess: {} on {}\nLength: {}\nReason: {}\n\n{}    charter request show {id}\n",
+            notice.first_line,
+            policy.content_name(&asked.content),
+            notice.object,
+            asked.seconds.map_or_else(|| "no end".to_owned(), duration_text),
+            if asked.reason.is_empty() { "none" } else { &asked.reason },
+            link.unwrap_or_default(),
+        )
+    }
+}

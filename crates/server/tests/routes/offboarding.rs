@@ -1,0 +1,113 @@
+//! Many changes for one user at once: an invitation with access, a colleague's access, and offboarding.
+
+use crate::support::Api;
+use serde_json::{Value, json};
+
+const RESTART: &str = "minecraft.server.restart";
+const READ: &str = "minecraft.server.read";
+
+/// Kofi is in a group that restarts the servers in Europe. They read all servers, but are denied `server:s2`.
+async fn with_kofi() -> Api {
+    let api = Api::populated().await;
+    api.user("kofi").await;
+    for group in ["crew", "support"] {
+        api.admin("POST", "/groups", json!({"slug": group})).await.ok(201);
+    }
+    api.admin("PUT", "/groups/crew/members/kofi", Value::Null).await.ok(204);
+    api.grant("group:crew", &[RESTART], "folder:eu").await;
+    api.grant("user:kofi", &[READ], "global").await;
+    let deny = json!({"subject": "user:kofi", "permissions": [READ], "scope": "server:s2", "effect": "deny"});
+    api.admin("POST", "/grants", deny).await.ok(201);
+    api
+}
+
+async fn access_of(api: &Api, user: &str) -> Vec<bool> {
+    let mut answers = Vec::new();
+    for (permission, object) in [(RESTART, "server:s1"), (READ, "server:s1"), (READ, "server:s2")] {
+        let check = json!({"user": user, "permission": permission, "object": object});
+        answers.push(api.admin("POST", "/check", check).await.ok(200).body["allowed"] == true);
+    }
+    answers
+}
+
+#[tokio::test]
+async fn copy_has_groups_allows_and_denies_and_is_made_once() {
+    let api = with_kofi().await;
+    api.user("jun").await;
+    let copy = || api.admin("POST", "/users/jun/copy-access", json!({"from": "kofi"}));
+
+    assert_eq!(copy().await.ok(200).body, json!({"groups": 1, "grants": 2}));
+
+    assert_eq!(access_of(&api, "jun").await, [true, true, false]);
+    let head = api.head();
+    assert_eq!(copy().await.ok(200).body, json!({"groups": 0, "grants": 0}));
+    api.unchanged_since(head);
+}
+
+#[tokio::test]
+async fn copy_gives_nothing_that_its_caller_lacks_or_can_not_read() {
+    let api = with_kofi().await;
+    let desk = api.user("desk").await;
+    let copy = || api.by(&desk, "POST", "/users/desk/copy-access", json!({"from": "kofi"}));
+    api.grant(
+        "user:desk",
+        &["core.user.read", "core.group.read", "core.group.manage", "core.grant.manage"],
+        "global",
+    )
+    .await;
+    copy().await.refused(403, "forbidden");
+    api.grant("user:desk", &["core.grant.read"], "global").await;
+    let head = api.head();
+    copy().await.refused(403, "not_held");
+    api.unchanged_since(head);
+}
+
+#[tokio::test]
+async fn invitation_with_access_is_one_command_and_is_withdrawn_in_one() {
+    let api = with_kofi().await;
+    let head = api.head();
+    api.admin("POST", "/invitations", json!({"username": "jun", "groups": ["crew", "none"]}))
+        .await
+        .refused(404, "not_found");
+    api.unchanged_since(head);
+    let mut secrets = Vec::new();
+    for name in ["jun", "lee"] {
+        let invitation = json!({"username": name, "groups": ["crew", "support"], "same_access_as": "kofi"});
+        secrets.push(api.admin("POST", "/invitations", invitation).await.ok(201).body["secret"].clone());
+    }
+    let accept = |secret: &Value| {
+        api.call("POST", "/invitations/accept")
+            .json(&json!({"secret": secret, "password": "a good long password"}))
+            .send()
+    };
+
+    accept(&secrets[0]).await.ok(201);
+    assert_eq!(api.admin("POST", "/users/lee/offboard", json!({})).await.ok(200).body["status"], "erased");
+
+    assert_eq!(access_of(&api, "jun").await, [true, true, false]);
+    assert_eq!(api.admin("GET", "/groups/support", Value::Null).await.body["members"], 1);
+    assert!(accept(&secrets[1]).await.status >= 400);
+}
+
+#[tokio::test]
+async fn offboarding_ends_the_tokens_that_the_user_issued() {
+    let api = with_kofi().await;
+    api.admin("POST", "/users", json!({"username": "robot", "kind": "service"})).await.ok(201);
+    api.grant("user:kofi", &["core.user.edit"], "global").await;
+    api.issue_token(api.id_of("kofi"), api.id_of("robot"), None).await;
+    api.admin("POST", "/objects/server/s2/transfer", json!({"owner": "kofi"})).await.ok(200);
+    let has = api.admin("GET", "/users/kofi/belongings", Value::Null).await.ok(200).body;
+    assert_eq!(
+        (&has["objects"][0]["name"], &has["issued_tokens"][0]["user"]["username"]),
+        (&json!("Two"), &json!("robot"))
+    );
+    api.admin("POST", "/users/kofi/offboard", json!({})).await.refused(409, "owns_objects");
+
+    let left =
+        api.admin("POST", "/users/kofi/offboard", json!({"successor": "ada", "delete": true})).await.ok(200);
+
+    assert_eq!(left.body["status"], "awaiting_deletion");
+    let nothing = json!({"owns_objects": false, "object_count": 0, "objects": [], "groups": [], "grant_count": 0,
+        "eligibility_count": 0, "token_count": 0, "issued_tokens": []});
+    assert_eq!(api.admin("GET", "/users/kofi/belongings", Value::Null).await.ok(200).body, nothing);
+}
