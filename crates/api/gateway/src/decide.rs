@@ -2,14 +2,15 @@
 
 use crate::{
     access_log::{self, Findings},
+    ask_for_access,
     authorization::{Authorization, ProviderTokens},
     identify::{Proof, identify},
     permission::is_allowed,
-    request::{Allowed, Answer, KEEP_AUTHORIZATION, OriginalRequest, Outcome, USER, USER_ID},
+    request::{Allowed, Answer, KEEP_AUTHORIZATION, OriginalRequest, Outcome, Redirect, USER, USER_ID},
     routes::{Access, Application, Challenge, Match, Routes},
     sign_in,
 };
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use charter_control::Freshness;
 use charter_events::UserId;
 use charter_http_core::{app::App, cookies, problem::Problem};
@@ -43,7 +44,18 @@ impl Gateway {
         let answer = Answer { version: findings.version, result };
         metrics::counter!("charter_gateway_requests_total", "result" => answer.code()).increment(1);
         access_log::write(request.as_ref().ok(), &findings, &answer);
-        answer
+        // The metric and the log have it as the refusal that it is.
+        match self.redirect_to_ask(request.as_ref().ok(), &answer) {
+            Some(redirect) => Answer { result: Ok(Outcome::Redirect(redirect)), ..answer },
+            None => answer,
+        }
+    }
+
+    fn redirect_to_ask(&self, request: Option<&OriginalRequest>, answer: &Answer) -> Option<Redirect> {
+        let page = answer.result.as_ref().err()?.ask_url()?;
+        let location = HeaderValue::from_str(page).ok()?;
+        let is_wanted = self.routes.asks_for_access && sign_in::opens_page(request?);
+        is_wanted.then_some(Redirect { location, set_cookie: None })
     }
 
     async fn decide(&self, request: &OriginalRequest, findings: &mut Findings) -> Result<Outcome, Problem> {
@@ -91,7 +103,8 @@ impl Gateway {
         findings.user = Some(user);
         if !is_allowed(&self.app.control, &policy, &caller, &route.access) {
             // An object that does not exist gets the same answer.
-            return Err(refused("forbidden", "you are not allowed to do this"));
+            let page = ask_for_access::page(&self.app, &route.access);
+            return Err(refused("forbidden", "you are not allowed to do this").with_ask_url(page));
         }
         let profile = self.app.control.accounts().profile(user).await.ok_or_else(Problem::unavailable)?;
         let username = profile.username.to_string();

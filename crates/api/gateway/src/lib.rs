@@ -6,6 +6,7 @@
 
 mod access_log;
 mod api;
+mod ask_for_access;
 mod authorization;
 mod decide;
 mod envoy;

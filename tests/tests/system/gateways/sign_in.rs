@@ -219,3 +219,22 @@ async fn shared_cookie_counts_without_a_list_of_applications() {
     );
     assert_eq!(front.send(SURVIVAL, &[NAVIGATE]).await.0, 401);
 }
+
+#[tokio::test]
+async fn refused_browser_is_sent_to_ask_whether_or_not_the_object_exists() {
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+    let (installation, gateway) =
+        with_applications(installation, &format!("{BOTH}\nask_for_access: true"), "");
+    let server = Server::start(&installation).await.unwrap();
+    let (_, alice) = populate(&installation, &server).await;
+    let redirect = open(&gateway, APP, PAGE, "").await;
+    let back = open(&gateway, APP, &callback(&alice, &redirect).await, &cookie(&redirect)).await;
+    let session = cookie(&back);
+
+    for name in ["creative", "missing"] {
+        let refused = open(&gateway, APP, &format!("/servers/{name}"), &session).await;
+        let page = format!("/#/ask?object=server:{name}&permission=minecraft.server.read");
+        assert!(location(&refused).ends_with(&page), "{}", location(&refused));
+    }
+    assert_eq!(open(&gateway, APP, PAGE, &session).await.status, 200);
+}

@@ -34,6 +34,8 @@ struct File {
     #[serde(default)]
     applications: Member<Vec<String>>,
     #[serde(default)]
+    ask_for_access: Member<bool>,
+    #[serde(default)]
     extra_methods: Member<Vec<String>>,
     #[serde(default)]
     provider_audience: Member<String>,
@@ -46,6 +48,8 @@ pub struct Routes {
     /// By host. `None` if the file has no such list: then the dashboard's cookie counts instead.
     applications: Option<BTreeMap<String, Application>>,
     provider_audience: Option<String>,
+    /// Whether a refused browser is sent to the page on which its user asks for access.
+    pub(crate) asks_for_access: bool,
     routes: Vec<Route>,
 }
 
@@ -141,7 +145,9 @@ impl Routes {
             let route = Route::new(written, &extra_methods).and_then(|route| reachable(route, &routes));
             routes.push(route.map_err(|cause| InvalidRoutes::Route { number, request, cause })?);
         }
-        Ok(Self { applications, provider_audience, routes })
+        let asks_for_access =
+            file.ask_for_access.value("ask_for_access").map_err(InvalidRoutes::Form)?.unwrap_or_default();
+        Ok(Self { applications, provider_audience, asks_for_access, routes })
     }
 
     /// Checks the applications against the address at which their users sign in.
