@@ -23,6 +23,7 @@ impl Verb {
                 | Self::Catalog(_)
                 | Self::Integration(_)
                 | Self::Module(_)
+                | Self::Request(_)
                 | Self::Escalate(_)
                 | Self::Eligibility(_)
                 | Self::Agent(_)
@@ -85,6 +86,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Catalog(verb) => manage::catalog::run(app, verb).await,
         Verb::Integration(verb) => manage::integration::run(app, verb).await,
         Verb::Module(verb) => manage::module::run(app, verb).await,
+        Verb::Request(verb) => manage::request::run(app, verb).await,
         Verb::Escalate(args) => manage::escalate::run(app, args).await,
         Verb::Eligibility(verb) => manage::eligibility::run(app, verb).await,
         Verb::Agent(verb) => manage::agent::run(app, verb).await,

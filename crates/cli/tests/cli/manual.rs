@@ -57,6 +57,11 @@ fn plain_service_asks_as_printed() {
 }
 
 #[test]
+fn access_is_requested_as_printed() {
+    assert!(run_page("administer/access-requests.md").contains("granted"));
+}
+
+#[test]
 fn access_is_managed_as_printed() {
     run_page("administer/access.md");
 }

@@ -3,6 +3,7 @@
 use super::{
     identity,
     invitation::{Invite, invite, reset_link},
+    offboard::{CopyAccess, Offboard, copy_access, offboard},
     sharing::SharingArgs,
 };
 use crate::{
@@ -101,6 +102,12 @@ pub(crate) enum Verb {
         /// Username, external id or id
         user: String,
     },
+    /// Give a user the groups and grants of another
+    #[command(after_help = example(&["charter user copy-access jun --from chiara"]))]
+    CopyAccess(CopyAccess),
+    /// Take all access from a user who leaves, and give their objects to a successor
+    #[command(after_help = example(&["charter user offboard kofi --successor chiara --yes"]))]
+    Offboard(Offboard),
     /// Suspend a user, and delete the account later. `restore` cancels this
     Rm {
         /// Username, external id or id
@@ -199,6 +206,8 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             app.out.note(&format!("{user} has a new password, which works for one sign-in."));
             app.out.note("Their sessions ended. Their API tokens still work.");
         }
+        Verb::CopyAccess(args) => copy_access(app, &client, args).await?,
+        Verb::Offboard(args) => offboard(app, &client, args).await?,
         Verb::Identity { verb } => identity::run(app, &client, verb).await?,
         Verb::ResetLink { user } => reset_link(app, &client, &user).await?,
         Verb::Rm { user, at, confirm } => {

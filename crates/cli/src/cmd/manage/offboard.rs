@@ -1,0 +1,68 @@
+//! `charter user offboard` and `charter user copy-access`: many changes for one user at once.
+
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::shared::{
+        args::ConfirmArgs,
+        names::{user_name, without_user_prefix},
+        table_layouts::USER,
+        values::counted,
+    },
+    exit::Outcome,
+};
+use charter_api_types::{Belongings, CopiedAccess, CopyAccessRequest, OffboardRequest};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Offboard {
+    /// Username, external id or id
+    user: String,
+    /// New owner of their objects
+    #[arg(long, value_name = "USER")]
+    successor: Option<String>,
+    /// Delete the account after 30 days [default: it stays, suspended]
+    #[arg(long)]
+    delete: bool,
+    /// Keep the API tokens that they issued for services, although they may know them
+    #[arg(long)]
+    keep_issued_tokens: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct CopyAccess {
+    /// Username, external id or id of the user who gets the access
+    user: String,
+    /// User whose groups and grants are copied
+    #[arg(long, value_name = "USER")]
+    from: String,
+}
+
+pub(super) async fn offboard(app: &App, client: &Client, args: Offboard) -> Outcome<()> {
+    let user = user_name(client, &args.user).await?;
+    let has: Belongings = client.get(&route(&["users", &user, "belongings"])?, &[]).await?.parse()?;
+    let fate = if args.keep_issued_tokens { "stays, and they may know it" } else { "ends too" };
+    for token in has.issued_tokens.iter().flatten() {
+        let account = token.user.username.clone().unwrap_or_else(|| token.user.id.to_string());
+        app.out.warn(&format!("warning: the token `{}` that they issued for {account} {fate}", token.name));
+    }
+    app.confirm(args.confirm.yes, &format!("take all access from {}", args.user), &args.user)?;
+    let body = OffboardRequest {
+        successor: args.successor.as_deref().map(without_user_prefix).map(str::to_owned),
+        delete: args.delete,
+        keep_issued_tokens: args.keep_issued_tokens,
+    };
+    let response = client.post(&route(&["users", &user, "offboard"])?, &body).await?;
+    app.report(&format!("{} is offboarded.", args.user), &USER, &response.body)
+}
+
+pub(super) async fn copy_access(app: &App, client: &Client, args: CopyAccess) -> Outcome<()> {
+    let path = route(&["users", &user_name(client, &args.user).await?, "copy-access"])?;
+    let response =
+        client.post(&path, &CopyAccessRequest { from: user_name(client, &args.from).await? }).await?;
+    let CopiedAccess { groups, grants } = response.parse()?;
+    let text =
+        format!("{} joined {} and got {}.", args.user, counted(groups, "group"), counted(grants, "grant"));
+    app.out.value(&response.body, || text)
+}
