@@ -1,5 +1,9 @@
 //! The calls of the cases, and their outcomes as JSON.
 
+use crate::{
+    access_requests::{Asking, Granting, describe, request_ids},
+    failure::{Failure, access_of},
+};
 use charter_client::application::{Access, Charter, Error, Filter, Timestamp};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -19,6 +23,12 @@ pub(crate) enum Call {
     Apply { changes: Vec<Value>, dry_run: Option<bool> },
     PutRole { slug: String, permissions: Vec<String> },
     Grants { object: String },
+    RequestAccess(Asking),
+    AccessRequest { id: String },
+    AccessRequests { view: Option<String> },
+    GrantRequest(Granting),
+    DeclineRequest { id: String, reason: String },
+    WithdrawRequest { id: String },
     Version,
     Observe { version: u64 },
 }
@@ -57,38 +67,7 @@ pub(crate) struct Sharing {
 
 impl Sharing {
     fn access(&self) -> Result<Access, Failure> {
-        match (&self.role, &self.permissions) {
-            (Some(role), None) => Ok(Access::role(role)),
-            (None, Some(permissions)) => Ok(Access::permissions(permissions)),
-            _ => Err(Failure::Inexpressible),
-        }
-    }
-}
-
-pub(crate) enum Failure {
-    Client(Error),
-    /// The client's types have no value for an argument.
-    Inexpressible,
-}
-
-impl From<Error> for Failure {
-    fn from(error: Error) -> Self {
-        Self::Client(error)
-    }
-}
-
-impl Failure {
-    pub(crate) fn to_json(&self) -> Value {
-        let Self::Client(error) = self else { return json!({"kind": "Invalid", "code": "invalid_argument"}) };
-        json!({
-            "kind": format!("{:?}", error.kind()),
-            "code": error.code(),
-            "status": error.status().map(|status| status.as_u16()),
-            "field": error.field(),
-            "resource": error.resource(),
-            "missing": error.missing(),
-            "retry_after": error.retry_after().map(|pause| pause.as_secs()),
-        })
+        access_of(self.role.as_deref(), self.permissions.as_deref())
     }
 }
 
@@ -128,6 +107,12 @@ impl Call {
             }
             Self::PutRole { slug, permissions } => client.put_role(&slug, &permissions).await?.into(),
             Self::Grants { object } => grant_ids(client, &object).await?.into(),
+            Self::RequestAccess(call) => call.make(client).await?,
+            Self::AccessRequest { id } => describe(&client.access_request(id).await?),
+            Self::AccessRequests { view } => request_ids(client, view.as_deref()).await?.into(),
+            Self::GrantRequest(call) => call.make(client).await?,
+            Self::DeclineRequest { id, reason } => describe(&client.decline_request(id, &reason).await?),
+            Self::WithdrawRequest { id } => describe(&client.withdraw_request(id).await?),
             Self::Version => client.version().into(),
             Self::Observe { version } => {
                 client.observe(version);

@@ -1,11 +1,14 @@
 //! The Rust client's driver for the cases that all SDKs share. It reads one call a line, makes it through the public
 //! interface, and prints one line of JSON. It has no logic of its own.
 
+mod access_requests;
 mod calls;
+mod failure;
 
 use anyhow::Context;
-use calls::{Call, Failure};
+use calls::Call;
 use charter_client::application::Charter;
+use failure::Failure;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{

@@ -146,6 +146,6 @@ impl Charter {
     }
 }
 
-fn post(path: &str, body: &impl Serialize) -> Result<Request, Error> {
+pub(super) fn post(path: &str, body: &impl Serialize) -> Result<Request, Error> {
     Request::new(Method::POST, path).json(body).map_err(Error::invalid_argument)
 }

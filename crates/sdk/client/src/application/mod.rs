@@ -21,14 +21,17 @@
 //! A user is an external id, a username or an id. An object is `type:id`, and a subject `user:…` or `group:…`. A
 //! permission is a text, or the type that `charter catalog types rust` prints.
 
+mod access_requests;
 mod arguments;
 mod changes;
 mod charter;
 mod error;
 mod grants;
+mod pages;
 mod questions;
 mod transport;
 
+pub use access_requests::{AccessRequests, RequestView};
 pub use changes::Access;
 pub use charter::{Charter, CharterBuilder};
 pub use charter_events::Timestamp;
