@@ -7,7 +7,8 @@ import sys
 from datetime import datetime
 from typing import Any
 
-from charter_sdk import AsyncCharter, Charter, CharterError, Filter
+from charter_sdk import AccessRequest, AsyncCharter, Charter, CharterError, Filter
+from charter_sdk.access_requests import RequestAnswer
 
 Client = Charter | AsyncCharter
 
@@ -28,6 +29,29 @@ def describe(filter: Filter, rows: list[dict[str, Any]]) -> dict[str, object]:
     lists = {name: sorted(getattr(filter, name)) for name in ("parents", "allow", "deny")}
     selected = [filter.selects(row["id"], row["folder"]) for row in rows]
     return {"all": filter.all, "top": filter.top, "complete": filter.complete, "selected": selected, **lists}
+
+
+def describe_answer(answer: RequestAnswer) -> dict[str, object]:
+    return {
+        **vars(answer),
+        "by": answer.by.external_id,
+        "at": int(answer.at.timestamp()),
+        "expires_at": answer.expires_at and int(answer.expires_at.timestamp()),
+    }
+
+
+def describe_request(request: AccessRequest) -> dict[str, object]:
+    return {
+        **vars(request),
+        "user": request.user.external_id,
+        "object": request.object and f"{request.object.type}:{request.object.external_id}",
+        "owner": request.owner and request.owner.external_id,
+        "role": request.role and request.role.slug,
+        "permissions": [permission.key for permission in request.permissions],
+        "opened_at": int(request.opened_at.timestamp()),
+        "lapses_at": int(request.lapses_at.timestamp()),
+        "answer": request.answer and describe_answer(request.answer),
+    }
 
 
 async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
@@ -51,6 +75,10 @@ async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
         return [row.outcome for row in result]
     if name == "grants":
         return [row["id"] for row in result]
+    if name == "access_requests":
+        return [request.id for request in result]
+    if isinstance(result, AccessRequest):
+        return describe_request(result)
     return result
 
 

@@ -56,6 +56,10 @@ def test_printed_values_have_no_secret(shared, shared_server):
         lambda charter: charter.share("doc:1", "user:bob", permissions="docs.doc.read"),
         lambda charter: charter.share("doc:1", "user:bob", role="viewer", expires_at=datetime(2099, 1, 1)),
         lambda charter: charter.observe("7"),
+        lambda charter: charter.request_access("doc:1", permissions="docs.doc.read"),
+        lambda charter: charter.request_access("doc:1", role="viewer", seconds=True),
+        lambda charter: charter.access_request(None),
+        lambda charter: charter.decline_request("1", None),
     ],
 )
 def test_mistake_that_python_permits_is_refused(shared, call):

@@ -15,6 +15,8 @@ async def mistyped_keys_fail(charter: Charter[Permission], other: AsyncCharter[P
     charter.can_each("alice", [("docs.doc.raed", "doc:1")])  # type: ignore[list-item]
     charter.acting_for("alice").share("doc:1", "user:bob", permissions=["docs.doc.raed"])  # type: ignore[list-item]
     await other.filter("alice", "docs.doc.raed", "doc")  # type: ignore[arg-type]
+    charter.request_access("doc:1", permissions=["docs.doc.raed"])  # type: ignore[list-item]
+    other.access_requests("mine")  # type: ignore[arg-type]
     guard = Guard(charter, user=lambda: "alice")
     guard.require("docs.doc.read", "doc:{id}")
     guard.require("docs.doc.raed", "doc:{id}")  # type: ignore[arg-type]

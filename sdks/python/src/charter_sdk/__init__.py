@@ -1,5 +1,6 @@
 """Checks, sharing and filtered lists with Charter."""
 
+from .access_requests import AccessRequest
 from .async_client import AsyncCharter
 from .client import Charter
 from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unauthenticated, Unavailable
@@ -7,6 +8,7 @@ from .filter import Filter
 from .items import Change, ChangeResult
 
 __all__ = [
+    "AccessRequest",
     "AsyncCharter",
     "Change",
     "ChangeResult",

@@ -4,11 +4,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import partial
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar, get_args
 from urllib.parse import quote, urlencode
 from uuid import uuid4
 
 from . import _replies
+from .access_requests import AccessRequest, RequestView
 from .errors import Denied, invalid_argument
 from .filter import Filter
 from .items import Change, ChangeResult, GrantItem, ObjectItem
@@ -29,6 +30,13 @@ class Call(Generic[T]):
     headers: Mapping[str, str] = field(default_factory=dict)
     # A question names its user in the body, and is never sent for the user who is acted for.
     is_question: bool = False
+
+
+@dataclass(frozen=True)
+class Listing(Generic[T]):
+    route: str
+    query: Mapping[str, str]
+    read_row: Callable[[dict[str, Any]], T]
 
 
 def is_header_value(text: object) -> bool:
@@ -55,9 +63,9 @@ def named_object(reference: str) -> str:
     return reference
 
 
-def path_segment(name: str, text: str) -> str:
-    if text in ("", ".", ".."):
-        raise invalid_argument(name, "can't be empty, `.` or `..` in a path")
+def path_segment(name: str, text: object) -> str:
+    if not isinstance(text, str) or text in ("", ".", ".."):
+        raise invalid_argument(name, "must be a text, and can't be empty, `.` or `..` in a path")
     return quote(text, safe="", errors="surrogatepass")
 
 
@@ -65,6 +73,11 @@ def key_list(permissions: Sequence[str]) -> list[str]:
     if isinstance(permissions, str):
         raise invalid_argument("permissions", "must be a list of keys")
     return list(permissions)
+
+
+def require_role_or_permissions(role: str | None, permissions: Sequence[str] | None) -> None:
+    if (role is None) == (permissions is None):
+        raise invalid_argument("role", "give either `role` or `permissions`")
 
 
 def change_headers(key: str | None = None) -> dict[str, str]:
@@ -126,8 +139,7 @@ def grant_item(
     permissions: Sequence[str] | None,
     expires_at: datetime | None = None,
 ) -> GrantItem:
-    if (role is None) == (permissions is None):
-        raise invalid_argument("role", "give either `role` or `permissions`")
+    require_role_or_permissions(role, permissions)
     grant: GrantItem = {"subject": subject, "scope": named_object(reference)}
     if role is not None:
         grant["role"] = role
@@ -150,8 +162,69 @@ def edit_role(slug: str, permissions: Sequence[str]) -> Call[None]:
     return Call("PATCH", f"roles/{path_segment('slug', slug)}", body, _replies.resource, change_headers() | ANY_VERSION)
 
 
-def page(route: str, query: Mapping[str, str], cursor: str | None) -> Call[_replies.Page]:
-    parameters = {**query, "limit": str(PAGE_ROWS)}
+def request_terms(seconds: int | None, reason: str | None) -> dict[str, object]:
+    terms: dict[str, object] = {}
+    if seconds is not None:
+        if type(seconds) is not int or seconds < 1:
+            raise invalid_argument("seconds", "must be a whole number above 0")
+        terms["seconds"] = seconds
+    if reason is not None:
+        terms["reason"] = reason
+    return terms
+
+
+def request_access(
+    reference: str, role: str | None, permissions: Sequence[str] | None, seconds: int | None, reason: str | None
+) -> Call[AccessRequest]:
+    require_role_or_permissions(role, permissions)
+    access = {"role": role} if permissions is None else {"permissions": key_list(permissions)}
+    body = {"object": named_object(reference), **access, **request_terms(seconds, reason)}
+    return Call("POST", "access-requests", body, _replies.access_request, change_headers())
+
+
+def request_path(request: str) -> str:
+    return f"access-requests/{path_segment('id', request)}"
+
+
+def access_request(request: str) -> Call[AccessRequest]:
+    return Call("GET", request_path(request), None, _replies.access_request)
+
+
+def end_request(request: str, action: str, body: Mapping[str, object]) -> Call[AccessRequest]:
+    return Call("POST", f"{request_path(request)}/{action}", body, _replies.access_request, change_headers())
+
+
+def grant_request(request: str, seconds: int | None, reason: str | None) -> Call[AccessRequest]:
+    return end_request(request, "grant", request_terms(seconds, reason))
+
+
+def decline_request(request: str, reason: str) -> Call[AccessRequest]:
+    if not isinstance(reason, str) or not reason:
+        raise invalid_argument("reason", "must be a text that is not empty")
+    return end_request(request, "decline", {"reason": reason})
+
+
+def withdraw_request(request: str) -> Call[AccessRequest]:
+    return end_request(request, "withdraw", {})
+
+
+def access_requests(view: RequestView | None) -> Listing[AccessRequest]:
+    if view is not None and view not in get_args(RequestView):
+        raise invalid_argument("view", "must be `own` or `to_answer`")
+    return Listing("access-requests", {} if view is None else {"view": view}, _replies.access_request)
+
+
+def grants(reference: str) -> Listing[dict[str, Any]]:
+    return Listing("grants", {"scope": named_object(reference)}, dict)
+
+
+def objects(object_type: str) -> Listing[dict[str, Any]]:
+    return Listing("objects", {"type": object_type}, dict)
+
+
+def page(listing: Listing[T], cursor: str | None) -> Call[_replies.Page[T]]:
+    parameters = {**listing.query, "limit": str(PAGE_ROWS)}
     if cursor is not None:
         parameters["cursor"] = cursor
-    return Call("GET", f"{route}?{urlencode(parameters, quote_via=quote, errors='surrogatepass')}", None, _replies.page)
+    query = urlencode(parameters, quote_via=quote, errors="surrogatepass")
+    return Call("GET", f"{listing.route}?{query}", None, partial(_replies.page, read_row=listing.read_row))

@@ -1,9 +1,19 @@
 """Reads the bodies of responses. Whatever is not as the API describes it is `bad_response`, and never an answer."""
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, TypeVar
+from typing import Any, Generic, TypeVar, cast, get_args
 
+from .access_requests import (
+    AccessRequest,
+    ObjectRef,
+    RequestAnswer,
+    RequestedPermission,
+    RequestState,
+    RoleRef,
+    UserRef,
+)
 from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unauthenticated, Unavailable
 from .filter import Filter
 from .items import ChangeResult
@@ -22,8 +32,8 @@ ERROR_BY_STATUS: dict[int, type[CharterError]] = {
 
 
 @dataclass(frozen=True)
-class Page:
-    items: list[dict[str, Any]]
+class Page(Generic[T]):
+    items: list[T]
     next: str | None
 
 
@@ -61,6 +71,22 @@ def one_for_each(body: object, name: str, kind: type[T], count: int) -> list[T]:
     return values
 
 
+def time(body: object, name: str) -> datetime:
+    try:
+        return datetime.fromisoformat(member(body, name, str))
+    except ValueError:
+        raise bad_response(f"`{name}` of the response is no time") from None
+
+
+def optional_time(body: object, name: str) -> datetime | None:
+    return None if optional(body, name, str) is None else time(body, name)
+
+
+def optional_part(body: object, name: str, read: Callable[[object], T]) -> T | None:
+    part = optional(body, name, dict)
+    return None if part is None else read(part)
+
+
 def problem(status: int, body: object) -> CharterError:
     if status < 400:
         raise bad_response(f"the response has the status {status}")
@@ -79,11 +105,6 @@ def resource(body: object) -> None:
 
 
 def filter(body: object) -> Filter:
-    end = optional(body, "valid_until", str)
-    try:
-        valid_until = None if end is None else datetime.fromisoformat(end)
-    except ValueError:
-        raise bad_response("`valid_until` of the response is no time") from None
     return Filter(
         all=member(body, "all", bool),
         top=member(body, "top", bool),
@@ -92,7 +113,7 @@ def filter(body: object) -> Filter:
         deny=frozenset(list_of(body, "deny", str)),
         complete=member(body, "complete", bool),
         policy_version=member(body, "policy_version", int),
-        valid_until=valid_until,
+        valid_until=optional_time(body, "valid_until"),
     )
 
 
@@ -107,5 +128,66 @@ def change_results(body: object, count: int) -> list[ChangeResult]:
     ]
 
 
-def page(body: object) -> Page:
-    return Page(items=list_of(body, "items", dict), next=optional(body, "next", str))
+def page(body: object, read_row: Callable[[dict[str, Any]], T]) -> Page[T]:
+    return Page(items=[read_row(row) for row in list_of(body, "items", dict)], next=optional(body, "next", str))
+
+
+def user_ref(body: object) -> UserRef:
+    return UserRef(
+        id=member(body, "id", str),
+        external_id=optional(body, "external_id", str),
+        username=optional(body, "username", str),
+        display_name=optional(body, "display_name", str),
+    )
+
+
+def object_ref(body: object) -> ObjectRef:
+    return ObjectRef(
+        id=member(body, "id", str),
+        type=member(body, "type", str),
+        external_id=member(body, "external_id", str),
+        name=member(body, "name", str),
+    )
+
+
+def role_ref(body: object) -> RoleRef:
+    return RoleRef(id=member(body, "id", str), slug=member(body, "slug", str), name=member(body, "name", str))
+
+
+def requested_permission(body: object) -> RequestedPermission:
+    return RequestedPermission(key=member(body, "key", str), description=member(body, "description", str))
+
+
+def request_answer(body: object) -> RequestAnswer:
+    return RequestAnswer(
+        by=user_ref(member(body, "by", dict)),
+        at=time(body, "at"),
+        reason=member(body, "reason", str),
+        grant=optional(body, "grant", str),
+        grant_active=optional(body, "grant_active", bool) or False,
+        expires_at=optional_time(body, "expires_at"),
+    )
+
+
+def access_request(body: object) -> AccessRequest:
+    state = member(body, "state", str)
+    if state not in get_args(RequestState):
+        raise bad_response("`state` of the response is unknown")
+    return AccessRequest(
+        id=member(body, "id", str),
+        state=cast(RequestState, state),
+        user=user_ref(member(body, "user", dict)),
+        reference=member(body, "reference", str),
+        object=optional_part(body, "object", object_ref),
+        owner=optional_part(body, "owner", user_ref),
+        hidden=optional(body, "hidden", bool) or False,
+        role=optional_part(body, "role", role_ref),
+        permissions=[requested_permission(row) for row in list_of(body, "permissions", dict)],
+        seconds=optional(body, "seconds", int),
+        reason=member(body, "reason", str),
+        opened_at=time(body, "opened_at"),
+        lapses_at=time(body, "lapses_at"),
+        lapse_cause=optional(body, "lapse_cause", str),
+        answer=optional_part(body, "answer", request_answer),
+        can_answer=optional(body, "can_answer", bool) or False,
+    )

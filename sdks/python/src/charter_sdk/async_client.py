@@ -13,6 +13,7 @@ import httpx
 from . import _calls
 from ._base import BaseClient, Permission
 from ._session import Session, append, unreachable
+from .access_requests import AccessRequest, RequestView
 from .errors import Conflict, Unavailable
 from .filter import Filter
 from .items import Change, ChangeResult
@@ -115,16 +116,48 @@ class AsyncCharter(BaseClient[Permission]):
 
     def grants(self, object: str) -> AsyncIterator[dict[str, Any]]:
         """Iterates over the grants on an object, as the API describes them."""
-        return self._rows("grants", {"scope": _calls.named_object(object)})
+        return self._rows(_calls.grants(object))
 
     def objects(self, type: str) -> AsyncIterator[dict[str, Any]]:
         """Iterates over the objects of a type, as the API describes them."""
-        return self._rows("objects", {"type": type})
+        return self._rows(_calls.objects(type))
 
-    async def _rows(self, route: str, query: dict[str, str]) -> AsyncIterator[dict[str, Any]]:
+    async def request_access(
+        self,
+        object: str,
+        *,
+        role: str | None = None,
+        permissions: Sequence[Permission] | None = None,
+        seconds: int | None = None,
+        reason: str | None = None,
+    ) -> AccessRequest:
+        """Asks for a grant to the user who is acted for. It is to last `seconds` from the answer on, or without end."""
+        return await self._send(_calls.request_access(object, role, permissions, seconds, reason))
+
+    async def access_request(self, id: str) -> AccessRequest:
+        """Returns an access request."""
+        return await self._send(_calls.access_request(id))
+
+    def access_requests(self, view: RequestView | None = None) -> AsyncIterator[AccessRequest]:
+        """Iterates over the requests that the caller sees, newest first: all, their `own`, or those `to_answer`."""
+        return self._rows(_calls.access_requests(view))
+
+    async def grant_request(self, id: str, *, seconds: int | None = None, reason: str | None = None) -> AccessRequest:
+        """Issues the grant that a request asks for, for at most `seconds`. It is refused as `share` would be."""
+        return await self._send(_calls.grant_request(id, seconds, reason))
+
+    async def decline_request(self, id: str, reason: str) -> AccessRequest:
+        """Answers a request with a no. A requester who can't see the object is not told."""
+        return await self._send(_calls.decline_request(id, reason))
+
+    async def withdraw_request(self, id: str) -> AccessRequest:
+        """Withdraws a pending request of the user who is acted for."""
+        return await self._send(_calls.withdraw_request(id))
+
+    async def _rows(self, listing: _calls.Listing[T]) -> AsyncIterator[T]:
         cursor = None
         while True:
-            page = await self._send(_calls.page(route, query, cursor))
+            page = await self._send(_calls.page(listing, cursor))
             for item in page.items:
                 yield item
             cursor = page.next

@@ -13,6 +13,7 @@ import httpx
 from . import _calls
 from ._base import BaseClient, Permission
 from ._session import Session, append, unreachable
+from .access_requests import AccessRequest, RequestView
 from .errors import Conflict, Unavailable
 from .filter import Filter
 from .items import Change, ChangeResult
@@ -111,16 +112,48 @@ class Charter(BaseClient[Permission]):
 
     def grants(self, object: str) -> Iterator[dict[str, Any]]:
         """Iterates over the grants on an object, as the API describes them."""
-        return self._rows("grants", {"scope": _calls.named_object(object)})
+        return self._rows(_calls.grants(object))
 
     def objects(self, type: str) -> Iterator[dict[str, Any]]:
         """Iterates over the objects of a type, as the API describes them."""
-        return self._rows("objects", {"type": type})
+        return self._rows(_calls.objects(type))
 
-    def _rows(self, route: str, query: dict[str, str]) -> Iterator[dict[str, Any]]:
+    def request_access(
+        self,
+        object: str,
+        *,
+        role: str | None = None,
+        permissions: Sequence[Permission] | None = None,
+        seconds: int | None = None,
+        reason: str | None = None,
+    ) -> AccessRequest:
+        """Asks for a grant to the user who is acted for. It is to last `seconds` from the answer on, or without end."""
+        return self._send(_calls.request_access(object, role, permissions, seconds, reason))
+
+    def access_request(self, id: str) -> AccessRequest:
+        """Returns an access request."""
+        return self._send(_calls.access_request(id))
+
+    def access_requests(self, view: RequestView | None = None) -> Iterator[AccessRequest]:
+        """Iterates over the requests that the caller sees, newest first: all, their `own`, or those `to_answer`."""
+        return self._rows(_calls.access_requests(view))
+
+    def grant_request(self, id: str, *, seconds: int | None = None, reason: str | None = None) -> AccessRequest:
+        """Issues the grant that a request asks for, for at most `seconds`. It is refused as `share` would be."""
+        return self._send(_calls.grant_request(id, seconds, reason))
+
+    def decline_request(self, id: str, reason: str) -> AccessRequest:
+        """Answers a request with a no. A requester who can't see the object is not told."""
+        return self._send(_calls.decline_request(id, reason))
+
+    def withdraw_request(self, id: str) -> AccessRequest:
+        """Withdraws a pending request of the user who is acted for."""
+        return self._send(_calls.withdraw_request(id))
+
+    def _rows(self, listing: _calls.Listing[T]) -> Iterator[T]:
         cursor = None
         while True:
-            page = self._send(_calls.page(route, query, cursor))
+            page = self._send(_calls.page(listing, cursor))
             yield from page.items
             cursor = page.next
             if cursor is None:
