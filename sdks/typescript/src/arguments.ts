@@ -23,6 +23,12 @@ export function wholeNumber(field: string, value: number, least: number, most: n
   return value;
 }
 
+export function oneOf(field: string, value: unknown, choices: readonly string[]): string {
+  const choice = choices.find((it) => it === value);
+  if (choice === undefined) throw invalidArgument(field, `must be one of ${choices.join(", ")}`);
+  return choice;
+}
+
 export function splitObject(field: string, value: unknown): { type: string; id: string } {
   const text = nonEmpty(field, value);
   const colon = text.indexOf(":");

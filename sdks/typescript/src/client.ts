@@ -1,10 +1,29 @@
-import { headerValue, nonEmpty, objectKey, pathSegment, splitObject, timestamp } from "./arguments.js";
+import {
+  headerValue,
+  nonEmpty,
+  objectKey,
+  oneOf,
+  pathSegment,
+  splitObject,
+  timestamp,
+  wholeNumber,
+} from "./arguments.js";
 import { ConflictError, denied, invalidArgument } from "./errors.js";
 import type { Filter } from "./filter.js";
-import { readAllowed, readFilter, readGrants, readId, readResults } from "./responses.js";
+import {
+  type Page,
+  readAccessRequest,
+  readAccessRequests,
+  readAllowed,
+  readFilter,
+  readGrants,
+  readId,
+  readResults,
+} from "./responses.js";
 import { type Call, Transport } from "./transport.js";
 import type {
   Access,
+  AccessRequest,
   Change,
   ChangeResult,
   CharterOptions,
@@ -13,11 +32,14 @@ import type {
   Grant,
   Grantable,
   ObjectKey,
+  RequestTerms,
+  RequestView,
   Subject,
 } from "./types.js";
 
 const BATCH_CHECKS_MAX = 1000;
-const PAGE_GRANTS = 500;
+const PAGE_ROWS = 500;
+const REQUEST_VIEWS: readonly RequestView[] = ["own", "to_answer"];
 
 /** What `actingFor` passes to the constructor in place of options. */
 class Delegation {
@@ -152,19 +174,64 @@ export class Charter<Permission extends string = string, Type extends string = s
 
   /** Iterates over the grants on an object, with `for await`. */
   async *grants(object: ObjectKey<Type | "folder">): AsyncGenerator<Grant, void> {
-    const query = new URLSearchParams({ scope: objectKey("object", object), limit: String(PAGE_GRANTS) });
+    yield* this.#rows("grants", { scope: objectKey("object", object) }, readGrants);
+  }
+
+  /** Asks for a grant to the user who is acted for, who need not see the object. Without `seconds` it has no end. */
+  async requestAccess(
+    object: ObjectKey<Type | "folder">,
+    access: Access<Permission> & RequestTerms,
+  ): Promise<AccessRequest> {
+    const body = { object: objectKey("object", object), ...roleOrPermissions(access), ...termsOf(access) };
+    return await this.#change({ method: "POST", path: "access-requests", body, read: readAccessRequest });
+  }
+
+  /** Returns an access request. */
+  async accessRequest(id: string): Promise<AccessRequest> {
+    return await this.#get(requestPath(id), readAccessRequest);
+  }
+
+  /** Iterates over the access requests that the caller sees, newest first, with `for await`. */
+  async *accessRequests(view?: RequestView): AsyncGenerator<AccessRequest, void> {
+    const query = view === undefined ? {} : { view: oneOf("view", view, REQUEST_VIEWS) };
+    yield* this.#rows("access-requests", query, readAccessRequests);
+  }
+
+  /** Issues the grant that a request asks for, for at most `seconds`. It is refused as `share` would be. */
+  async grantRequest(id: string, terms: RequestTerms = {}): Promise<AccessRequest> {
+    return await this.#endRequest(id, "grant", termsOf(terms));
+  }
+
+  /** Answers a request with a no. A requester who can't see the object is not told. */
+  async declineRequest(id: string, reason: string): Promise<AccessRequest> {
+    return await this.#endRequest(id, "decline", { reason: nonEmpty("reason", reason) });
+  }
+
+  /** Withdraws a pending request of the user who is acted for. */
+  async withdrawRequest(id: string): Promise<AccessRequest> {
+    return await this.#endRequest(id, "withdraw", {});
+  }
+
+  #endRequest(id: string, action: "grant" | "decline" | "withdraw", body: RequestTerms): Promise<AccessRequest> {
+    return this.#change({ method: "POST", path: `${requestPath(id)}/${action}`, body, read: readAccessRequest });
+  }
+
+  async *#rows<Row>(
+    route: string,
+    parameters: Record<string, string>,
+    read: (body: unknown) => Page<Row>,
+  ): AsyncGenerator<Row, void> {
+    const query = new URLSearchParams({ ...parameters, limit: String(PAGE_ROWS) });
     for (;;) {
-      const page = await this.#transport.send({
-        method: "GET",
-        path: `grants?${query.toString()}`,
-        kind: "question",
-        actingFor: this.#actingFor,
-        read: readGrants,
-      });
+      const page = await this.#get(`${route}?${query.toString()}`, read);
       yield* page.items;
       if (page.next === undefined) return;
       query.set("cursor", page.next);
     }
+  }
+
+  #get<Answer>(path: string, read: (body: unknown) => Answer): Promise<Answer> {
+    return this.#transport.send({ method: "GET", path, kind: "question", actingFor: this.#actingFor, read });
   }
 
   #ask<Answer>(path: string, body: unknown, read: (body: unknown) => Answer): Promise<Answer> {
@@ -182,10 +249,24 @@ export class Charter<Permission extends string = string, Type extends string = s
   }
 }
 
-function grantOf(object: string, subject: string, access: Access) {
+function roleOrPermissions(access: Access): Record<keyof Access, unknown> {
   const { role, permissions } = access;
   if ((role === undefined) === (permissions === undefined)) {
     throw invalidArgument("access", "must have either `role` or `permissions`");
   }
-  return { scope: objectKey("object", object), subject, role, permissions };
+  return { role, permissions };
+}
+
+function grantOf(object: string, subject: string, access: Access) {
+  return { ...roleOrPermissions(access), scope: objectKey("object", object), subject };
+}
+
+function termsOf(terms: RequestTerms): RequestTerms {
+  // JSON has null for `NaN`, which Charter would take for access without an end.
+  if (terms.seconds !== undefined) wholeNumber("seconds", terms.seconds, 1, Number.MAX_SAFE_INTEGER);
+  return { seconds: terms.seconds, reason: terms.reason };
+}
+
+function requestPath(id: string): string {
+  return `access-requests/${pathSegment("id", id)}`;
 }

@@ -2,19 +2,26 @@
 
 import { badResponse, type CharterError, errorOfStatus } from "./errors.js";
 import { Filter } from "./filter.js";
-import type { ChangeResult, Grant } from "./types.js";
+import type { AccessRequest, ChangeResult, Grant, RequestAnswer, UserRef } from "./types.js";
 
 type Json = Record<string, unknown>;
 type Test<T> = (value: unknown) => value is T;
 
+export interface Page<Row> {
+  items: Row[];
+  next: string | undefined;
+}
+
 const OUTCOMES: unknown[] = ["created", "changed", "removed", "unchanged", "repeated"];
+const REQUEST_STATES: unknown[] = ["pending", "granted", "declined", "withdrawn", "lapsed"];
 
 const isObject = (value: unknown): value is Json => typeof value === "object" && value !== null;
 const isString = (value: unknown) => typeof value === "string";
 const isBoolean = (value: unknown) => typeof value === "boolean";
-const isVersion = (value: unknown): value is number => Number.isSafeInteger(value);
+const isInteger = (value: unknown): value is number => Number.isSafeInteger(value);
 const isTime = (value: unknown): value is string => isString(value) && !Number.isNaN(Date.parse(value));
 const isOutcome = (value: unknown): value is ChangeResult["outcome"] => OUTCOMES.includes(value);
+const isRequestState = (value: unknown): value is AccessRequest["state"] => REQUEST_STATES.includes(value);
 const isGrant = (value: unknown): value is Grant => isObject(value) && isString(value.id) && isObject(value.subject);
 
 function listOf<T>(test: Test<T>): Test<T[]> {
@@ -32,6 +39,16 @@ function optional<T>(body: unknown, name: string, test: Test<T>): T | undefined 
   return isAbsent ? undefined : member(body, name, test);
 }
 
+function optionalTime(body: unknown, name: string): Date | undefined {
+  const text = optional(body, name, isTime);
+  return text === undefined ? undefined : new Date(text);
+}
+
+function optionalPart<T>(body: unknown, name: string, read: (part: Json) => T): T | undefined {
+  const part = optional(body, name, isObject);
+  return part === undefined ? undefined : read(part);
+}
+
 function exactly<T>(count: number, answers: T[]): T[] {
   if (answers.length !== count) throw badResponse(`the response has ${answers.length} answers, and not ${count}`);
   return answers;
@@ -42,7 +59,6 @@ export function readAllowed(body: unknown, count: number): boolean[] {
 }
 
 export function readFilter(body: unknown): Filter {
-  const validUntil = optional(body, "valid_until", isTime);
   return new Filter({
     all: member(body, "all", isBoolean),
     top: member(body, "top", isBoolean),
@@ -50,8 +66,8 @@ export function readFilter(body: unknown): Filter {
     allow: member(body, "allow", listOf(isString)),
     deny: member(body, "deny", listOf(isString)),
     complete: member(body, "complete", isBoolean),
-    policyVersion: member(body, "policy_version", isVersion),
-    validUntil: validUntil === undefined ? undefined : new Date(validUntil),
+    policyVersion: member(body, "policy_version", isInteger),
+    validUntil: optionalTime(body, "valid_until"),
   });
 }
 
@@ -63,8 +79,66 @@ export function readResults(body: unknown, count: number): ChangeResult[] {
   }));
 }
 
-export function readGrants(body: unknown): { items: Grant[]; next: string | undefined } {
+export function readGrants(body: unknown): Page<Grant> {
   return { items: member(body, "items", listOf(isGrant)), next: optional(body, "next", isString) };
+}
+
+function readUser(body: unknown): UserRef {
+  return {
+    id: member(body, "id", isString),
+    externalId: optional(body, "external_id", isString),
+    username: optional(body, "username", isString),
+    displayName: optional(body, "display_name", isString),
+  };
+}
+
+function readRequestAnswer(body: unknown): RequestAnswer {
+  return {
+    by: readUser(member(body, "by", isObject)),
+    at: new Date(member(body, "at", isTime)),
+    reason: member(body, "reason", isString),
+    grant: optional(body, "grant", isString),
+    grantActive: optional(body, "grant_active", isBoolean) ?? false,
+    expiresAt: optionalTime(body, "expires_at"),
+  };
+}
+
+export function readAccessRequest(body: unknown): AccessRequest {
+  return {
+    id: member(body, "id", isString),
+    state: member(body, "state", isRequestState),
+    user: readUser(member(body, "user", isObject)),
+    reference: member(body, "reference", isString),
+    object: optionalPart(body, "object", (object) => ({
+      id: member(object, "id", isString),
+      type: member(object, "type", isString),
+      externalId: member(object, "external_id", isString),
+      name: member(object, "name", isString),
+    })),
+    owner: optionalPart(body, "owner", readUser),
+    hidden: optional(body, "hidden", isBoolean) ?? false,
+    role: optionalPart(body, "role", (role) => ({
+      id: member(role, "id", isString),
+      slug: member(role, "slug", isString),
+      name: member(role, "name", isString),
+    })),
+    permissions: member(body, "permissions", listOf(isObject)).map((permission) => ({
+      key: member(permission, "key", isString),
+      description: member(permission, "description", isString),
+    })),
+    seconds: optional(body, "seconds", isInteger),
+    reason: member(body, "reason", isString),
+    openedAt: new Date(member(body, "opened_at", isTime)),
+    lapsesAt: new Date(member(body, "lapses_at", isTime)),
+    lapseCause: optional(body, "lapse_cause", isString),
+    answer: optionalPart(body, "answer", readRequestAnswer),
+    canAnswer: optional(body, "can_answer", isBoolean) ?? false,
+  };
+}
+
+export function readAccessRequests(body: unknown): Page<AccessRequest> {
+  const items = member(body, "items", listOf(isObject)).map(readAccessRequest);
+  return { items, next: optional(body, "next", isString) };
 }
 
 /** Reads the id of the object or role that a change returns. */

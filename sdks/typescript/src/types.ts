@@ -98,3 +98,63 @@ export interface Grant {
   /** Whether it is the owner's, which can't be revoked. */
   owner_grant: boolean;
 }
+
+/** How long requested access lasts, and why it is asked for or granted. */
+export interface RequestTerms {
+  /** A whole number above 0. It counts from the answer on. */
+  seconds?: number | undefined;
+  /** It stays in Charter's log as plain text. */
+  reason?: string | undefined;
+}
+
+/** The caller's own requests, or those that wait for an answer that the caller can give. */
+export type RequestView = "own" | "to_answer";
+
+/** A user. The names that the caller may not read are `undefined`. */
+export interface UserRef {
+  id: string;
+  externalId: string | undefined;
+  username: string | undefined;
+  displayName: string | undefined;
+}
+
+/** The yes or the no to an access request. */
+export interface RequestAnswer {
+  by: UserRef;
+  at: Date;
+  reason: string;
+  /** The id of the grant, after a yes. */
+  grant: string | undefined;
+  /** Whether that grant still exists and has not expired. */
+  grantActive: boolean;
+  /** When that grant ends, while it exists. */
+  expiresAt: Date | undefined;
+}
+
+/** A user's request for a grant on an object. */
+export interface AccessRequest {
+  id: string;
+  state: "pending" | "granted" | "declined" | "withdrawn" | "lapsed";
+  /** The requester. */
+  user: UserRef;
+  /** The object as the requester named it. */
+  reference: string;
+  /** `undefined` if it does not exist, or the caller may not see it. */
+  object: { id: string; type: string; externalId: string; name: string } | undefined;
+  owner: UserRef | undefined;
+  /** Whether the requester could not see the object. They are then told only of a yes. */
+  hidden: boolean;
+  role: { id: string; slug: string; name: string } | undefined;
+  /** Those of a role are listed while the request is pending. */
+  permissions: { key: string; description: string }[];
+  /** How long the grant is to last, or `undefined` for no end. */
+  seconds: number | undefined;
+  reason: string;
+  openedAt: Date;
+  /** When it lapses without an answer. */
+  lapsesAt: Date;
+  lapseCause: string | undefined;
+  answer: RequestAnswer | undefined;
+  /** Whether it is pending, and the caller could grant it. */
+  canAnswer: boolean;
+}

@@ -33,6 +33,18 @@ test("an invalid date does not give a grant without an end", async () => {
   assert.equal(await charter.can("alice", "docs.doc.read", "doc:plan"), false);
 });
 
+test("seconds that are no number do not ask for access without an end, or grant it", async () => {
+  const alice = charter.actingFor("alice");
+  const permissions = ["docs.doc.read"] as const;
+  const request = await alice.requestAccess("doc:plan", { permissions });
+  for (const seconds of [NaN, Infinity, null as never]) {
+    await assert.rejects(alice.requestAccess("doc:other", { permissions, seconds }), INVALID);
+    await assert.rejects(charter.grantRequest(request.id, { seconds }), INVALID);
+  }
+  await assert.rejects(charter.accessRequest(MISSING), INVALID);
+  assert.equal((await charter.accessRequest(request.id)).state, "pending");
+});
+
 test("the end of a grant comes back in its filter and in the list of grants", async () => {
   const expiresAt = new Date("2099-01-02T03:04:05.678Z");
   await charter.create("doc:timed", { parent: "folder:docs" });

@@ -2,7 +2,7 @@
 
 import { createInterface } from "node:readline";
 import { type Access, type Change, Charter, CharterError } from "../src/index.js";
-import type { Check, FolderKey, ObjectKey, Subject } from "../src/index.js";
+import type { AccessRequest, Check, FolderKey, ObjectKey, RequestAnswer, RequestView, Subject } from "../src/index.js";
 
 /** The members of all calls. Each has some of them. */
 interface Call {
@@ -30,10 +30,48 @@ interface Call {
   changes: Change[];
   dry_run?: boolean;
   slug: string;
+  id: string;
+  seconds?: number;
+  reason: string;
+  view?: RequestView;
   version: number;
 }
 
 const accessOf = ({ role, permissions }: Call) => ({ role, permissions }) as Access;
+
+const unixSeconds = (time: Date): number => Math.floor(time.getTime() / 1000);
+
+function describeAnswer(answer: RequestAnswer): Record<string, unknown> {
+  return {
+    by: answer.by.externalId ?? null,
+    at: unixSeconds(answer.at),
+    reason: answer.reason,
+    grant: answer.grant ?? null,
+    grant_active: answer.grantActive,
+    expires_at: answer.expiresAt ? unixSeconds(answer.expiresAt) : null,
+  };
+}
+
+function describeRequest(request: AccessRequest): Record<string, unknown> {
+  return {
+    id: request.id,
+    state: request.state,
+    user: request.user.externalId ?? null,
+    reference: request.reference,
+    object: request.object ? `${request.object.type}:${request.object.externalId}` : null,
+    owner: request.owner?.externalId ?? null,
+    hidden: request.hidden,
+    role: request.role?.slug ?? null,
+    permissions: request.permissions.map((permission) => permission.key),
+    seconds: request.seconds ?? null,
+    reason: request.reason,
+    opened_at: unixSeconds(request.openedAt),
+    lapses_at: unixSeconds(request.lapsesAt),
+    lapse_cause: request.lapseCause ?? null,
+    answer: request.answer ? describeAnswer(request.answer) : null,
+    can_answer: request.canAnswer,
+  };
+}
 
 const CALLS: Record<string, (charter: Charter, call: Call) => unknown> = {
   can: (charter, call) => charter.can(call.user, call.permission, call.object),
@@ -63,6 +101,19 @@ const CALLS: Record<string, (charter: Charter, call: Call) => unknown> = {
     for await (const grant of charter.grants(call.object)) ids.push(grant.id);
     return ids;
   },
+  request_access(charter, call) {
+    const access = { ...accessOf(call), seconds: call.seconds, reason: call.reason };
+    return charter.requestAccess(call.object, access).then(describeRequest);
+  },
+  access_request: (charter, call) => charter.accessRequest(call.id).then(describeRequest),
+  async access_requests(charter, call) {
+    const ids = [];
+    for await (const request of charter.accessRequests(call.view)) ids.push(request.id);
+    return ids;
+  },
+  grant_request: (charter, call) => charter.grantRequest(call.id, call).then(describeRequest),
+  decline_request: (charter, call) => charter.declineRequest(call.id, call.reason).then(describeRequest),
+  withdraw_request: (charter, call) => charter.withdrawRequest(call.id).then(describeRequest),
   version: (charter) => charter.version,
   observe: (charter, call) => charter.observe(call.version),
 };
