@@ -41,6 +41,13 @@ func checkObject(field, object string) error {
 	return err
 }
 
+func checkRoleOrPermissions(field, role string, permissions []string) error {
+	if (role == "") == (len(permissions) == 0) {
+		return invalidArgument(field, "must have either Role or Permissions")
+	}
+	return nil
+}
+
 // apiAddress returns the address of the API, with a slash at its end.
 func apiAddress(address string) (string, error) {
 	parsed, err := url.Parse(address)

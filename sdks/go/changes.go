@@ -137,8 +137,8 @@ func (c *Client) change(ctx context.Context, change call) error {
 }
 
 func grantOf(object, subject string, access Access) (*GrantItem, error) {
-	if (access.Role == "") == (len(access.Permissions) == 0) {
-		return nil, invalidArgument("access", "must have either Role or Permissions")
+	if err := checkRoleOrPermissions("access", access.Role, access.Permissions); err != nil {
+		return nil, err
 	}
 	if err := checkObject("object", object); err != nil {
 		return nil, err

@@ -2,8 +2,6 @@ package charter
 
 import (
 	"context"
-	"encoding/json"
-	"net/http"
 	"net/url"
 	"time"
 )
@@ -46,64 +44,21 @@ type NamedRef struct {
 }
 
 // Grants iterates over grants, as sql.Rows does over rows: call Next until it is false, and then Err.
-type Grants struct {
-	fetch   func(cursor string) (grantPage, error)
-	page    grantPage
-	begun   bool
-	current Grant
-	err     error
-}
-
-type grantPage struct {
-	Items []Grant
-	Next  string
-}
+type Grants struct{ pages pages[Grant] }
 
 // Grants returns the grants on an object. Next fetches them page by page.
 func (c *Client) Grants(ctx context.Context, object string) *Grants {
-	fetch := func(cursor string) (page grantPage, err error) {
-		query := url.Values{"scope": {object}, "limit": {"500"}}
-		if cursor != "" {
-			query.Set("cursor", cursor)
-		}
-		read := func(body []byte) bool {
-			page = grantPage{}
-			return json.Unmarshal(body, &page) == nil && page.isWhole()
-		}
-		err = c.send(ctx, call{method: http.MethodGet, path: "grants?" + query.Encode(), actingFor: c.actingFor, read: read})
-		return page, err
-	}
-	return &Grants{fetch: fetch, err: checkObject("object", object)}
+	fetch := pageFetcher[Grant](ctx, c, "grants", url.Values{"scope": {object}})
+	return &Grants{pages[Grant]{fetch: fetch, err: checkObject("object", object)}}
 }
 
 // Next moves to the next grant. It returns false at the end, and after an error.
-func (g *Grants) Next() bool {
-	for g.err == nil && len(g.page.Items) == 0 {
-		if g.begun && g.page.Next == "" {
-			return false
-		}
-		g.begun = true
-		g.page, g.err = g.fetch(g.page.Next)
-	}
-	if g.err != nil {
-		return false
-	}
-	g.current = g.page.Items[0]
-	g.page.Items = g.page.Items[1:]
-	return true
-}
+func (g *Grants) Next() bool { return g.pages.next() }
 
 // Grant returns the grant that Next has moved to.
-func (g *Grants) Grant() Grant { return g.current }
+func (g *Grants) Grant() Grant { return g.pages.current }
 
 // Err returns why Next ended early. Unless it is nil, grants are missing.
-func (g *Grants) Err() error { return g.err }
+func (g *Grants) Err() error { return g.pages.err }
 
-func (p grantPage) isWhole() bool {
-	for _, grant := range p.Items {
-		if grant.ID == "" {
-			return false
-		}
-	}
-	return p.Items != nil
-}
+func (g Grant) isWhole() bool { return g.ID != "" }

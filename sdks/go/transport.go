@@ -54,6 +54,10 @@ func (c *Client) send(ctx context.Context, call call) error {
 	return c.transport.send(ctx, call)
 }
 
+func (c *Client) get(ctx context.Context, path string, read func(body []byte) bool) error {
+	return c.send(ctx, call{method: http.MethodGet, path: path, actingFor: c.actingFor, read: read})
+}
+
 func (t *transport) send(ctx context.Context, call call) error {
 	body, err := encode(call.body)
 	if err != nil {

@@ -60,6 +60,19 @@ func TestEndOfAGrantComesBackInItsFilterAndInTheListOfGrants(t *testing.T) {
 	}
 }
 
+func TestDurationsOfAnAccessRequestAreRoundedDownToSeconds(t *testing.T) {
+	client := startServer(t).Client
+	apply(t, client, object("doc", "plan", "docs"))
+	details := charter.NewRequest{Permissions: []string{read}, Duration: time.Hour + 999*time.Millisecond}
+	asked, err := client.ActingFor("alice").RequestAccess(ctx, "doc:plan", details)
+	must(t, err)
+	expect(t, "the seconds", asked.Seconds, 3600)
+
+	granted, err := client.GrantRequest(ctx, asked.ID, charter.GrantTerms{Duration: time.Minute + 999*time.Millisecond})
+	must(t, err)
+	expect(t, "the grant's length", granted.Answer.ExpiresAt.Sub(granted.Answer.At), time.Minute)
+}
+
 func TestGoroutinesShareAClient(t *testing.T) {
 	client := startServer(t).Client
 	const goroutines = 16

@@ -19,7 +19,9 @@ type call struct {
 	Call, URL, Token            string
 	User, Permission, Object    string
 	Type, Parent, Name, Subject string
-	Role, Slug                  string
+	Role, Slug, ID, Reason      string
+	View                        charter.RequestView
+	Seconds                     *float64
 	Within                      *string
 	Permissions                 []string
 	Checks                      []charter.Check
@@ -129,6 +131,18 @@ func perform(client *charter.Client, c call) (any, error) {
 		return nil, client.PutRole(ctx, c.Slug, c.Permissions...)
 	case "grants":
 		return grantIDs(client.Grants(ctx, c.Object))
+	case "request_access":
+		return requestAccess(ctx, client, c)
+	case "access_request":
+		return describeRequest(client.AccessRequest(ctx, c.ID))
+	case "access_requests":
+		return requestIDs(client.AccessRequests(ctx, c.View))
+	case "grant_request":
+		return grantRequest(ctx, client, c)
+	case "decline_request":
+		return describeRequest(client.DeclineRequest(ctx, c.ID, c.Reason))
+	case "withdraw_request":
+		return describeRequest(client.WithdrawRequest(ctx, c.ID))
 	case "version":
 		return client.Version(), nil
 	case "observe":

@@ -1,0 +1,64 @@
+package charter
+
+import (
+	"context"
+	"encoding/json"
+	"net/url"
+)
+
+// row is an item of a list. isWhole reports whether the response had the members that it needs.
+type row interface{ isWhole() bool }
+
+type page[Row row] struct {
+	Items []Row
+	Next  string
+}
+
+// pages iterates over a list, and fetches a page when it needs one.
+type pages[Row row] struct {
+	fetch   func(cursor string) (page[Row], error)
+	page    page[Row]
+	begun   bool
+	current Row
+	err     error
+}
+
+func pageFetcher[Row row](ctx context.Context, c *Client, route string, query url.Values) func(string) (page[Row], error) {
+	query.Set("limit", "500")
+	return func(cursor string) (fetched page[Row], err error) {
+		if cursor != "" {
+			query.Set("cursor", cursor)
+		}
+		read := func(body []byte) bool {
+			fetched = page[Row]{}
+			return json.Unmarshal(body, &fetched) == nil && fetched.isWhole()
+		}
+		err = c.get(ctx, route+"?"+query.Encode(), read)
+		return fetched, err
+	}
+}
+
+func (p *pages[Row]) next() bool {
+	for p.err == nil && len(p.page.Items) == 0 {
+		if p.begun && p.page.Next == "" {
+			return false
+		}
+		p.begun = true
+		p.page, p.err = p.fetch(p.page.Next)
+	}
+	if p.err != nil {
+		return false
+	}
+	p.current = p.page.Items[0]
+	p.page.Items = p.page.Items[1:]
+	return true
+}
+
+func (p page[Row]) isWhole() bool {
+	for _, item := range p.Items {
+		if !item.isWhole() {
+			return false
+		}
+	}
+	return p.Items != nil
+}
