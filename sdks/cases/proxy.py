@@ -1,6 +1,7 @@
 """A proxy on loopback between an SDK and the server. It records each request, and makes the faults of a step."""
 
 import json
+import re
 import threading
 import time
 from collections import deque
@@ -77,10 +78,13 @@ class Handler(BaseHTTPRequestHandler):
             headers = {"content-type": "text/html" if "text" in fault else kind, **fault.get("headers", {})}
             return Response(fault["status"], headers, content.encode() + b" " * fault.get("spaces", 0))
         passed = {name: value for name, value in request.headers.items() if name not in HEADERS_OF_ONE_CONNECTION}
-        response = self.server.upstream.send(self.command, self.path, passed, body)
-        if isinstance(fault, dict):
+        path = re.sub(r"\blimit=\d+", "limit=1", self.path) if fault == "one_row" else self.path
+        response = self.server.upstream.send(self.command, path, passed, body)
+        if isinstance(fault, dict) and "members" in fault:
+            response.body = json.dumps(json.loads(response.body) | fault["members"]).encode()
+        elif isinstance(fault, dict):
             response.headers.update(fault["headers"])
-        elif fault not in ("pass", "lose", "cut", "drip"):
+        elif fault not in ("pass", "lose", "cut", "drip", "one_row"):
             raise ValueError(f"there is no fault `{fault}`")
         return response
 

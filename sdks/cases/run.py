@@ -23,7 +23,7 @@ Json = dict[str, Any]
 CALL_SECONDS_MAX = 300
 CLIENT = {"timeout_ms": 30_000, "retries": 3, "max_wait_ms": 5000, "allow_stale": False}
 RATE_LIMIT = ["--credential-rate", "5"]
-EXPECTATIONS = {"faults", "ok", "error", "count", "requests", "keys", "sent"}
+EXPECTATIONS = {"faults", "ok", "error", "count", "requests", "keys", "sent", "save"}
 
 
 class Failure(Exception):
@@ -80,10 +80,30 @@ def expand(value: object, names: dict[str, str]) -> Any:  # noqa: ANN401 - it ha
     return items
 
 
+def names_in(value: object, name: str) -> dict[str, str]:
+    """Returns the texts in a result by their paths, such as `asked.answer.grant`."""
+    if isinstance(value, str):
+        return {name: value}
+    names: dict[str, str] = {}
+    if isinstance(value, dict):
+        for member, part in value.items():
+            names |= names_in(part, f"{name}.{member}")
+    return names
+
+
 def expect(what: str, found: object, expected: object) -> None:
     # As JSON, because Python takes 1 for true.
     if json.dumps(found, sort_keys=True) != json.dumps(expected, sort_keys=True):
         raise Failure(f"{what} is {json.dumps(found)[:400]}, and not {json.dumps(expected)[:400]}")
+
+
+def expect_members(result: Json, members: Json) -> None:
+    for name, expected in members.items():
+        found = result[name]
+        if isinstance(expected, dict) and isinstance(found, dict):
+            expect_members(found, expected)
+        else:
+            expect(f"`{name}`", sorted(found) if name in ("parents", "allow", "deny") else found, expected)
 
 
 def check_reply(step: Json, reply: Json) -> None:
@@ -96,9 +116,7 @@ def check_reply(step: Json, reply: Json) -> None:
     elif "count" in step:
         expect("the number of different results", len(set(reply["ok"])), step["count"])
     elif isinstance(step.get("ok"), dict):
-        for name, expected in step["ok"].items():
-            found = reply["ok"][name]
-            expect(f"`{name}`", sorted(found) if name in ("parents", "allow", "deny") else found, expected)
+        expect_members(reply["ok"], step["ok"])
     else:
         expect("the result", reply["ok"], step.get("ok"))
 
@@ -117,7 +135,7 @@ def check_requests(step: Json, requests: list[Request]) -> None:
             raise Failure("a request came before its `Retry-After`")
 
 
-def run_step(step: Json, driver: Driver, proxy: Proxy) -> None:
+def run_step(step: Json, driver: Driver, proxy: Proxy) -> Json:
     call = {name: value for name, value in step.items() if name not in EXPECTATIONS}
     if call["call"] == "connect":
         call = {"url": proxy.url, "token": proxy.upstream.token, **CLIENT, **call}
@@ -130,16 +148,22 @@ def run_step(step: Json, driver: Driver, proxy: Proxy) -> None:
         raise Failure("the reply contains the token")
     check_reply(step, reply)
     check_requests(step, proxy.requests)
+    return reply
 
 
 def run_case(case: Json, world: Json, driver: Driver, proxy: Proxy) -> bool:
     proxy.upstream.post("changes", world)
+    names = {"admin_token": proxy.upstream.admin_token}
+    if "outside" in case:
+        names |= names_in(proxy.upstream.post("objects", case["outside"], as_administrator=True), "outside")
     for number, step in enumerate([{"call": "connect", **case.get("client", {})}, *case["steps"]]):
         try:
-            run_step(step, driver, proxy)
+            reply = run_step(expand(step, names), driver, proxy)
         except Failure as failure:
             print(f"  FAILED {case['name']}\n    step {number}, `{step['call']}`: {failure}", flush=True)
             return False
+        if "save" in step:
+            names |= names_in(reply["ok"], step["save"])
     return True
 
 

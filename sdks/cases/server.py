@@ -28,6 +28,7 @@ class Response:
 class Server:
     url: str
     token: str
+    admin_token: str
 
     def send(self, method: str, path: str, headers: Mapping[str, str], body: bytes) -> Response:
         with closing(http.client.HTTPConnection(urlsplit(self.url).netloc, timeout=WAIT_SECONDS_MAX)) as connection:
@@ -36,12 +37,14 @@ class Server:
             lower_case = {name.lower(): value for name, value in response.getheaders()}
             return Response(response.status, lower_case, response.read())
 
-    def post(self, route: str, body: object) -> None:
-        headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
+    def post(self, route: str, body: object, *, as_administrator: bool = False) -> object:
+        token = self.admin_token if as_administrator else self.token
+        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
         while (response := self.send("POST", f"/api/v1/{route}", headers, json.dumps(body).encode())).status == 429:
             time.sleep(int(response.headers["retry-after"]))
         if response.status >= 300:
             raise RuntimeError(f"POST {route}: {response.status} {response.body.decode()}")
+        return json.loads(response.body)
 
     def use_up_rate_limit(self) -> Response:
         """Returns the server's refusal."""
@@ -63,6 +66,6 @@ def started(*flags: str) -> Iterator[Server]:
             if not line:
                 raise RuntimeError("`charter serve --dev` did not start")
             printed = json.loads(line)
-            yield Server(printed["url"], printed["token"])
+            yield Server(printed["url"], printed["token"], printed["admin_token"])
         finally:
             process.terminate()
