@@ -163,6 +163,8 @@ impl StagedPolicy {
 /// Adds to a refusal which command was refused.
 fn with_command(command: &Command, refusal: Refusal) -> Refusal {
     let member = match command {
+        // The whole batch is an invitation.
+        Command::InviteUser(_) => return refusal,
         Command::AddMember(add) => format!(" of user {}", add.user),
         Command::RemoveMember(remove) => format!(" of user {}", remove.user),
         _ => String::new(),
