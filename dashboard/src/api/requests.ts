@@ -62,7 +62,10 @@ export function moduleRequest<Response>(method: string, module: string, path: st
 export type SummaryPage = Partial<Record<"lines" | "lines_from" | "names", number>>;
 
 /** Without `rows`, only the summary says who gains and loses. */
-export function preview({ method, path, body, version }: ApiRequest, wanted: SummaryPage & { rows?: number } = {}) {
+export function preview(
+  { method, path, body, version }: ApiRequest,
+  wanted: SummaryPage & { rows?: number; map?: boolean } = {},
+) {
   return post("/commands/preview", { body: { method, path, body, if_match: entityTag(version), rows: 0, ...wanted } });
 }
 

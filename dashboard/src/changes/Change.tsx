@@ -33,6 +33,9 @@ export interface ChangeProps<Response, Required extends string> {
   preview?: "live" | "on-submit" | "none";
   /** Whether the log's reason is left out, because there is no event or a field has the reason. */
   withoutReason?: boolean;
+  isWide?: boolean;
+  /** What follows the buttons. */
+  footer?: ReactNode;
   /** The name that the user types to confirm what can't be undone. */
   confirmName?: string;
   /** The object that the change is about, for callers who only know its permissions. */
@@ -99,7 +102,12 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
   const message = props.refusals?.[problemOf(failure)?.code ?? ""];
   const error = message ? new Error(message) : failure;
   return (
-    <Dialog title={title} isAlert={confirmName !== undefined} isLocked={secret !== undefined || save.isPending}>
+    <Dialog
+      title={title}
+      isAlert={confirmName !== undefined}
+      isLocked={secret !== undefined || save.isPending}
+      isWide={props.isWide}
+    >
       {secret ? (
         <ShownOnce {...secret} />
       ) : (
@@ -139,6 +147,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
           </p>
         </form>
       )}
+      {props.footer}
     </Dialog>
   );
 }

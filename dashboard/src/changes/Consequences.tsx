@@ -9,6 +9,7 @@ import { useSettled } from "../components/hooks";
 import { asSentence } from "../components/states";
 import { fullTime } from "../i18n/format";
 import { t } from "../i18n/texts";
+import { PreviewMap } from "../screens/map/PreviewMap";
 import { SummaryLines } from "./Summary";
 import { numbers } from "./summaryWords";
 
@@ -80,6 +81,9 @@ export function Consequences(props: {
           request={request && ((page) => preview(request, page))}
           describe={describe}
         />
+      )}
+      {request && !!result?.summary?.line_count && (object?.type ?? "folder") === "folder" && (
+        <PreviewMap request={request} describe={describe} />
       )}
       {result && timesOfGrants(result).map((text) => <p key={text}>{text}</p>)}
     </div>

@@ -12,16 +12,18 @@ export function Dialog({
   title,
   isAlert,
   isLocked,
+  isWide,
   children,
 }: {
   title: string;
   isAlert?: boolean;
   isLocked?: boolean;
+  isWide?: boolean;
   children: ReactNode;
 }) {
   return (
     <ModalOverlay className="overlay" isOpen isKeyboardDismissDisabled={isLocked} onOpenChange={closeDialog}>
-      <Modal className="modal">
+      <Modal className={isWide ? "modal modal--wide" : "modal"}>
         <AriaDialog role={isAlert ? "alertdialog" : "dialog"}>
           <Heading slot="title">{title}</Heading>
           {children}

@@ -4,7 +4,8 @@ import { useRef, useState } from "react";
 import { t } from "../i18n/texts";
 
 export function Copy({ label, text }: { label: string; text: string }) {
-  const input = useRef<HTMLInputElement>(null);
+  const input = useRef<HTMLInputElement & HTMLTextAreaElement>(null);
+  const Control = text.includes("\n") ? "textarea" : "input";
   const [status, setStatus] = useState("");
   const copy = async () => {
     input.current?.select();
@@ -19,7 +20,7 @@ export function Copy({ label, text }: { label: string; text: string }) {
   return (
     <div>
       <div className="copy">
-        <input ref={input} className="in" readOnly aria-label={label} value={text} />
+        <Control ref={input} className="in" readOnly aria-label={label} value={text} />
         <button className="btn" type="button" onClick={() => void copy()}>
           {t("Copy")}
         </button>

@@ -1,10 +1,12 @@
 // What callers can do about a permission that they lack: ask for a role that has it, or turn to the owner.
 
 import { useAll } from "../api/queries";
+import { objectReference } from "../api/references";
 import { get } from "../api/requests";
 import type { CharterObject } from "../api/types";
 import { t } from "../i18n/texts";
-import { Ask } from "../screens/requests/Requests";
+import { AskForAccess } from "../screens/access-requests/AskDialog";
+import { Ask } from "../screens/requests/Ask";
 import { target } from "../screens/requests/words";
 import { useCaller } from "../shell/caller";
 import { userName } from "./names";
@@ -12,12 +14,13 @@ import { userName } from "./names";
 interface Props {
   /** The permission, for people. */
   permission: string;
+  permissionKey: string;
   /** The id of the eligibility that would give it. */
   eligibility?: string | null;
   object?: CharterObject;
 }
 
-export function HowToGet({ permission, eligibility, object }: Props) {
+export function HowToGet({ permission, permissionKey, eligibility, object }: Props) {
   const caller = useCaller();
   const own = useAll((cursor) => get("/user/me/eligibilities", { query: { cursor, limit: 500 } }), !!eligibility);
   const found = eligibility ? own.data?.find((it) => it.id === eligibility) : undefined;
@@ -32,8 +35,14 @@ export function HowToGet({ permission, eligibility, object }: Props) {
       />
     );
   }
-  const owner = object?.owner;
-  return owner && owner.id !== caller.user.id
-    ? t("Ask the owner, {name}", { name: userName(owner) })
-    : t("Ask an administrator");
+  if (!object) return t("Ask an administrator");
+  const owner = object.owner;
+  return (
+    <AskForAccess
+      label={owner && owner.id !== caller.user.id ? t("Ask {name}", { name: userName(owner) }) : undefined}
+      of={permission}
+      object={objectReference(object)}
+      permission={permissionKey}
+    />
+  );
 }

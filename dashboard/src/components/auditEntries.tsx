@@ -14,6 +14,10 @@ import { Link } from "../shell/address";
 
 /** Events without a sentence here have a summary of the server's, or are shown by their type. */
 const SENTENCES: Partial<Record<string, Text>> = {
+  "access_request.declined": "{actor} declined a request of {user}",
+  "access_request.granted": "{actor} granted a request of {user}",
+  "access_request.lapsed": "A request of {user} lapsed",
+  "access_request.withdrawn": "{actor} withdrew a request for access",
   "app.deploy_started": "{actor} began to switch {app} to another version",
   "app.deployed": "{actor} deployed {app}",
   "app.rolled_back": "{actor} rolled {app} back",

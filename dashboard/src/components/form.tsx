@@ -52,14 +52,16 @@ export interface FieldProps {
   name: string;
   label: string;
   hint?: ReactNode;
+  /** For a field that is required whenever it is shown, although its form does not always show it. */
+  isNeeded?: boolean;
 }
 
-export function useField({ name, label, hint }: FieldProps) {
+export function useField({ name, label, hint, isNeeded = false }: FieldProps) {
   const form = useContext(FormContext);
   const id = useId();
   if (!form) throw new Error("a field is outside of a form");
   const isWrong = problemOf(form.error)?.field === name;
-  const isRequired = form.required.includes(name);
+  const isRequired = isNeeded || form.required.includes(name);
   const describedBy = isWrong || hint ? `${id}-hint` : undefined;
   const text = isRequired ? label : t("{label} (optional)", { label });
   return {
@@ -86,8 +88,8 @@ export function useField({ name, label, hint }: FieldProps) {
   };
 }
 
-export function Field({ name, label, hint, ...input }: FieldProps & ComponentProps<"input">) {
-  const { wrap, control, value, set } = useField({ name, label, hint });
+export function Field({ name, label, hint, isNeeded, ...input }: FieldProps & ComponentProps<"input">) {
+  const { wrap, control, value, set } = useField({ name, label, hint, isNeeded });
   return wrap(
     <input
       className="in"
@@ -100,10 +102,17 @@ export function Field({ name, label, hint, ...input }: FieldProps & ComponentPro
   );
 }
 
-export function TextField({ rows = 3, ...props }: FieldProps & { rows?: number }) {
+export function TextField({ rows = 3, autoFocus, ...props }: FieldProps & { rows?: number; autoFocus?: boolean }) {
   const { wrap, control, value, set } = useField(props);
   return wrap(
-    <textarea className="in" rows={rows} {...control} value={value} onChange={(event) => set(event.target.value)} />,
+    <textarea
+      className="in"
+      rows={rows}
+      autoFocus={autoFocus}
+      {...control}
+      value={value}
+      onChange={(event) => set(event.target.value)}
+    />,
   );
 }
 

@@ -1,14 +1,11 @@
 // The roles that can be granted on an object, those that fit it first.
 
 import type { CharterObject } from "../api/types";
-import { t } from "../i18n/texts";
 import { useCaller } from "../shell/caller";
 import { covers, usePermissions, useSharingOptions } from "./catalog";
+import { permissionsText } from "./ChoiceField";
 import { matching } from "./choices";
 import type { Choices } from "./Picker";
-
-/** The most permissions that are named beside a role. */
-const NAMED_MAX = 4;
 
 export function useRolesOn(object: CharterObject | undefined, text: string): Choices {
   const caller = useCaller();
@@ -18,9 +15,7 @@ export function useRolesOn(object: CharterObject | undefined, text: string): Cho
   const ranked = (options.data?.roles ?? []).map((role) => {
     const gives = (key: string) => role.permissions.some((pattern) => covers(pattern, key));
     const names = permissions.filter((it) => gives(it.key)).map((it) => it.description);
-    const named = names.slice(0, NAMED_MAX).join(", ");
-    const count = names.length - NAMED_MAX;
-    const hint = count > 0 ? t("{permissions}, and {count} more", { permissions: named, count }) : named;
+    const hint = permissionsText(names);
     // The built-in roles are for running Charter itself, whatever their names suggest.
     return { id: role.slug, name: role.name, hint, rank: role.seeded ? 2 : gives(read) ? 0 : 1 };
   });

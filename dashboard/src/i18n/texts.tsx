@@ -46,3 +46,5 @@ export function t(text: Text, values: Record<string, string | number> = {}): str
 export function rich(text: Text, values: Record<string, ReactNode>): ReactNode {
   return fill(text, values).map((part, index) => <Fragment key={index}>{part}</Fragment>);
 }
+
+export const formatNumber = (value: number) => numbers.format(value);

@@ -243,7 +243,12 @@ function OwnRemedy({ explanation, details, object }: Answer) {
   return (
     <Section title={t("How to get it")}>
       <p>
-        <HowToGet permission={permission} eligibility={details?.eligibility} object={object} />
+        <HowToGet
+          permission={permission}
+          permissionKey={explanation.permission}
+          eligibility={details?.eligibility}
+          object={object}
+        />
       </p>
     </Section>
   );

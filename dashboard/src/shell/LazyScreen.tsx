@@ -8,9 +8,10 @@ import { urlOf } from "../api/client";
 import { Heading } from "../components/layout";
 import { Loading, Note } from "../components/states";
 import { t } from "../i18n/texts";
+import { MyAccess } from "../screens/my-access/MyAccess";
 import { Today } from "../screens/today/Today";
-import { usePath } from "./address";
 import { Boundary, Gate } from "./Gate";
+import { useScreenPath } from "./home";
 import type * as Routes from "./routes";
 import { store } from "./store";
 
@@ -65,12 +66,11 @@ function Missing() {
 
 export function LazyScreen() {
   const loaded = useSyncExternalStore(screens.subscribe, screens.get);
-  if (usePath() === "/") {
+  const path = useScreenPath();
+  if (path === "/today" || path === "/my-access") {
     return (
-      <Boundary>
-        <Gate presentOnly>
-          <Today />
-        </Gate>
+      <Boundary key={path}>
+        <Gate presentOnly>{path === "/today" ? <Today /> : <MyAccess />}</Gate>
       </Boundary>
     );
   }

@@ -13,6 +13,7 @@ import { AccountMenu } from "./AccountMenu";
 import { Link, useAddress, useGoTo, useMoment, usePath } from "./address";
 import { useCaller } from "./caller";
 import { leaveGuard } from "./history";
+import { useHome, useScreenPath } from "./home";
 import { ChooseMoment, PastBar } from "./Past";
 
 interface Item {
@@ -22,9 +23,15 @@ interface Item {
   presentOnly?: boolean;
 }
 
-const itemGroups = (): Item[][] => [
+const firstItems = (): Item[] => [
+  { name: t("Today"), screens: { "/today": undefined }, presentOnly: true },
+  { name: t("My access"), screens: { "/my-access": undefined }, presentOnly: true },
+];
+
+const itemGroups = (home: string): Item[][] => [
   [
-    { name: t("Today"), screens: { "/": undefined }, presentOnly: true },
+    ...(home === "/today" ? firstItems() : firstItems().toReversed()),
+    { name: t("Map"), screens: { "/map": "core.decision.read" } },
     { name: t("Objects"), screens: { "/objects": undefined } },
     {
       name: t("People"),
@@ -40,7 +47,7 @@ const itemGroups = (): Item[][] => [
   [
     { name: t("Why"), screens: { "/why": undefined } },
     { name: t("History"), screens: { "/history": "core.audit.read" } },
-    { name: t("Requests"), screens: { "/requests": undefined } },
+    { name: t("Requests"), screens: { "/requests": undefined, "/access-requests": undefined, "/ask": undefined } },
   ],
   [
     {
@@ -63,7 +70,8 @@ function Navigation() {
   const isPast = useMoment() !== undefined;
   const waiting = useWaiting().items.length;
   const mayReadApps = useMayReadApps();
-  const section = `/${usePath().split("/")[1] ?? ""}`;
+  const home = useHome();
+  const section = `/${useScreenPath().split("/")[1] ?? ""}`;
   const link = ({ name, screens, presentOnly }: Item) => {
     const isOpen = ([path, permission]: [string, string | undefined]) =>
       (!permission || caller.canRead(permission)) &&
@@ -73,9 +81,9 @@ function Navigation() {
     if (!to || (isPast && presentOnly)) return [];
     return (
       <li key={to}>
-        <Link to={to} aria-current={section in screens ? "page" : undefined}>
+        <Link to={to === home ? "/" : to} aria-current={section in screens ? "page" : undefined}>
           {name}
-          {to === "/" && waiting > 0 && (
+          {to === "/today" && waiting > 0 && (
             <b className="marked-n">
               {waiting}
               <span className="vh"> {t("waiting")}</span>
@@ -85,7 +93,7 @@ function Navigation() {
       </li>
     );
   };
-  const groups = itemGroups()
+  const groups = itemGroups(home)
     .map((items) => items.flatMap(link))
     .filter((links) => links.length > 0);
   return (
@@ -149,9 +157,9 @@ export function Shell({ children }: { children: ReactNode }) {
         <Link className="brand" to="/">
           <Brand />
         </Link>
-        <Link className="ask" to="/find" aria-label={t("Find")}>
+        <Link className="ask" to="/find" aria-label={t("Find or ask")}>
           <Icon name="find" />
-          <span>{t("Find")}</span>
+          <span>{t("Find or ask")}</span>
           <kbd aria-hidden="true">/</kbd>
         </Link>
         <button

@@ -1,17 +1,21 @@
-// All screens but Today by address, each with the platform-wide permission that it needs. `LazyScreen` loads them.
+// The screens that `LazyScreen` loads, by address, each with the platform-wide permission that it needs.
 
 import type { ReactNode } from "react";
 import { Heading } from "../components/layout";
 import { t } from "../i18n/texts";
+import { AccessRequestPage } from "../screens/access-requests/AccessRequestPage";
+import { AccessRequests } from "../screens/access-requests/AccessRequests";
+import { AskPage } from "../screens/access-requests/AskPage";
 import { Account, Appearance } from "../screens/Account";
 import { AppPage } from "../screens/apps/AppPage";
 import { Apps } from "../screens/apps/Apps";
 import { Differences } from "../screens/apps/Differences";
-import { Find } from "../screens/Find";
+import { Find } from "../screens/find/Find";
 import { Audit } from "../screens/history/Audit";
 import { Compare } from "../screens/history/Compare";
 import { Proofs } from "../screens/history/Proofs";
 import { Sets } from "../screens/history/Sets";
+import { MapPage } from "../screens/map/MapPage";
 import { Browser, Platform } from "../screens/objects/Browser";
 import { ObjectPage } from "../screens/objects/ObjectPage";
 import { Agents } from "../screens/operations/Agents";
@@ -40,6 +44,7 @@ const present = (permission?: string): Needs => ({ permission, presentOnly: true
 
 const SCREENS = [
   screen("/find", <Find />),
+  screen("/map", <MapPage />),
   screen(
     "/objects/:type?/:id?",
     <Browser>
@@ -63,6 +68,9 @@ const SCREENS = [
   screen("/requests", <Requests />),
   screen("/requests/eligibilities", <Eligibilities />),
   screen("/requests/:id", <RequestPage />),
+  screen("/access-requests", <AccessRequests />, present()),
+  screen("/access-requests/:id", <AccessRequestPage />, present()),
+  screen("/ask", <AskPage />, present()),
   screen("/modules", <Modules />, present("core.module.read")),
   screen("/modules/:name", <ModulePage />, present("core.module.read")),
   screen("/integrations", <Integrations />, present("core.module.read")),

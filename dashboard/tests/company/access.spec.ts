@@ -116,7 +116,7 @@ test("every user can ask why not, and what an owner shares can be seen", async (
   const mia = await browse("mia.novak");
   await expect.poll(() => site.allows("mia.novak", RESTART, grant.scope)).toBe(false);
   await mia.open("/objects/server/eu-staging-lobbies-2");
-  await expect(mia.row(/^Restart a server/, mia.section("What you may not do"))).toContainText("Ask the owner, Ada");
+  await expect(mia.row(/^Restart a server/, mia.section("What you may not do"))).toContainText("Ask Ada");
   await mia.open(`/objects/server/${LOBBY}`);
   await expect(mia.row(/^Restart a server/)).toContainText("Ask for it");
   await mia.inspect("own-access");

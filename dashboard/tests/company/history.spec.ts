@@ -115,6 +115,7 @@ test("self-service is a choice, alarms come first, and an approver sees what the
   await ada.inspect("company-today");
 
   const lena = await browse("lena.fischer");
+  await lena.follow("Open Today");
   await expect(lena.main.locator(".todo")).toHaveText([/^Alarm.*Noah Berg/, /Decide$/, /Decide$/]);
   await lena.follow(/^Decide: Dev Patel/);
   const added = lena.main.getByRole("table", { name: /are new to Dev Patel/ });
@@ -191,7 +192,7 @@ test("a dialog waits behind the sign-in, and is gone once another user signs in 
   await otherTab.page.reload();
   await signOutInOtherTab();
   await otherTab.signIn("mia.novak");
-  await otherTab.sees(/for you/);
+  await otherTab.sees(/^You reach/);
   // A headless browser does not tell a tab that it is shown again.
   const comeBack = () =>
     ada.page.evaluate(() => document.dispatchEvent(new Event("visibilitychange", { bubbles: true })));

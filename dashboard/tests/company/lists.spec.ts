@@ -87,7 +87,7 @@ test("the tree is sorted, keeps its indent and its search, and has no dead end",
   await ada.type("Find an object", "asia 東京");
   await expect(rows).toHaveText([/東京ロビー.*Asia Pacific \/ Production \/ Lobbies/]);
   await ada.selectInTree("東京ロビー");
-  await ada.follow("Sharing");
+  await ada.follow("Advanced");
   await page.goBack();
   await expect(page.getByRole("searchbox", { name: "Find an object" })).toHaveValue("asia 東京");
 

@@ -86,7 +86,7 @@ test("a long list draws only the rows in sight, loads as it scrolls, and is sear
   await expect(ada.page.getByRole("treeitem")).toHaveText([/Shard 777serverNorth America \/ The vault/]);
   await ada.selectInTree("Shard 777");
   await ada.page.keyboard.press("/");
-  await ada.type("An object, a person, a group or a role", "guild");
+  await ada.type("A name, or a question", "guild");
   await expect(ada.section("Objects").getByRole("link")).toHaveText(["Guild events", "The guild"]);
   await ada.inspect("find");
   await ada.follow("Builders of the guild");

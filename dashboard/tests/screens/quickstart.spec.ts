@@ -93,7 +93,7 @@ test("a new installation is set up, filled, asked and audited without the comman
 
   await ada.go("Objects");
   await ada.selectInTree("Europe", "Survival");
-  await ada.follow("Sharing");
+  await ada.follow("Advanced");
   await ada.pick("Add a person or group", "Bob");
   await expect(ada.row(/Restart a server/)).toContainText("Game operator, through Operations, on Europe");
   await ada.set("Restart a server", "Denied");

@@ -38,6 +38,7 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await greta.type("Minutes", "30");
   await greta.inspect("ask");
   await greta.confirm("Ask");
+  await alice.follow("Open Today");
   await alice.sees("1 thing waits for you");
   await alice.follow(/^Decide/);
   // Alice may not see folders.

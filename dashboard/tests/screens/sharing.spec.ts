@@ -10,7 +10,7 @@ test("sharing shows where each permission comes from, previews a change, saves i
 }) => {
   await ada.go("Objects");
   await ada.selectInTree("Europe", "The guild", "Survival");
-  await ada.follow("Sharing");
+  await ada.follow("Advanced");
   await ada.inspect("sharing-grants");
   await ada.follow(/^Support/);
   await expect(ada.row(/^Restart a server minecraft/)).toContainText("Game support, platform-wide");
@@ -81,6 +81,7 @@ test("an owner without any other permission shares, undoes, and sees nothing els
   const ines = await browse("ines");
   const hugo = await browse("hugo");
   await expect(ines.page.getByRole("navigation", { name: "Main" }).getByRole("link")).toHaveText([
+    "My access",
     "Today",
     "Objects",
     "Why",
@@ -93,7 +94,7 @@ test("an owner without any other permission shares, undoes, and sees nothing els
   await ines.inspect("owner-object");
   await hugo.go("Objects");
 
-  await ines.follow("Sharing");
+  await ines.follow("Advanced");
   await ines.pick("Add a person or group", "Hugo Haas");
   await ines.set("See a factory", "Allowed");
   await ines.seesPreview({ gains: "Hugo Haas" });

@@ -1,7 +1,7 @@
 // The ways in, the caller's own account, and what happens when a session or a permission ends.
 
 import { PASSWORD } from "../support/installation";
-import { expect, test } from "../support/test";
+import { expect, HOME, test } from "../support/test";
 import type { User } from "../support/user";
 
 const NEW_PASSWORD = "another long passphrase";
@@ -58,7 +58,7 @@ test("an invited person chooses a password, and gets in again by a reset", async
   await grace.press("Save the password");
   await grace.follow("Sign in");
   await grace.signIn("grace-hopper");
-  await grace.sees("Nothing waits for you");
+  await grace.sees(HOME);
 });
 
 test("a user manages their password, sessions and tokens, and the next user sees nothing of theirs", async ({
@@ -209,7 +209,7 @@ test.describe("with an identity provider", () => {
     await phone.page.goto(`${address}?user_code=${code}`);
     await phone.page.getByRole("button", { name: "Continue" }).click();
     await signInAtProvider(phone, "hugo-there");
-    await kiosk.sees("Nothing waits for you");
+    await kiosk.sees(HOME);
     await ada.change("Unlink");
     await kiosk.sees("Sign in");
 
@@ -218,7 +218,7 @@ test.describe("with an identity provider", () => {
     await grace.page.goto(await invite(ada, "Grace Hopper"));
     await grace.press("Continue with Example");
     await signInAtProvider(grace, "grace-there");
-    await grace.sees("Nothing waits for you");
+    await grace.sees(HOME);
   });
 
   test("an identity that a help desk linked is confirmed by its user or an administrator", async ({

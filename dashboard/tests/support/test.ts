@@ -10,6 +10,9 @@ import { type Input, User } from "./user";
 
 export { expect };
 
+/** The heading of Today, or of My access. */
+export const HOME = /waits? for you|^You reach/;
+
 export interface Options extends Settings {
   input: Input;
 }
@@ -21,6 +24,8 @@ interface Fixtures {
   browse: (username?: string, options?: BrowserContextOptions) => Promise<User>;
   /** The administrator, signed in to an installation with the example of `charter demo`. */
   ada: User;
+  /** Gives the server the company of `charter demo --company`. */
+  useCompany: () => Promise<void>;
   /** The administrator, signed in to an installation with the company of `charter demo --company`. */
   company: User;
 }
@@ -94,7 +99,7 @@ export const test = base.extend<Options & Fixtures>({
       if (!known.has(username)) await site.givePassword(username);
       known.add(username);
       await user.signIn(username);
-      await user.sees(/waits? for you/);
+      await user.sees(HOME);
       return user;
     });
     for (const context of contexts) await context.close();
@@ -107,8 +112,12 @@ export const test = base.extend<Options & Fixtures>({
     await use(await browse("ada"));
   },
 
-  async company({ site, browse }, use) {
-    await site.useCopyOf(await companyData());
+  async useCompany({ site }, use) {
+    await use(async () => site.useCopyOf(await companyData()));
+  },
+
+  async company({ useCompany, browse }, use) {
+    await useCompany();
     await use(await browse("ada"));
   },
 });

@@ -99,6 +99,17 @@ export class User {
     return this.activate(within.getByRole("checkbox", { name, exact: true }), "Space");
   }
 
+  /** Chooses one of several radio buttons. The keyboard enters them at the chosen one. */
+  async choose(name: Name) {
+    const radio = this.page.getByRole("radio", { name });
+    if (this.input === "mouse") return radio.click();
+    await this.tabTo(this.page.getByRole("radio", { checked: true }));
+    await expect(async () => {
+      if (!(await radio.isChecked())) await this.page.keyboard.press("ArrowDown");
+      await expect(radio).toBeChecked({ timeout: 150 });
+    }).toPass({ intervals: [0], timeout: 20_000 });
+  }
+
   private field(label: string, within: Within) {
     const name = new RegExp(`^${label.replace(/[.?()]/g, "\\$&")}( \\(optional\\))?$`);
     return within.getByLabel(name).and(this.page.locator("input, textarea, select"));

@@ -1,5 +1,6 @@
 // One object: where it lies, and its tabs.
 
+import { problemOf } from "../../api/client";
 import { objectReference } from "../../api/references";
 import type { CharterObject } from "../../api/types";
 import { Heading, Tabs } from "../../components/layout";
@@ -8,6 +9,7 @@ import { current, Failure, Loading, NoPermission } from "../../components/states
 import { t } from "../../i18n/texts";
 import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { AskForAccess } from "../access-requests/AskDialog";
 import { APP_TYPE, appPage } from "../apps/app";
 import { AuditList } from "../history/Audit";
 import { Game, GAME_SERVER } from "../operations/Minetest";
@@ -15,6 +17,7 @@ import { NewObject } from "./Browser";
 import { ObjectSettings } from "./ObjectSettings";
 import { OwnAccess } from "./OwnAccess";
 import { useObjectPath } from "./path";
+import { Share } from "./Share";
 import { Sharing } from "./Sharing";
 import { WhoCan } from "./WhoCan";
 
@@ -45,6 +48,11 @@ export function ObjectPage() {
       <>
         <Heading title={t("Object")} />
         <Failure error={query.error} />
+        {[403, 404].includes(problemOf(query.error)?.status ?? 0) && (
+          <p className="actions actions--start">
+            <AskForAccess object={`${type}:${id}`} main />
+          </p>
+        )}
       </>
     ) : (
       <Loading />
@@ -82,12 +90,22 @@ export function ObjectPage() {
         <Link className="btn" to={address("/why", { object: objectReference(object) })}>
           {t("Ask why")}
         </Link>
+        {object.type === "folder" && may("core.decision.read") && (
+          <Link className="btn" to={address("/map", { root: objectReference(object) })}>
+            {t("Map")}
+          </Link>
+        )}
+        {caller.can("core.grant.manage", object) ? (
+          <Share object={object} />
+        ) : (
+          <AskForAccess object={objectReference(object)} />
+        )}
       </Heading>
       <Tabs
         label={object.name}
         tabs={[
           [page, may("core.decision.read") ? t("Who may do what") : t("What you may do")],
-          may("core.grant.read") && [`${page}/sharing`, t("Sharing")],
+          may("core.grant.read") && [`${page}/sharing`, t("Advanced")],
           object.type === GAME_SERVER && !isPast && [`${page}/game`, t("Game")],
           may("core.audit.read") && [`${page}/history`, t("History")],
           [`${page}/settings`, t("Settings")],

@@ -36,7 +36,9 @@ export function OwnAccess({ object }: { object: CharterObject }) {
   ];
   const remedy: Column<Entry> = {
     head: t("How to get it"),
-    cell: (it) => <HowToGet permission={nameOf(it)} eligibility={it.eligibility} object={object} />,
+    cell: (it) => (
+      <HowToGet permission={nameOf(it)} permissionKey={it.permission} eligibility={it.eligibility} object={object} />
+    ),
   };
   return (
     <Loaded query={query}>

@@ -21,6 +21,7 @@ import { useCaller } from "../../shell/caller";
 import { AuditList } from "../history/Audit";
 import { AccessReport, GroupGrants } from "./AccessReport";
 import { RemoveMember } from "./Groups";
+import { Offboard, SameAccessAs } from "./Offboard";
 import { Tokens } from "./Tokens";
 import { STATUS_NAMES } from "./UserList";
 import { UserSettings } from "./UserSettings";
@@ -234,7 +235,15 @@ export function UserPage() {
         };
         return (
           <>
-            <Heading title={userName(user)} beside={<p className="beside">{facts.filter(Boolean).join(" · ")}</p>} />
+            <Heading title={userName(user)} beside={<p className="beside">{facts.filter(Boolean).join(" · ")}</p>}>
+              {caller.canRead("core.decision.read") && (
+                <Link className="btn" to={address("/map", { subject: `user:${user.id}` })}>
+                  {t("Map")}
+                </Link>
+              )}
+              <SameAccessAs user={user} />
+              <Offboard user={user} />
+            </Heading>
             <Tabs
               label={userName(user)}
               tabs={[

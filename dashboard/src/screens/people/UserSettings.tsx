@@ -13,7 +13,8 @@ import { Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { NewPassword } from "../sign-in/Entry";
 import { STATUS_NAMES } from "./UserList";
-import { linkToPassOn, UsernameField } from "./Users";
+import { linkToPassOn } from "./links";
+import { UsernameField } from "./Users";
 
 const PROFILE = ["username", "display_name", "email", "external_id"] as const;
 

@@ -5,16 +5,18 @@ import { usePages } from "../../api/queries";
 import { get, post, remove } from "../../api/requests";
 import type { Schema, User } from "../../api/types";
 import { Change } from "../../changes/Change";
-import type { Secret } from "../../changes/Dialog";
 import { Field, SearchBox, slugOf, suggestSlug } from "../../components/form";
 import { useSettled } from "../../components/hooks";
 import { Heading, PagedTable, Tabs } from "../../components/layout";
 import { UserLink, userName } from "../../components/names";
-import { fullTime, shortTime } from "../../i18n/format";
+import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useAddress, useGoTo, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { AddToGroup } from "./memberships";
+import { FirstAccessFields, firstAccessOf } from "./FirstAccess";
+import { InviteMany } from "./InviteMany";
+import { linkToPassOn } from "./links";
 import { UserList } from "./UserList";
 
 export function PeopleHeading({ title, children }: { title: string; children?: ReactNode }) {
@@ -52,22 +54,6 @@ export function useSearchField(label: string) {
   };
 }
 
-/** Returns a one-time link to show. One that went out by e-mail is not shown. */
-export function linkToPassOn(
-  page: "invitation" | "reset-password",
-  { link, secret, user, expires_at }: Schema<"Invitation">,
-): Secret | undefined {
-  if (!secret) return undefined;
-  return {
-    label: t("Link"),
-    text: link ?? new URL(`${page}#${secret}`, document.baseURI).href,
-    about: t("Pass this link on to {user}. It works once, until {time}.", {
-      user: userName(user),
-      time: fullTime(expires_at),
-    }),
-  };
-}
-
 export function UsernameField({ name }: { name?: string }) {
   return (
     <Field
@@ -99,11 +85,12 @@ function Invite() {
             label={t("E-mail address")}
             hint={t("Without an address or a mail server, you get a link to pass on.")}
           />
+          <FirstAccessFields />
         </>
       )}
       preview="none"
-      request={({ display_name, username = slugOf(display_name), email }) =>
-        post("/invitations", { body: { username, display_name, email } })
+      request={({ display_name, username = slugOf(display_name), email, ...values }) =>
+        post("/invitations", { body: { username, display_name, email, ...firstAccessOf(values) } })
       }
       secret={(invitation) => linkToPassOn("invitation", invitation)}
     />
@@ -150,7 +137,12 @@ export function Users({ kind }: { kind: User["kind"] }) {
         {caller.can("core.user.create") && (
           <>
             <NewUser kind={kind} />
-            {kind === "person" && <Invite />}
+            {kind === "person" && (
+              <>
+                <InviteMany />
+                <Invite />
+              </>
+            )}
           </>
         )}
       </PeopleHeading>
@@ -209,7 +201,14 @@ export function Invitations() {
   };
   return (
     <>
-      <PeopleHeading title={t("Invitations")}>{caller.can("core.user.create") && <Invite />}</PeopleHeading>
+      <PeopleHeading title={t("Invitations")}>
+        {caller.can("core.user.create") && (
+          <>
+            <InviteMany />
+            <Invite />
+          </>
+        )}
+      </PeopleHeading>
       <PagedTable
         label={t("Invitations")}
         query={query}

@@ -13,7 +13,7 @@ import { t } from "../../i18n/texts";
 import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { Approval } from "./Approval";
-import { Ask } from "./Requests";
+import { Ask } from "./Ask";
 import { awaitsDecision, confirmationText, headline, isOpen, rulesText, stateName, target } from "./words";
 
 type Action = "activate" | "revoke" | "review";

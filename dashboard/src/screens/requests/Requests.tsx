@@ -1,40 +1,31 @@
 // Roles for a time: what the caller can ask for, and the requests that they may see.
 
 import type { ReactNode } from "react";
-import { usePages, useRead } from "../../api/queries";
-import { get, post } from "../../api/requests";
-import type { Escalation, Schema } from "../../api/types";
-import { Change } from "../../changes/Change";
-import { Field, TextField } from "../../components/form";
+import { usePages } from "../../api/queries";
+import { get } from "../../api/requests";
+import type { Escalation } from "../../api/types";
 import { useNow } from "../../components/hooks";
 import { Heading, PagedTable, Section, Table, Tabs } from "../../components/layout";
 import { Loaded } from "../../components/states";
-import { duration, fullTime, shortTime } from "../../i18n/format";
+import { duration, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
-import { Link, useGoTo, useMoment } from "../../shell/address";
+import { Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { AskByEligibility } from "./Ask";
 import { RequestsExport } from "./RequestExports";
-import {
-  awaitsDecision,
-  isOpen,
-  MinutesField,
-  requesterName,
-  rulesText,
-  stateName,
-  target,
-  toSeconds,
-  useOpenEscalations,
-} from "./words";
+import { awaitsDecision, isOpen, requesterName, rulesText, stateName, target, useOpenEscalations } from "./words";
 
 export function RequestsHeading({ title, children }: { title: string; children?: ReactNode }) {
   const caller = useCaller();
+  const isPast = useMoment() !== undefined;
   return (
     <>
       <Heading title={title}>{children}</Heading>
       <Tabs
         label={t("Requests")}
         tabs={[
-          ["/requests", t("Requests")],
+          ["/requests", t("Roles for a time")],
+          !isPast && ["/access-requests", t("Access requests")],
           (caller.canRead("core.escalation.read") || caller.can("core.escalation.configure")) && [
             "/requests/eligibilities",
             t("Who may ask"),
@@ -42,72 +33,6 @@ export function RequestsHeading({ title, children }: { title: string; children?:
         ]}
       />
     </>
-  );
-}
-
-type Wanted = Omit<Schema<"EscalationCreate">, "seconds">;
-
-/** Says when the role would end. The server knows the ceilings. */
-function End({ wanted, minutes, needsApproval }: { wanted: Wanted; minutes?: string; needsApproval: boolean }) {
-  const seconds = toSeconds(minutes ?? "");
-  const dryRun = useRead(seconds > 0 && post("/escalation-dry-run", { body: { ...wanted, seconds } }), {
-    keepPrevious: true,
-    every: 15_000,
-  }).data;
-  if (!dryRun) return null;
-  const time = fullTime(dryRun.expires_at);
-  return (
-    <p>
-      <strong>
-        {needsApproval ? t("If it is approved now, it ends on {time}.", { time }) : t("It ends on {time}.", { time })}
-      </strong>{" "}
-      {dryRun.seconds < seconds && t("The rules shorten it to {duration}.", { duration: duration(dryRun.seconds) })}
-    </p>
-  );
-}
-
-export function Ask({
-  label,
-  title,
-  of,
-  wanted,
-  rules,
-}: {
-  label: string;
-  title: string;
-  of?: string;
-  wanted: Wanted;
-  rules: Schema<"EscalationRules">;
-}) {
-  const goTo = useGoTo();
-  return (
-    <Change
-      label={label}
-      of={of}
-      title={title}
-      about={
-        rules.break_glass
-          ? t("This needs no approval. It raises an alarm, and is reviewed afterwards.")
-          : rulesText(rules)
-      }
-      done={rules.approvals ? t("The request is made.") : t("You have the role now.")}
-      withoutReason
-      preview={rules.approvals ? "none" : "live"}
-      required={["seconds", "reason", ...(rules.ticket_required ? ["ticket" as const] : [])]}
-      initial={{ seconds: String(Math.ceil(Math.min(3_600, rules.max_seconds ?? 3_600) / 60)) }}
-      fields={({ seconds }) => (
-        <>
-          <TextField name="reason" label={t("Reason")} hint={rules.break_glass && t("At least 30 characters.")} />
-          <Field name="ticket" label={t("Ticket")} />
-          <MinutesField name="seconds" label={t("Minutes")} />
-          <End wanted={wanted} minutes={seconds} needsApproval={!!rules.approvals} />
-        </>
-      )}
-      request={({ seconds, reason, ticket }) =>
-        post("/escalations", { body: { ...wanted, seconds: toSeconds(seconds), reason, ticket } })
-      }
-      onDone={(escalation) => goTo(`/requests/${escalation.id}`)}
-    />
   );
 }
 
@@ -157,15 +82,6 @@ export function Requests() {
   const as_of = useMoment();
   const eligibilities = usePages((cursor) => get("/user/me/eligibilities", { query: { cursor } }), { enabled: !as_of });
   const all = usePages((cursor) => get("/escalations", { query: { cursor, as_of } }));
-  const ask = (it: Schema<"Eligibility">) => (
-    <Ask
-      label={it.rules.break_glass ? t("Break the glass") : it.rules.approvals ? t("Ask") : t("Take")}
-      of={target(it)}
-      title={t(it.rules.approvals ? "Ask for {target}" : "Take {target}", { target: target(it) })}
-      wanted={{ role: it.role, scope: it.scope, break_glass: it.rules.break_glass }}
-      rules={it.rules}
-    />
-  );
   return (
     <>
       <RequestsHeading title={t("Requests")}>
@@ -195,7 +111,7 @@ export function Requests() {
             columns={[
               { head: t("Role"), cell: target },
               { head: t("Rules"), cell: (it) => rulesText(it.rules) },
-              { head: t("Actions"), actions: true, cell: ask },
+              { head: t("Actions"), actions: true, cell: (it) => <AskByEligibility eligibility={it} /> },
             ]}
           />
         </Section>

@@ -6,6 +6,7 @@ import { useNow } from "../../components/hooks";
 import { DAY_MILLISECONDS } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
+import { headlineOf, requestPage, useRequestsToAnswer } from "../access-requests/words";
 import { useAgents, useModules, useProjections, useStream } from "../operations/status";
 import { awaitsDecision, headline, isOpen, useOpenEscalations } from "../requests/words";
 
@@ -43,8 +44,8 @@ export function useEndingGrants() {
 export function useWaiting() {
   const caller = useCaller();
   const stream = useStream();
-  const queries = [useOpenEscalations(), useModules(), useAgents(), useProjections()] as const;
-  const [{ data: escalations = [] }, modules, agents, projections] = queries;
+  const queries = [useOpenEscalations(), useModules(), useAgents(), useProjections(), useRequestsToAnswer()] as const;
+  const [{ data: escalations = [] }, modules, agents, projections, requests] = queries;
   const items: Waiting[] = [];
   const open = (to: string, label = t("Look")) => ({ label, to });
 
@@ -67,6 +68,18 @@ export function useWaiting() {
         due: it.activated_at ?? undefined,
         action: open(page, isOpen(it) ? t("Look") : t("Review")),
       });
+  }
+  if (requests.data?.next)
+    items.push({
+      key: "more requests",
+      kind: "decision",
+      title: t("More access requests wait than are listed here"),
+      detail: t("These are the newest {count}.", { count: requests.data.items.length }),
+      action: open("/access-requests"),
+    });
+  for (const it of requests.data?.items ?? []) {
+    const action = open(requestPage(it), t("Decide"));
+    items.push({ key: it.id, kind: "decision", due: it.lapses_at, title: headlineOf(it), detail: it.reason, action });
   }
   for (const { name, title, cause } of modules.data?.items ?? []) {
     if (cause)
