@@ -3,6 +3,7 @@ import { findChromium } from "./tests/support/programs";
 import type { Options } from "./tests/support/test";
 
 const SCREENS = "screens/*.spec.ts";
+const JOURNEYS = { testMatch: "journeys/*.spec.ts", dependencies: ["company-data"] };
 
 // Every test of a screen runs twice, so that each screen is used with both inputs, both databases and both themes.
 export default defineConfig<Options>({
@@ -33,7 +34,7 @@ export default defineConfig<Options>({
     },
   },
   projects: [
-    { name: "units", testMatch: "units.spec.ts" },
+    { name: "units", testMatch: ["units.spec.ts", "typed.spec.ts"] },
     { name: "mouse", testMatch: SCREENS, use: { input: "mouse", store: "sqlite", colorScheme: "light" } },
     {
       name: "keyboard",
@@ -43,6 +44,8 @@ export default defineConfig<Options>({
     // What only shows at a company's size runs once.
     { name: "company-data", testMatch: "company.setup.ts" },
     { name: "company", testMatch: "company/*.spec.ts", dependencies: ["company-data"], use: { colorScheme: "light" } },
-    { name: "routes", testMatch: "routes.spec.ts", dependencies: ["mouse", "keyboard", "company"] },
+    { name: "journeys-mouse", ...JOURNEYS, use: { colorScheme: "light" } },
+    { name: "journeys-keyboard", ...JOURNEYS, use: { input: "keyboard", colorScheme: "dark" } },
+    { name: "routes", testMatch: "routes.spec.ts", dependencies: ["mouse", "keyboard", "company", "journeys-mouse"] },
   ],
 });

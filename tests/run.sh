@@ -78,7 +78,7 @@ xtask=${CARGO_TARGET_DIR:-target}/debug/examples/xtask
 start_job lint
 FILTER=$(cat "$run/filter") step tests
 if [ -e "$run/short/browser" ]; then
-  TESTS="quickstart units.spec $(cat "$run/screens")"
+  TESTS="quickstart units.spec typed.spec $(cat "$run/screens")"
   export TESTS
 fi
 step browser dashboard-tools node-tools chromium postgres nats minetest caddy

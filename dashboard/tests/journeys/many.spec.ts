@@ -1,0 +1,60 @@
+// An owner shares, and an administrator lets many join and one leave.
+
+import { expect, test } from "../support/test";
+
+const SERVER = "server:eu-staging-survival-1";
+
+test("an owner shares with a person and a group, and takes it back", async ({ site, useCompany, browse }) => {
+  await useCompany();
+  const mia = await browse("mia.novak");
+  await mia.open(`/objects/${SERVER.replace(":", "/")}`);
+  await mia.press("Share");
+  await mia.pick("People or groups", "Noah Berg");
+  await mia.pick("People or groups", "Legal");
+  await mia.choose(/^Moderator /);
+  await mia.select("For how long", "7 days");
+  await expect(mia.dialog).toContainText("You may not see the members of groups.");
+  await expect(mia.dialog.getByRole("group", { name: "Who has access now" })).toContainText(/Mia Novák.*Owner/);
+  await expect(mia.dialog.getByRole("textbox", { name: "Link" })).toHaveValue(/#\/objects\/server\//);
+  await mia.inspect("share");
+  await mia.confirm("Share");
+  expect(await site.allows("noah.berg", "minecraft.player.kick", SERVER)).toBe(true);
+
+  await mia.press("Share");
+  await mia.press(/^Remove: Noah Berg, Moderator/, mia.dialog);
+  await mia.seesPreview({ loses: "Noah Berg" });
+  await mia.confirm("Remove");
+  expect(await site.allows("noah.berg", "minecraft.server.read", SERVER)).toBe(false);
+});
+
+test("a pasted list is invited, and a leaver is offboarded in one step", async ({ site, company: ada }) => {
+  await ada.go("People");
+  await ada.press("Invite many");
+  await ada.type("People", 'Jo Doe <jo@example.org>; "Roe, Al" <al@example.org>, Ada <ada@example.org>');
+  await ada.pick("Groups (optional)", "Support");
+  await ada.press("Invite 3 people");
+  await expect(ada.row("Ada", ada.dialog)).toContainText(/already has this name/);
+  await expect(ada.dialog.getByRole("textbox", { name: "Links" })).toHaveValue(/^jo\thttp\S+\nal\thttp\S+$/);
+  await ada.inspect("invite-many");
+  await ada.confirm("I have copied them");
+  expect(await site.api("GET", "/users/al")).toMatchObject({ display_name: "Roe, Al", groups: [{ slug: "support" }] });
+
+  await ada.open("/people/noah.berg");
+  await ada.press("Same access as…");
+  await ada.pick("Colleague", "Mia Novák");
+  await ada.seesPreview({ gains: "Noah Berg" });
+  await ada.confirm("Copy the access");
+  expect(await site.allows("noah.berg", "minecraft.world.download", SERVER)).toBe(true);
+
+  await ada.open("/people/mia.novak");
+  await ada.press("Offboard");
+  await expect(ada.dialog).toContainText(/They own.*Europe \/ Staging \/ Survival.*Groups.*Developers/);
+  await ada.pick("New owner of their objects", "Dev Patel");
+  await ada.seesPreview({ loses: "Mia Novák", gains: "Dev Patel" });
+  await ada.activate(ada.dialog.getByText("Show it on the map"));
+  await expect(ada.dialog.getByRole("row", { name: /^Europe/ })).toContainText(/Game viewer, set here.*Not set/);
+  await ada.inspect("offboard");
+  await ada.confirm("Offboard");
+  expect(await site.api("GET", "/users/mia.novak")).toMatchObject({ status: "suspended", groups: [] });
+  expect(await site.allows("dev.patel", "core.grant.manage", SERVER)).toBe(true);
+});
