@@ -81,6 +81,8 @@ enum Part {
     Start,
     /// Who gains and loses by a change, at each size and in the company of the demo
     Summaries,
+    /// The map of access, at each size and in the company of the demo
+    Map,
     /// A sorted page of 100,000 documents in each database, with its filter; at the first size only
     Lists,
     /// Checks, lists and commands in one process, beside Cedar and Casbin
@@ -118,7 +120,7 @@ impl Cli {
             _ if self.logs_alone => &[Part::Replay, Part::Tables],
             _ if !self.only.is_empty() => &self.only,
             Size::Xs | Size::S | Size::M => Part::value_variants(),
-            Size::L => &[Part::Start, Part::Summaries, Part::Process],
+            Size::L => &[Part::Start, Part::Summaries, Part::Map, Part::Process],
             Size::Xl => &[Part::Start],
         }
     }
@@ -166,6 +168,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Tables => tables::run(&mut report, world)?,
                 Part::Start => served::start::run(&mut report, world)?,
                 Part::Summaries => served::summaries::run(&mut report, world)?,
+                Part::Map => served::map::run(&mut report, world)?,
                 Part::Lists => served::lists::run(&mut report, world)?,
                 Part::Appends => appends::run(&mut report, world)?,
                 Part::Stream => stream::run(&mut report, options)?,
@@ -180,6 +183,9 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
     }
     if let Some(world) = worlds.iter().find(|world| cli.parts(world.size).contains(&Part::Summaries)) {
         served::summaries::run_on_company(&mut report, world)?;
+    }
+    if let Some(world) = worlds.iter().find(|world| cli.parts(world.size).contains(&Part::Map)) {
+        served::map::run_on_company(&mut report, world)?;
     }
     growth(&mut report, &commands);
     let path = options.folder.join("report.md");

@@ -7,6 +7,7 @@ pub(crate) mod checks;
 pub(crate) mod commands;
 pub(crate) mod lists;
 pub(crate) mod load;
+pub(crate) mod map;
 pub(crate) mod mirror;
 pub(crate) mod start;
 pub(crate) mod summaries;
