@@ -245,7 +245,7 @@ oldest-rust: ## check the libraries that others depend on with Rust 1.94
 
 go-module: $(GO_MODULE)
 
-$(GO_MODULE): tests/go-module/main.go crates/modules/module-protocol/proto/module.proto
+$(GO_MODULE): tests/go-module/main.go tests/go-module/screens.json crates/modules/module-protocol/proto/module.proto
 	mkdir -p target/go/src
 	protoc -I crates/modules/module-protocol/proto --go_out=plugins=grpc:target/go/src module.proto
 	gofmt $< | diff $< -

@@ -100,8 +100,8 @@ pub use map::{
     MapRequest, MapRow,
 };
 pub use modules::{
-    Module, ModuleInstall, ModuleStatus, ModuleUninstall, ModuleUpgrade, ReducedRole, UninstallOutlook,
-    UninstallPreview,
+    Module, ModuleInstall, ModuleStatus, ModuleUninstall, ModuleUpgrade, ReducedRole, ShippedModule,
+    UninstallOutlook, UninstallPreview,
 };
 pub use objects::{
     InheritanceRequest, MoveRequest, ObjectCreate, ObjectList, ObjectPatch, ObjectRow, TransferRequest,

@@ -49,6 +49,15 @@ pub struct Module {
     pub installed_at: Timestamp,
 }
 
+/// The program of a module that came with a server.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ShippedModule {
+    /// What follows `charter-module-` in its file name.
+    pub name: String,
+    /// Its absolute path on the server's host.
+    pub path: String,
+}
+
 /// A module to install.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

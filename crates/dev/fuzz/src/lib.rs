@@ -16,6 +16,7 @@ mod log_file;
 mod manifest;
 mod questions;
 mod scim;
+mod screens;
 mod seeds;
 mod snapshot;
 
@@ -42,6 +43,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "log-file", run: log_file::run, seeds: log_file::seeds },
     Target { name: "manifest", run: manifest::run, seeds: manifest::seeds },
     Target { name: "scim", run: scim::run, seeds: scim::seeds },
+    Target { name: "screens", run: screens::run, seeds: screens::seeds },
     Target { name: "snapshot", run: snapshot::run, seeds: snapshot::seeds },
 ];
 

@@ -13,6 +13,7 @@ pub use charter_module_protocol::{
     Caller, Capabilities, Description, GLOBAL, HttpResponse as Response, Job, ListFilter, Node, Object,
     ObjectType, Permission, Problem, QueueJob, Task, UninstallOutlook,
 };
+pub use charter_module_screens as screens;
 pub use error::{Error, Result, log_error, log_info};
 pub use host::Host;
 pub use module::{Module, Request};

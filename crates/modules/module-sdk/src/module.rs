@@ -5,6 +5,7 @@ use crate::{
     host::Host,
 };
 use charter_module_protocol::{Caller, Description, HttpResponse, Object, UninstallOutlook};
+use charter_module_screens::Screens;
 use serde::de::DeserializeOwned;
 use std::{collections::HashMap, path::PathBuf};
 
@@ -12,6 +13,11 @@ use std::{collections::HashMap, path::PathBuf};
 pub trait Module: Sized + Send + Sync + 'static {
     /// Returns the module's name and catalog.
     fn describe() -> Description;
+
+    /// Returns what the dashboard shows of the module's objects.
+    fn screens() -> Option<Screens> {
+        None
+    }
 
     /// Begins the work. This `host` acts on the module's own initiative, so no permission is checked for it.
     fn start(host: Host, data_folder: PathBuf) -> impl Future<Output = Result<Self>> + Send;

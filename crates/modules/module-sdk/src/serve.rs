@@ -7,7 +7,8 @@ use crate::{
 };
 use charter_module_protocol::{
     Description, Empty, HostCall, HostReply, HttpRequest, HttpResponse, MESSAGE_BYTES_MAX, Object, PROTOCOL,
-    PreDeleteObjectResponse, PreUninstallResponse, StartRequest, UninstallOutlook, module_server,
+    PreDeleteObjectResponse, PreUninstallResponse, ScreensDocument, StartRequest, UninstallOutlook,
+    module_server,
 };
 use std::{process::ExitCode, sync::Arc};
 use tokio::sync::{Mutex, OnceCell, mpsc};
@@ -72,6 +73,12 @@ impl<M: Module> module_server::Module for Service<M> {
 
     async fn describe(&self, _: tonic::Request<Empty>) -> Reply<Description> {
         Ok(Response::new(M::describe()))
+    }
+
+    async fn describe_screens(&self, _: tonic::Request<Empty>) -> Reply<ScreensDocument> {
+        let json = M::screens().as_ref().map(serde_json::to_string).transpose();
+        let json = json.map_err(|error| Status::internal(error.to_string()))?;
+        Ok(Response::new(ScreensDocument { json: json.unwrap_or_default() }))
     }
 
     async fn host_calls(

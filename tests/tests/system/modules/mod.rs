@@ -9,6 +9,7 @@ mod minetest;
 mod names;
 mod python;
 mod restores;
+mod screens;
 
 use charter_tests::{Caller, DatabaseKind, Fleet, Installation, PASSWORD, Response, companion, eventually};
 use serde_json::{Value, json};

@@ -23,6 +23,12 @@ async fn example_runs_and_a_missing_import_is_named() {
     );
     fixture.cli(&install);
     assert_eq!(fixture.cli("module call NAME GET greeting"), "Hello, ada\n");
+    // It does not know `DescribeScreens`, like a module of an earlier build.
+    let screens = fixture.admin.get("/api/v1/module-screens").await.unwrap().body["items"][0].take();
+    assert_eq!(
+        (&screens["module"], screens.get("screens"), screens.get("cause")),
+        (&json!("hello"), None, None)
+    );
     // An owner's wildcard gets past the server, so the module has to ask.
     let olga = fixture.user("olga").await;
     fixture.cli("folder create own");

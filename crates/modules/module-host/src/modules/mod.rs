@@ -11,10 +11,13 @@ mod outlook;
 mod peer;
 mod program;
 mod requests;
+mod screens;
 mod shared;
+mod shipped;
 mod supervisor;
 
 pub use error::ModuleError;
+pub(crate) use requests::has_any_permission;
 pub use shared::ModulesConfig;
 
 use self::{
@@ -24,11 +27,12 @@ use self::{
     supervisor::Supervisor,
 };
 use crate::{nodes::Nodes, peers::Peers};
-use charter_api_types::UninstallOutlook;
+use charter_api_types::{ShippedModule, UninstallOutlook};
 use charter_commands::{ApplyCatalog, require_may_install};
 use charter_control::{Authenticated, ControlPlane};
 use charter_events::{ModuleHost, ModuleRelease, Namespace, ObjectId, Offset};
 use charter_module_protocol::{Empty, ForwardedRequest, HttpResponse, peer_server::PeerServer};
+use charter_module_screens::Screens;
 use charter_policy::{Caller, InstalledModule};
 use std::{collections::HashMap, io, net::SocketAddr, sync::Arc};
 use tokio::{sync::Mutex, task::JoinHandle, time::sleep};
@@ -47,6 +51,7 @@ impl Modules {
             control,
             config,
             instances: Mutex::default(),
+            screens: Mutex::default(),
             peers,
             stop: CancellationToken::new(),
             tasks: TaskTracker::new(),
@@ -100,9 +105,13 @@ impl Modules {
         let (plugin, mut client) = launch(&path.escape_debug().to_string(), &program, home.path())
             .await
             .map_err(|error| ModuleError::invalid_module(error.cause).with_output(&error.last_lines))?;
-        let described = call("Describe", START_TIMEOUT, client.describe(Empty {})).await;
+        let answers = async {
+            let described = call("Describe", START_TIMEOUT, client.describe(Empty {})).await?;
+            Ok::<_, ModuleError>((described, screens::ask(&mut client).await?))
+        };
+        let answers = answers.await;
         let last_lines = plugin.stop().await;
-        let described = described.map_err(|error| error.with_output(&last_lines))?;
+        let (described, document) = answers.map_err(|error| error.with_output(&last_lines))?;
         let invalid =
             |error| ModuleError::invalid_module(format!("the module's description is invalid: {error}"));
         let release = ModuleRelease {
@@ -112,7 +121,29 @@ impl Modules {
             digest,
             needs_data_folder: described.needs_data_folder,
         };
-        Ok((description::catalog(&described).map_err(invalid)?, release))
+        let catalog = description::catalog(&described).map_err(invalid)?;
+        screens::check(&document, &described)?;
+        Ok((catalog, release))
+    }
+
+    /// Returns the programs that came with this server. It runs none of them.
+    pub(crate) async fn shipped(&self) -> Result<Vec<ShippedModule>, ModuleError> {
+        if self.0.config.folder.is_none() {
+            return Ok(Vec::new());
+        }
+        let found = tokio::task::spawn_blocking(shipped::find).await;
+        found.unwrap_or_else(|panic| Err(panic.into())).map_err(|error| {
+            ModuleError::unavailable(format!("the server can't look for the modules beside it: {error}"))
+        })
+    }
+
+    /// Returns the screens of a module, wherever it runs, or `None` if it has none.
+    pub(crate) async fn screens(
+        &self,
+        name: &Namespace,
+        module: &InstalledModule,
+    ) -> Result<Option<Screens>, ModuleError> {
+        screens::of(&self.0, name, module).await
     }
 
     /// Creates the folders of a module that is about to be installed. At any later time, a missing one is a loss.

@@ -6,13 +6,14 @@ use crate::modules::{
     instance::{CALL_TIMEOUT, call},
     outlook,
     requests::{admit, deliver},
+    screens,
     shared::HostState,
 };
 use charter_events::{ModuleHost, Offset};
 use charter_module_protocol::{
-    ForwardedDeletion, ForwardedPreview, ForwardedRequest, ForwardedResponse, HttpResponse,
-    MESSAGE_BYTES_MAX, PreDeleteObjectResponse, Problem, UninstallOutlook, peer_client::PeerClient,
-    peer_server::Peer,
+    ForwardedDeletion, ForwardedPreview, ForwardedRelease, ForwardedRequest, ForwardedResponse, HttpResponse,
+    MESSAGE_BYTES_MAX, PreDeleteObjectResponse, Problem, ScreensDocument, UninstallOutlook,
+    peer_client::PeerClient, peer_server::Peer,
 };
 use std::time::Duration;
 use tonic::{Request, Response, Status};
@@ -65,6 +66,14 @@ impl Peer for HostState {
     ) -> Result<Response<UninstallOutlook>, Status> {
         let answer = outlook::ask(self, &request.into_inner().module).await;
         answer.map(Response::new).map_err(|error| Status::unavailable(error.detail))
+    }
+
+    async fn describe_screens(
+        &self,
+        request: Request<ForwardedRelease>,
+    ) -> Result<Response<ScreensDocument>, Status> {
+        let answer = screens::for_peer(self, &request.into_inner()).await;
+        answer.map(Response::new).map_err(|error| Status::failed_precondition(error.detail))
     }
 
     async fn pre_delete_object(

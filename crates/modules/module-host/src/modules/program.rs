@@ -13,7 +13,7 @@ use std::{
 use tempfile::{NamedTempFile, TempPath};
 
 /// Only programs with such a name are started, so that the API can't run any other program of the host.
-const NAME_PREFIX: &str = "charter-module-";
+pub(crate) const NAME_PREFIX: &str = "charter-module-";
 const PROGRAM_BYTES_MAX: u64 = 1 << 30;
 
 /// The folder of one module on this server.

@@ -2,9 +2,20 @@
 
 use crate::modules::{error::ModuleError, shared::HostState};
 use charter_control::{Authenticated, RequestMeta};
-use charter_events::{PermissionKey, Scope, Via};
+use charter_events::{PermissionKey, Scope, Timestamp, Via};
 use charter_module_protocol::{ForwardedRequest, HttpResponse};
-use charter_policy::{AccessControl, InstalledModule};
+use charter_policy::{AccessControl, InstalledModule, Policy};
+
+pub(crate) fn has_any_permission(
+    policy: &Policy,
+    user: &Authenticated,
+    module: &str,
+    now: Timestamp,
+) -> bool {
+    let has =
+        |key: &PermissionKey| user.caller.token_allows(key) && policy.allows_anywhere(user.user, key, now);
+    policy.permissions().any(|known| known.namespace == module && has(known.key))
+}
 
 /// Returns the module, if the user has any of its permissions anywhere. The module checks the one that it needs.
 pub(crate) fn admit(
@@ -14,10 +25,8 @@ pub(crate) fn admit(
 ) -> Result<InstalledModule, ModuleError> {
     let policy = shared.control.policy();
     let now = shared.control.now();
-    let has =
-        |key: &PermissionKey| user.caller.token_allows(key) && policy.allows_anywhere(user.user, key, now);
     let module = match policy.module(name) {
-        Some(module) if policy.permissions().any(|known| known.namespace == name && has(known.key)) => module,
+        Some(module) if has_any_permission(&policy, user, name, now) => module,
         // Only those who may list the modules learn which ones exist.
         None if "core.module.read"
             .parse()

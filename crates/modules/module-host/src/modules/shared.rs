@@ -4,7 +4,8 @@ use crate::modules::{error::ModuleError, instance::Instance, program::ModuleFold
 use crate::nodes::Nodes;
 use crate::peers::Peers;
 use charter_control::ControlPlane;
-use charter_events::{ModuleHost, Namespace};
+use charter_events::{Hash, ModuleHost, Namespace};
+use charter_module_protocol::ScreensDocument;
 use charter_policy::InstalledModule;
 use std::{
     collections::HashMap,
@@ -34,10 +35,18 @@ impl Default for ModulesConfig {
     }
 }
 
+/// What one program has said of its screens. It stays while the module is restarted.
+pub(crate) struct KnownScreens {
+    pub(crate) digest: Hash,
+    /// A valid one, or why there is none.
+    pub(crate) document: Result<ScreensDocument, ModuleError>,
+}
+
 pub(crate) struct HostState {
     pub(crate) control: ControlPlane,
     pub(crate) config: ModulesConfig,
     pub(crate) instances: Mutex<HashMap<Namespace, Arc<Instance>>>,
+    pub(crate) screens: Mutex<HashMap<Namespace, KnownScreens>>,
     pub(crate) peers: Arc<Peers>,
     pub(crate) nodes: Nodes,
     pub(crate) stop: CancellationToken,

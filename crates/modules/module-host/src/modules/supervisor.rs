@@ -5,6 +5,7 @@ use crate::modules::{
     error::ModuleError,
     instance::{CALL_TIMEOUT, Instance, START_TIMEOUT, call, launch},
     program::{ModuleFolder, create_folder, remove_folder},
+    screens,
     shared::{HostState, POLL_EVERY},
 };
 use charter_commands::{AssignModule, Command, ContinueUninstall, ModuleReport, ReportModule};
@@ -51,6 +52,7 @@ impl Supervisor {
                 shared.stop.run_until_cancelled(timeout(pause, changed)).await;
             }
         }
+        shared.screens.lock().await.remove(&self.name);
     }
 
     async fn step(&self, module: &InstalledModule) -> Result {
@@ -146,6 +148,7 @@ impl Supervisor {
             .control
             .submit(Request::new(caller, catalog.into(), RequestMeta::new(Via::Module)))
             .await?;
+        screens::learn(&self.shared, &self.name, module, instance, &described).await;
         let data_folder = self.folder()?.data().display().to_string();
         call("Start", CALL_TIMEOUT, instance.client().start(StartRequest { data_folder })).await?;
         self.shared.instances.lock().await.insert(self.name.clone(), Arc::clone(instance));

@@ -4,6 +4,7 @@ mod agents;
 mod module_api;
 mod modules;
 mod problems;
+mod screens;
 
 use crate::modules::Modules;
 use charter_events::ObjectId;
@@ -27,6 +28,9 @@ const ROUTES: &[Route] = routes! {
     read GET "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::preview_uninstall;
     write POST "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::uninstall;
     write DELETE "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::abandon_uninstall;
+    read GET "/api/v1/shipped-modules", Key("core.module.install"), [], modules::list_shipped;
+    // It leaves out the modules of which the caller has no permission.
+    read GET "/api/v1/module-screens", SignedIn, [], screens::list;
     // These are no commands, so they have no preview. The use case requires one of the module's permissions.
     read GET "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::get;
     read POST "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::post;

@@ -30,6 +30,18 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
 }
 
+/// Lists the programs of modules that came with this server.
+///
+/// They are beside the server's own program, or in `../libexec/charter` from there. None is run for this. A server that
+/// runs no modules lists none.
+#[utoipa::path(get, path = "/api/v1/shipped-modules", operation_id = "list_shipped_modules", tag = "modules",
+    responses((status = 200, description = "The programs, by name", body = dto::List<dto::ShippedModule>)))]
+pub(crate) async fn list_shipped(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::ShippedModule>> {
+    request.require("core.module.install", Scope::Global)?;
+    let items = modules_of(&request)?.shipped().await?;
+    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
+}
+
 /// Returns a module.
 #[utoipa::path(get, path = "/api/v1/modules/{name}", operation_id = "get_module", tag = "modules",
     params(("name" = String, Path, description = "The module")),
