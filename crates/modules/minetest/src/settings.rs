@@ -13,7 +13,7 @@ use std::{
 pub(crate) const LOCAL_NODE: &str = "local";
 /// Where Debian has the game. That folder is not on the path of a service.
 const DEBIAN_PROGRAM: &str = "/usr/games/minetestserver";
-const MOTD_CHARS_MAX: usize = 500;
+pub(crate) const MOTD_CHARS_MAX: u16 = 500;
 
 /// `host.toml` in the data folder of the module or the runtime.
 #[derive(Deserialize)]
@@ -119,7 +119,7 @@ impl ServerSettings {
             .map_err(|error| Error::invalid(error.to_string()))?;
         let motd = changed.motd.as_deref().unwrap_or_default();
         // In the game's file, three quotes begin a value of several lines, and a brace begins a group.
-        if motd.chars().count() > MOTD_CHARS_MAX
+        if motd.chars().count() > usize::from(MOTD_CHARS_MAX)
             || motd.contains(char::is_control)
             || matches!(motd.trim(), "\"\"\"" | "{")
         {

@@ -2,6 +2,7 @@
 
 use crate::settings::ServerSettings;
 use charter_module_sdk::{Error, Result, Task};
+use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::json;
 use std::{io, net::SocketAddr};
@@ -30,10 +31,11 @@ pub(crate) enum Action {
     Restart,
     ReadLog,
     SendCommand,
+    /// Returns a [`Listing`].
     ListBackups,
     Backup,
     DeleteBackup,
-    /// Returns `null` for anything but a folder.
+    /// Returns a [`Listing`], or `null` for anything but a folder.
     ListFiles,
     ReadFile,
     WriteFile,
@@ -100,6 +102,27 @@ impl Status {
         }
         Ok(())
     }
+}
+
+/// The input with which a module asks for [`Listing::Entries`]. Those of earlier builds can read only names.
+pub(crate) const WITH_DETAILS: &[u8] = b"details";
+
+/// What is in a folder.
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+pub(crate) enum Listing {
+    Entries(Vec<FolderEntry>),
+    /// A runtime of an earlier build always answers with these.
+    Names(Vec<String>),
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct FolderEntry {
+    pub(crate) name: String,
+    pub(crate) folder: bool,
+    /// A folder has none.
+    pub(crate) bytes: Option<u64>,
+    pub(crate) modified_at: Option<DateTime<Utc>>,
 }
 
 /// Makes a server count for the quota of the task's user.

@@ -27,6 +27,8 @@ pub(super) async fn use_every_route(fixture: &Fixture, olga: Caller, data: &Path
     fixture.call(&fixture.admin, "POST servers", json!({"name": "other", "node": "local"}), 201).await;
     let mut listed = fixture.call(&olga, "GET servers", Value::Null, 200).await;
     listed["items"][0].as_object_mut().unwrap().remove("permissions");
+    let state = listed["items"][0].as_object_mut().unwrap().remove("state");
+    assert_eq!(state, (!is_earlier_build()).then(|| json!("running")));
     let node = if data == fixture.data() { "local" } else { "eu-1" };
     assert_eq!(
         listed["items"],

@@ -5,15 +5,19 @@ mod backups;
 mod catalog;
 mod deleted;
 mod jobs;
+mod listings;
 mod move_state;
 mod moves;
 mod placement;
 mod routes;
+mod screens;
 mod servers;
 mod uninstall;
 mod work;
 
-use charter_module_sdk::{Description, Host, Module, Object, Request, Response, Result, UninstallOutlook};
+use charter_module_sdk::{
+    Description, Host, Module, Object, Request, Response, Result, UninstallOutlook, screens::Screens,
+};
 use servers::Servers;
 use std::{path::PathBuf, sync::Arc};
 use tokio_util::task::AbortOnDropHandle;
@@ -28,6 +32,10 @@ pub struct MinetestModule {
 impl Module for MinetestModule {
     fn describe() -> Description {
         catalog::description()
+    }
+
+    fn screens() -> Option<Screens> {
+        Some(screens::description())
     }
 
     async fn start(host: Host, data_folder: PathBuf) -> Result<Self> {

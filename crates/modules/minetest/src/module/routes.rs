@@ -134,7 +134,7 @@ async fn list_servers(servers: &Servers, request: &Request) -> Result<Vec<Value>
         let running = status.map(|status| status.address.is_some());
         items.push(json!({
             "id": object.external_id, "name": object.name, "running": running, "node": node_name,
-            "permissions": permissions,
+            "state": servers.state(&object.id, running), "permissions": permissions,
         }));
     }
     Ok(items)

@@ -3,6 +3,7 @@
 use super::{
     catalog::{READ, RESTART, STOP},
     move_state::Moves,
+    screens::{MOVING, RUNNING, STOPPED, UNREACHABLE},
 };
 use crate::{
     runtime::{
@@ -126,6 +127,16 @@ impl Servers {
 
     pub(crate) async fn status(&self, request: Option<&Request>, server: &str) -> Result<Status> {
         self.ask(request, Action::Show.task(server)).await
+    }
+
+    /// Returns the state that screens show. `running` is `None` if the node does not answer.
+    pub(crate) fn state(&self, server: &str, running: Option<bool>) -> &'static str {
+        match running {
+            _ if self.moves.is_moving(server) => MOVING,
+            Some(true) => RUNNING,
+            Some(false) => STOPPED,
+            None => UNREACHABLE,
+        }
     }
 
     pub(crate) async fn is_protected(&self, request: Option<&Request>, server: &str) -> Result<bool> {

@@ -3,12 +3,12 @@
 use super::{
     adoption, backups,
     catalog::{INSTALL_MODS, supported_by},
-    jobs, placement,
+    jobs, listings, placement,
     servers::Servers,
 };
 use crate::{
     settings::{LOCAL_NODE, ServerSettings},
-    tasks::{Action, Part, Status, is_code, may_hold_lua, not_running},
+    tasks::{Action, Listing, Part, Status, WITH_DETAILS, is_code, may_hold_lua, not_running},
 };
 use charter_module_sdk::{Error, Node, Object, QueueJob, Request, Response, Result, Task, log_error};
 use serde::Deserialize;
@@ -86,11 +86,11 @@ impl Work<'_> {
             Action::ReadLog => Ok(Response::ok("text/plain", self.call(self.task(self.action)).await?)),
             Action::SendCommand => self.send_command().await,
             Action::ListBackups => {
-                let items = self.names(self.action).await?;
-                Ok(Response::json(&json!({"items": items})))
+                let listing = self.listing(self.action).await?.unwrap_or(Listing::Names(Vec::new()));
+                Ok(Response::json(&listings::of_backups(listing)))
             }
-            Action::ListFiles | Action::ReadFile => Ok(match self.names(Action::ListFiles).await? {
-                Some(items) => Response::json(&json!({"items": items})),
+            Action::ListFiles | Action::ReadFile => Ok(match self.listing(Action::ListFiles).await? {
+                Some(listing) => Response::json(&listings::of_folder(listing)),
                 None => {
                     Response::ok("application/octet-stream", self.call(self.task(Action::ReadFile)).await?)
                 }
@@ -122,8 +122,8 @@ impl Work<'_> {
         self.servers.run(Some(self.request), task).await
     }
 
-    async fn names(&self, action: Action) -> Result<Option<Vec<String>>> {
-        self.servers.ask(Some(self.request), self.task(action)).await
+    async fn listing(&self, action: Action) -> Result<Option<Listing>> {
+        self.servers.ask(Some(self.request), Task { input: WITH_DETAILS.into(), ..self.task(action) }).await
     }
 
     async fn status(&self) -> Result<Status> {
@@ -153,8 +153,10 @@ impl Work<'_> {
     async fn show(&self) -> Result<Response> {
         let permissions = self.request.host.effective(&self.object.reference()).await?;
         let Status { address, settings, crashes, .. } = self.status().await?;
+        let state = self.servers.state(&self.object.id, Some(address.is_some()));
         Ok(Response::json(&json!({
             "id": self.object.external_id, "name": self.object.name, "running": address.is_some(), "address": address,
+            "state": state,
             "node": self.node.as_ref().map(|node| &node.name), "crashes": crashes, "settings": settings,
             "permissions": permissions, "move": self.servers.moves.progress(&self.object.id),
         })))
@@ -254,7 +256,7 @@ impl Work<'_> {
             self.request.host.require_global(INSTALL_MODS).await?;
             require_support(self.node.as_ref(), INSTALL_MODS)?;
         }
-        if self.names(Action::ListFiles).await?.is_some() {
+        if self.listing(Action::ListFiles).await?.is_some() {
             return Err(Error::invalid("this is a folder"));
         }
         self.recorded("changed a file of", self.request.body.clone()).await?;

@@ -1,10 +1,15 @@
 //! The files of a world, its log and its backups.
 
-use crate::{settings::if_found, tasks::READ_BYTES_MAX};
+use crate::{
+    settings::if_found,
+    tasks::{FolderEntry, Listing, READ_BYTES_MAX},
+};
 use charter_module_sdk::{Error, Result};
+use chrono::{DateTime, Utc};
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom, Write},
+    os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
 };
 use tempfile::TempPath;
@@ -30,6 +35,26 @@ pub(crate) fn names_in(folder: &Path) -> io::Result<Vec<String>> {
         entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into())).collect::<io::Result<_>>()?;
     names.sort();
     Ok(names)
+}
+
+/// A game may be changing the folder, so what has vanished is left out.
+pub(crate) fn listing(folder: &Path, with_details: bool) -> io::Result<Listing> {
+    let names = names_in(folder)?;
+    if !with_details {
+        return Ok(Listing::Names(names));
+    }
+    let mut entries = Vec::new();
+    for name in names {
+        let Some(found) = if_found(fs::symlink_metadata(folder.join(&name)))? else { continue };
+        let bytes = (!found.is_dir()).then_some(found.len());
+        entries.push(FolderEntry { name, folder: found.is_dir(), bytes, modified_at: modified_at(&found) });
+    }
+    Ok(Listing::Entries(entries))
+}
+
+/// An uploaded archive can give a file any time, also one that no calendar has.
+fn modified_at(found: &fs::Metadata) -> Option<DateTime<Utc>> {
+    DateTime::from_timestamp(found.mtime(), found.mtime_nsec().try_into().ok()?)
 }
 
 /// Returns the names in a folder that are ids of servers.
@@ -107,7 +132,7 @@ pub(crate) fn back_up(folder: &Path) -> io::Result<String> {
     archive.follow_symlinks(false);
     archive.append_dir_all("world", world)?;
     archive.into_inner()?.sync_all()?;
-    let name = chrono::Utc::now().format("%Y%m%dT%H%M%S%.3fZ.tar").to_string();
+    let name = Utc::now().format("%Y%m%dT%H%M%S%.3fZ.tar").to_string();
     unfinished.persist(backups.join(&name))?;
     // If the clock was set back, the new name is not the last one.
     names_in(&backups)?

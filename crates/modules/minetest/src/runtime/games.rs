@@ -12,7 +12,7 @@ use crate::{
     settings::{HostSettings, RestartPolicy, if_found},
     tasks::{
         Action, Adoption, Arrival, DATA_FOLDERS, MOD, NEW_SERVERS, Part, READ_BYTES_MAX, Restoration, SERVER,
-        Status, WORLD, WORLD_BACKUP, input_of, invalid_state, may_hold_lua,
+        Status, WITH_DETAILS, WORLD, WORLD_BACKUP, input_of, invalid_state, may_hold_lua,
     },
 };
 use charter_module_sdk::{Capabilities, Error, Progress, Result, Task, log_error};
@@ -21,7 +21,7 @@ use std::{
     collections::{HashMap, hash_map::Entry},
     io,
     net::UdpSocket,
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
 };
@@ -218,9 +218,7 @@ impl Games {
                 let reply = server.running()?.command(&String::from_utf8_lossy(&task.input)).await?;
                 return Ok(files::hide_folder(&reply, &self.data_folder)?);
             }
-            Action::ListBackups => {
-                return Ok(json!(files::names_in(&server.folder.join("backups"))?).to_string().into());
-            }
+            Action::ListBackups => return list(&server.folder.join("backups"), task),
             Action::Backup => return Ok(server.back_up()?.into()),
             Action::DeleteBackup => backups::delete(&server.folder, &task.arguments.join("/"))?,
             Action::ReadBackup | Action::SendPart => return read_part(server, action, &Part::of(task)?),
@@ -231,9 +229,9 @@ impl Games {
             Action::ListServers => return self.list_servers(),
             Action::ListFiles => {
                 let path = world_path(server, task)?;
-                return Ok(json!(path.is_dir().then(|| files::names_in(&path)).transpose()?)
-                    .to_string()
-                    .into());
+                // A game that has never run has an empty world.
+                let is_folder = path.is_dir() || task.arguments.is_empty();
+                return if is_folder { list(&path, task) } else { Ok(json!(null).to_string().into()) };
             }
             Action::ReadFile => return files::read(&world_path(server, task)?),
             Action::WriteFile if may_hold_lua(&task.arguments) && !self.host_settings()?.mods => {
@@ -436,6 +434,10 @@ fn read_part(server: &Server, action: Action, part: &Part) -> Result<Vec<u8>> {
         _ => transfer::data_path(&server.folder, &part.path)?,
     };
     block_in_place(|| transfer::read(&path, part))
+}
+
+fn list(folder: &Path, task: &Task) -> Result<Vec<u8>> {
+    Ok(json!(files::listing(folder, task.input == WITH_DETAILS)?).to_string().into())
 }
 
 fn list_data(server: &Server) -> Result<Vec<u8>> {
