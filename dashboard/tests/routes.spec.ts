@@ -19,8 +19,7 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["the servers collect old versions by themselves", /^POST \/api\/v1\/apps\/.*\/collect$/],
   ["it changes nothing, and only nodes ask it", /^POST \/api\/v1\/apps\/check$/],
   ["the connector and the plug-in for Kubernetes send them", /\/(direct-escalations|confirm-end|cluster-links)/],
-  ["no screen lists jobs", /^POST \/api\/v1\/jobs\//],
-  ["no screen edits the settings or files of a game", /^(PUT|PATCH) \/api\/v1\/modules\/\{name\}\/api/],
+  ["a module's screen calls only that module, so the command line cancels jobs", /^POST \/api\/v1\/jobs\//],
 ];
 
 test("every route that changes something is used by a screen's test", () => {

@@ -5,6 +5,9 @@ import { join } from "node:path";
 import { expect, test } from "@playwright/test";
 import { get } from "../src/api/requests";
 import type { CharterObject, Grant, GrantCreate, PermissionState } from "../src/api/types";
+import { memberOf } from "../src/screens/modules/answers";
+import { moduleRequest } from "../src/screens/modules/requests";
+import { editableText } from "../src/screens/modules/text";
 import { plan, stateIn } from "../src/screens/objects/sharingPlan";
 import { findRow, layOut, type Page, pageKey, rowAt } from "../src/screens/objects/treeLayout";
 import { match } from "../src/shell/history";
@@ -98,6 +101,35 @@ test("a name from the address stays in its segment of a route", () => {
     const { pathname } = new URL(get("/users/{id}", { path: { id } }).path, "http://127.0.0.1");
     expect(pathname).toMatch(/^\/api\/v1\/users\/[^/]+$/);
   }
+});
+
+test("nothing that a module describes or answers leads out of its own API", () => {
+  for (const text of ["..", ".", "", "../../../users", "/api/v1/users", "//127.0.0.1/a", "%2e%2e", "..\\..", "a?b#c"]) {
+    const { path } = moduleRequest("GET", "echo", `${text}/{object}/{row}`, { object: text, row: text, below: [text] });
+    const url = new URL(path, "http://127.0.0.1");
+    expect(url.href).toBe(`http://127.0.0.1${path}`);
+    expect(url.pathname).toMatch(/^\/api\/v1\/modules\/echo\/api\//);
+    expect(url.search + url.hash).toBe("");
+    expect(decodeURIComponent(path).split("/")).not.toContain("..");
+  }
+  expect([memberOf({ a: { b: 0 } }, "a.b"), memberOf({}, "constructor"), memberOf("text", "length")]).toEqual([
+    0,
+    undefined,
+    undefined,
+  ]);
+});
+
+test("a file is edited as text only if saving it again gives the same bytes", () => {
+  const opened = (bytes: string) => editableText(Uint8Array.from(bytes, (it) => it.charCodeAt(0)).buffer);
+  expect(opened("\xef\xbb\xbf a\r\nb\r\n")).toEqual({ text: "\uFEFF a\nb\n", lineEnd: "\r\n" });
+  expect(opened("")).toEqual({ text: "", lineEnd: "\n" });
+  expect(["a\r\nb\n", "a\rb", "a\0", "gr\xfcn"].map(opened).filter(Boolean)).toEqual([]);
+});
+
+test("the dashboard's source does not know the Minetest module", () => {
+  const files = readdirSync(SOURCE, { recursive: true, encoding: "utf8" }).filter((name) => /\.\w+$/.test(name));
+  expect(files).toContain("i18n/de.json");
+  expect(files.filter((name) => /minetest/i.test(name + readFileSync(join(SOURCE, name), "utf8")))).toEqual([]);
 });
 
 test("an address finds its screen, whatever its segments hold", () => {

@@ -77,20 +77,22 @@ async function exchange<T>(
   const tag = entityTag(request.version);
   if (tag) headers.set("if-match", tag);
   if (Date.now() < ownChange.until) headers.set("policy-version-min", String(ownChange.version));
-  const body = request.body === undefined ? undefined : JSON.stringify(request.body);
+  const body = request.body === undefined || request.body instanceof Blob ? request.body : JSON.stringify(request.body);
   const isMergePatch = request.method === "PATCH" && !request.path.includes("/modules/");
-  if (body) headers.set("content-type", isMergePatch ? "application/merge-patch+json" : "application/json");
+  if (typeof body === "string")
+    headers.set("content-type", isMergePatch ? "application/merge-patch+json" : "application/json");
 
-  let response: Response, text: string;
+  let response: Response, received: string | Blob;
   try {
     response = await fetch(urlOf(request), { method: request.method, headers, body, signal, credentials });
-    text = await response.text();
+    received = await (request.isFile && response.ok ? response.blob() : response.text());
   } catch (error) {
     if (signal?.aborted) throw error;
     throw new ApiError({ status: 0, code: "unreachable" });
   }
+  const text = typeof received === "string" ? received : "";
   const isJson = response.headers.get("content-type")?.includes("json") === true && text !== "";
-  const content: unknown = isJson ? JSON.parse(text) : text;
+  const content: unknown = isJson ? JSON.parse(text) : received;
   if (!response.ok) {
     // A proxy sends errors of its own.
     const fallback = { status: response.status, code: response.status >= 500 ? "unreachable" : "refused" };

@@ -25,6 +25,8 @@ export interface ApiRequest<Response = unknown> {
   query?: Record<string, string | number | undefined>;
   body?: unknown;
   version?: number;
+  /** Whether the response is wanted as a `Blob`. */
+  isFile?: boolean;
   /** Never set: it carries the type of the response. */
   response?: Response;
 }
@@ -38,7 +40,7 @@ function describe<M extends Method>(method: M) {
 }
 
 /** Browsers resolve `..` in a path, also when it is encoded. A name from the address must not lead to another route. */
-function encodeSegment(name: string): string {
+export function encodeSegment(name: string): string {
   return encodeURIComponent(/^\.{0,2}$/.test(name) ? `${name}?` : name);
 }
 
@@ -47,16 +49,6 @@ export const post = describe("post");
 export const put = describe("put");
 export const patch = describe("patch");
 export const remove = describe("delete");
-
-/** Describes a request to a module's own API, which the API document does not know. */
-export function moduleRequest<Response>(method: string, module: string, path: string[], body?: unknown) {
-  const request: ApiRequest<Response> = {
-    method,
-    path: `${ROOT}/modules/${[module, "api", ...path].map(encodeSegment).join("/")}`,
-    body,
-  };
-  return request;
-}
 
 /** Which lines of a summary are wanted, and how long their lists may be. */
 export type SummaryPage = Partial<Record<"lines" | "lines_from" | "names", number>>;

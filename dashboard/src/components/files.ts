@@ -8,9 +8,9 @@ import { t } from "../i18n/texts";
 const PAGES_MAX = 200;
 const NAME_CHARS_MAX = 80;
 
-export function download(name: string, text: string) {
+export function download(name: string, content: string | Blob) {
   const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
+  link.href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
   link.download = name;
   link.click();
   URL.revokeObjectURL(link.href);

@@ -1,78 +1,9 @@
-// Modules, agents, catalog files, projections and backups.
+// Catalog files, projections, backups, and a module that fails.
 
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { built, freePort } from "../support/programs";
+import { built } from "../support/programs";
 import { expect, test } from "../support/test";
-
-test("a game server runs on an enrolled node, and its module is uninstalled by its name", async ({ site, ada }) => {
-  await ada.go("Modules");
-  await ada.press("Install");
-  await ada.type("Program on the server's host", built("charter-module-minetest"));
-  await ada.press("Install", ada.dialog);
-  await ada.seesPreview({ gains: "Ada" });
-  await ada.confirm("Install");
-  await expect(ada.row(/Minetest/)).toContainText("Running");
-  await ada.inspect("modules");
-
-  await ada.go("Agents");
-  await ada.press("Enroll a node");
-  await ada.type("Name", "eu-1");
-  const token = await ada.copySecret("Make its token");
-  const state = join(site.folder, "node");
-  const port = await freePort();
-  await site
-    .run([built("charter-agent"), "enroll", "--state", state, "--server", site.agentAddress], {}, token)
-    .succeeded();
-  await mkdir(join(state, "runtimes/minetest"), { recursive: true });
-  await writeFile(join(state, "runtimes/minetest/host.toml"), `first_port = ${port}\nlast_port = ${port}\n`);
-  site.run([built("charter-agent"), "run", "--state", state]);
-  await expect(ada.row(/eu-1/)).toContainText(/Connected.*minetest/);
-  await ada.change("Rotate key: eu-1");
-
-  await ada.press("New game server");
-  await ada.type("Name", "island");
-  await ada.pick("Node", "eu-1");
-  await ada.confirm("Create");
-  await ada.press("Start");
-  await expect(ada.section("Running")).toContainText(`127.0.0.1:${port}`, { timeout: 60_000 });
-  await ada.type("Command", "time 12:00");
-  await ada.press("Send");
-  await expect(ada.section("Console")).toContainText("Time of day changed.");
-  await ada.inspect("game");
-  await ada.go("Agents");
-  await expect(ada.row(/island/)).toContainText(/eu-1.*Running/);
-  await ada.inspect("agents");
-  await ada.press("New game server");
-  await ada.type("Name", "mistake");
-  await ada.confirm("Create");
-  await ada.follow("Settings");
-  await ada.press("Delete");
-  await ada.type("Type “mistake” to confirm", "mistake");
-  await ada.confirm("Delete");
-
-  await ada.go("Modules");
-  await ada.follow("Minetest");
-  await ada.press("Upgrade");
-  await ada.confirm("Upgrade");
-  await expect(ada.section("Uninstalling deletes 1 object for good")).toContainText("island");
-  await ada.inspect("module");
-  await ada.press("Uninstall");
-  await ada.type("Type “minetest” to confirm", "minetes");
-  await expect(ada.dialog.getByRole("button", { name: "Uninstall" })).toBeDisabled();
-  await ada.inspect("uninstall");
-  await ada.type("Type “minetest” to confirm", "minetest");
-  await ada.confirm("Uninstall");
-  await ada.sees("minetest is not installed");
-
-  await ada.go("Agents");
-  for (const action of ["Revoke", "Remove"]) {
-    await ada.press(`${action}: eu-1`);
-    await ada.type("Type “eu-1” to confirm", "eu-1");
-    await ada.confirm(action);
-  }
-  await expect(ada.main).toContainText("No node is enrolled.");
-});
 
 test("a catalog file is taken as Windows saves it, or refused with the cause", async ({ ada }) => {
   const file = (buffer: Buffer) => ({ name: "wiki.yaml", mimeType: "text/yaml", buffer });

@@ -16,7 +16,8 @@ import { current } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { GAME_SERVER, NewGameServer } from "../operations/Minetest";
+import { useCreation } from "../modules/lifecycle";
+import { Overviews } from "../modules/Overviews";
 import { useObjectPath } from "./path";
 import { Tree } from "./Tree";
 
@@ -66,12 +67,11 @@ export function NewObject({ folder }: { folder?: CharterObject }) {
   const caller = useCaller();
   const goTo = useGoTo();
   const creatable = (caller.object_types ?? []).filter((type) => caller.can(type.create, folder));
-  // The module makes its servers itself, with their worlds.
-  const types = creatable.filter((type) => type.name !== GAME_SERVER);
+  const { buttons: ofModules, others: types } = useCreation(creatable, folder);
   const mayNameId = (name?: string) => types.some((type) => type.name === name && caller.can(type.create));
   return (
     <>
-      {types.length < creatable.length && <NewGameServer folder={folder} />}
+      {ofModules}
       {types.length > 0 && (
         <Change
           label={t("New object")}
@@ -120,6 +120,7 @@ export function Platform() {
           "Choose an object to see who may do what there. A grant applies to everything below its scope, unless a nearer one says otherwise.",
         )}
       </p>
+      <Overviews />
       {caller.canRead("core.grant.read") && (
         <Section title={t("Platform-wide grants")} actions={<AddGrant given={{ scope: "global" }} />}>
           <Grants filter={{ scope: "global" }} empty={t("There is no platform-wide grant.")} />

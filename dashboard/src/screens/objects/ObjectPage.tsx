@@ -12,7 +12,7 @@ import { useCaller } from "../../shell/caller";
 import { AskForAccess } from "../access-requests/AskDialog";
 import { APP_TYPE, appPage } from "../apps/app";
 import { AuditList } from "../history/Audit";
-import { Game, GAME_SERVER } from "../operations/Minetest";
+import { useModuleTabs } from "../modules/ObjectTabs";
 import { NewObject } from "./Browser";
 import { ObjectSettings } from "./ObjectSettings";
 import { OwnAccess } from "./OwnAccess";
@@ -43,6 +43,8 @@ export function ObjectPage() {
   const isPast = useMoment() !== undefined;
   const query = useObjectPath();
   const path = current(query);
+  const page = objectPage({ type, id });
+  const ofModule = useModuleTabs(path?.[0], page, tab);
   if (!path)
     return query.error ? (
       <>
@@ -58,7 +60,6 @@ export function ObjectPage() {
       <Loading />
     );
   const [object] = path;
-  const page = objectPage({ type, id });
   const may = (permission: string) => caller.canRead(permission, object);
   const content = () => {
     switch (tab) {
@@ -72,8 +73,6 @@ export function ObjectPage() {
         return <AuditList filter={{ object: objectReference(object) }} />;
       case "settings":
         return <ObjectSettings object={object} />;
-      case "game":
-        return <Game object={object} />;
       default:
         return may("core.decision.read") ? <WhoCan object={object} /> : <OwnAccess object={object} />;
     }
@@ -104,14 +103,18 @@ export function ObjectPage() {
       <Tabs
         label={object.name}
         tabs={[
-          [page, may("core.decision.read") ? t("Who may do what") : t("What you may do")],
+          ...ofModule.tabs,
+          [
+            ofModule.tabs.length > 0 ? `${page}/access` : page,
+            may("core.decision.read") ? t("Who may do what") : t("What you may do"),
+          ],
           may("core.grant.read") && [`${page}/sharing`, t("Advanced")],
-          object.type === GAME_SERVER && !isPast && [`${page}/game`, t("Game")],
           may("core.audit.read") && [`${page}/history`, t("History")],
           [`${page}/settings`, t("Settings")],
         ]}
       />
-      {content()}
+      {ofModule.note}
+      {ofModule.content ?? content()}
     </>
   );
 }

@@ -12,7 +12,7 @@ import { objectName, objectPage, UserLink } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useGoTo } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { deleteGameServer, GAME_SERVER } from "../operations/Minetest";
+import { useDeletion } from "../modules/lifecycle";
 
 const useFolders = (text: string) => useScopes(text, "folder");
 
@@ -28,6 +28,7 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
   const mayNameId = caller.can(type?.create ?? "");
   const externalId = object.external_id === object.id ? undefined : object.external_id;
   const useOwners = (text: string) => useUsers(text, object);
+  const { isKnown: isDeletionKnown, byModule } = useDeletion(object);
   return (
     <ul className="options">
       <Option
@@ -127,25 +128,17 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
           />
         )}
       </Option>
-      {mayManage && (
-        <Option
-          title={t("Deletion")}
-          about={
-            object.type === GAME_SERVER
-              ? t("The world and its backups are deleted too.")
-              : t("Its grants end with it. A folder must be empty.")
-          }
-        >
+      {mayManage && isDeletionKnown && (
+        <Option title={t("Deletion")} about={byModule?.about ?? t("Its grants end with it. A folder must be empty.")}>
           <Change<unknown>
             label={t("Delete")}
             title={t("Delete {name}", { name: fullName })}
             done={t("The object is deleted.")}
             object={object}
             confirmName={name}
-            preview={object.type === GAME_SERVER ? "none" : "live"}
-            request={() =>
-              object.type === GAME_SERVER ? deleteGameServer(object) : remove("/objects/{type}/{id}", { path, version })
-            }
+            about={byModule?.about}
+            preview={byModule ? "none" : "live"}
+            request={() => byModule?.request ?? remove("/objects/{type}/{id}", { path, version })}
             onDone={() => goTo(object.parent ? objectPage(object.parent) : "/objects")}
           />
         </Option>

@@ -11,6 +11,8 @@ import { current, Failure, Note } from "../../components/states";
 import { locale, t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { useStates } from "../modules/Overviews";
+import { StateName } from "../modules/values";
 import { findRow, layOut, type Page, type PageAddress, pageKey, type Row, rowAt } from "./treeLayout";
 
 const ROW_PIXELS = 32;
@@ -159,9 +161,11 @@ export function Tree({ search, path, onSelect }: TreeProps) {
   const noObject = useCaller().administrator ? t("Nothing here yet.") : t("There is no object that you may see.");
   const matches = search ? pages.get(pageKey({}))?.total : undefined;
 
+  const stateOf = useStates(drawn.map((row) => row.object));
   const draw = (row: Row) => {
     const { object } = row;
     const grants = object ? grantsText(object) : "";
+    const state = stateOf(object);
     return (
       <div
         key={object ? `${row.address.parent ?? ""} ${object.id}` : pageKey(row.address)}
@@ -170,7 +174,9 @@ export function Tree({ search, path, onSelect }: TreeProps) {
         className={row.row === active ? "node node--active" : "node"}
         style={{ top: row.row * ROW_PIXELS, height: ROW_PIXELS }}
         aria-label={object ? object.name : t("Loading")}
-        aria-description={object && [object.type, search && objectPath(object), grants].filter(Boolean).join(", ")}
+        aria-description={
+          object && [object.type, state?.word, search && objectPath(object), grants].filter(Boolean).join(", ")
+        }
         aria-level={row.lines.length + 1}
         aria-posinset={row.position}
         aria-setsize={-1}
@@ -197,7 +203,7 @@ export function Tree({ search, path, onSelect }: TreeProps) {
             <Icon name="down" />
           </span>
         )}
-        <span className="node-type">{object?.type}</span>
+        <span className="node-type">{state ? <StateName {...state} /> : object?.type}</span>
         {search ? (
           <span className="node-path" title={object && objectPath(object)}>
             {object && objectPath(object)}

@@ -9,7 +9,7 @@ import { Loaded } from "../../components/states";
 import { fullTime, shortTime } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
-import { GameServers } from "./Minetest";
+import { Overviews } from "../modules/Overviews";
 import { useAgents } from "./status";
 
 const AGENT_STATES: Record<Schema<"AgentStatus">, string> = {
@@ -98,6 +98,9 @@ function AgentActions({ agent: { id, name, status } }: { agent: Agent }) {
 }
 
 export function Agents() {
+  const agents = useAgents();
+  // A runtime has the name of its module.
+  const runtimes = agents.data?.items.flatMap((agent) => agent.runtimes.map(({ name }) => name)) ?? [];
   const status = (it: Agent) => (
     <>
       {AGENT_STATES[it.status]}
@@ -112,7 +115,7 @@ export function Agents() {
   return (
     <>
       <Heading title={t("Agents")}>{useCaller().can("core.agent.enroll") && <Enroll />}</Heading>
-      <Loaded query={useAgents()}>
+      <Loaded query={agents}>
         {({ items }) => (
           <Table
             label={t("Nodes")}
@@ -141,7 +144,7 @@ export function Agents() {
           />
         )}
       </Loaded>
-      <GameServers />
+      <Overviews modules={runtimes} withCreation />
     </>
   );
 }

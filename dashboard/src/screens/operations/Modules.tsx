@@ -4,17 +4,18 @@ import type { ReactNode } from "react";
 import { useRead } from "../../api/queries";
 import { get, post, remove } from "../../api/requests";
 import type { Schema } from "../../api/types";
-import { Change } from "../../changes/Change";
+import { Change, ChangeDialog, DialogButton } from "../../changes/Change";
 import { SummaryLines } from "../../changes/Summary";
 import { usePermissions } from "../../components/catalog";
-import { CheckField, Field } from "../../components/form";
+import { CheckField, SelectField, useField } from "../../components/form";
 import { Facts, Heading, Resource, Section, Table, Tabs } from "../../components/layout";
 import { grantContent, onScope, subjectName } from "../../components/names";
-import { asSentence, Loaded, Note } from "../../components/states";
+import { asSentence, Failure, Loaded, Note } from "../../components/states";
 import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { Overviews } from "../modules/Overviews";
 import { useModules } from "./status";
 
 const MODULE_STATES: Record<Schema<"ModuleStatus">, string> = {
@@ -44,40 +45,78 @@ export function ModulesHeading({ title, children }: { title: string; children?: 
   );
 }
 
-const PATH_FIELD = (
-  <Field
-    name="path"
-    label={t("Program on the server's host")}
-    placeholder="/usr/libexec/charter/charter-module-minetest"
-  />
-);
+/** It is required whenever it is shown, which a form can't be told. */
+function PathField() {
+  const label = t("Program on the server's host");
+  const { wrap, control, value, set } = useField({ name: "path", label });
+  return wrap(
+    <input
+      className="in"
+      autoComplete="off"
+      placeholder="/opt/notes/charter-module-notes"
+      {...control}
+      required
+      value={value}
+      onChange={(event) => set(event.target.value)}
+    />,
+    label,
+  );
+}
+
+/** No path begins like this, because all are absolute. */
+const OTHER_PROGRAM = "other";
+
+function InstallDialog() {
+  const installed = useModules().data?.items ?? [];
+  const shipped = useRead(get("/shipped-modules"));
+  const offered = (shipped.data?.items ?? []).filter(({ name }) => !installed.some((it) => it.name === name));
+  const hasChoice = shipped.isLoading || offered.length > 0;
+  const needsPath = (program?: string) => !hasChoice || program === OTHER_PROGRAM;
+  const options = {
+    "": t("Choose"),
+    ...Object.fromEntries(offered.map(({ name, path }) => [path, name])),
+    [OTHER_PROGRAM]: t("Another program"),
+  };
+  return (
+    <ChangeDialog
+      title={t("Install a module")}
+      submit={t("Install")}
+      about={t(
+        "A module runs as the server's user and can read its files. Install only what you trust as much as Charter.",
+      )}
+      done={t("The module is installed.")}
+      preview="on-submit"
+      fields={({ program }) => (
+        <>
+          {hasChoice && (
+            <div aria-busy={shipped.isLoading}>
+              <SelectField name="program" label={t("Module")} options={options} hint={!needsPath(program) && program} />
+            </div>
+          )}
+          {shipped.error && <Failure error={shipped.error} />}
+          {needsPath(program) && <PathField />}
+          <CheckField
+            name="take_over"
+            label={t("Take over the namespace of a catalog file, with its objects and grants")}
+          />
+        </>
+      )}
+      request={({ program, path: typed, take_over }) => {
+        const path = needsPath(program) ? typed : program;
+        return path ? post("/modules", { body: { path, take_over: !!take_over } }) : undefined;
+      }}
+    />
+  );
+}
 
 export function Modules() {
   return (
     <>
       <ModulesHeading title={t("Modules")}>
         {useCaller().can("core.module.install") && (
-          <Change
-            label={t("Install")}
-            main
-            title={t("Install a module")}
-            about={t(
-              "A module runs as the server's user and can read its files. Install only what you trust as much as Charter.",
-            )}
-            done={t("The module is installed.")}
-            preview="on-submit"
-            required={["path"]}
-            fields={
-              <>
-                {PATH_FIELD}
-                <CheckField
-                  name="take_over"
-                  label={t("Take over the namespace of a catalog file, with its objects and grants")}
-                />
-              </>
-            }
-            request={({ path, take_over }) => post("/modules", { body: { path, take_over: !!take_over } })}
-          />
+          <DialogButton label={t("Install")} main>
+            <InstallDialog />
+          </DialogButton>
         )}
       </ModulesHeading>
       <Loaded query={useModules()}>
@@ -238,7 +277,7 @@ export function ModulePage() {
                   preview="on-submit"
                   required={["path"]}
                   initial={{ path: module.path }}
-                  fields={PATH_FIELD}
+                  fields={<PathField />}
                   request={({ path }) => post("/modules/{name}/upgrade", { path: { name }, body: { path } })}
                 />
               )}
@@ -266,6 +305,7 @@ export function ModulePage() {
                 ["SHA-256", <code>{module.digest}</code>],
               ]}
             />
+            <Overviews modules={[name]} withCreation />
             {!isUninstalling && caller.can("core.module.uninstall") && <Uninstall module={module} />}
           </>
         );
