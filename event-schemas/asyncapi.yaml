@@ -2364,9 +2364,9 @@ components:
             ce-specversion: "1.0"
             ce-time: "2026-03-01T12:00:00Z"
             ce-type: "charter.access_request.opened.v1"
-            charter-hash: "c66cc4b42a069028e8ff8cc52e800ff0eab340afd0c9ff9996f5b36e7b9d2e72"
+            charter-hash: "3e9507767544d495c9b83e33bb173bc79a314d506c4ade07477d35471435fff7"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
-          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_request.opened","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"request":"019b0000-0000-7000-8000-0000000000f1","user":"019b0000-0000-7000-8000-0000000000a3","reference":"server:survival","object":"019b0000-0000-7000-8000-0000000000b1","is_hidden":false,"content":{"keys":["minecraft.server.restart"]},"seconds":14400,"reason":"Players are stuck on the loading screen.","lapses_at":"2026-03-08T12:00:00.000000Z","integration":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c66cc4b42a069028e8ff8cc52e800ff0eab340afd0c9ff9996f5b36e7b9d2e72"}
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_request.opened","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"request":"019b0000-0000-7000-8000-0000000000f1","user":"019b0000-0000-7000-8000-0000000000a3","reference":"server:survival","object":"019b0000-0000-7000-8000-0000000000b1","is_hidden":false,"content":{"keys":["minecraft.server.restart"]},"seconds":14400,"reason":"Players are stuck on the loading screen.","lapses_at":"2026-03-08T12:00:00Z","integration":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"3e9507767544d495c9b83e33bb173bc79a314d506c4ade07477d35471435fff7"}
     access_request.withdrawn.v1:
       name: access_request.withdrawn.v1
       title: access_request.withdrawn, version 1
