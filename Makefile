@@ -78,7 +78,7 @@ BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   images package-charts charts lint-packaging example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
   lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
-  test test-long setup build test-programs tests faults soak doc-tests browser packages compat oldest-rust \
+  test test-long setup build test-programs tests faults soak doc-tests browser firefox packages compat oldest-rust \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   lint-python generated-clients fuzz fmt schemas dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
@@ -167,9 +167,9 @@ $(CERBOS):
 test: need-cargo need-cc ## set up the tools, and run every test and linter
 	@tests/run.sh $(if $(SKIP_UNCHANGED),--skip-unchanged)
 
-test-long: ## `make test` with the full counts of its searches, then `compat`, `oldest-rust` and `generated-clients`
+test-long: ## `make test` with its whole searches, then `firefox`, `compat`, `oldest-rust` and `generated-clients`
 	CHARTER_TEST_FULL=1 $(MAKE) test
-	$(MAKE) compat oldest-rust generated-clients
+	$(MAKE) firefox compat oldest-rust generated-clients
 
 setup: need-cargo need-cc ## put the tools that the tests need into target/tools, without root
 	$(SETUP)
@@ -205,6 +205,10 @@ doc-tests:
 
 browser: ## drive the built programs in Chromium; TESTS="sharing --project mouse" selects some tests
 	$(SHARED_SERVICES) $(DASHBOARD) test -- $(TESTS)
+
+firefox: ## walk the journeys of `browser` in Firefox
+	$(SETUP) node dashboard-tools firefox
+	$(MAKE) --no-print-directory browser TESTS="--config playwright.firefox.config.ts $(TESTS)"
 
 sdks: sdk-python sdk-typescript sdk-go sdk-rust ## test the SDKs and the example, on the programs that are built
 
@@ -338,7 +342,8 @@ dashboard: ## build the dashboard again, into dashboard/dist, which is committed
 
 # takes the pictures of docs/administer/dashboard.md
 pictures:
-	PICTURES=$(CURDIR)/docs/pictures $(MAKE) --no-print-directory browser TESTS="quickstart --project mouse"
+	PICTURES=$(CURDIR)/docs/pictures $(MAKE) --no-print-directory browser \
+	  TESTS="quickstart map.spec first-day --project mouse --project company --project journeys-mouse"
 
 guests: need-cc ## build the example actors and the probe again; those in Rust are committed
 	$(SETUP) guest-compiler python componentize

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Puts the tools of tools.sh that this machine lacks into target/tools, without root. Their programs are then in
 # target/tools/bin. For each tool that can't be had, a file in target/tools/missing says why, and how to get it.
-# Usage: setup.sh           all tools; one that can't be had is no error
+# Usage: setup.sh           all tools of `make test`; one that can't be had is no error
 #        setup.sh TOOL...   these tools, which have to be there afterwards
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -21,6 +21,11 @@ tool() {
   names+=("$1")
   hints+=("$2")
   inputs+=("${*:3}")
+}
+on_demand=()
+tool_on_demand() {
+  tool "$@"
+  on_demand+=("$1")
 }
 # shellcheck source=tests/tools/sources.sh
 source tests/tools/sources.sh
@@ -78,6 +83,7 @@ is_complete=true
 for index in "${!names[@]}"; do
   name=${names[index]}
   [[ $# = 0 || " $* " == *" $name "* ]] || continue
+  [[ $# != 0 || " ${on_demand[*]} " != *" $name "* ]] || continue
   provide "$name" "${inputs[index]}"
   rm -f "$tools/missing/$name"
   if [ -n "$problem" ]; then

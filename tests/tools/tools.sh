@@ -2,6 +2,7 @@
 # The one list of what the tests need besides Rust and a C compiler. setup.sh goes through it in this order.
 #
 #   tool NAME 'how a user gets it' [FILE...]   a change of a FILE installs it again
+#   tool_on_demand …                           the same, for one that `make test` does not need
 #   works_NAME                                 succeeds if it is there, on the system or in the checkout
 #   install_NAME                               puts it into $folder, with the functions of sources.sh
 
@@ -119,7 +120,11 @@ works_chromium() {
   "${CHARTER_TEST_CHROMIUM:-$(type -P chromium chromium-browser google-chrome | head -n 1)}" --version
 }
 install_chromium() {
-  from_debian chromium fonts-liberation fontconfig-config
+  from_debian chromium fonts-liberation fonts-droid-fallback fontconfig-config
+  use_own_fonts
+  expose usr/lib/chromium/chromium
+}
+use_own_fonts() {
   cat >fonts.conf <<END
 <fontconfig>
   <dir>$folder/usr/share/fonts</dir>
@@ -131,7 +136,14 @@ install_chromium() {
 </fontconfig>
 END
   variables=("FONTCONFIG_FILE=$folder/fonts.conf")
-  expose usr/lib/chromium/chromium
+}
+
+tool_on_demand firefox 'install Firefox as firefox-esr, or set CHARTER_TEST_FIREFOX to it'
+works_firefox() { "${CHARTER_TEST_FIREFOX:-firefox-esr}" --version; }
+install_firefox() {
+  from_debian firefox-esr fonts-liberation fontconfig-config
+  use_own_fonts
+  expose usr/lib/firefox-esr/firefox-esr
 }
 
 tool promtool 'install Prometheus'

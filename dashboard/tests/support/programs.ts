@@ -13,13 +13,15 @@ export const ROOT = resolve(import.meta.dirname, "../../..");
 /** Returns the path of a program that `make test` has built. */
 export const built = (name: string) => resolve(ROOT, process.env.CARGO_TARGET_DIR ?? "target", "debug", name);
 
-export function findChromium(): string | undefined {
+function findOnPath(names: string[]): string | undefined {
   const folders = (process.env.PATH ?? "").split(delimiter);
-  const candidates = ["chromium", "chromium-browser", "google-chrome"].flatMap((name) =>
-    folders.map((folder) => join(folder, name)),
-  );
-  return process.env.CHARTER_TEST_CHROMIUM ?? candidates.find(existsSync);
+  return names.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
 }
+
+export const findChromium = () =>
+  process.env.CHARTER_TEST_CHROMIUM ?? findOnPath(["chromium", "chromium-browser", "google-chrome"]);
+
+export const findFirefox = () => process.env.CHARTER_TEST_FIREFOX ?? findOnPath(["firefox-esr"]);
 
 export async function listen(server: Server): Promise<number> {
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -119,7 +119,10 @@ export class User {
     const field = this.field(label, within);
     await (this.input === "mouse" ? field.click() : this.tabTo(field));
     await this.page.keyboard.press("ControlOrMeta+a");
-    await (text ? this.page.keyboard.insertText(text) : this.page.keyboard.press("Delete"));
+    if (!text) await this.page.keyboard.press("Delete");
+    // In Firefox, the insertion is only imitated, and React does not notice it.
+    else if (this.page.context().browser()?.browserType().name() === "firefox") await this.page.keyboard.type(text);
+    else await this.page.keyboard.insertText(text);
   }
 
   /** Enters a time as `2031-05-17T09:30`, which has to be before noon. */
