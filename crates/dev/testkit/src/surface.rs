@@ -55,7 +55,7 @@ impl Surface {
     }
 
     fn put(&mut self, entry: &str, text: &str) {
-        debug_assert!(!entry.contains(": ") && !text.contains(", "), "`{entry}: {text}` can't be read back");
+        assert!(!entry.contains(": ") && !text.contains(", "), "`{entry}: {text}` can't be read back");
         self.entries.entry(entry.to_owned()).or_default().insert(text.to_owned());
     }
 
