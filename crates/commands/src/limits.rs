@@ -1,6 +1,8 @@
 //! The limits of a command (api.md, "Maxima"), each with its unit in the name. A command that exceeds one is refused
 //! with `limit_exceeded`.
 
+use charter_events::Timestamp;
+
 /// Limits on the content of a command and on the state that it creates. The defaults are the documented values.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
@@ -32,6 +34,8 @@ pub struct Limits {
     pub user_tokens: usize,
     /// Patterns in the permissions of one token.
     pub token_permission_items: usize,
+    /// The longest life of a new token. Without it a token needs no end.
+    pub token_seconds: Option<u32>,
     /// The minimum period between scheduling a deletion and erasing the user, in microseconds. It does not apply to
     /// permanent administrators.
     pub deletion_grace_micros_min: i64,
@@ -45,6 +49,13 @@ pub struct Limits {
     pub access_requests_a_day: usize,
     /// Whether an undo and the apply of a set begin with an event that says so. Earlier builds stop at those.
     pub writes_history_events: bool,
+}
+
+impl Limits {
+    /// Returns the latest end of a token that is issued now, if there is one.
+    pub fn latest_token_end(&self, now: Timestamp) -> Option<Timestamp> {
+        self.token_seconds.map(|seconds| now.plus_seconds(seconds))
+    }
 }
 
 impl Default for Limits {
@@ -64,6 +75,7 @@ impl Default for Limits {
             type_aliases: 100,
             user_tokens: 100,
             token_permission_items: 100,
+            token_seconds: None,
             deletion_grace_micros_min: 24 * 60 * 60 * 1_000_000,
             expired_grants: 10_000,
             uninstall_step_events: 2_000,

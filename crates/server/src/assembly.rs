@@ -113,6 +113,7 @@ impl Parts {
                 return Err(error);
             }
         };
+        accounts::warn_of_lasting_tokens(reporter.as_ref(), &control);
         accounts::warn_if_no_administrator_can_sign_in(reporter.as_ref(), &control);
         if let Some(gateway) = &gateway {
             gateway.warn_about_routes(reporter.as_ref(), &control);

@@ -42,5 +42,6 @@ mod start_errors;
 mod stuck_parts;
 mod synchronous_standby;
 mod tamper;
+mod token_life;
 mod traces;
 mod upgrade;

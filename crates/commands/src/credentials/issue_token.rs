@@ -18,9 +18,12 @@ use crate::{
     users::{find_existing_user, invalid_state},
 };
 use charter_events::{
-    CredentialTokenIssued, DisplayName, Effect, Pattern, Timestamp, TokenId, UserId, UserKind,
+    CredentialTokenIssued, DisplayName, Effect, Pattern, Timestamp, TokenId, UserId, UserKind, duration_text,
 };
 use charter_policy::{Caller, Policy, RequiredDuration};
+
+/// A client turns "90 days" into a time by its own clock, which may be this far ahead.
+const CLIENT_CLOCK_SECONDS_MAX: u32 = 300;
 
 /// Issues an API token.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,7 +34,7 @@ pub struct IssueToken {
     pub user: UserId,
     /// The name by which its owner recognizes the token.
     pub name: DisplayName,
-    /// The token is valid until just before this time. Without it the token never expires.
+    /// The token is valid until just before this time. Without it the token lasts as long as the limits allow.
     pub expires_at: Option<Timestamp>,
     /// The token permissions: the patterns that the token is limited to. Without them the token has all permissions of
     /// its user.
@@ -62,20 +65,21 @@ impl Decide for IssueToken {
             return Err(invalid_state(&user));
         }
         let permissions = self.valid_permissions(policy, ctx)?;
+        let limited = Self { expires_at: self.end_within_limit(ctx)?, ..self.clone() };
         if own {
             ctx.guard(Guard::OwnTokenWithinGrants, || {
-                self.require_outlasting_grants(policy, ctx, permissions.as_deref())
+                limited.require_outlasting_grants(policy, ctx, permissions.as_deref())
             })?;
         } else {
-            ctx.guard(Guard::HoldToReset, || self.require_holds_all_of_service(policy, ctx))?;
-            require_lasting_way_in(policy, ctx, "core.user.edit", self.expires_at)?;
+            ctx.guard(Guard::HoldToReset, || limited.require_holds_all_of_service(policy, ctx))?;
+            require_lasting_way_in(policy, ctx, "core.user.edit", limited.expires_at)?;
         }
         self.require_token_limit(policy, ctx)?;
         let issued = CredentialTokenIssued {
             token: self.token,
             user: user.id,
             name: self.name.clone(),
-            expires_at: self.expires_at,
+            expires_at: limited.expires_at,
             mask: permissions,
         };
         Ok(CommandEvents::created(self.token.as_uuid(), vec![issued.into()]))
@@ -83,6 +87,19 @@ impl Decide for IssueToken {
 }
 
 impl IssueToken {
+    /// A token without an end gets the latest one, so that programs which name none go on working.
+    fn end_within_limit(&self, ctx: &Context<'_>) -> Result<Option<Timestamp>, Refusal> {
+        let Some(seconds) = ctx.limits.token_seconds else { return Ok(self.expires_at) };
+        let latest = ctx.now.plus_seconds(seconds);
+        let wanted = self.expires_at.unwrap_or(latest);
+        if wanted > latest.plus_seconds(CLIENT_CLOCK_SECONDS_MAX) {
+            let longest = duration_text(seconds);
+            let detail = format!("a token lasts at most {longest} here: choose an end up to {latest}");
+            return Err(Refusal::for_field(Code::InvalidTime, "expires_at", detail));
+        }
+        Ok(Some(wanted.min(latest)))
+    }
+
     /// The token's own end does not help: within its time, it could give away all that the service has.
     fn require_holds_all_of_service(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
         // An escalation can be ended early, and the token would stay.

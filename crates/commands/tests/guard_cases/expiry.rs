@@ -34,6 +34,37 @@ cases! {
         w.ok("a", another);
     }
 
+    fn token_ends_within_the_longest_life() {
+        for (wanted, end) in [
+            (None, SOON),
+            (Some(SOON), SOON),
+            (Some("2026-03-01T13:05:00Z"), SOON),
+            (Some("2026-03-01T12:30:00Z"), "2026-03-01T12:30:00Z"),
+        ] {
+            let mut w = World::new();
+            w.limits.token_seconds = Some(3_600);
+            w.refused("root", token("root", Some(at("2026-03-01T13:05:01Z")), None), Code::InvalidTime);
+            w.ok("a", token("a", wanted.map(at), None));
+            assert_eq!(w.policy.tokens_of(user("a")).next().unwrap().expires_at, Some(at(end)));
+        }
+    }
+
+    fn longest_life_does_not_let_a_token_outlast_its_grants() {
+        let mut w = World::with(|h| h.grant("timed", to_user("a").keys(["srv.server.read"]).until(SOON)));
+        w.limits.token_seconds = Some(3_601);
+        w.refused("a", token("a", None, None), Code::OutlivesHolder);
+        w.limits.token_seconds = Some(3_600);
+        w.accepts("a", token("a", None, None));
+    }
+
+    fn first_token_of_an_integration_has_the_longest_life() {
+        let mut w = World::new();
+        w.limits.token_seconds = Some(3_600);
+        let create = crate::integration_fixture::new_integration("docs", "docs");
+        w.ok("root", create.clone());
+        assert_eq!(w.policy.token(create.token).unwrap().expires_at, Some(at(SOON)));
+    }
+
     fn early_deletion_requires_a_permanent_administrator() {
         let mut w = World::with(|h| allow(h, "a", &["core.user.delete"]));
         w.accepts("root", schedule("c", SOON));

@@ -20,7 +20,7 @@ pub struct NewToken {
     /// The user that requests with the token act as.
     pub user: UserId,
     pub name: DisplayName,
-    /// The token is valid until just before this time. It never expires when absent.
+    /// The token is valid until just before this time. When absent, it lasts as long as the limits allow.
     pub expires_at: Option<Timestamp>,
     /// The token permissions: the patterns that the token is limited to. When absent, it has all permissions of its
     /// user.

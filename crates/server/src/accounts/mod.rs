@@ -5,13 +5,17 @@ pub(crate) mod smtp_mailer;
 
 use crate::{
     error::{Result, ServerError},
+    input::parse_seconds,
     reporter::Reporter,
 };
 use charter_control::{Config, ControlPlane, PasswordUsers};
+use charter_events::UserId;
 use oidc::OidcArgs;
 use std::time::Duration;
 
-/// Who signs in with a password, and how long sessions wait.
+const NAMED_USERS_MAX: usize = 20;
+
+/// Who signs in with a password, and how long sessions and tokens last.
 #[derive(Debug, clap::Args)]
 pub(crate) struct AccountArgs {
     /// Users who can sign in with a password: `all`, `none`, or usernames of administrators, separated by commas. All
@@ -22,6 +26,9 @@ pub(crate) struct AccountArgs {
     #[arg(long, env = "CHARTER_SESSION_IDLE", value_name = "MINUTES", default_value_t = 240)]
     #[arg(value_parser = clap::value_parser!(u64).range(5..=720))]
     session_idle: u64,
+    /// The longest life of a new API token, such as `90d`. A token that is asked for without an end gets this one
+    #[arg(long, env = "CHARTER_TOKEN_MAX", value_name = "DURATION", value_parser = parse_seconds)]
+    token_max: Option<u32>,
 }
 
 impl AccountArgs {
@@ -47,6 +54,7 @@ impl AccountArgs {
         let session_idle = Duration::from_secs(self.session_idle * 60);
         config.accounts.password_users = self.users()?;
         config.accounts.session_idle = session_idle;
+        config.engine.limits.token_seconds = self.token_max;
         Ok(config)
     }
 }
@@ -59,4 +67,25 @@ pub(crate) fn warn_if_no_administrator_can_sign_in(reporter: &dyn Reporter, cont
              `--password-users NAME` allows a password for one.",
         );
     }
+}
+
+/// Warns of tokens from before the limit. Ending them here would stop programs without notice.
+pub(crate) fn warn_of_lasting_tokens(reporter: &dyn Reporter, control: &ControlPlane) {
+    let Some(latest) = control.limits().latest_token_end(control.now()) else { return };
+    let policy = control.policy();
+    let has_lasting_token =
+        |user: &UserId| policy.tokens_of(*user).any(|token| token.expires_at.is_none_or(|end| end > latest));
+    let users: Vec<UserId> = policy.users().map(|user| user.id).filter(has_lasting_token).collect();
+    if users.is_empty() {
+        return;
+    }
+    // Logs hold no names, because an erasure does not reach them.
+    let ids: Vec<String> = users.iter().take(NAMED_USERS_MAX).map(UserId::to_string).collect();
+    reporter.warn(&format!(
+        "Earlier tokens last longer than `--token-max`, and still work. Replace them: `charter token ls --for ID` \
+         lists those of a user. Their users ({} of {}): {}",
+        ids.len(),
+        users.len(),
+        ids.join(", "),
+    ));
 }

@@ -31,7 +31,7 @@ pub(crate) enum Verb {
         /// Name of the token, for you
         name: DisplayName,
         /// When it expires: a date (its end in UTC), a time, or a duration from now, such as `12h` or `30d` [default:
-        /// never]
+        /// never, or as late as the installation allows]
         #[arg(long, value_parser = parse_end, value_name = "TIME")]
         until: Option<Timestamp>,
         /// Limit the token to this permission or wildcard. Can be repeated
@@ -90,8 +90,13 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                     client.post(&route, &body).await
                 }
                 issued => issued,
-            };
-            show(app, &issued?)?;
+            }?;
+            show(app, &issued)?;
+            if until.is_none()
+                && let Some(end) = issued.parse::<TokenIssued>()?.token.expires_at
+            {
+                app.out.warn(&format!("It ends at {end}: no token lasts longer in this installation."));
+            }
         }
         Verb::Renew => show(app, &client.send(Method::POST, "/user/me/tokens/renew").await?)?,
         Verb::Revoke { owner, token, confirm } => {
