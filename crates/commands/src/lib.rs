@@ -151,6 +151,7 @@ commands! {
     "credential.revoke_token" credentials::RevokeToken;
     "credential.end_session" credentials::EndSession;
     "credential.end_sessions" credentials::EndSessions;
+    "credential.end_listed_sessions" credentials::EndListedSessions;
     "credential.send_reset_link" credentials::SendResetLink;
     "credential.use_reset_link" credentials::UseResetLink;
     "operations.record_rebuild" operations::RecordRebuild;

@@ -1,6 +1,7 @@
 //! Credentials: passwords, tokens and sessions. Each command has its own file.
 
 mod change_password;
+mod end_listed_sessions;
 mod end_session;
 mod end_sessions;
 mod issue_token;
@@ -10,6 +11,7 @@ mod send_reset_link;
 mod use_reset_link;
 
 pub use change_password::ChangePassword;
+pub use end_listed_sessions::EndListedSessions;
 pub use end_session::EndSession;
 pub use end_sessions::EndSessions;
 pub use issue_token::IssueToken;

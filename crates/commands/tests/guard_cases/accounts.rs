@@ -55,6 +55,26 @@ cases! {
         w.refused("a", charter_commands::EndSessions { user: user("root") }, Code::NotHeld);
     }
 
+    fn helpdesk_ends_no_listed_session_of_an_administrator() {
+        let mut w = World::with(|h| allow(h, "a", &["core.user.edit"]).suspended("b"));
+        let end = |listed: Option<&str>, owners: &[&str]| {
+            let session_of = |owner: &&str| charter_commands::EndSession {
+                session: charter_events::SessionId::new(user(owner).as_uuid()),
+                user: user(owner),
+                expires_at: charter_testkit::at(TOMORROW),
+            };
+            let sessions = owners.iter().map(session_of).collect();
+            charter_commands::EndListedSessions { user: listed.map(user), sessions }
+        };
+        w.accepts("a", end(Some("c"), &["c"]));
+        w.refused("c", end(Some("a"), &[]), Code::Forbidden);
+        w.refused("a", end(Some("root"), &[]), Code::NotHeld);
+        w.refused("a", end(Some("c"), &["c", "root"]), Code::NotHeld);
+        w.refused("a", end(None, &["c"]), Code::NotHeld);
+        assert_eq!(w.ok("root", end(None, &["a", "b", "c"])).events.len(), 2);
+        assert_eq!(w.policy.links_made_by(user("c")), None);
+    }
+
     fn helpdesk_cannot_rename_users_with_more_permissions() {
         let mut w = World::with(|h| {
             let h = h.object("server", "o", None, Some("b"));

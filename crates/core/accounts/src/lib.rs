@@ -17,6 +17,7 @@ mod email_templates;
 mod error;
 mod escalation_notices;
 mod find_user;
+mod forced_sign_out;
 mod gateway_sessions;
 mod integrations;
 mod invitations;

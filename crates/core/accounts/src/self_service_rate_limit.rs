@@ -36,6 +36,7 @@ fn is_own(policy: &Policy, command: &Command, caller: UserId, now: Timestamp) ->
         }
         Command::EndSession(command) => command.user == caller,
         Command::EndSessions(command) => command.user == caller,
+        Command::EndListedSessions(command) => command.user == Some(caller),
         Command::SendResetLink(command) => command.user == caller,
         Command::RemoveMember(command) => command.user == caller,
         Command::RevokeGrant(command) => {

@@ -65,6 +65,7 @@ mod question_details;
 mod recreated_resources;
 mod roles;
 mod route_fixture;
+mod running_sessions;
 mod scim;
 mod search;
 mod secret_kinds;

@@ -34,7 +34,7 @@ impl Api {
         format!("{head:?} {digest:?} {keys:?} {passwords:?} {credentials:?} {answers}")
     }
 
-    async fn session(&self, username: &str, password: &str) -> String {
+    pub(crate) async fn session(&self, username: &str, password: &str) -> String {
         let body = json!({"username": username, "password": password});
         let begun = self.call("POST", "/session").json(&body).send().await.ok(201);
         begun.body["secret"].as_str().unwrap().to_owned()

@@ -378,6 +378,7 @@ impl RouteFixture {
                 let issued = api.issue_token(api.id_of("ada"), api.id_of(&user), None).await;
                 prepared.set("{token}", issued.token);
             }
+            "{session}" => prepared.set("{session}", self.new_session(&user).await.1),
             "confirm" => {
                 let identity =
                     json!({"issuer": "https://id.example.org", "subject": format!("s{}", prepared.n)});

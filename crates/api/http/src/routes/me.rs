@@ -1,16 +1,15 @@
-//! The caller's own account: profile, permissions, password, identity and sessions.
+//! The caller's own account: profile, permissions, password and identity.
 
 use crate::views::own_access::own_access;
 use crate::{routes::session, views::UserNames};
 use axum::http::header;
 use charter_api_types as dto;
 use charter_commands::ConfirmIdentity;
-use charter_control::{Credential, SecretText, SignInMethod};
-use charter_events::{Pattern, Scope, SessionId};
+use charter_control::SecretText;
+use charter_events::{Pattern, Scope};
 use charter_http_core::{
     body::{Body, NoBody},
     cookies,
-    problem::Problem,
     request_context::{AuthenticatedRequest, prefers},
     response::{ApiResponse, ApiResult},
 };
@@ -91,70 +90,6 @@ pub(crate) async fn change_password(
     responses((status = 204, description = "The identity was confirmed")))]
 pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let receipt = request.submit(ConfirmIdentity { user: request.user }, body.hash).await?;
-    Ok(ApiResponse::no_content(receipt.last))
-}
-
-/// Lists the caller's sessions.
-#[utoipa::path(get, path = "/api/v1/user/me/sessions", operation_id = "sessions", tag = "me",
-    responses((status = 200, description = "All active sessions, at most 100", body = dto::List<dto::Session>)))]
-pub(crate) async fn sessions(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Session>> {
-    request.require_unlimited_token()?;
-    let sessions = request.app.control.accounts().sessions(request.user).await?;
-    let items = sessions
-        .into_iter()
-        .map(|session| dto::Session {
-            id: session.id,
-            began_at: session.began_at,
-            expires_at: session.expires_at,
-            last_used: session.last_used,
-            current: request.authenticated.credential == Credential::Session(session.id),
-            began_by: session.origin.as_ref().map(|origin| began_by(origin.method)),
-            address: session.origin.as_ref().and_then(|origin| origin.address),
-            user_agent: session.origin.and_then(|origin| origin.user_agent),
-        })
-        .collect();
-    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
-}
-
-const fn began_by(method: SignInMethod) -> dto::BeganBy {
-    match method {
-        SignInMethod::Password => dto::BeganBy::Password,
-        SignInMethod::IdentityProvider => dto::BeganBy::IdentityProvider,
-        SignInMethod::DeviceCode => dto::BeganBy::DeviceCode,
-        SignInMethod::Link => dto::BeganBy::Link,
-    }
-}
-
-/// Ends all sessions of the caller, including the current one.
-#[utoipa::path(delete, path = "/api/v1/user/me/sessions", operation_id = "end_sessions", tag = "me",
-    responses((status = 204, description = "The sessions ended")))]
-pub(crate) async fn end_sessions(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let receipt = request
-        .app
-        .control
-        .accounts()
-        .end_sessions(request.caller.clone(), request.user, request.meta(body.hash).await?)
-        .await?;
-    Ok(ApiResponse::no_content(receipt.last))
-}
-
-/// Ends a session of the caller.
-#[utoipa::path(delete, path = "/api/v1/user/me/sessions/{id}", operation_id = "end_session", tag = "me",
-    params(("id" = String, Path, description = "The session's id")),
-    responses((status = 204, description = "The session ended")))]
-pub(crate) async fn end_session(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let session: SessionId = request.path_param("id").parse().map_err(|_| Problem::not_found())?;
-    let own = request.app.control.accounts().sessions(request.user).await?;
-    if !own.iter().any(|known| known.id == session) {
-        return Err(Problem::not_found());
-    }
-    let meta = request.meta(body.hash).await?;
-    let receipt = request
-        .app
-        .control
-        .accounts()
-        .end_session(request.caller.clone(), request.user, session, meta)
-        .await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
 

@@ -28,6 +28,7 @@ mod permissions;
 mod preview;
 mod projections;
 mod roles;
+mod running_sessions;
 mod session;
 mod setup;
 mod sharing;
@@ -77,9 +78,9 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/user/me", SignedIn, [], me::me;
     read   GET    "/api/v1/user/me/access", SignedIn, ["limit", "cursor"], me::access;
     write  PUT    "/api/v1/user/me/password", SignedIn, [], me::change_password;
-    read   GET    "/api/v1/user/me/sessions", SignedIn, [], me::sessions;
-    write  DELETE "/api/v1/user/me/sessions", SignedIn, [], me::end_sessions;
-    write  DELETE "/api/v1/user/me/sessions/{id}", SignedIn, [], me::end_session;
+    read   GET    "/api/v1/user/me/sessions", SignedIn, [], running_sessions::list_own;
+    write  DELETE "/api/v1/user/me/sessions", SignedIn, [], running_sessions::end_all_own;
+    write  DELETE "/api/v1/user/me/sessions/{id}", SignedIn, [], running_sessions::end_own;
     read   GET    "/api/v1/user/me/tokens", SignedIn, [], tokens::list_own;
     write  POST   "/api/v1/user/me/tokens", SignedIn, [], tokens::issue_own;
     write  POST   "/api/v1/user/me/tokens/renew", SignedIn, [], tokens::renew;
@@ -106,6 +107,10 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::list_for_user;
     write  POST   "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::issue_for_user;
     write  DELETE "/api/v1/users/{id}/tokens/{token}", Key("core.user.edit"), [], tokens::revoke_for_user;
+    read   GET    "/api/v1/users/{id}/sessions", Key("core.user.edit"), [], running_sessions::list_for_user;
+    write  DELETE "/api/v1/users/{id}/sessions", Key("core.user.edit"), [], running_sessions::end_all_for_user;
+    write  DELETE "/api/v1/users/{id}/sessions/{session}", Key("core.user.edit"), [], running_sessions::end_for_user;
+    write  DELETE "/api/v1/sessions", Key("core.user.edit"), [], running_sessions::end_for_everyone;
 
     read   GET    "/api/v1/invitations", Key("core.user.read"), ["limit", "cursor"], invitations::list;
     write  POST   "/api/v1/invitations", Key("core.user.create"), [], invitations::invite;

@@ -259,6 +259,10 @@ impl CommandGenerator {
             "credential.revoke_token" => RevokeToken { token: self.any_token() }.into(),
             "credential.end_session" => EndSession { session, user, expires_at: at(TOMORROW) }.into(),
             "credential.end_sessions" => EndSessions { user }.into(),
+            "credential.end_listed_sessions" => {
+                let sessions = vec![EndSession { session, user, expires_at: at(TOMORROW) }];
+                EndListedSessions { user: self.rng.any(&[Some(user), None]).flatten(), sessions }.into()
+            }
             "credential.send_reset_link" => SendResetLink { user, show_link: self.rng.percent(50) }.into(),
             "credential.renew_token" => RenewToken.into(),
             _ => return None,

@@ -1,0 +1,73 @@
+//! Ends sessions without their users. Passwords, tokens and links stay as they are.
+
+use crate::{accounts::Accounts, authenticate::Authenticated, error::IdentityError};
+use charter_commands::{EndListedSessions, EndSession};
+use charter_engine::{CommandError, Receipt, Request, RequestMeta};
+use charter_events::{SessionId, Timestamp, UserId};
+use charter_policy::Caller;
+use charter_store::{CredentialKind, CredentialRef, CredentialRow, EXPORT_ROWS_MAX, SecretWrite};
+
+impl Accounts {
+    /// Ends the running sessions of a user.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn sign_user_out(
+        &self,
+        caller: Caller,
+        user: UserId,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let rows = self.store.sessions_of(user).await?;
+        let sessions = rows.iter().filter_map(|row| self.end_of_running(row)).collect();
+        Ok(self.end_and_remove(caller, user, sessions, meta).await?)
+    }
+
+    /// Ends all running sessions but the caller's present one. Their rows stay until they expire, because there may be
+    /// more than one transaction can remove.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn sign_everyone_out(
+        &self,
+        auth: &Authenticated,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
+        let mut command = EndListedSessions { user: None, sessions: Vec::new() };
+        let request = Request::new(auth.caller.clone(), command.clone().into(), meta);
+        // A caller who is refused anyway need not make the server read all credentials.
+        self.engine.precheck(&request).await?;
+        let mut after = None;
+        loop {
+            let page = self.store.credentials_after(after.as_ref(), EXPORT_ROWS_MAX).await?;
+            let Some((last, _)) = page.last() else { break };
+            after = Some(last.clone());
+            let others = page.iter().map(|(_, row)| row).filter(|row| row.id != auth.row.id);
+            command.sessions.extend(others.filter_map(|row| self.end_of_running(row)));
+        }
+        Ok(self.engine.submit(Request { command: command.into(), ..request }).await?)
+    }
+
+    /// An idle session counts as running: a server with another setting would accept it.
+    fn end_of_running(&self, row: &CredentialRow) -> Option<EndSession> {
+        let session = SessionId::new(row.id);
+        let is_running = row.kind == CredentialKind::Session
+            && !self.engine.policy().session_is_ended(session, row.user, row.created_at_version);
+        let expires_at = row.expires_at.unwrap_or(Timestamp::MAX);
+        is_running.then_some(EndSession { session, user: row.user, expires_at })
+    }
+
+    async fn end_and_remove(
+        &self,
+        caller: Caller,
+        user: UserId,
+        sessions: Vec<EndSession>,
+        meta: RequestMeta,
+    ) -> Result<Receipt, CommandError> {
+        let remove =
+            |end: &EndSession| SecretWrite::RemoveCredential(CredentialRef::Id(end.session.as_uuid()));
+        let secrets = sessions.iter().map(remove).collect();
+        let command = EndListedSessions { user: Some(user), sessions };
+        self.engine.submit(Request { secrets, ..Request::new(caller, command.into(), meta) }).await
+    }
+}
