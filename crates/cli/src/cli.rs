@@ -144,7 +144,7 @@ pub(crate) enum Verb {
     /// API tokens, yours or those of a service
     #[command(subcommand, display_order = ACCOUNT)]
     Token(cmd::account::token::Verb),
-    /// Your sessions
+    /// Your sessions, and those of others
     #[command(subcommand, display_order = ACCOUNT)]
     Session(cmd::account::session::Verb),
     /// The servers you use, with your sign-in at each

@@ -57,6 +57,11 @@ fn plain_service_asks_as_printed() {
 }
 
 #[test]
+fn users_are_signed_out_as_printed() {
+    assert!(run_page("administer/signing-out.md").contains("All other sessions ended"));
+}
+
+#[test]
 fn access_is_requested_as_printed() {
     assert!(run_page("administer/access-requests.md").contains("granted"));
 }
