@@ -22,7 +22,8 @@ const provider = new Provider(issuer, {
     { ...client, client_id: 'posting', client_secret: process.env.CLIENT_SECRET, token_endpoint_auth_method: 'client_secret_post' },
     { client_id: 'robot', client_secret: 'robot', grant_types: ['client_credentials'], response_types: [], redirect_uris: [] },
   ],
-  claims: { openid: ['sub'], email: ['email', 'email_verified'] },
+  acrValues: ['silver', 'gold'],
+  claims: { openid: ['sub', 'amr'], email: ['email', 'email_verified'] },
   conformIdTokenClaims: false,
   cookies: { keys: ['for tests alone'] },
   features: {
@@ -40,5 +41,13 @@ const provider = new Provider(issuer, {
   }),
   pkce: { required: () => true },
 });
+
+// The login name `grace/gold/otp` is `grace`, who signs in with that class, and that method beside the password.
+const finish = provider.interactionFinished.bind(provider);
+provider.interactionFinished = (request, response, result, options) => {
+  if (!result.login) return finish(request, response, result, options);
+  const [accountId, acr, ...methods] = result.login.accountId.split('/');
+  return finish(request, response, { login: { accountId, acr, amr: ['pwd', ...methods] } }, options);
+};
 
 provider.listen(Number(port), '127.0.0.1', () => console.log('ready'));

@@ -2,6 +2,8 @@
 //! line, and several servers of one installation.
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a test")]
 
+mod requirements;
+
 use charter_test_services::free_port;
 use charter_tests::{
     ADMIN, Browser, Caller, DatabaseKind, Installation, PASSWORD, Page, Provider, Server, binary, eventually,

@@ -21,6 +21,8 @@ pub enum OidcError {
     Declined,
     #[error("the ID token of the identity provider is not valid: {0}")]
     Token(#[source] TokenFault),
+    #[error("the sign-in at the identity provider is too weak: {0}")]
+    TooWeak(UnmetRequirement),
     #[error("the identity provider does not support sign-in with a code")]
     NoDeviceFlow,
     #[error("the operating system provides no random numbers")]
@@ -83,6 +85,16 @@ pub enum TokenFault {
     /// It has no valid subject.
     #[error("it has no subject")]
     Subject,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum UnmetRequirement {
+    #[error("its `acr` is missing, or none of the required classes")]
+    Class,
+    #[error("its `amr` has none of the required methods")]
+    Method,
+    #[error("its `auth_time` is missing, or not recent")]
+    Age,
 }
 
 impl From<ProviderFault> for OidcError {

@@ -17,13 +17,15 @@ mod keys;
 mod provider;
 mod provider_error;
 mod relying_party;
+mod requirements;
 mod secret;
 mod token;
 
-pub use error::{OidcError, ProviderFault, TokenFault};
+pub use error::{OidcError, ProviderFault, TokenFault, UnmetRequirement};
 pub use flow::Flow;
 pub use issuer::{InvalidIssuer, Issuer};
 pub use relying_party::{
     AuthorizationResponse, Client, DeviceAuthorization, DevicePoll, RelyingParty, Subject,
 };
+pub use requirements::SignInRequirements;
 pub use secret::Secret;

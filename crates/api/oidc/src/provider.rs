@@ -8,7 +8,7 @@ use crate::{
     http::HttpClient,
     issuer::Issuer,
     keys::Keys,
-    token::{self, Expected},
+    token::{self, Claims, Expected},
 };
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -137,15 +137,15 @@ impl Provider {
         self.metadata.get(now, CACHE_SECONDS, true, read).await
     }
 
-    /// Validates a token and returns its subject. If its key is unknown or its signature is invalid, the provider may
+    /// Validates a token and returns its claims. If its key is unknown or its signature is invalid, the provider may
     /// have new keys, so they are requested again, but not too often.
-    pub(crate) async fn subject(
+    pub(crate) async fn claims(
         &self,
         http: &HttpClient,
         metadata: &ProviderMetadata,
         token: &str,
         expected: &Expected<'_>,
-    ) -> Result<String, OidcError> {
+    ) -> Result<Claims, OidcError> {
         let now = expected.now;
         // A token that no key can verify causes no request for keys.
         token::parse_header(token)?;

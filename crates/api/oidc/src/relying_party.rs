@@ -8,6 +8,7 @@ use crate::{
     issuer::Issuer,
     provider::Provider,
     provider_error::{ProviderErrorCode, displayable},
+    requirements::SignInRequirements,
     secret::Secret,
     token::{Audience, Expected},
 };
@@ -133,6 +134,7 @@ pub struct RelyingParty {
     device_client: Client,
     http: HttpClient,
     provider: Provider,
+    requirements: SignInRequirements,
 }
 
 #[derive(Deserialize)]
@@ -159,7 +161,20 @@ impl RelyingParty {
     /// [`OidcError::Unavailable`] if TLS is not available on this machine.
     pub fn new(issuer: Issuer, client: Client) -> Result<Self, OidcError> {
         let provider = Provider::new(issuer.clone());
-        Ok(Self { issuer, device_client: client.clone(), client, http: HttpClient::new()?, provider })
+        Ok(Self {
+            issuer,
+            device_client: client.clone(),
+            client,
+            http: HttpClient::new()?,
+            provider,
+            requirements: SignInRequirements::default(),
+        })
+    }
+
+    /// Refuses sign-ins that don't meet these requirements, in both flows.
+    #[must_use]
+    pub fn with_requirements(self, requirements: SignInRequirements) -> Self {
+        Self { requirements, ..self }
     }
 
     /// Uses another client for the device flow, as Google requires.
@@ -191,7 +206,7 @@ impl RelyingParty {
             let metadata = self.provider.metadata(&self.http, now).await?;
             let audience = Audience::Application(audience);
             let expected = Expected { issuer: self.issuer.as_str(), audience, nonce: None, now };
-            let subject = self.provider.subject(&self.http, &metadata, token, &expected).await?;
+            let subject = self.provider.claims(&self.http, &metadata, token, &expected).await?.sub;
             Ok(Subject { issuer: self.issuer.to_string(), subject })
         })
         .await
@@ -212,7 +227,8 @@ impl RelyingParty {
                 .append_pair("state", flow.state.expose())
                 .append_pair("nonce", flow.nonce.expose())
                 .append_pair("code_challenge", &flow.challenge())
-                .append_pair("code_challenge_method", "S256");
+                .append_pair("code_challenge_method", "S256")
+                .extend_pairs(self.requirements.parameters());
             Ok(url.into())
         })
         .await
@@ -265,7 +281,10 @@ impl RelyingParty {
         with_timeout(async {
             let metadata = self.provider.metadata(&self.http, now).await?;
             let at = metadata.device.clone().ok_or(OidcError::NoDeviceFlow)?;
-            let response = self.send_device_form(&metadata, &at, &[("scope", &self.client.scopes)]).await?;
+            let required = self.requirements.parameters();
+            let mut form = vec![("scope", self.client.scopes.as_str())];
+            form.extend(required.iter().map(|(name, value)| (*name, value.as_str())));
+            let response = self.send_device_form(&metadata, &at, &form).await?;
             if response.status != 200 {
                 return Err(ProviderErrorCode::parse(&response.bytes).as_exchange_error());
             }
@@ -316,8 +335,9 @@ impl RelyingParty {
         let token = Secret::new(tokens.id_token.ok_or(ProviderFault::Unreadable("answer"))?);
         let expected =
             Expected { issuer: self.issuer.as_str(), audience: Audience::Client(&client.id), nonce, now };
-        let subject = self.provider.subject(&self.http, metadata, token.expose(), &expected).await?;
-        Ok(Subject { issuer: self.issuer.to_string(), subject })
+        let claims = self.provider.claims(&self.http, metadata, token.expose(), &expected).await?;
+        self.requirements.check(&claims, now).map_err(OidcError::TooWeak)?;
+        Ok(Subject { issuer: self.issuer.to_string(), subject: claims.sub })
     }
 
     /// Sends a request of the device flow. Dex, Google and Microsoft read the client from the form there. A provider

@@ -14,7 +14,7 @@ use std::collections::HashSet;
 use subtle::ConstantTimeEq;
 
 /// The allowed difference between the provider's clock and ours, in seconds.
-const SKEW_SECONDS: i64 = 60;
+pub(crate) const SKEW_SECONDS: i64 = 60;
 /// The longest token, in bytes.
 const TOKEN_BYTES_MAX: usize = 32 * 1024;
 /// The longest subject, in bytes (Core, 2).
@@ -48,9 +48,9 @@ pub(crate) struct TokenHeader {
 
 /// The claims that are read. A repeated claim is an error. Other claims, such as names and addresses, are ignored.
 #[derive(Deserialize)]
-struct Claims {
+pub(crate) struct Claims {
     iss: String,
-    sub: String,
+    pub(crate) sub: String,
     #[serde(deserialize_with = "one_or_several")]
     aud: Vec<String>,
     #[serde(default)]
@@ -63,6 +63,13 @@ struct Claims {
     nbf: Option<i64>,
     #[serde(default)]
     nonce: Option<String>,
+    // Providers differ in the types of these. That must not fail a sign-in of which nothing is required.
+    #[serde(default)]
+    pub(crate) acr: Value,
+    #[serde(default)]
+    pub(crate) amr: Value,
+    #[serde(default)]
+    pub(crate) auth_time: Value,
 }
 
 /// Parses the header of a token and checks its algorithm.
@@ -86,8 +93,8 @@ pub(crate) fn parse_header(token: &str) -> Result<TokenHeader, TokenFault> {
     Ok(TokenHeader { algorithm: header.alg, key: header.kid })
 }
 
-/// Validates a token and returns its subject.
-pub(crate) fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Result<String, TokenFault> {
+/// Validates a token and returns its claims.
+pub(crate) fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Result<Claims, TokenFault> {
     let TokenHeader { algorithm, key } = parse_header(token)?;
     let key = keys.find(key.as_deref(), algorithm)?;
     let claims = verify_signature(token, key, algorithm)?;
@@ -112,7 +119,7 @@ pub(crate) fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Resul
     if !names_one || claims.sub.chars().any(char::is_control) || claims.sub.trim() != claims.sub {
         return Err(TokenFault::Subject);
     }
-    Ok(claims.sub)
+    Ok(claims)
 }
 
 /// Verifies the signature and returns the claims. The library checks none of them, because the current time comes from
@@ -256,6 +263,7 @@ mod tests {
                 now: NOW,
             },
         )
+        .map(|claims| claims.sub)
     }
 
     #[test]
@@ -397,6 +405,6 @@ mod tests {
         let expected =
             Expected { issuer: ISSUER, audience: Audience::Client("charter"), nonce: None, now: NOW };
         let token = pair.sign(Algorithm::ES256, &without("nonce"));
-        assert_eq!(verify(&token, &pair.keys, &expected), Ok("ada".to_owned()));
+        assert_eq!(verify(&token, &pair.keys, &expected).map(|claims| claims.sub), Ok("ada".to_owned()));
     }
 }

@@ -3,10 +3,10 @@
 
 use crate::{
     error::{Result, ResultExt, ServerError, error_chain},
-    input::{path_or_empty, refuse_other_readers},
+    input::{parse_seconds, path_or_empty, refuse_other_readers},
 };
 use charter_http::{CALLBACK_PATH, IdentityProvider, PublicUrl};
-use charter_oidc::{Client, Issuer, RelyingParty, Secret};
+use charter_oidc::{Client, Issuer, RelyingParty, Secret, SignInRequirements};
 use std::{
     fs::File,
     io::Read,
@@ -16,6 +16,7 @@ use std::{
 
 const SECRET_BYTES_MAX: u64 = 4_096;
 const NAME_CHARS_MAX: usize = 64;
+const REQUIRED_VALUES_BYTES_MAX: usize = 1_000;
 
 /// Which provider, and as whom this installation is known there.
 #[derive(Debug, clap::Args)]
@@ -42,6 +43,15 @@ pub(crate) struct OidcArgs {
     /// Scopes to request, separated by spaces or commas. `openid` is always requested, and no other is needed
     #[arg(long, env = "CHARTER_OIDC_SCOPES", value_name = "SCOPES", default_value = "openid")]
     oidc_scopes: String,
+    /// Classes of sign-in to ask the provider for, separated by spaces or commas. Its `acr` has to be one of them
+    #[arg(long, env = "CHARTER_OIDC_REQUIRE_ACR", value_name = "CLASSES")]
+    oidc_require_acr: Option<String>,
+    /// Methods of sign-in, such as `mfa,hwk`. The provider's `amr` has to include one of them
+    #[arg(long, env = "CHARTER_OIDC_REQUIRE_AMR", value_name = "METHODS")]
+    oidc_require_amr: Option<String>,
+    /// How long ago a user may have proved who they are at the provider (`auth_time`), such as `15m`
+    #[arg(long, env = "CHARTER_OIDC_MAX_AGE", value_name = "DURATION", value_parser = parse_seconds)]
+    oidc_max_age: Option<u32>,
     /// Link users of a SCIM directory to the identity at the provider that their `externalId` names. This needs the
     /// permissions for a reset of their password
     #[arg(long, env = "CHARTER_OIDC_SCIM_EXTERNAL_ID")]
@@ -91,6 +101,11 @@ impl OidcArgs {
         let party = RelyingParty::new(issuer, client).map_err(|error| {
             ServerError::new(format!("can't set up the identity provider: {}", error_chain(&error)))
         })?;
+        let party = party.with_requirements(SignInRequirements {
+            classes: required_values("--oidc-require-acr", self.oidc_require_acr.as_deref())?,
+            methods: required_values("--oidc-require-amr", self.oidc_require_amr.as_deref())?,
+            age_seconds_max: self.oidc_max_age,
+        });
         let party = match (
             given(self.oidc_device_client_id.as_deref()),
             secret(self.oidc_device_secret_file.as_deref())?,
@@ -114,6 +129,9 @@ impl OidcArgs {
             ("--oidc-client-secret-file", given(secret).is_some()),
             ("--oidc-device-client-id", given(self.oidc_device_client_id.as_deref()).is_some()),
             ("--oidc-name", given(self.oidc_name.as_deref()).is_some()),
+            ("--oidc-require-acr", given(self.oidc_require_acr.as_deref()).is_some()),
+            ("--oidc-require-amr", given(self.oidc_require_amr.as_deref()).is_some()),
+            ("--oidc-max-age", self.oidc_max_age.is_some()),
             ("--oidc-scim-external-id", self.oidc_scim_external_id),
         ];
         match set.into_iter().find(|(_, is_set)| *is_set) {
@@ -165,6 +183,18 @@ fn read_secret_file(path: &Path) -> Result<Secret> {
     Ok(Secret::new(secret))
 }
 
+/// A list of nothing but commas is refused: it would require nothing, though it was meant to.
+fn required_values(flag: &str, text: Option<&str>) -> Result<Vec<String>> {
+    let Some(text) = given(text) else { return Ok(Vec::new()) };
+    let values: Vec<String> = text.replace(',', " ").split_whitespace().map(str::to_owned).collect();
+    if values.is_empty() || text.len() > REQUIRED_VALUES_BYTES_MAX || text.contains(['"', '[']) {
+        return Err(ServerError::usage(format!(
+            "`{flag}` takes values without quotes, separated by commas, in at most {REQUIRED_VALUES_BYTES_MAX} bytes"
+        )));
+    }
+    Ok(values)
+}
+
 /// Formats the scopes of a request. Each is a scope token (RFC 6749, 3.3), and `openid` comes first.
 fn scopes(text: &str) -> Result<String> {
     let mut scopes = vec!["openid"];
@@ -196,6 +226,9 @@ mod tests {
             oidc_device_secret_file: None,
             oidc_name: None,
             oidc_scopes: "openid".to_owned(),
+            oidc_require_acr: None,
+            oidc_require_amr: None,
+            oidc_max_age: None,
             oidc_scim_external_id: false,
         }
     }
@@ -226,6 +259,16 @@ mod tests {
         assert!(refused(&args("", "charter"), None).contains("--oidc-issuer"));
         let named = OidcArgs { oidc_name: Some("Example".to_owned()), ..args("https://login.example", "c") };
         assert_eq!(named.provider(Some(&public)).unwrap().unwrap().name, "Example");
+    }
+
+    #[test]
+    fn requirement_is_never_ignored() {
+        assert_eq!(required_values("--flag", Some(" mfa, urn:a:b\thwk")).unwrap(), ["mfa", "urn:a:b", "hwk"]);
+        for text in [",", r#"["mfa"]"#, &"a".repeat(1_001)] {
+            assert!(required_values("--flag", Some(text)).is_err(), "{text}");
+        }
+        let without_issuer = OidcArgs { oidc_max_age: Some(60), ..args("", "") };
+        assert!(refused(&without_issuer, None).contains("--oidc-max-age"));
     }
 
     #[test]

@@ -97,6 +97,11 @@ impl From<OidcError> for Problem {
                 Self::overloaded("unavailable", "sign-in does not work now: try again later")
             }
             OidcError::Declined => Self::declined(),
+            OidcError::TooWeak(_) => {
+                tracing::warn!(%error, "a sign-in does not meet the requirements");
+                let detail = format!("{error}. Sign out there, and sign in again with your second factor");
+                Self::new(StatusCode::FORBIDDEN, "sign_in_too_weak", detail)
+            }
             OidcError::NoDeviceFlow => {
                 let detail = "the identity provider does not support sign-in with a code";
                 Self::new(StatusCode::CONFLICT, "no_device_flow", detail)
