@@ -9,7 +9,9 @@ import { Provider } from 'oidc-provider';
 const [port, redirect] = process.argv.slice(2);
 const issuer = `http://127.0.0.1:${port}`;
 const grants = ['authorization_code', 'urn:ietf:params:oauth:grant-type:device_code'];
+const signOut = redirect.replace(/callback$/, 'sign-out');
 const client = {
+  backchannel_logout_uri: signOut,
   redirect_uris: [redirect],
   grant_types: grants,
   response_types: ['code'],
@@ -26,8 +28,17 @@ const provider = new Provider(issuer, {
   claims: { openid: ['sub', 'amr'], email: ['email', 'email_verified'] },
   conformIdTokenClaims: false,
   cookies: { keys: ['for tests alone'] },
+  // By default it calls no loopback address. The server under test has one.
+  fetch: (url, options) => fetch(url, url === signOut ? { ...options, dispatcher: undefined } : options),
   features: {
+    backchannelLogout: { enabled: true },
     deviceFlow: { enabled: true },
+    // The page of a sign-out has its answer in the form, because the browser of the tests presses no buttons.
+    rpInitiatedLogout: {
+      logoutSource(context, form) {
+        context.body = form.replace('</form>', '<input name="logout" value="yes"></form>');
+      },
+    },
     clientCredentials: { enabled: true },
     // An access token for an application is a JSON Web Token.
     resourceIndicators: {

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a test")]
 
 mod requirements;
+mod sign_out;
 
 use charter_test_services::free_port;
 use charter_tests::{

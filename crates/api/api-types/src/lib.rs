@@ -108,8 +108,8 @@ pub use objects::{
 };
 pub use offboarding::{Belongings, CopiedAccess, CopyAccessRequest, IssuedToken, OffboardRequest};
 pub use oidc::{
-    DeviceAuthorization, DeviceTokenRequest, OidcInvitationRequest, OidcRedirect, SignInMethods,
-    SignInProvider,
+    DeviceAuthorization, DeviceTokenRequest, OidcInvitationRequest, OidcRedirect, ProviderSignOut,
+    SignInMethods, SignInProvider,
 };
 pub use own_access::{OwnAccess, OwnGrant};
 pub use projections::{

@@ -79,3 +79,10 @@ pub struct DeviceTokenRequest {
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub cookie: bool,
 }
+
+/// The form that an identity provider posts when a user has signed out there.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ProviderSignOut {
+    /// The logout token of OpenID Connect Back-Channel Logout 1.0. It needs `sub` and `exp`.
+    pub logout_token: Secret,
+}

@@ -82,6 +82,9 @@ pub enum TokenFault {
     /// It belongs to another sign-in.
     #[error("it belongs to another sign-in")]
     Nonce,
+    /// It is a logout token in place of an ID token, or the reverse.
+    #[error("it is another kind of token")]
+    Purpose,
     /// It has no valid subject.
     #[error("it has no subject")]
     Subject,

@@ -25,7 +25,7 @@ pub use error::{OidcError, ProviderFault, TokenFault, UnmetRequirement};
 pub use flow::Flow;
 pub use issuer::{InvalidIssuer, Issuer};
 pub use relying_party::{
-    AuthorizationResponse, Client, DeviceAuthorization, DevicePoll, RelyingParty, Subject,
+    AuthorizationResponse, Client, DeviceAuthorization, DevicePoll, RelyingParty, SignOut, Subject,
 };
 pub use requirements::SignInRequirements;
 pub use secret::Secret;

@@ -2,7 +2,7 @@
 
 use crate::{
     discovery::{Authentication, ProviderMetadata},
-    error::{OidcError, ProviderFault},
+    error::{OidcError, ProviderFault, TokenFault},
     flow::Flow,
     http::{HttpClient, HttpResponse},
     issuer::Issuer,
@@ -10,7 +10,7 @@ use crate::{
     provider_error::{ProviderErrorCode, displayable},
     requirements::SignInRequirements,
     secret::Secret,
-    token::{Audience, Expected},
+    token::{Audience, Expected, SKEW_SECONDS},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use form_urlencoded::{Serializer, byte_serialize};
@@ -82,6 +82,14 @@ pub struct Subject {
     pub issuer: String,
     /// The provider's identifier of the user.
     pub subject: String,
+}
+
+/// The provider's notice that a user has signed out there.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SignOut {
+    pub subject: Subject,
+    /// When that was at the latest, by our clock, in seconds since 1970.
+    pub latest_time: i64,
 }
 
 /// The query parameters that a browser returned with.
@@ -208,6 +216,26 @@ impl RelyingParty {
             let expected = Expected { issuer: self.issuer.as_str(), audience, nonce: None, now };
             let subject = self.provider.claims(&self.http, &metadata, token, &expected).await?.sub;
             Ok(Subject { issuer: self.issuer.to_string(), subject })
+        })
+        .await
+    }
+
+    /// Verifies the form that the provider posts when a user has signed out (Back-Channel Logout, 2.5).
+    ///
+    /// # Errors
+    /// [`OidcError::Token`] if it is not valid, and others if the provider's keys can't be read.
+    pub async fn verify_sign_out(&self, form: &[u8], now: i64) -> Result<SignOut, OidcError> {
+        let mut tokens = form_urlencoded::parse(form).filter(|(name, _)| name == "logout_token");
+        let (Some((_, token)), None) = (tokens.next(), tokens.next()) else {
+            return Err(TokenFault::Malformed.into());
+        };
+        with_timeout(async {
+            let metadata = self.provider.metadata(&self.http, now).await?;
+            let audience = Audience::SignedOutClient([&self.client.id, &self.device_client.id]);
+            let expected = Expected { issuer: self.issuer.as_str(), audience, nonce: None, now };
+            let claims = self.provider.claims(&self.http, &metadata, &token, &expected).await?;
+            let subject = Subject { issuer: self.issuer.to_string(), subject: claims.sub };
+            Ok(SignOut { subject, latest_time: claims.iat.saturating_add(SKEW_SECONDS) })
         })
         .await
     }

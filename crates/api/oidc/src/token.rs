@@ -1,4 +1,4 @@
-//! Validates ID tokens (OpenID Connect Core, 3.1.3.7).
+//! Validates ID tokens (OpenID Connect Core, 3.1.3.7) and logout tokens (Back-Channel Logout, 2.6).
 
 use crate::{
     error::TokenFault,
@@ -19,6 +19,7 @@ pub(crate) const SKEW_SECONDS: i64 = 60;
 const TOKEN_BYTES_MAX: usize = 32 * 1024;
 /// The longest subject, in bytes (Core, 2).
 const SUBJECT_BYTES_MAX: usize = 255;
+const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 
 /// The values that a token must have.
 pub(crate) struct Expected<'a> {
@@ -37,6 +38,8 @@ pub(crate) enum Audience<'a> {
     Client(&'a str),
     /// This application, whichever client requested it.
     Application(&'a str),
+    /// One of these clients, as the notice that a user has signed out.
+    SignedOutClient([&'a str; 2]),
 }
 
 /// The signature algorithm and the key id that a token names.
@@ -58,7 +61,7 @@ pub(crate) struct Claims {
     #[serde(deserialize_with = "timestamp")]
     exp: i64,
     #[serde(deserialize_with = "timestamp")]
-    iat: i64,
+    pub(crate) iat: i64,
     #[serde(default, deserialize_with = "optional_timestamp")]
     nbf: Option<i64>,
     #[serde(default)]
@@ -70,6 +73,8 @@ pub(crate) struct Claims {
     pub(crate) amr: Value,
     #[serde(default)]
     pub(crate) auth_time: Value,
+    #[serde(default)]
+    events: Value,
 }
 
 /// Parses the header of a token and checks its algorithm.
@@ -102,6 +107,7 @@ pub(crate) fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Resul
         return Err(TokenFault::Issuer);
     }
     check_audience(&claims, expected.audience)?;
+    check_purpose(&claims, expected.audience)?;
     if claims.exp.saturating_add(SKEW_SECONDS) <= expected.now {
         return Err(TokenFault::Expired);
     }
@@ -140,14 +146,24 @@ fn verify_signature(token: &str, key: &DecodingKey, algorithm: Algorithm) -> Res
 
 /// Checks that the token was issued for this audience. If it has several, a client must have requested it.
 fn check_audience(claims: &Claims, expected: Audience<'_>) -> Result<(), TokenFault> {
-    let (Audience::Client(name) | Audience::Application(name)) = expected;
-    let named = claims.aud.iter().any(|audience| audience == name);
-    let requested = match (expected, &claims.azp) {
-        (Audience::Application(_), _) => true,
-        (Audience::Client(_), Some(party)) => party == name,
-        (Audience::Client(_), None) => claims.aud.len() == 1,
+    let is_named = |name: &str| claims.aud.iter().any(|audience| audience == name);
+    let has_requested = |name: &str| claims.azp.as_ref().map_or(claims.aud.len() == 1, |party| party == name);
+    let fits = match expected {
+        Audience::Client(name) => is_named(name) && has_requested(name),
+        Audience::Application(name) => is_named(name),
+        Audience::SignedOutClient(names) => names.into_iter().any(is_named),
     };
-    if named && requested { Ok(()) } else { Err(TokenFault::Audience) }
+    if fits { Ok(()) } else { Err(TokenFault::Audience) }
+}
+
+/// The same keys sign both kinds for the same audience, so neither may pass as the other.
+fn check_purpose(claims: &Claims, expected: Audience<'_>) -> Result<(), TokenFault> {
+    let logout = claims.events.get(LOGOUT_EVENT);
+    let fits = match expected {
+        Audience::SignedOutClient(_) => logout.is_some_and(Value::is_object) && claims.nonce.is_none(),
+        Audience::Client(_) | Audience::Application(_) => logout.is_none(),
+    };
+    if fits { Ok(()) } else { Err(TokenFault::Purpose) }
 }
 
 fn one_or_several<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
@@ -397,6 +413,26 @@ mod tests {
         let body = format!("{header}.{}", URL_SAFE_NO_PAD.encode(claims().to_string()));
         let signature = jsonwebtoken::crypto::sign(body.as_bytes(), &pair.private, Algorithm::ES256).unwrap();
         assert_eq!(validate(&format!("{body}.{signature}"), &pair.keys), Err(TokenFault::Malformed));
+    }
+
+    #[test]
+    fn logout_token_and_id_token_do_not_pass_as_each_other() {
+        let pair = Pair::of(Algorithm::ES256);
+        let mut logout = without("nonce");
+        logout["events"] = json!({LOGOUT_EVENT: {}});
+        let signed_out = Audience::SignedOutClient(["devices", "charter"]);
+        for (claims, audience, fault) in [
+            (&logout, signed_out, None),
+            (&logout, Audience::SignedOutClient(["other", "other"]), Some(TokenFault::Audience)),
+            (&logout, Audience::Client("charter"), Some(TokenFault::Purpose)),
+            (&logout, Audience::Application("charter"), Some(TokenFault::Purpose)),
+            (&without("nonce"), signed_out, Some(TokenFault::Purpose)),
+            (&with("events", json!({LOGOUT_EVENT: {}})), signed_out, Some(TokenFault::Purpose)),
+        ] {
+            let expected = Expected { issuer: ISSUER, audience, nonce: None, now: NOW };
+            let token = pair.sign(Algorithm::ES256, claims);
+            assert_eq!(verify(&token, &pair.keys, &expected).err(), fault, "{claims}");
+        }
     }
 
     #[test]

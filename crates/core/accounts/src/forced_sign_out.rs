@@ -3,9 +3,11 @@
 use crate::{accounts::Accounts, authenticate::Authenticated, error::IdentityError};
 use charter_commands::{EndListedSessions, EndSession};
 use charter_engine::{CommandError, Receipt, Request, RequestMeta};
-use charter_events::{SessionId, Timestamp, UserId};
+use charter_events::{Identity, SessionId, Timestamp, UserId, Via};
 use charter_policy::Caller;
-use charter_store::{CredentialKind, CredentialRef, CredentialRow, EXPORT_ROWS_MAX, SecretWrite};
+use charter_store::{
+    CredentialKind, CredentialRef, CredentialRow, EXPORT_ROWS_MAX, SecretWrite, SignInMethod,
+};
 
 impl Accounts {
     /// Ends the running sessions of a user.
@@ -46,6 +48,33 @@ impl Accounts {
             command.sessions.extend(others.filter_map(|row| self.end_of_running(row)));
         }
         Ok(self.engine.submit(Request { command: command.into(), ..request }).await?)
+    }
+
+    /// Ends the sessions that the user of an identity began at the provider, up to a time. So a notice that comes late,
+    /// or again, leaves later sessions alone. The caller must have verified the notice.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn sign_identity_out(
+        &self,
+        identity: &Identity,
+        began_until: Timestamp,
+    ) -> Result<(), IdentityError> {
+        // Another server may just have linked the identity.
+        if !self.engine.sync().await {
+            return Err(CommandError::Unavailable { reason: "the database can't be reached" }.into());
+        }
+        let Some(user) = self.user_by_identity(&self.engine.policy(), identity) else { return Ok(()) };
+        let is_meant = |row: &&CredentialRow| {
+            row.created_at <= began_until
+                && row.origin.as_ref().is_none_or(|origin| origin.method != SignInMethod::Password)
+        };
+        let rows = self.store.sessions_of(user).await?;
+        let sessions = rows.iter().filter(is_meant).filter_map(|row| self.end_of_running(row)).collect();
+        let reason = Some("signed out at the identity provider".to_owned());
+        let meta = RequestMeta { reason, ..RequestMeta::new(Via::System) };
+        self.end_and_remove(Caller::System, user, sessions, meta).await?;
+        Ok(())
     }
 
     /// An idle session counts as running: a server with another setting would accept it.

@@ -173,7 +173,9 @@ async fn every_route_with_a_body_is_tested() {
     for row in access_table() {
         // AuthZEN and SCIM define their own errors: see `authzen_bad_input` and `scim`.
         let standard = row.path.starts_with("/access/") || row.path.starts_with("/scim/");
-        if standard || document["paths"][row.path][row.method.to_lowercase()].get("requestBody").is_none() {
+        let content = &document["paths"][row.path][row.method.to_lowercase()]["requestBody"]["content"];
+        // The one form needs a provider, so it is tested with one.
+        if standard || content.is_null() || content.get("application/x-www-form-urlencoded").is_some() {
             continue;
         }
         let shape = |path: &str| path.split('/').count();

@@ -14,12 +14,13 @@ use std::fmt::Write as _;
 const UNAUTHENTICATED: [usize; 5] = [0, 4, 5, 6, 7];
 
 /// Routes that can't succeed with this fixture, with the error code that a permitted caller gets.
-const ALWAYS_REFUSED: [(&str, &str, &str); 8] = [
+const ALWAYS_REFUSED: [(&str, &str, &str); 9] = [
     ("POST", "/api/v1/setup", "setup_closed"),
     ("POST", "/api/v1/operations/{id}/resume", "not_resumable"),
     // No identity provider is configured here.
     ("GET", "/api/v1/session/oidc", "oidc_not_configured"),
     ("GET", "/api/v1/session/oidc/callback", "oidc_not_configured"),
+    ("POST", "/api/v1/session/oidc/sign-out", "oidc_not_configured"),
     ("POST", "/api/v1/session/device", "oidc_not_configured"),
     ("POST", "/api/v1/session/device/token", "oidc_not_configured"),
     ("POST", "/api/v1/invitations/oidc", "oidc_not_configured"),

@@ -144,6 +144,10 @@ async fn write_from_page_of_another_site_is_refused_on_every_route() {
 async fn form_post_to_public_route_is_refused() {
     let mut fixture = RouteFixture::new().await;
     for row in access_table().iter().filter(|row| row.gate == Gate::Public && row.method != "GET") {
+        // Its protocol prescribes a form. It needs the provider's signature, and reads and sets no cookie.
+        if row.path == "/api/v1/session/oidc/sign-out" {
+            continue;
+        }
         let prepared = fixture.prepare(row, UNPRIVILEGED).await;
         let body = prepared.body().unwrap().to_string();
         let head = fixture.api.head();

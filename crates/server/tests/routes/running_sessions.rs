@@ -73,3 +73,24 @@ async fn everyone_is_signed_out_but_the_caller_and_invitations_stay() {
     let accept = json!({"secret": invited.body["secret"], "password": PASSWORD});
     assert!(api.call("POST", "/invitations/accept").json(&accept).send().await.status < 300);
 }
+
+#[tokio::test]
+async fn late_notice_of_the_provider_leaves_a_later_session() {
+    let api = Api::new().await;
+    api.user("bob").await;
+    let link = json!({"issuer": "https://id.example.org", "subject": "b"});
+    api.admin("PUT", "/users/bob/identity", link).await.ok(200);
+    let identity = charter_events::Identity {
+        issuer: "https://id.example.org".parse().unwrap(),
+        subject: "b".parse().unwrap(),
+    };
+    let accounts = api.control.accounts();
+    let earlier = accounts.sign_in_with_identity(&identity).await.unwrap();
+    let signed_out_at = api.control.now();
+    assert!(works(&api, earlier.secret.expose()).await);
+    let later = accounts.sign_in_with_identity(&identity).await.unwrap();
+
+    accounts.sign_identity_out(&identity, signed_out_at).await.unwrap();
+    assert!(!works(&api, earlier.secret.expose()).await);
+    assert!(works(&api, later.secret.expose()).await);
+}

@@ -36,6 +36,7 @@ const BODY_SECONDS_MAX: u64 = 10;
 const UPLOAD_BYTES_MAX: usize = 192 << 20;
 /// How long an upload may take to arrive, in seconds.
 const UPLOAD_SECONDS_MAX: u64 = 300;
+const FORM: &str = "application/x-www-form-urlencoded";
 /// The header that lets a client repeat a command safely.
 pub const IDEMPOTENCY_KEY: &str = "idempotency-key";
 
@@ -98,6 +99,24 @@ impl<S: Sync> FromRequest<S> for ScimBody {
         content_type(request.headers(), &["application/scim+json", "application/json"])?;
         let (bytes, hash) = read_bytes(request).await?;
         Ok(Self { members: parse(&bytes)?, hash })
+    }
+}
+
+/// The bytes of a form, for a protocol that prescribes one.
+pub struct FormBody(pub Bytes);
+
+impl<S: Sync> FromRequest<S> for FormBody {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        // Some clients declare Latin-1. That does not matter, because what a form holds is percent-encoded.
+        let declared = request.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+        let essence = declared.and_then(|text| text.split(';').next()).unwrap_or_default();
+        if !essence.trim().eq_ignore_ascii_case(FORM) {
+            return Err(Problem::unsupported_media_type(&[FORM]));
+        }
+        let (bytes, _) = read_bytes(request).await?;
+        Ok(Self(bytes))
     }
 }
 

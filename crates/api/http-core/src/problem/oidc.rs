@@ -11,6 +11,14 @@ use charter_store::causes;
 const PROVIDER_RETRY_SECONDS: u64 = 5;
 
 impl Problem {
+    /// Converts the failure to verify a provider's notice of a sign-out.
+    pub fn from_provider_sign_out(error: OidcError) -> Self {
+        let OidcError::Token(fault) = error else { return error.into() };
+        tracing::warn!(%fault, "a logout token was rejected");
+        let detail = format!("one valid `logout_token` with `sub` and `exp` is needed: {fault}");
+        Self::new(StatusCode::BAD_REQUEST, "oidc_refused", detail)
+    }
+
     pub(crate) fn oidc_not_configured() -> Self {
         let detail = "this installation has no sign-in with an identity provider";
         Self::new(StatusCode::NOT_FOUND, "oidc_not_configured", detail)

@@ -27,6 +27,7 @@ mod operations;
 mod permissions;
 mod preview;
 mod projections;
+mod provider_sign_out;
 mod roles;
 mod running_sessions;
 mod session;
@@ -73,6 +74,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  DELETE "/api/v1/session", SignedIn, [], session::sign_out;
     read   GET    "/api/v1/session/oidc", Public, ["return_to"], oidc::begin;
     read   GET    "/api/v1/session/oidc/callback", Public, ["code", "state", "iss", "error", "*"], oidc::callback;
+    read   POST   "/api/v1/session/oidc/sign-out", Public, [], provider_sign_out::sign_out;
     read   POST   "/api/v1/session/device", Public, [], oidc::begin_device;
     read   POST   "/api/v1/session/device/token", Public, [], oidc::finish_device;
     read   GET    "/api/v1/user/me", SignedIn, [], me::me;

@@ -1,7 +1,6 @@
 //! The relying party with a test provider.
 
 use super::*;
-use crate::error::TokenFault;
 use axum::{
     Json, Router,
     body::Bytes,
