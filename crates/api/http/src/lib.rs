@@ -18,6 +18,7 @@ mod openmetrics;
 mod pages;
 mod preview_router;
 mod routes;
+mod sign_in_metrics;
 pub mod views;
 
 pub use access_table::access_table;
@@ -56,6 +57,7 @@ pub fn router_with_features(
     features: &'static [Feature],
 ) -> Router {
     feature::install(features, &mut config);
+    sign_in_metrics::register();
     let Api { routes, document } = access_table::assemble(features);
     let app = App::new(control, config, document.to_json().unwrap_or_default().into());
     let mut served = Router::new();

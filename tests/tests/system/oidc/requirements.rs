@@ -1,7 +1,7 @@
 //! What the operator requires of a sign-in at the provider holds on each way to a session.
 
 use super::{CALLBACK, invite, parameter, replace_parameter, signed_in_user, start_sign_in_with_invitation};
-use charter_tests::{Browser, Caller, DatabaseKind, Installation, server_and_provider};
+use charter_tests::{Browser, Caller, DatabaseKind, Installation, Metrics, server_and_provider};
 use serde_json::json;
 
 const TOO_WEAK: &str = "sign_in_too_weak";
@@ -22,7 +22,8 @@ async fn weak_sign_in_gets_no_session_by_invitation_code_or_edited_request() {
         .with_env("CHARTER_OIDC_MAX_AGE", "15m")
         .with_env("CHARTER_ADDRESS_RATE", "1000");
     let (_installation, server, _provider) = server_and_provider(installation).await.unwrap();
-    let secret = invite(&server.set_up().await.unwrap(), "grace").await;
+    let admin = server.set_up().await.unwrap();
+    let secret = invite(&admin, "grace").await;
 
     // A refusal does not use the link up.
     for (login, code) in LOGINS {
@@ -49,6 +50,20 @@ async fn weak_sign_in_gets_no_session_by_invitation_code_or_edited_request() {
         assert_eq!(parameter(&request, name), value);
         let callback = browser.follow(&replace_parameter(&request, name, None), CALLBACK).await.unwrap();
         assert_eq!(browser.open(&callback.location.unwrap()).await.unwrap().code(), TOO_WEAK, "{name}");
+    }
+
+    anonymous.post("/api/v1/session", &json!({"username": "grace", "password": "a guess"})).await.unwrap();
+    let metrics = Metrics::fetch(&admin).await.unwrap();
+    for (method, outcome, count) in [
+        ("identity_provider", "accepted", 1.0),
+        ("identity_provider", "refused", 5.0),
+        ("device_code", "accepted", 1.0),
+        ("device_code", "refused", 3.0),
+        ("password", "refused", 1.0),
+        ("password", "limited", 0.0),
+    ] {
+        let series = format!(r#"charter_sign_ins_total{{method="{method}",outcome="{outcome}"}}"#);
+        assert_eq!(metrics.value(&series), Some(count), "{series}");
     }
     server.stop().unwrap();
 }

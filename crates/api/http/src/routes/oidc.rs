@@ -1,9 +1,12 @@
 //! Sign-in at an identity provider: by redirect for browsers, and by device code for clients without a browser.
 
-use crate::routes::{invitations, session};
+use crate::{
+    routes::{invitations, session},
+    sign_in_metrics::counted,
+};
 use axum::http::Method;
 use charter_api_types as dto;
-use charter_control::{IdentityError, SecretText, SignInMethod, is_invitation_secret};
+use charter_control::{IdentityError, SecretText, SignInMethod, SignedIn, is_invitation_secret};
 use charter_events::{Hash, Timestamp};
 use charter_http_core::{
     body::{Body, NoBody},
@@ -18,7 +21,7 @@ use charter_http_core::{
     request_context::PublicRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_oidc::{AuthorizationResponse, DevicePoll, Flow, OidcError, ProviderFault};
+use charter_oidc::{AuthorizationResponse, DevicePoll, Flow, OidcError, ProviderFault, Subject};
 
 /// The time a user has to complete the sign-in at the identity provider, in seconds.
 const FLOW_SECONDS_MAX: i64 = 600;
@@ -116,8 +119,7 @@ async fn start_flow(
 pub(crate) async fn callback(request: PublicRequest) -> ApiResult<()> {
     let config = &request.app.config;
     // The flow cookie is cleared whether or not the sign-in succeeds, because it works only once.
-    handle_callback(&request)
-        .await
+    counted(SignInMethod::IdentityProvider, handle_callback(&request).await)
         .or_else(|problem| show_failure(&request, problem))
         .map(|answer| answer.cookie(cookies::clear_flow(config)))
         .map_err(|problem| problem.cookie(cookies::clear_flow(config)))
@@ -200,7 +202,6 @@ pub(crate) async fn finish_device(
     body: Body<dto::DeviceTokenRequest>,
 ) -> ApiResult<dto::SessionStarted> {
     let oidc = request.app.require_oidc()?;
-    let control = &request.app.control;
     let handle = body.value.device_handle.into_inner();
     let in_cookie = body.value.cookie;
     if in_cookie {
@@ -222,21 +223,22 @@ pub(crate) async fn finish_device(
     ) {
         oidc.device_polls.end(id);
     }
-    match polled? {
-        DevicePoll::Pending => Err(Problem::authorization_pending(flow.interval)),
-        DevicePoll::SlowDown => Err(Problem::slow_down(oidc.device_polls.slow_down(id, request.now))),
-        DevicePoll::Expired => Err(Problem::device_expired()),
-        DevicePoll::Denied => Err(Problem::declined()),
-        DevicePoll::Done(subject) => {
-            let session = control
-                .accounts()
-                .sign_in_with_identity_from(
-                    Some(request.sign_in_origin(SignInMethod::DeviceCode)),
-                    &to_identity(&subject)?,
-                )
-                .await;
-            session::session_created(&request, session.map_err(Problem::from_identity_sign_in)?, in_cookie)
-                .await
+    let signed_in = match polled {
+        Ok(DevicePoll::Pending) => return Err(Problem::authorization_pending(flow.interval)),
+        Ok(DevicePoll::SlowDown) => {
+            return Err(Problem::slow_down(oidc.device_polls.slow_down(id, request.now)));
         }
-    }
+        Ok(DevicePoll::Expired) => return Err(Problem::device_expired()),
+        Ok(DevicePoll::Denied) => Err(Problem::declined()),
+        Ok(DevicePoll::Done(subject)) => sign_in_by_code(&request, &subject).await,
+        Err(error) => Err(error.into()),
+    };
+    session::session_created(&request, counted(SignInMethod::DeviceCode, signed_in)?, in_cookie).await
+}
+
+async fn sign_in_by_code(request: &PublicRequest, subject: &Subject) -> Result<SignedIn, Problem> {
+    let origin = request.sign_in_origin(SignInMethod::DeviceCode);
+    let accounts = request.app.control.accounts();
+    let signed_in = accounts.sign_in_with_identity_from(Some(origin), &to_identity(subject)?).await;
+    signed_in.map_err(Problem::from_identity_sign_in)
 }

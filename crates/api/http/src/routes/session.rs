@@ -1,5 +1,6 @@
 //! The routes to sign in with a password and to sign out.
 
+use crate::sign_in_metrics::counted;
 use axum::http::{Method, StatusCode, header};
 use charter_api_types as dto;
 use charter_control::{PasswordUsers, SecretText, SignInMethod, SignedIn};
@@ -36,7 +37,8 @@ pub(crate) async fn sign_in(
         .control
         .accounts()
         .sign_in_from(Some(request.sign_in_origin(SignInMethod::Password)), &credentials.username, password)
-        .await?;
+        .await;
+    let session = counted(SignInMethod::Password, session.map_err(Problem::from))?;
     session_created(&request, session, credentials.cookie).await
 }
 
