@@ -1,28 +1,19 @@
 // The caller's own account, and how the dashboard looks in this browser.
 
 import { useState } from "react";
-import { useRead } from "../api/queries";
-import { get, post, put, remove } from "../api/requests";
-import type { Schema } from "../api/types";
+import { post, put } from "../api/requests";
 import { Change } from "../changes/Change";
 import { Field } from "../components/form";
-import { Heading, Option, Section, Table, Tabs } from "../components/layout";
+import { Heading, Option, Tabs } from "../components/layout";
 import { userName } from "../components/names";
-import { Failure, Loaded } from "../components/states";
-import { shortTime } from "../i18n/format";
-import { LANGUAGES, t } from "../i18n/texts";
+import { Failure } from "../components/states";
+import { t } from "../i18n/texts";
 import { useSignOut } from "../shell/AccountMenu";
 import { useCaller } from "../shell/caller";
 import { preferences } from "../shell/preferences";
+import { Sessions } from "./people/Sessions";
 import { Tokens } from "./people/Tokens";
 import { NewPassword } from "./sign-in/Entry";
-
-const METHODS: Record<Schema<"BeganBy">, string> = {
-  password: t("Password"),
-  identity_provider: t("Identity provider"),
-  device_code: t("Code on another device"),
-  link: t("Link"),
-};
 
 function SettingsHeading({ title }: { title: string }) {
   const signOut = useSignOut();
@@ -42,70 +33,6 @@ function SettingsHeading({ title }: { title: string }) {
         ]}
       />
     </>
-  );
-}
-
-function Sessions() {
-  const end = (session: Schema<"Session">) =>
-    !session.current && (
-      <Change
-        label={t("End")}
-        of={shortTime(session.began_at)}
-        title={t("End a session")}
-        about={session.user_agent}
-        done={t("The session has ended.")}
-        preview="none"
-        withoutReason
-        request={() => remove("/user/me/sessions/{id}", { path: { id: session.id } })}
-      />
-    );
-  const endAll = (
-    <Change
-      label={t("End all")}
-      title={t("End all your sessions")}
-      about={t("You are signed out here too.")}
-      done={t("All your sessions have ended.")}
-      preview="none"
-      withoutReason
-      request={() => remove("/user/me/sessions")}
-    />
-  );
-  return (
-    <Section title={t("Sessions")} actions={endAll}>
-      <Loaded query={useRead(get("/user/me/sessions"))}>
-        {({ items }) => (
-          <Table
-            label={t("Sessions")}
-            rows={items}
-            rowKey={(it) => it.id}
-            empty={t("None")}
-            columns={[
-              {
-                head: t("Began"),
-                cell: (it) => (
-                  <>
-                    {shortTime(it.began_at)}
-                    {it.current && <small>{t("This session")}</small>}
-                  </>
-                ),
-              },
-              { head: t("Signed in with"), cell: (it) => it.began_by && METHODS[it.began_by] },
-              {
-                head: t("From"),
-                cell: (it) => (
-                  <>
-                    {it.address}
-                    <small>{it.user_agent}</small>
-                  </>
-                ),
-              },
-              { head: t("Last used"), cell: (it) => it.last_used && shortTime(it.last_used) },
-              { head: t("Actions"), actions: true, cell: end },
-            ]}
-          />
-        )}
-      </Loaded>
-    </Section>
   );
 }
 

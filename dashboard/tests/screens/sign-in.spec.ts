@@ -96,6 +96,30 @@ test("a user manages their password, sessions and tokens, and the next user sees
   await expect(ada.main).not.toContainText("Europe");
 });
 
+test("an administrator ends one session, those of a person, and everyone's", async ({ site, ada }) => {
+  await site.givePassword("hugo");
+  await site.signIn("hugo");
+  await ada.open("/people/hugo");
+  await ada.follow("Sessions");
+  await ada.inspect("sessions");
+  await ada.press(/^End:/);
+  await ada.confirm("End");
+  await expect(ada.section("Sessions")).toContainText("None");
+
+  const statusOf = async (session: string) =>
+    (await fetch(`${site.url}api/v1/user/me`, { headers: { authorization: `Bearer ${session}` } })).status;
+  const second = await site.signIn("hugo");
+  await ada.change("End all");
+  expect(await statusOf(second)).toBe(401);
+
+  const third = await site.signIn("hugo");
+  await ada.go("People");
+  await ada.change("Sign everyone out");
+  expect(await statusOf(third)).toBe(401);
+  await ada.go("Settings");
+  await expect(ada.section("Sessions").getByRole("row")).toHaveText([/Began/, /This session/]);
+});
+
 test("a refusal refreshes the permissions, and says what is missing", async ({ site, ada, browse }) => {
   await ada.page.close();
   const grant = await site.api("POST", "/grants", {

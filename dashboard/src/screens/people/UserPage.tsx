@@ -22,6 +22,7 @@ import { AuditList } from "../history/Audit";
 import { AccessReport, GroupGrants } from "./AccessReport";
 import { RemoveMember } from "./Groups";
 import { Offboard, SameAccessAs } from "./Offboard";
+import { Sessions } from "./Sessions";
 import { Tokens } from "./Tokens";
 import { STATUS_NAMES } from "./UserList";
 import { UserSettings } from "./UserSettings";
@@ -227,8 +228,11 @@ export function UserPage() {
           user.administrator && t("Administrator"),
           user.status !== "active" && STATUS_NAMES[user.status],
         ];
+        const showsTokens = !as_of && !user.integration && caller.can("core.user.edit");
+        const showsSessions = showsTokens && user.kind === "person" && (caller.administrator || !user.administrator);
         const tabs: Partial<Record<string, React.ReactNode>> = {
           permissions: <Permissions user={user} />,
+          sessions: <Sessions user={user.id === caller.user.id ? undefined : user} />,
           tokens: <Tokens user={user} />,
           history: <AuditList filter={{ subject: `user:${user.id}` }} />,
           settings: <UserSettings user={user} />,
@@ -249,7 +253,8 @@ export function UserPage() {
               tabs={[
                 [page, t("Access")],
                 caller.canRead("core.decision.read") && [`${page}/permissions`, t("What they may do")],
-                !as_of && !user.integration && caller.can("core.user.edit") && [`${page}/tokens`, t("Tokens")],
+                showsSessions && [`${page}/sessions`, t("Sessions")],
+                showsTokens && [`${page}/tokens`, t("Tokens")],
                 caller.can("core.audit.read") && [`${page}/history`, t("History")],
                 [`${page}/settings`, t("Account")],
               ]}

@@ -17,6 +17,7 @@ import { AddToGroup } from "./memberships";
 import { FirstAccessFields, firstAccessOf } from "./FirstAccess";
 import { InviteMany } from "./InviteMany";
 import { linkToPassOn } from "./links";
+import { SignEveryoneOut } from "./Sessions";
 import { UserList } from "./UserList";
 
 export function PeopleHeading({ title, children }: { title: string; children?: ReactNode }) {
@@ -134,6 +135,7 @@ export function Users({ kind }: { kind: User["kind"] }) {
   return (
     <>
       <PeopleHeading title={title}>
+        {kind === "person" && caller.administrator && <SignEveryoneOut />}
         {caller.can("core.user.create") && (
           <>
             <NewUser kind={kind} />

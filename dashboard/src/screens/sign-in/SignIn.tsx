@@ -136,6 +136,8 @@ function DeviceCode({ provider }: { provider: string }) {
 function providerFailure(code: string): string {
   if (code === "identity_unknown")
     return t("No active account is linked to your identity at the provider. Ask an administrator for an invitation.");
+  if (code === "sign_in_too_weak")
+    return t("This installation requires a stronger or more recent sign-in. Sign out at the provider, and try again.");
   if (code === "oidc_unavailable") return t("The identity provider did not respond. Try again in a moment.");
   return t("The sign-in at the identity provider failed. Try again.");
 }
