@@ -41,5 +41,5 @@ pub fn router(control: ControlPlane, config: HttpConfig, routes: Arc<Routes>) ->
         .route("/auth", any(forward_auth::check))
         .route("/auth/nginx", any(forward_auth::check_for_nginx))
         .route(envoy::CHECK_PATH, post(envoy::check))
-        .with_state(Arc::new(decide::Gateway::new(App::new(control, config, Arc::from("")), routes)))
+        .with_state(Arc::new(decide::Gateway::new(App::new(control, config, String::new), routes)))
 }

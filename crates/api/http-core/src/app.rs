@@ -5,7 +5,10 @@ use crate::{
     rate_limit::RateLimiters,
 };
 use charter_control::ControlPlane;
-use std::{ops::Deref, sync::Arc};
+use std::{
+    ops::Deref,
+    sync::{Arc, LazyLock},
+};
 
 /// The state that every handler shares. Each request holds a clone, which only counts one reference.
 #[derive(Clone)]
@@ -31,13 +34,17 @@ pub struct AppState {
     pub rate_limiters: RateLimiters,
     /// `None` when no identity provider is configured.
     pub oidc: Option<Arc<OidcState>>,
-    /// The API document, rendered once.
-    pub openapi_json: Arc<str>,
+    /// The API document, rendered at its first use: that takes longer than the rest of a small start.
+    pub openapi_json: LazyLock<String, Box<dyn FnOnce() -> String + Send>>,
 }
 
 impl App {
     /// Creates the state, with empty limits.
-    pub fn new(control: ControlPlane, config: HttpConfig, openapi_json: Arc<str>) -> Self {
+    pub fn new(
+        control: ControlPlane,
+        config: HttpConfig,
+        render_openapi: impl FnOnce() -> String + Send + 'static,
+    ) -> Self {
         // Creates the metric. It is not set to 0, because several servers in one process share it.
         metrics::gauge!("charter_http_event_streams").increment(0.0);
         let oidc = config.oidc.as_ref().map(|provider| OidcState::new(provider, control.cursor_key()));
@@ -47,7 +54,7 @@ impl App {
             concurrency: ConcurrencyLimits::new(&config),
             rate_limiters: RateLimiters::new(&config),
             config: Arc::new(config),
-            openapi_json,
+            openapi_json: LazyLock::new(Box::new(render_openapi)),
         }))
     }
 

@@ -9,13 +9,7 @@ use charter_http_core::{
 };
 use utoipa::openapi::OpenApi;
 
-/// The routes of an API, and the document that describes them.
-pub(crate) struct Api {
-    pub(crate) routes: Vec<&'static Route>,
-    pub(crate) document: OpenApi,
-}
-
-fn all_routes(features: &[Feature]) -> impl Iterator<Item = &'static Route> {
+pub(crate) fn all_routes(features: &[Feature]) -> impl Iterator<Item = &'static Route> {
     let of_features = features.iter().map(|feature| feature.routes);
     [routes::ROUTES, charter_authzen::ROUTES, charter_scim::ROUTES].into_iter().chain(of_features).flatten()
 }
@@ -26,8 +20,7 @@ pub fn access_table(features: &[Feature]) -> Vec<RouteRule> {
 }
 
 /// A route whose handler declares another path or method than its rule is left out, and the tests find it.
-pub(crate) fn assemble(features: &[Feature]) -> Api {
-    let mut routes = Vec::new();
+pub(crate) fn document(features: &[Feature]) -> OpenApi {
     let mut document = openapi::base_document();
     for route in all_routes(features) {
         let RouteRule { method, path, .. } = route.rule;
@@ -36,9 +29,8 @@ pub(crate) fn assemble(features: &[Feature]) -> Api {
             tracing::error!(method, path, "a route does not match its rule in the access table");
             continue;
         }
-        routes.push(route);
         document.paths.merge(paths);
         document.components.get_or_insert_default().schemas.extend(schemas);
     }
-    Api { routes, document: openapi::complete_document(document, &access_table(features)) }
+    openapi::complete_document(document, &access_table(features))
 }

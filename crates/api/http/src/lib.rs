@@ -39,7 +39,7 @@ pub use charter_http_server::{
 pub use ipnet::IpNet;
 pub use not_ready::not_ready_router;
 
-use crate::{access_table::Api, preview_router::PreviewRouter, routes::PREVIEW_PATH};
+use crate::{preview_router::PreviewRouter, routes::PREVIEW_PATH};
 use axum::{Extension, Router};
 use charter_control::ControlPlane;
 use charter_http_core::{app::App, feature};
@@ -58,8 +58,8 @@ pub fn router_with_features(
 ) -> Router {
     feature::install(features, &mut config);
     sign_in_metrics::register();
-    let Api { routes, document } = access_table::assemble(features);
-    let app = App::new(control, config, document.to_json().unwrap_or_default().into());
+    let routes: Vec<_> = access_table::all_routes(features).collect();
+    let app = App::new(control, config, move || openapi(features).to_json().unwrap_or_default());
     let mut served = Router::new();
     let mut previewed = Router::new();
     for route in &routes {
@@ -78,5 +78,5 @@ pub fn router_with_features(
 
 /// Returns the OpenAPI 3.1 document of an API with these features.
 pub fn openapi(features: &[Feature]) -> OpenApi {
-    access_table::assemble(features).document
+    access_table::document(features)
 }

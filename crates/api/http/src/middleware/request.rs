@@ -303,7 +303,7 @@ mod tests {
     async fn respond_to(config: HttpConfig, path: &str) -> (u16, String, HeaderMap) {
         let control =
             ControlPlane::start(Arc::new(MemoryStore::default()), Config::default()).await.unwrap().control;
-        let app = App::new(control, config, Arc::from(""));
+        let app = App::new(control, config, String::new);
         let router: Router = Router::new()
             .route(
                 "/panics",
