@@ -20,6 +20,11 @@ test("an owner shares with a person and a group, and takes it back", async ({ si
   await mia.confirm("Share");
   expect(await site.allows("noah.berg", "minecraft.player.kick", SERVER)).toBe(true);
 
+  await mia.follow("Advanced");
+  await mia.follow(/^Noah Berg/);
+  await expect(mia.row(/minecraft\.player\.kick/).getByRole("radio", { name: "By role" })).toBeChecked();
+  await mia.inspect("advanced");
+
   await mia.press("Share");
   await mia.press(/^Remove: Noah Berg, Moderator/, mia.dialog);
   await mia.seesPreview({ loses: "Noah Berg" });

@@ -125,11 +125,6 @@ export function Sharing({ object }: { object: CharterObject }) {
               <More query={access} />
             </nav>
             <div>
-              {subject && (
-                <Loaded query={own}>
-                  {(grants) => <SubjectPermissions key={subject} object={object} subject={subject} own={grants} />}
-                </Loaded>
-              )}
               <Section
                 title={
                   subject
@@ -145,6 +140,11 @@ export function Sharing({ object }: { object: CharterObject }) {
                   empty={t("There is no grant here yet.")}
                 />
               </Section>
+              {subject && (
+                <Loaded query={own}>
+                  {(grants) => <SubjectPermissions key={subject} object={object} subject={subject} own={grants} />}
+                </Loaded>
+              )}
               {!subject && <EligibleAccess access={pages[0]?.eligibilities} />}
               {!subject && (
                 <p className="hint">{t("Choose a person or group to see each permission, and where it comes from.")}</p>

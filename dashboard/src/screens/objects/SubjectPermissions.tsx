@@ -30,6 +30,7 @@ function ThreeWay(props: {
   value: PermissionState;
   disabled: boolean;
   takesDeny: boolean;
+  isByRole: boolean;
   onChange: (state: PermissionState) => void;
 }) {
   return (
@@ -44,7 +45,7 @@ function ThreeWay(props: {
             onChange={() => props.onChange(state)}
           />
           <Mark name={SHAPES[state]} />
-          <span>{stateName(state)}</span>
+          <span>{state === "not_set" && props.isByRole ? t("By role") : stateName(state)}</span>
         </label>
       ))}
     </div>
@@ -138,6 +139,7 @@ function Editor({
       const needed = chosenAllows.flatMap(([allowed]) => readKeysOf(allowed));
       setEdits(new Map([...next].filter(([edited, it]) => !it.isImplied || needed.includes(edited))));
     };
+    const isByRole = outcome.grants.some((grant) => grant.role && own.some((it) => it.id === grant.id));
     const isLocked = grantable.size > 0 && !grantable.has(key);
     return (
       <>
@@ -156,15 +158,22 @@ function Editor({
               value={edit?.to ?? here}
               disabled={isLocked}
               takesDeny={takesDeny}
+              isByRole={isByRole}
               onChange={choose}
             />
+          ) : isByRole && here === "not_set" ? (
+            t("By role")
           ) : (
             <State state={here} />
           )}
         </td>
         <Track stops={stops} outcome={outcome} />
         <td className="res">
-          <State state={outcome.state} />
+          {wanted.has(key) ? (
+            <span className="quiet">{stateName(outcome.state)}</span>
+          ) : (
+            <State state={outcome.state} />
+          )}
           <small>
             {!wanted.has(key)
               ? origin(outcome, subject)
