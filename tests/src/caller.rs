@@ -10,7 +10,9 @@ const REQUEST_SECONDS_MAX: u64 = 60;
 pub(crate) fn client() -> reqwest::Client {
     // This fails if another test of the process has installed the provider already.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let client = reqwest::Client::builder().timeout(Duration::from_secs(REQUEST_SECONDS_MAX));
+    // No server of the tests has a public certificate, and reading the authorities is slow.
+    let client =
+        reqwest::Client::builder().tls_certs_only([]).timeout(Duration::from_secs(REQUEST_SECONDS_MAX));
     client.build().unwrap_or_default()
 }
 

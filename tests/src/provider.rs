@@ -151,7 +151,10 @@ impl Browser {
     /// Fails if TLS can't be set up.
     pub fn new(login: &str) -> anyhow::Result<Self> {
         drop(crate::caller::client());
-        let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build()?;
+        let http = reqwest::Client::builder()
+            .tls_certs_only([])
+            .redirect(reqwest::redirect::Policy::none())
+            .build()?;
         Ok(Self { http, cookies: HashMap::new(), login: login.to_owned() })
     }
 

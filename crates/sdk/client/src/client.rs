@@ -70,6 +70,9 @@ impl ClientBuilder {
                 return Err(BuildError::NoAuthority);
             }
             http = http.tls_certs_only(authorities);
+        } else if self.server.starts_with("http://") {
+            // Reading the system's authorities takes longer than most requests, and fails where there are none.
+            http = http.tls_certs_only([]);
         }
         Ok(Client {
             http: http.build()?,
