@@ -43,11 +43,14 @@ pub async fn eventually(
     mut condition: impl AsyncFnMut() -> bool,
 ) -> anyhow::Result<()> {
     let deadline = Instant::now() + Duration::from_secs(seconds_max);
+    let mut pause = Duration::from_millis(20);
     while !condition().await {
         if Instant::now() >= deadline {
             bail!("not within {seconds_max} s: {what}");
         }
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        tokio::time::sleep(pause).await;
+        // A long wait must not take the processor from what it waits for.
+        pause = pause.mul_f32(1.1).min(Duration::from_millis(150));
     }
     Ok(())
 }

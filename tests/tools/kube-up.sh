@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a Kubernetes control plane without nodes on loopback, until stdin ends. etcd, kube-apiserver,
-# kube-controller-manager and kubectl have to be in PATH; `make setup` fetches them.
+# kube-controller-manager and curl have to be in PATH; `make setup` fetches them.
 # Usage: kube-up.sh EMPTY_FOLDER PORT
 #
 # The folder gets admin.kubeconfig, and those of the ordinary users alice and bob. It prints `ready` after the start,
@@ -8,7 +8,8 @@
 set -euo pipefail
 cd "$1"
 port=$2
-export KUBECONFIG=$PWD/admin.kubeconfig KUBECACHEDIR=$PWD/cache
+# These programs live for seconds, so their memory is cheaper than collecting it.
+export GOGC=400
 declare -A pids
 stop_all() { for name in "${!pids[@]}"; do stop "$name"; done; }
 trap stop_all EXIT
@@ -48,6 +49,12 @@ wait_for() { # name, condition
   done
 }
 
+# Each start of kubectl takes several times as much processor time.
+api_get() { # path
+  curl --disable --silent --fail --max-time 2 --noproxy '*' --cacert ca.crt --cert admin.crt --key admin.key \
+    "https://127.0.0.1:$port$1"
+}
+
 start_api() {
   local authorization=--authorization-mode=RBAC
   [ ! -e authorization.yaml ] || authorization=--authorization-config=authorization.yaml
@@ -56,9 +63,9 @@ start_api() {
     --tls-cert-file=server.crt --tls-private-key-file=server.key --client-ca-file=ca.crt \
     --service-account-issuer=test --service-account-key-file=accounts.crt \
     --service-account-signing-key-file=accounts.key "$authorization"
-  wait_for api kubectl get --raw /readyz --request-timeout=2s
+  wait_for api api_get /readyz
 }
-roles_are_aggregated() { kubectl get clusterrole admin -o yaml | grep -q configmaps; }
+roles_are_aggregated() { [[ $(api_get /apis/rbac.authorization.k8s.io/v1/clusterroles/admin) == *configmaps* ]]; }
 start_controllers() {
   local wanted=clusterrole-aggregation,serviceaccount,serviceaccount-token,namespace,job,ttl-after-finished
   launch controllers kube-controller-manager --kubeconfig=controllers.kubeconfig --leader-elect=false --secure-port=0 \

@@ -94,6 +94,8 @@ impl Site {
         command.args(["-euo", "pipefail", "-c", script]).current_dir(self.cluster.folder()).env_clear();
         command
             .env("PATH", path)
+            // kubectl ends before collecting its memory would pay.
+            .env("GOGC", "off")
             .env("HOME", self.cluster.folder())
             .env("KUBECONFIG", self.cluster.kubeconfig(user));
         if let Some(url) = &self.charter_url {
