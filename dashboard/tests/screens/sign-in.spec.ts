@@ -1,5 +1,6 @@
 // The ways in, the caller's own account, and what happens when a session or a permission ends.
 
+import { findViolations } from "../support/accessibility";
 import { PASSWORD } from "../support/installation";
 import { expect, HOME, test } from "../support/test";
 import type { User } from "../support/user";
@@ -118,6 +119,12 @@ test("an administrator ends one session, those of a person, and everyone's", asy
   expect(await statusOf(third)).toBe(401);
   await ada.go("Settings");
   await expect(ada.section("Sessions").getByRole("row")).toHaveText([/Began/, /This session/]);
+});
+
+test("the check of accessibility finds a button without a name", async ({ browse }) => {
+  const { page } = await browse();
+  await page.setContent('<html lang="en"><title>A fault</title><button style="padding: 20px"></button></html>');
+  expect(await findViolations(page)).toEqual([expect.stringMatching(/^button-name:/)]);
 });
 
 test("a refusal refreshes the permissions, and says what is missing", async ({ site, ada, browse }) => {

@@ -1,8 +1,8 @@
 // A person at the dashboard. They find everything by its role and name, and use either the mouse or the keyboard alone.
 
 import { join } from "node:path";
-import { AxeBuilder } from "@axe-core/playwright";
 import { expect, type Locator, type Page } from "@playwright/test";
+import { findViolations } from "./accessibility";
 import { type Installation, PASSWORD } from "./installation";
 
 export type Input = "mouse" | "keyboard";
@@ -11,7 +11,6 @@ type Within = Page | Locator;
 
 const TABS_MAX = 400;
 const WIDTHS = [1024, 390, 1440];
-const WCAG_22_AA = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
 
 export class User {
   constructor(
@@ -242,13 +241,7 @@ export class User {
    */
   async inspect(name: string) {
     await this.settled();
-    const { violations } = await new AxeBuilder({ page: this.page }).withTags(WCAG_22_AA).setLegacyMode().analyze();
-    expect
-      .soft(
-        violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html} ${node.failureSummary ?? ""}`)),
-        name,
-      )
-      .toEqual([]);
+    expect.soft(await findViolations(this.page), name).toEqual([]);
     await expect(this.page.locator("[onload], [onerror]")).toHaveCount(0);
     const { SCREENSHOTS } = process.env;
     for (const width of this.input === "mouse" ? WIDTHS : [1440]) {
