@@ -7,7 +7,7 @@ import { Field } from "../components/form";
 import { Heading, Option, Tabs } from "../components/layout";
 import { userName } from "../components/names";
 import { Failure } from "../components/states";
-import { t } from "../i18n/texts";
+import { LANGUAGES, t } from "../i18n/texts";
 import { useSignOut } from "../shell/AccountMenu";
 import { useCaller } from "../shell/caller";
 import { preferences } from "../shell/preferences";
