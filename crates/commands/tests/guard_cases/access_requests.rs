@@ -1,4 +1,5 @@
 //! Asking for access, answering, and what ends a request.
+#![expect(clippy::unwrap_used, reason = "a mistake in a case's own data should stop it at once")]
 
 use crate::{commands::*, fixture::*};
 use charter_commands::*;

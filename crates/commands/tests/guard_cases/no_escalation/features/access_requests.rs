@@ -63,7 +63,8 @@ impl CommandGenerator {
                 let content = match self.rng.percent(60) {
                     true => Content::Role(self.role()),
                     false => {
-                        Content::Keys(vec![key(*self.rng.pick(&["core.grant.manage", "srv.server.start"]))])
+                        let wanted = *self.rng.pick(&["core.grant.manage", "srv.server.start"]);
+                        Content::Keys(vec![key(wanted)])
                     }
                 };
                 let name = parsed(&object.to_string());
