@@ -3,9 +3,11 @@ import { findChromium } from "./tests/support/programs";
 import type { Options } from "./tests/support/test";
 
 const SCREENS = "screens/*.spec.ts";
+// A test by keyboard takes half as long again as by mouse. These two pass through most screens, and behind the proxy.
+const KEYBOARD_SCREENS = process.env.CHARTER_TEST_FULL ? SCREENS : /screens\/(quickstart|gateway)\.spec/;
 const JOURNEYS = { testMatch: "journeys/*.spec.ts", dependencies: ["company-data"] };
 
-// Every test of a screen runs twice, so that each screen is used with both inputs, both databases and both themes.
+// In `make test-long` every test of a screen runs twice: with both inputs, both databases and both themes.
 export default defineConfig<Options>({
   testDir: "tests",
   fullyParallel: true,
@@ -38,7 +40,7 @@ export default defineConfig<Options>({
     { name: "mouse", testMatch: SCREENS, use: { input: "mouse", store: "sqlite", colorScheme: "light" } },
     {
       name: "keyboard",
-      testMatch: SCREENS,
+      testMatch: KEYBOARD_SCREENS,
       use: { input: "keyboard", store: "postgres", prefix: "/tools/charter", colorScheme: "dark" },
     },
     // What only shows at a company's size runs once.

@@ -205,7 +205,7 @@ test("a game server runs on an enrolled node with all its screens, and its modul
   await useConsole(site, ada);
   await ada.inspect("game");
   // These have no control of their own, so one input is enough for each.
-  if (input === "keyboard") await visitAsFriend(site, browse);
+  if (input === "mouse") await visitAsFriend(site, browse);
   await editFiles(site, ada);
   await restoreBackup(site, ada);
   if (input === "mouse") await backUpWhileNodeIsAway(site, ada, agent);
