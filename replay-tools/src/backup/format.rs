@@ -2,7 +2,7 @@
 //! before it, so that a truncated or changed file is detected in one pass.
 
 use super::BackupError;
-use crate::secrets::Hex;
+use crate::secrets::{Hex, RecordRow};
 use charter_events::{
     EventJson, Hash, LogId, Offset, StoredEvent, Timestamp, UserId, json::EVENT_JSON_BYTES_MAX,
 };
@@ -43,6 +43,8 @@ pub(super) enum Row {
     },
     /// A user's password hash.
     Password { user: UserId, hash: String },
+    /// A record of a second factor, of a proof that was used, or of a key.
+    Record(RecordRow),
     /// A user's key; only in key files.
     UserKey { user: UserId, key: Hex },
     /// The last line, with the number of lines before it and their digest.

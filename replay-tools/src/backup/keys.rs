@@ -93,7 +93,7 @@ pub fn read_keys(input: &mut (dyn BufRead + Send)) -> Result<UserKeys, BackupErr
                 let Header { log_id, head, head_hash, made_at, .. } = first;
                 return Ok(UserKeys { log_id, head, head_hash, made_at, keys });
             }
-            Row::Installation { .. } | Row::Password { .. } => {
+            Row::Installation { .. } | Row::Password { .. } | Row::Record(_) => {
                 return Err(lines.wrong("it does not belong there"));
             }
         }

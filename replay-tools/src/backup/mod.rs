@@ -3,7 +3,8 @@
 //!
 //! **A backup contains no user keys.** A user's key decrypts every name that the user ever had in the log, so an erased
 //! user would reappear with each old backup. The keys are in one file beside the backups, which every backup replaces.
-//! Sessions, tokens, setup codes and idempotency records are in neither file, so they are not restored.
+//! Sessions, tokens, setup codes, challenges, sign-ins and idempotency records are in neither file, so they are not
+//! restored.
 //!
 //! Must not know when backups are taken, nor how results are shown.
 

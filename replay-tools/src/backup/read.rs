@@ -8,7 +8,7 @@ use super::{
 use crate::{Progress, secrets::Hex};
 use charter_events::{Hash, Head, StoredEvent, Timestamp, UserId};
 use charter_policy::Policy;
-use charter_store::{PasswordHash, chain, chain::Verifier};
+use charter_store::{PasswordHash, Record, chain, chain::Verifier};
 use std::io::BufRead;
 
 /// The contents of a backup.
@@ -86,6 +86,7 @@ pub(super) enum Entry {
         user: UserId,
         hash: PasswordHash,
     },
+    Record(Record),
 }
 
 /// Reads a backup line by line.
@@ -131,14 +132,17 @@ impl<'a> BackupReader<'a> {
                 self.passwords = self.passwords.saturating_add(1);
                 Ok(Some(Entry::Password { user, hash: PasswordHash::new(hash) }))
             }
+            Row::Record(row) if self.has_keys => Ok(Some(Entry::Record(row.into()))),
             Row::End { rows, sha256 } if self.has_keys => {
                 let file_digest = self.lines.end(rows, sha256)?;
                 self.end = Some((file_digest.digest, file_digest.bytes));
                 Ok(None)
             }
-            Row::Installation { .. } | Row::Password { .. } | Row::UserKey { .. } | Row::End { .. } => {
-                Err(self.lines.wrong("it does not belong there"))
-            }
+            Row::Installation { .. }
+            | Row::Password { .. }
+            | Row::Record(_)
+            | Row::UserKey { .. }
+            | Row::End { .. } => Err(self.lines.wrong("it does not belong there")),
         }
     }
 

@@ -14,7 +14,7 @@ use charter_events::{
     BackupRestored, CommandId, CommandMeta, Head, Offset, StoredEvent, Timestamp, UserId, Via,
 };
 use charter_policy::{Caller, Policy, UserView};
-use charter_store::{Append, Batch, Chain, Key32, SecretWrite, Store};
+use charter_store::{Append, Batch, Chain, Key32, Record, SecretWrite, Store};
 use std::io::{BufRead, BufReader, Read, Seek, SeekFrom};
 use uuid::Uuid;
 
@@ -162,6 +162,7 @@ impl RestoreWriter<'_> {
         progress: ProgressCallback<'_>,
     ) -> Result<Restored, BackupError> {
         let mut events = Vec::new();
+        let mut records = Vec::new();
         while let Some(entry) = file.next()? {
             file.report_progress(&entry, progress)?;
             match entry {
@@ -173,7 +174,10 @@ impl RestoreWriter<'_> {
                 Entry::Password { user, hash } if self.keeps_password(user) => {
                     self.passwords.push(SecretWrite::PutPassword { user, hash });
                 }
-                Entry::Password { .. } => {}
+                Entry::Record(record) if self.keeps_record(&record) => {
+                    records.push(SecretWrite::PutRecord(record))
+                }
+                Entry::Password { .. } | Entry::Record(_) => {}
             }
             if events.len() >= BATCH_EVENTS && file.between_commands() {
                 self.events(&mut events).await?;
@@ -186,6 +190,7 @@ impl RestoreWriter<'_> {
         let passwords = count(self.passwords.len());
         let writes = std::mem::take(&mut self.passwords);
         self.secrets(writes).await?;
+        self.secrets(records).await?;
         self.events(&mut record(self.data)?).await?;
         let users_without_key = self.users_without_key();
         let encrypted_users = users_without_key.iter().copied().take(LISTED_USERS_MAX).collect();
@@ -242,16 +247,21 @@ impl RestoreWriter<'_> {
     /// Returns whether a user keeps their password. Without a key the user may have been erased since, so no sign-in is
     /// allowed.
     fn keeps_password(&self, user: UserId) -> bool {
-        let has_key = self.data.options.keys.as_ref().is_some_and(|keys| keys.keys.contains_key(&user));
         let options = self.data.options;
-        options.keep_passwords && has_key && self.named(user).is_some_and(|user| user.has_password)
+        options.keep_passwords && self.has_key(user) && self.named(user).is_some_and(|user| user.has_password)
+    }
+
+    /// Returns whether a record is restored. That of a user is removed with their key, so it needs one.
+    fn keeps_record(&self, record: &Record) -> bool {
+        record.user.is_none_or(|user| self.has_key(user) && self.named(user).is_some())
+    }
+
+    fn has_key(&self, user: UserId) -> bool {
+        self.data.options.keys.as_ref().is_some_and(|keys| keys.keys.contains_key(&user))
     }
 
     fn users_without_key(&self) -> Vec<UserId> {
-        let has_key = |user: &UserView<'_>| {
-            self.data.options.keys.as_ref().is_some_and(|keys| keys.keys.contains_key(&user.id))
-        };
-        let users = self.data.policy.users().filter(|user| user.profile.is_some() && !has_key(user));
+        let users = self.data.policy.users().filter(|user| user.profile.is_some() && !self.has_key(user.id));
         users.map(|user| user.id).collect()
     }
 }

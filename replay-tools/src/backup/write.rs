@@ -7,10 +7,14 @@ use super::{
 };
 use crate::{Progress, secrets::Hex};
 use charter_events::{EventJson, Hash, Head, Offset, Timestamp};
-use charter_store::{EXPORT_ROWS_MAX, Fault, FaultKind, Pages, Store, chain::Verifier};
+use charter_store::{
+    EXPORT_ROWS_MAX, Fault, FaultKind, Pages, RecordKind, RecordQuery, Store, chain::Verifier,
+};
 use std::io::Write;
 
 const WARNING: &str = "keys of the installation and password hashes: keep secret";
+/// Challenges last only minutes. Sign-ins are left out, because a backup would keep them beyond their stated time.
+const RECORDS_BACKED_UP: [RecordKind; 3] = [RecordKind::Factor, RecordKind::Spent, RecordKind::Key];
 
 /// A backup that was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,6 +53,9 @@ pub async fn write(
     let signing_key = keys.signing_key.as_ref().map(|key| Hex::new(key.expose()));
     lines.row(&Row::Installation { tag_key: Hex::new(keys.tag_key.expose()), signing_key })?;
     passwords(store, &mut lines).await?;
+    for kind in RECORDS_BACKED_UP {
+        records(store, kind, &mut lines).await?;
+    }
     let file_digest = lines.end()?;
     Ok(Written { head, digest: file_digest.digest, bytes: file_digest.bytes })
 }
@@ -94,6 +101,18 @@ async fn passwords(store: &dyn Store, lines: &mut LineWriter<'_>) -> Result<(), 
         after = Some(*last);
         for (user, hash) in page {
             lines.row(&Row::Password { user, hash: hash.expose().to_owned() })?;
+        }
+    }
+}
+
+async fn records(store: &dyn Store, kind: RecordKind, lines: &mut LineWriter<'_>) -> Result<(), BackupError> {
+    let mut query = RecordQuery::of_kind(kind);
+    loop {
+        let page = store.records(query).await?;
+        let Some(last) = page.last() else { return Ok(()) };
+        query.before = Some(last.id);
+        for record in page {
+            lines.row(&Row::Record(record.into()))?;
         }
     }
 }

@@ -1,12 +1,14 @@
 //! The secrets of an installation as lines of JSON, for moving it to another store: its keys, users' keys, password
-//! hashes, sessions, tokens and idempotency records. Such a file decrypts every name in the log, so it must be deleted
+//! hashes, sessions, tokens and all records. Such a file decrypts every name in the log, so it must be deleted
 //! after the move. Must not know where it is written to.
 
+mod record;
 mod rows;
 
 use crate::ToolError;
 use charter_events::Head;
-use charter_store::{Append, Batch, EXPORT_ROWS_MAX, Store};
+use charter_store::{Append, Batch, EXPORT_ROWS_MAX, RecordKind, RecordQuery, Store};
+pub(crate) use record::RecordRow;
 pub(crate) use rows::Hex;
 use rows::{Header, LINE_BYTES_MAX, Row, Written};
 use std::io::{BufRead, Read, Write};
@@ -39,6 +41,9 @@ pub async fn export(store: &dyn Store, head: &Head, out: &mut (dyn Write + Send)
     lines.passwords(store).await?;
     lines.credentials(store).await?;
     lines.idempotency_records(store).await?;
+    for kind in RecordKind::ALL {
+        lines.records(store, kind).await?;
+    }
     lines.line(&Row::End { rows: lines.rows })?;
     lines.out.flush()?;
     if store.head().await? != *head {
@@ -90,6 +95,16 @@ impl SecretsWriter<'_> {
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.key.clone());
             self.rows(page.into_iter().map(Row::idempotency_record))?;
+        }
+    }
+
+    async fn records(&mut self, store: &dyn Store, kind: RecordKind) -> Result<(), ToolError> {
+        let mut query = RecordQuery::of_kind(kind);
+        loop {
+            let page = store.records(query).await?;
+            let Some(last) = page.last() else { return Ok(()) };
+            query.before = Some(last.id);
+            self.rows(page.into_iter().map(|record| Row::Record(record.into())))?;
         }
     }
 

@@ -1,17 +1,18 @@
 //! The lines of a file of secrets, for writing and reading. They don't implement `Debug`, so that no secret is logged.
 
+use super::record::RecordRow;
 use charter_events::{CommandId, Hash, Head, LogId, NameTag, Offset, Timestamp, UserId};
 use charter_store::{
     CredentialKind, CredentialRow, IdempotencyKey, IdempotencyRecord, InstallationSecrets, Key32,
-    PasswordHash, SecretHash, SecretWrite, SignInMethod, SignInOrigin, UserKey,
+    PasswordHash, RECORD_VALUE_BYTES_MAX, SecretHash, SecretWrite, SignInMethod, SignInOrigin, UserKey,
 };
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 use std::net::IpAddr;
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
-/// The longest line, in bytes.
-pub(super) const LINE_BYTES_MAX: usize = 16 * 1024;
+/// The longest line, in bytes. A byte of a record takes two digits.
+pub(super) const LINE_BYTES_MAX: usize = 2 * RECORD_VALUE_BYTES_MAX + 1024;
 const FORMAT: &str = "charter-secrets.v1";
 const WARNING: &str = "keys and password hashes of an installation: keep secret, destroy after the move";
 
@@ -124,6 +125,7 @@ pub(super) enum Row {
     Invitation(Credential),
     Reset(Credential),
     Answer(IdempotencyRow),
+    Record(RecordRow),
     /// The last line.
     End {
         rows: u64,
@@ -154,6 +156,8 @@ struct Origin {
     method: String,
     address: Option<IpAddr>,
     user_agent: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    proved_at: Option<Timestamp>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -199,10 +203,11 @@ impl Row {
             recipient_tag: made_for,
         } = row;
         let hash = Hex::new(hash.expose());
-        let origin = origin.map(|SignInOrigin { method, address, user_agent }| Origin {
+        let origin = origin.map(|SignInOrigin { method, address, user_agent, proved_at }| Origin {
             method: method.as_str().to_owned(),
             address,
             user_agent,
+            proved_at,
         });
         let row = Credential { hash, id, user, created_at, expires_at, began, last_used, origin, made_for };
         match kind {
@@ -246,6 +251,7 @@ impl Row {
             Self::Token(row) => row.written(CredentialKind::Token),
             Self::Invitation(row) => row.written(CredentialKind::Invitation),
             Self::Reset(row) => row.written(CredentialKind::Reset),
+            Self::Record(row) => SecretWrite::PutRecord(row.into()),
             Self::Answer(record) => return Written::Record(record.into_record()),
             Self::End { rows } => return Written::End { rows },
         })
@@ -256,8 +262,8 @@ impl Credential {
     fn written(self, kind: CredentialKind) -> SecretWrite {
         let Self { hash, id, user, created_at, expires_at, began, last_used, origin, made_for } = self;
         // A sign-in method of a later build is unknown here.
-        let origin = origin.and_then(|Origin { method, address, user_agent }| {
-            Some(SignInOrigin { method: SignInMethod::parse(&method)?, address, user_agent })
+        let origin = origin.and_then(|Origin { method, address, user_agent, proved_at }| {
+            Some(SignInOrigin { method: SignInMethod::parse(&method)?, address, user_agent, proved_at })
         });
         let row = CredentialRow {
             kind,

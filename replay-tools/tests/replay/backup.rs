@@ -10,7 +10,8 @@ use charter_replay_tools::backup::{
 };
 use charter_store::{
     Batch, CredentialKind, CredentialRow, IdempotencyKey, IdempotencyRecord, Key32, LogStore, MemoryStore,
-    PasswordHash, SecretExport, SecretHash, SecretStore, SecretWrite, UserKey, chain::Verifier,
+    PasswordHash, RECORD_VALUE_BYTES_MAX, Record, RecordKind, RecordQuery, RecordValue, SecretExport,
+    SecretHash, SecretStore, SecretWrite, UserKey, chain::Verifier,
 };
 use charter_store_conformance::{EventWriter, batch_of, meta, sample_time};
 use charter_testkit::{History, ids};
@@ -208,6 +209,35 @@ async fn user_erased_after_the_backup_is_not_restored() {
     assert!(copy.user_key(bob()).await.unwrap().is_none());
     assert!(copy.password(bob()).await.unwrap().is_none());
     assert_eq!(copy.password(ann()).await.unwrap().unwrap().expose(), "$argon2id$ann");
+}
+
+#[tokio::test]
+async fn factors_spent_proofs_and_keys_are_restored_unless_their_user_was_erased() {
+    let store = installation().await;
+    let records_of = |kind| {
+        let record = |id, user| Record {
+            kind,
+            id: Uuid::from_u128(id),
+            user,
+            created_at: sample_time(1),
+            expires_at: None,
+            value: RecordValue::new(vec![0xAB; RECORD_VALUE_BYTES_MAX]),
+        };
+        [record(3, None), record(2, Some(ann())), record(1, Some(bob()))]
+    };
+    let writes = RecordKind::ALL.into_iter().flat_map(records_of).map(SecretWrite::InsertRecord);
+    store.write_secrets(&writes.collect::<Vec<_>>()).await.unwrap();
+    let file = backup(&store).await;
+    store.write_secrets(&[SecretWrite::DestroyUserKey { user: bob() }]).await.unwrap();
+    let copy = empty();
+
+    restored(&copy, &file, &Options { keys: keys_of(&store).await, ..Options::default() }).await.unwrap();
+
+    for kind in RecordKind::ALL {
+        let is_backed_up = matches!(kind, RecordKind::Factor | RecordKind::Spent | RecordKind::Key);
+        let expected = &records_of(kind)[..if is_backed_up { 2 } else { 0 }];
+        assert_eq!(copy.records(RecordQuery::of_kind(kind)).await.unwrap(), expected, "{kind:?}");
+    }
 }
 
 #[tokio::test]

@@ -9,7 +9,8 @@ use charter_replay_tools::{
 };
 use charter_store::{
     Batch, CredentialKind, CredentialRow, IdempotencyKey, IdempotencyRecord, Key32, LogStore, MemoryStore,
-    PasswordHash, SecretExport, SecretHash, SecretStore, SecretWrite, SignInMethod, SignInOrigin, UserKey,
+    PasswordHash, RECORD_VALUE_BYTES_MAX, Record, RecordKind, RecordValue, SecretExport, SecretHash,
+    SecretStore, SecretWrite, SignInMethod, SignInOrigin, UserKey,
 };
 use charter_store_conformance::{append_command, sample_time};
 use uuid::Uuid;
@@ -30,6 +31,7 @@ fn credential(number: u8, kind: CredentialKind) -> SecretWrite {
         created_at_version: Offset::ZERO,
         last_used: (kind == CredentialKind::Token).then(|| at(2)),
         origin: (kind == CredentialKind::Session).then(|| SignInOrigin {
+            proved_at: Some(sample_time(1)),
             method: SignInMethod::Password,
             address: Some([192, 0, 2, 1].into()),
             user_agent: Some("curl/8".to_owned()),
@@ -104,6 +106,28 @@ async fn all_secrets_are_moved_once() {
     assert_eq!((keys.tag_key.expose(), keys.cursor_key.expose()), (&[7; 32], &[8; 32]));
     assert_eq!(keys.setup_code_hash, Some(SecretHash::new([5; 32])));
     assert_eq!(other.password(ANN).await.unwrap().unwrap().expose(), "$argon2id$\"x\"");
+}
+
+#[tokio::test]
+async fn records_of_every_kind_are_moved() {
+    let store = with_secrets().await;
+    let records = RecordKind::ALL.map(|kind| Record {
+        kind,
+        id: Uuid::from_u128(1),
+        user: Some(ANN),
+        created_at: at(1),
+        expires_at: Some(at(2)),
+        value: RecordValue::new(vec![0xAB; RECORD_VALUE_BYTES_MAX]),
+    });
+    let (log, _) = exported(&store).await;
+    store.write_secrets(&records.clone().map(SecretWrite::InsertRecord)).await.unwrap();
+    let mut out = Vec::new();
+    secrets::export(&store, &store.head().await.unwrap(), &mut out).await.unwrap();
+    let other = import_log(&log).await;
+    secrets::import(&other, &mut out.as_slice()).await.unwrap();
+    for record in records {
+        assert_eq!(other.record(record.kind, record.id).await.unwrap(), Some(record));
+    }
 }
 
 #[tokio::test]

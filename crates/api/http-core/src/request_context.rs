@@ -185,7 +185,7 @@ impl RequestContext {
         let user_agent =
             self.headers.get(header::USER_AGENT).map(|value| String::from_utf8_lossy(value.as_bytes()));
         let user_agent = user_agent.map(|text| text.chars().filter(|char| !char.is_control()).collect());
-        SignInOrigin { method, address: self.client_ip, user_agent }
+        SignInOrigin { method, address: self.client_ip, user_agent, proved_at: None }
     }
 
     /// Returns what is recorded with a command: the request id, the reason, the idempotency key, and the version it

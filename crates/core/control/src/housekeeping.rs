@@ -20,6 +20,8 @@ use std::{sync::atomic::Ordering, time::Duration};
 const IDEMPOTENCY_RECORDS_KEPT_FOR: Duration = Duration::from_secs(25 * 3_600);
 /// Rows of ended sessions and tokens are kept for a while, so that users can see them.
 const ENDED_CREDENTIALS_KEPT_FOR: Duration = Duration::from_secs(24 * 3_600);
+/// Expired records are kept for a while, so that what was used once is still known to a server whose clock is behind.
+const EXPIRED_RECORDS_KEPT_FOR: Duration = Duration::from_secs(15 * 60);
 /// Old rows are deleted once in this many rounds.
 const ROUNDS_PER_CLEANUP: u32 = 30;
 /// The most accounts that one round erases.
@@ -154,6 +156,16 @@ impl ControlPlane {
             .await
             .is_ok_and(is_full)
         {}
+        loop {
+            match store.delete_records_expired_before(earlier(now, EXPIRED_RECORDS_KEPT_FOR)).await {
+                Ok(rows) if is_full(rows) => {}
+                Ok(_) => break,
+                Err(error) => {
+                    tracing::warn!(error = %causes(&error), "expired records can't be deleted now");
+                    break;
+                }
+            }
+        }
     }
 }
 

@@ -16,6 +16,7 @@ mod locking;
 mod log;
 mod model;
 mod polling;
+mod records;
 mod samples;
 mod secret_export;
 mod secrets;
@@ -91,6 +92,12 @@ cases! {
     "changes of secrets are atomic" => secrets::all_or_none,
     "secrets change with the append they are part of" => secrets::with_append,
     "secrets are not in Debug output" => secrets::never_shown,
+    "each kind of record is read back equal, up to the limit" => records::read_back,
+    "of calls that insert the same record, one succeeds" => records::inserted_once,
+    "a record is replaced completely" => records::replaced,
+    "records are listed by kind and user, by descending id" => records::listed,
+    "records are removed singly, by kind, and with their user's key" => records::removed,
+    "expired records are deleted" => records::expired_deleted,
     "secrets and idempotency records are exported in pages" => secret_export::in_pages,
     "the installation's keys are replaced only before there are users" => secret_export::keys_replaced,
     "the newest matching snapshot is loaded, and two are retained" => snapshots::newest,

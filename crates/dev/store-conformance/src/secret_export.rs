@@ -29,6 +29,7 @@ fn credential(number: u8) -> (SecretHash, CredentialRow) {
             method: SignInMethod::DeviceCode,
             address: Some([192, 0, 2, number].into()),
             user_agent: Some("curl/8 \"x\"".to_owned()),
+            proved_at: Some(sample_time(2)),
         }),
         recipient_tag: (!session).then(|| NameTag::new([number; 32])),
     };

@@ -157,6 +157,7 @@ pub(super) async fn origins(store: Arc<dyn Store>) {
             method,
             address: address.map(|text| text.parse().unwrap()),
             user_agent: number.is_multiple_of(2).then(|| "u".repeat(USER_AGENT_BYTES_MAX)),
+            proved_at: (number > 2).then(|| sample_time(7)),
         };
         let row = CredentialRow { origin: Some(origin), ..row(number, ANN, CredentialKind::Session) };
         write(&*store, SecretWrite::PutCredential { hash: hash(number), row: row.clone() }).await;
@@ -168,7 +169,7 @@ pub(super) async fn origins(store: Arc<dyn Store>) {
     write(&*store, SecretWrite::PutCredential { hash: hash(9), row: link.clone() }).await;
     assert_eq!(store.credential(&hash(9)).await.unwrap(), Some(link));
     let user_agent = Some("u".repeat(USER_AGENT_BYTES_MAX + 1));
-    let origin = SignInOrigin { method: SignInMethod::Password, address: None, user_agent };
+    let origin = SignInOrigin { method: SignInMethod::Password, address: None, user_agent, proved_at: None };
     let row = CredentialRow { origin: Some(origin), ..row(10, ANN, CredentialKind::Session) };
     let error = store.write_secrets(&[SecretWrite::PutCredential { hash: hash(10), row }]).await.unwrap_err();
     assert!(matches!(error, StoreError::Refused(_)), "{error}");

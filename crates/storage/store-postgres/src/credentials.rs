@@ -1,20 +1,24 @@
 //! Turns changes of secrets into SQL statements.
 
-use crate::statement::{Statement, integer};
+use crate::{
+    records,
+    statement::{Statement, integer},
+};
 use charter_events::{Timestamp, UserId};
 use charter_store::{CredentialRef, CredentialRow, SecretHash, SecretWrite, StoreError};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
 const PUT_USER_KEY: &str = "INSERT INTO log.user_keys (user_id, key) VALUES ($1, $2)";
-const DESTROY_USER_KEY: &str = "DELETE FROM log.user_keys WHERE user_id = $1";
+const DESTROY_USER_KEY: &str = "WITH theirs AS (DELETE FROM log.records WHERE user_id = $1) \
+                                DELETE FROM log.user_keys WHERE user_id = $1";
 const PUT_PASSWORD: &str = "INSERT INTO log.passwords (user_id, hash) VALUES ($1, $2) \
                             ON CONFLICT (user_id) DO UPDATE SET hash = excluded.hash";
 const REPLACE_PASSWORD: &str = "UPDATE log.passwords SET hash = $3 WHERE user_id = $1 AND hash = $2";
 const REMOVE_PASSWORD: &str = "DELETE FROM log.passwords WHERE user_id = $1";
 const PUT_CREDENTIAL: &str = "INSERT INTO log.credentials \
-    (hash, kind, id, user_id, created_at, expires_at, began, last_used, method, address, user_agent, made_for) \
-    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)";
+    (hash, kind, id, user_id, created_at, expires_at, began, last_used, method, address, user_agent, made_for, \
+    proved_at) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)";
 const REMOVE_BY_HASH: &str = "DELETE FROM log.credentials WHERE hash = $1";
 const REMOVE_BY_ID: &str = "DELETE FROM log.credentials WHERE id = $1";
 const REMOVE_OF_USER: &str = "DELETE FROM log.credentials WHERE user_id = $1";
@@ -79,6 +83,12 @@ fn statement(write: &SecretWrite) -> Result<Statement, StoreError> {
         SecretWrite::PutInstallationKeys { tag_key, cursor_key } => Statement::new(PUT_INSTALLATION_KEYS)
             .with(tag_key.expose().as_slice())?
             .with(cursor_key.expose().as_slice()),
+        SecretWrite::InsertRecord(record) => records::write(records::INSERT, record),
+        SecretWrite::PutRecord(record) => records::write(records::PUT, record),
+        SecretWrite::RemoveRecord { kind, id } => {
+            Statement::new(records::REMOVE).with(kind.as_str())?.with(*id)
+        }
+        SecretWrite::RemoveRecordsOf { kind, user } => of(records::REMOVE_OF_KIND, user)?.with(kind.as_str()),
     }
 }
 
@@ -95,5 +105,6 @@ fn put(hash: &SecretHash, row: &CredentialRow) -> Result<Statement, StoreError> 
         .with(row.origin.as_ref().map(|origin| origin.method.as_str()))?
         .with(row.origin.as_ref().and_then(|origin| origin.address).map(|address| address.to_string()))?
         .with(row.origin.as_ref().and_then(|origin| origin.user_agent.as_deref()))?
-        .with(row.recipient_tag.as_ref().map(|tag| tag.as_bytes().as_slice()))
+        .with(row.recipient_tag.as_ref().map(|tag| tag.as_bytes().as_slice()))?
+        .with(row.origin.as_ref().and_then(|origin| origin.proved_at).map(Timestamp::as_micros))
 }

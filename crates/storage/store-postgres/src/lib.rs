@@ -22,6 +22,7 @@ mod pool;
 mod pooler;
 mod privileges;
 mod read;
+mod records;
 mod rows;
 mod schema;
 mod secret_export;

@@ -5,7 +5,7 @@ use charter_store::StoreError;
 use sqlx::{AssertSqlSafe, PgConnection, raw_sql};
 
 /// The privileges that a server needs on each table. It can only append to the log.
-const SERVER_PRIVILEGES: [(&str, &[&str]); 11] = [
+const SERVER_PRIVILEGES: [(&str, &[&str]); 12] = [
     ("log.schema_version", &["SELECT"]),
     ("log.log_head", &["SELECT", "UPDATE"]),
     ("log.events", &["SELECT", "INSERT"]),
@@ -16,6 +16,7 @@ const SERVER_PRIVILEGES: [(&str, &[&str]); 11] = [
     ("log.user_keys", &["SELECT", "INSERT", "DELETE"]),
     ("log.passwords", &["SELECT", "INSERT", "UPDATE", "DELETE"]),
     ("log.credentials", &["SELECT", "INSERT", "UPDATE", "DELETE"]),
+    ("log.records", &["SELECT", "INSERT", "UPDATE", "DELETE"]),
     ("log.leases", &["SELECT", "INSERT", "UPDATE", "DELETE"]),
 ];
 

@@ -15,6 +15,7 @@ pub(crate) const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/postgres/0002_signing_key.sql"),
     include_str!("../../../../migrations/postgres/0003_links.sql"),
     include_str!("../../../../migrations/postgres/0004_origins.sql"),
+    include_str!("../../../../migrations/postgres/0005_records.sql"),
 ];
 
 /// The schemas that the owner creates: one for the log and the secrets beside it, one for the projection tables.

@@ -68,7 +68,8 @@ impl SecretExport for PostgresStore {
         limit: usize,
     ) -> Result<Vec<(SecretHash, CredentialRow)>, StoreError> {
         const SQL: &str = "SELECT kind, id, user_id, created_at, expires_at, began, last_used, method, address, \
-                           user_agent, made_for, hash FROM log.credentials WHERE hash > $1 ORDER BY hash LIMIT $2";
+                           user_agent, made_for, proved_at, hash FROM log.credentials \
+                           WHERE hash > $1 ORDER BY hash LIMIT $2";
         // Every hash sorts after the empty byte string.
         let after = after.map_or(&[] as &[u8], |hash| hash.expose().as_slice());
         let rows = self.export_rows(Statement::new(SQL).with(after)?.with(page(limit))?).await?;

@@ -1,16 +1,17 @@
 //! Reads secrets and changes them outside an append. It also has the snapshots beside the database.
 
 use crate::{
-    PostgresStore, credentials, error, pool,
+    PostgresStore, credentials, error, pool, records,
     statement::{self, Statement},
     writer::Writer,
 };
 use async_trait::async_trait;
 use charter_events::{NameTag, Offset, Timestamp, UserId};
 use charter_store::{
-    CredentialKind, CredentialRow, DELETE_ROWS_MAX, InstallationSecrets, Key32, PasswordHash,
-    SECRET_WRITES_MAX, SESSIONS_LISTED_MAX, SecretHash, SecretStore, SecretWrite, SignInMethod, SignInOrigin,
-    Snapshot, SnapshotFilter, SnapshotSearch, SnapshotStore, StoreError, UserKey, check_writes,
+    CredentialKind, CredentialRow, DELETE_ROWS_MAX, InstallationSecrets, Key32, PasswordHash, Record,
+    RecordKind, RecordQuery, SECRET_WRITES_MAX, SESSIONS_LISTED_MAX, SecretHash, SecretStore, SecretWrite,
+    SignInMethod, SignInOrigin, Snapshot, SnapshotFilter, SnapshotSearch, SnapshotStore, StoreError, UserKey,
+    check_writes,
 };
 use sqlx::{Row, postgres::PgRow};
 use std::collections::BTreeMap;
@@ -69,7 +70,7 @@ impl SecretStore for PostgresStore {
 
     async fn credential(&self, hash: &SecretHash) -> Result<Option<CredentialRow>, StoreError> {
         const SQL: &str = "SELECT kind, id, user_id, created_at, expires_at, began, last_used, method, address, \
-                           user_agent, made_for FROM log.credentials WHERE hash = $1";
+                           user_agent, made_for, proved_at FROM log.credentials WHERE hash = $1";
         let statement = Statement::new(SQL).with(hash.expose().as_slice())?;
         // Anonymous clients can cause this lookup, so it has its own connections.
         let rows = self.credentials.rows("reading a credential", statement, pool::QUICK_READ_MAX).await?;
@@ -82,7 +83,7 @@ impl SecretStore for PostgresStore {
         kind: CredentialKind,
     ) -> Result<Vec<CredentialRow>, StoreError> {
         const SQL: &str = "SELECT kind, id, user_id, created_at, expires_at, began, last_used, method, address, \
-                           user_agent, made_for FROM log.credentials WHERE user_id = $1 AND kind = $2 \
+                           user_agent, made_for, proved_at FROM log.credentials WHERE user_id = $1 AND kind = $2 \
                            ORDER BY created_at DESC, id DESC LIMIT $3";
         let statement = Statement::new(SQL)
             .with(user.as_uuid())?
@@ -107,6 +108,22 @@ impl SecretStore for PostgresStore {
         let statement =
             Statement::new(SQL).with(time.as_micros())?.with(statement::limit(DELETE_ROWS_MAX))?;
         let deleted = self.writer()?.once(vec![statement]).await?;
+        Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
+    }
+
+    async fn record(&self, kind: RecordKind, id: Uuid) -> Result<Option<Record>, StoreError> {
+        let rows = self.secret_rows("reading a record", records::select(kind, id)?).await?;
+        rows.first().map(|row| records::decode(kind, row)).transpose()
+    }
+
+    async fn records(&self, query: RecordQuery) -> Result<Vec<Record>, StoreError> {
+        let Some(highest) = query.highest_id() else { return Ok(Vec::new()) };
+        let rows = self.secret_rows("reading records", records::select_page(query, highest)?).await?;
+        rows.iter().map(|row| records::decode(query.kind, row)).collect()
+    }
+
+    async fn delete_records_expired_before(&self, time: Timestamp) -> Result<usize, StoreError> {
+        let deleted = self.writer()?.once(vec![records::delete_expired_before(time)?]).await?;
         Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
     }
 }
@@ -141,6 +158,7 @@ pub(crate) fn credential(row: &PgRow) -> Result<CredentialRow, StoreError> {
             method: SignInMethod::parse(method)?,
             address: row.try_get::<Option<&str>, _>("address").ok()?.map(str::parse).transpose().ok()?,
             user_agent: row.try_get("user_agent").ok()?,
+            proved_at: time("proved_at")?,
         })),
     };
     let recipient_tag = || match row.try_get::<Option<&[u8]>, _>("made_for").ok()? {

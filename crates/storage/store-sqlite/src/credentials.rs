@@ -1,8 +1,8 @@
 //! Writes changes of secrets.
 
-use crate::{connection::execute, insert::integer, writer::AfterCommit};
+use crate::{connection::execute, insert::integer, records, writer::AfterCommit};
 use charter_events::{Timestamp, UserId};
-use charter_store::{CredentialRef, CredentialRow, SecretHash, SecretWrite, StoreError};
+use charter_store::{CredentialRef, CredentialRow, RecordKind, SecretHash, SecretWrite, StoreError};
 use rusqlite::{Connection, ToSql};
 
 const PUT_USER_KEY: &str = "INSERT INTO user_keys (user_id, key) VALUES (?, ?)";
@@ -12,8 +12,8 @@ const PUT_PASSWORD: &str = "INSERT INTO passwords (user_id, hash) VALUES (?, ?) 
 const REPLACE_PASSWORD: &str = "UPDATE passwords SET hash = ?3 WHERE user_id = ?1 AND hash = ?2";
 const REMOVE_PASSWORD: &str = "DELETE FROM passwords WHERE user_id = ?";
 const PUT_CREDENTIAL: &str = "INSERT INTO credentials \
-    (hash, kind, id, user_id, created_at, expires_at, began, last_used, method, address, user_agent, made_for) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+    (hash, kind, id, user_id, created_at, expires_at, began, last_used, method, address, user_agent, made_for, \
+    proved_at) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 const REMOVE_BY_HASH: &str = "DELETE FROM credentials WHERE hash = ?";
 const REMOVE_BY_ID: &str = "DELETE FROM credentials WHERE id = ?";
 const REMOVE_OF_USER: &str = "DELETE FROM credentials WHERE user_id = ?";
@@ -31,8 +31,16 @@ const CLEAR_SETUP_CODE: &str = "DELETE FROM installation_secrets WHERE name = 's
 
 /// Returns what must follow the commit of these changes.
 pub(crate) fn after_commit(writes: &[SecretWrite]) -> AfterCommit {
-    let destroys_key = writes.iter().any(|write| matches!(write, SecretWrite::DestroyUserKey { .. }));
-    if destroys_key { AfterCommit::ClearWal } else { AfterCommit::Nothing }
+    if writes.iter().any(destroys_key) { AfterCommit::ClearWal } else { AfterCommit::Nothing }
+}
+
+fn destroys_key(write: &SecretWrite) -> bool {
+    match write {
+        SecretWrite::DestroyUserKey { .. } => true,
+        SecretWrite::PutRecord(record) => record.kind == RecordKind::Key,
+        SecretWrite::RemoveRecord { kind, .. } => *kind == RecordKind::Key,
+        _ => false,
+    }
 }
 
 /// Writes changes in order.
@@ -45,7 +53,10 @@ fn write(connection: &Connection, change: &SecretWrite) -> Result<usize, StoreEr
     let id = |user: &UserId| user.as_uuid().into_bytes();
     match change {
         SecretWrite::PutUserKey { user, key } => run(PUT_USER_KEY, &[&id(user), &key.expose()]),
-        SecretWrite::DestroyUserKey { user } => run(DESTROY_USER_KEY, &[&id(user)]),
+        SecretWrite::DestroyUserKey { user } => {
+            run(records::REMOVE_OF_USER, &[&id(user)])?;
+            run(DESTROY_USER_KEY, &[&id(user)])
+        }
         SecretWrite::PutPassword { user, hash } => run(PUT_PASSWORD, &[&id(user), &hash.expose()]),
         SecretWrite::ReplacePassword { user, old, new } => {
             run(REPLACE_PASSWORD, &[&id(user), &old.expose(), &new.expose()])
@@ -65,6 +76,12 @@ fn write(connection: &Connection, change: &SecretWrite) -> Result<usize, StoreEr
         }
         SecretWrite::PutSigningKey { key } => run(PUT_SIGNING_KEY, &[&key.expose()]),
         SecretWrite::ClearSetupCode => run(CLEAR_SETUP_CODE, &[]),
+        SecretWrite::InsertRecord(record) => records::write(connection, records::INSERT, record),
+        SecretWrite::PutRecord(record) => records::write(connection, records::PUT, record),
+        SecretWrite::RemoveRecord { kind, id } => run(records::REMOVE, &[&kind.as_str(), id.as_bytes()]),
+        SecretWrite::RemoveRecordsOf { kind, user } => {
+            run(records::REMOVE_OF_KIND, &[&id(user), &kind.as_str()])
+        }
     }
 }
 
@@ -83,6 +100,7 @@ fn put(connection: &Connection, hash: &SecretHash, row: &CredentialRow) -> Resul
         origin.and_then(|origin| origin.address).map(|address| address.to_string()),
         origin.and_then(|origin| origin.user_agent.as_deref()),
         row.recipient_tag.as_ref().map(|tag| tag.as_bytes().as_slice()),
+        origin.and_then(|origin| origin.proved_at).map(Timestamp::as_micros),
     );
     execute(connection, "writing", PUT_CREDENTIAL, values)
 }

@@ -19,6 +19,7 @@ mod open;
 mod pool;
 mod read;
 mod readers;
+mod records;
 mod rows;
 mod schema;
 mod secret_export;

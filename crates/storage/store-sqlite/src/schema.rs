@@ -13,6 +13,7 @@ const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/sqlite/0002_signing_key.sql"),
     include_str!("../../../../migrations/sqlite/0003_links.sql"),
     include_str!("../../../../migrations/sqlite/0004_origins.sql"),
+    include_str!("../../../../migrations/sqlite/0005_records.sql"),
 ];
 
 /// The schema version of this build.
@@ -28,6 +29,7 @@ const SET_VERSION: &[&str] = &[
     "PRAGMA user_version = 2",
     "PRAGMA user_version = 3",
     "PRAGMA user_version = 4",
+    "PRAGMA user_version = 5",
 ];
 
 /// Refuses a file that belongs to another program or a newer build, and returns its schema version; 0 for an empty

@@ -3,15 +3,16 @@
 use crate::{
     SqliteStore,
     connection::{execute, select_all, select_one},
-    credentials, error,
+    credentials, error, records,
     writer::{AfterCommit, Writer},
 };
 use async_trait::async_trait;
 use charter_events::{NameTag, Offset, Timestamp, UserId};
 use charter_store::{
-    CredentialKind, CredentialRow, DELETE_ROWS_MAX, InstallationSecrets, Key32, PasswordHash,
-    SECRET_WRITES_MAX, SESSIONS_LISTED_MAX, SecretHash, SecretStore, SecretWrite, ServerStore, SignInMethod,
-    SignInOrigin, Snapshot, SnapshotFilter, SnapshotSearch, SnapshotStore, StoreError, UserKey, check_writes,
+    CredentialKind, CredentialRow, DELETE_ROWS_MAX, InstallationSecrets, Key32, PasswordHash, Record,
+    RecordKind, RecordQuery, SECRET_WRITES_MAX, SESSIONS_LISTED_MAX, SecretHash, SecretStore, SecretWrite,
+    ServerStore, SignInMethod, SignInOrigin, Snapshot, SnapshotFilter, SnapshotSearch, SnapshotStore,
+    StoreError, UserKey, check_writes,
 };
 use rusqlite::{Connection, Row, types::FromSql};
 use uuid::Uuid;
@@ -56,8 +57,7 @@ impl SecretStore for SqliteStore {
     }
 
     async fn credential(&self, hash: &SecretHash) -> Result<Option<CredentialRow>, StoreError> {
-        const SQL: &str = "SELECT kind, id, user_id, created_at, expires_at, began, last_used, method, address, \
-                           user_agent, made_for FROM credentials WHERE hash = ?";
+        const SQL: &str = "SELECT * FROM credentials WHERE hash = ?";
         let values = [*hash.expose()];
         let convert = |row: &Row<'_>| Ok(credential(row));
         let row =
@@ -70,8 +70,7 @@ impl SecretStore for SqliteStore {
         user: UserId,
         kind: CredentialKind,
     ) -> Result<Vec<CredentialRow>, StoreError> {
-        const SQL: &str = "SELECT kind, id, user_id, created_at, expires_at, began, last_used, method, address, \
-                           user_agent, made_for FROM credentials \
+        const SQL: &str = "SELECT * FROM credentials \
                            WHERE user_id = ? AND kind = ? ORDER BY created_at DESC, id DESC LIMIT ?";
         let limit = i64::try_from(SESSIONS_LISTED_MAX).unwrap_or(i64::MAX);
         let values = (user.as_uuid().into_bytes(), kind.as_str(), limit);
@@ -98,6 +97,20 @@ impl SecretStore for SqliteStore {
         let limit = i64::try_from(DELETE_ROWS_MAX).unwrap_or(i64::MAX);
         let values = (time.as_micros(), limit);
         self.writer()?.once(AfterCommit::RetryClearWal, move |log| execute(log, "writing", SQL, values)).await
+    }
+
+    async fn record(&self, kind: RecordKind, id: Uuid) -> Result<Option<Record>, StoreError> {
+        self.readers.query(move |log| records::select(log, kind, id)).await
+    }
+
+    async fn records(&self, query: RecordQuery) -> Result<Vec<Record>, StoreError> {
+        self.readers.query(move |log| records::select_page(log, query)).await
+    }
+
+    async fn delete_records_expired_before(&self, time: Timestamp) -> Result<usize, StoreError> {
+        self.writer()?
+            .once(AfterCommit::RetryClearWal, move |log| records::delete_expired_before(log, time))
+            .await
     }
 }
 
@@ -160,6 +173,10 @@ pub(crate) fn credential(row: &Row<'_>) -> Result<CredentialRow, StoreError> {
                 .transpose()
                 .ok()?,
             user_agent: optional_column(row, "user_agent")?,
+            proved_at: match optional_column::<i64>(row, "proved_at")? {
+                Some(micros) => Some(Timestamp::from_micros(micros)?),
+                None => None,
+            },
         })),
     };
     let recipient_tag = || match optional_column::<Vec<u8>>(row, "made_for")? {
@@ -182,7 +199,7 @@ pub(crate) fn credential(row: &Row<'_>) -> Result<CredentialRow, StoreError> {
     read().ok_or_else(|| error::damaged("a session or token can't be read"))
 }
 
-/// Reads a column of schema version 4, which a file that is opened read-only may lack. `None` if it is unreadable.
+/// Reads a column of a later schema, which a file that is opened read-only may lack. `None` if it is unreadable.
 fn optional_column<T: FromSql>(row: &Row<'_>, name: &str) -> Option<Option<T>> {
     match row.get(name) {
         Ok(value) => Some(value),

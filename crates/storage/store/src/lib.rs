@@ -16,6 +16,7 @@ mod limits;
 mod log;
 pub mod memory;
 mod prefetch;
+mod records;
 mod secret_export;
 mod secrets;
 mod servers;
@@ -35,12 +36,14 @@ pub use error::{BoxError, Fault, FaultKind, StoreError, causes};
 pub use limits::{
     BATCH_EVENTS_MAX, BATCH_IDEMPOTENCY_RECORDS_MAX, COMMAND_EVENTS_MAX, DELETE_ROWS_MAX,
     IDEMPOTENCY_KEY_BYTES_MAX, PASSWORD_HASH_BYTES_MAX, READ_EVENTS_MAX, READ_HASHES_MAX,
-    READ_PAYLOAD_BYTES_MAX, SECRET_WRITES_MAX, SESSIONS_LISTED_MAX, SNAPSHOT_BYTES_MAX, SNAPSHOTS_KEPT,
-    TAIL_EVENTS, TYPE_NAME_BYTES_MAX, USER_AGENT_BYTES_MAX,
+    READ_PAYLOAD_BYTES_MAX, RECORD_VALUE_BYTES_MAX, RECORDS_LISTED_MAX, SECRET_WRITES_MAX,
+    SESSIONS_LISTED_MAX, SNAPSHOT_BYTES_MAX, SNAPSHOTS_KEPT, TAIL_EVENTS, TYPE_NAME_BYTES_MAX,
+    USER_AGENT_BYTES_MAX,
 };
 pub use log::{Append, Batch, IdempotencyKey, IdempotencyRecord, LogStore, Staging, consecutive_hashes};
 pub use memory::{CommitFault, Hooks, MemoryStore, PauseHandle, PausePoint};
 pub use prefetch::Pages;
+pub use records::{Record, RecordKind, RecordQuery, RecordValue};
 pub use secret_export::{EXPORT_ROWS_MAX, SecretExport};
 pub use secrets::{
     CredentialKind, CredentialRef, CredentialRow, InstallationSecrets, Key32, LinkDelivery, PasswordHash,

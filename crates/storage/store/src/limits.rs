@@ -26,6 +26,10 @@ pub const USER_AGENT_BYTES_MAX: usize = 256;
 pub const DELETE_ROWS_MAX: usize = 10_000;
 /// The most sessions of a user that are listed, newest first.
 pub const SESSIONS_LISTED_MAX: usize = 1_000;
+/// The most records in one page, whatever limit the caller requests.
+pub const RECORDS_LISTED_MAX: usize = 1_000;
+/// The longest value of a record, in bytes.
+pub const RECORD_VALUE_BYTES_MAX: usize = 64 * 1024;
 /// How many of the newest snapshots are always retained. A store also retains older ones, at growing distances.
 pub const SNAPSHOTS_KEPT: usize = 2;
 /// The largest body of a snapshot, in bytes.

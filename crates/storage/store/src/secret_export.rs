@@ -1,7 +1,8 @@
 //! The port that exports everything beside the log to another store: keys, passwords, sessions, tokens and idempotency
 //! records. It is read page by page. The other store writes it through [`Append::write`](crate::Append::write), all or
 //! nothing, after the installation's keys
-//! ([`SecretWrite::PutInstallationKeys`](crate::SecretWrite::PutInstallationKeys)).
+//! ([`SecretWrite::PutInstallationKeys`](crate::SecretWrite::PutInstallationKeys)). The other records are read
+//! through [`SecretStore::records`](crate::SecretStore::records).
 
 use crate::{
     error::StoreError,

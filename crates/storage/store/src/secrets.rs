@@ -5,7 +5,8 @@
 
 use crate::{
     error::StoreError,
-    limits::{PASSWORD_HASH_BYTES_MAX, SECRET_WRITES_MAX, USER_AGENT_BYTES_MAX},
+    limits::{PASSWORD_HASH_BYTES_MAX, RECORD_VALUE_BYTES_MAX, SECRET_WRITES_MAX, USER_AGENT_BYTES_MAX},
+    records::{Record, RecordKind, RecordQuery},
 };
 use async_trait::async_trait;
 use charter_events::{NameTag, Offset, Timestamp, UserId};
@@ -168,6 +169,8 @@ pub struct SignInOrigin {
     pub address: Option<IpAddr>,
     /// The client's `User-Agent`, at most [`USER_AGENT_BYTES_MAX`] bytes.
     pub user_agent: Option<String>,
+    /// When the user last proved who they are; `None` if that is not known.
+    pub proved_at: Option<Timestamp>,
 }
 
 /// A stored session, token or one-time link. The store holds only a hash of its secret.
@@ -206,7 +209,8 @@ pub enum CredentialRef {
 pub enum SecretWrite {
     /// Stores a new user's key. A key is never replaced, because the data it encrypts would be lost.
     PutUserKey { user: UserId, key: UserKey },
-    /// Destroys a user's key, which erases the user's personal data. No-op if there is none.
+    /// Destroys a user's key, which erases the user's personal data, and removes all their records. No-op if there is
+    /// neither.
     DestroyUserKey { user: UserId },
     /// Sets or replaces a user's password.
     PutPassword {
@@ -268,6 +272,14 @@ pub enum SecretWrite {
         /// The new [`InstallationSecrets::signing_key`].
         key: Key32,
     },
+    /// Stores a new record. Refused if one of its kind has its id, so only one of several servers succeeds.
+    InsertRecord(Record),
+    /// Stores or replaces a record.
+    PutRecord(Record),
+    /// Removes one record. No-op if there is none.
+    RemoveRecord { kind: RecordKind, id: Uuid },
+    /// Removes a user's records of one kind.
+    RemoveRecordsOf { kind: RecordKind, user: UserId },
 }
 
 /// Stores secrets beside the log. They are never in the log.
@@ -345,6 +357,26 @@ pub trait SecretStore: Send + Sync {
     /// # Errors
     /// As [`SecretStore::write_secrets`].
     async fn delete_credentials_expired_before(&self, time: Timestamp) -> Result<usize, StoreError>;
+
+    /// Returns a record, also one that has expired.
+    ///
+    /// # Errors
+    /// [`StoreError::Unavailable`], [`StoreError::Damaged`].
+    async fn record(&self, kind: RecordKind, id: Uuid) -> Result<Option<Record>, StoreError>;
+
+    /// Returns a page of records by descending id, also those that have expired. Only the last page is shorter than
+    /// [`RecordQuery::rows_max`].
+    ///
+    /// # Errors
+    /// [`StoreError::Unavailable`], [`StoreError::Damaged`].
+    async fn records(&self, query: RecordQuery) -> Result<Vec<Record>, StoreError>;
+
+    /// Deletes records that expired before a time, at most [`DELETE_ROWS_MAX`](crate::DELETE_ROWS_MAX) a call, and
+    /// returns how many.
+    ///
+    /// # Errors
+    /// As [`SecretStore::write_secrets`].
+    async fn delete_records_expired_before(&self, time: Timestamp) -> Result<usize, StoreError>;
 }
 
 /// Refuses changes that no store accepts, whatever it contains: too many, or one over a limit.
@@ -373,6 +405,15 @@ pub fn check_writes(writes: &[SecretWrite]) -> Result<(), StoreError> {
     };
     if writes.iter().any(has_long_user_agent) {
         return Err(StoreError::Refused(format!("a user agent over {USER_AGENT_BYTES_MAX} bytes")));
+    }
+    let has_long_value = |write: &SecretWrite| match write {
+        SecretWrite::InsertRecord(record) | SecretWrite::PutRecord(record) => {
+            record.value.expose().len() > RECORD_VALUE_BYTES_MAX
+        }
+        _ => false,
+    };
+    if writes.iter().any(has_long_value) {
+        return Err(StoreError::Refused(format!("a record over {RECORD_VALUE_BYTES_MAX} bytes")));
     }
     Ok(())
 }

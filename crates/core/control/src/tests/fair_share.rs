@@ -11,7 +11,7 @@ use std::time::Duration;
 
 fn from(number: u8) -> Option<SignInOrigin> {
     let address = Some([192, 0, 2, number].into());
-    Some(SignInOrigin { method: SignInMethod::Password, address, user_agent: None })
+    Some(SignInOrigin { method: SignInMethod::Password, address, user_agent: None, proved_at: None })
 }
 
 /// A sign-in with a wrong password.

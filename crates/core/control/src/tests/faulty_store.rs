@@ -10,9 +10,9 @@ use charter_events::{Head, Offset, StoredEvent, Timestamp, UserId};
 use charter_store::{
     Append, Checkpoint, CredentialKind, CredentialRow, Generation, GenerationRef, HeadNotifications,
     IdempotencyKey, IdempotencyRecord, InstallationSecrets, Leadership, Lease, LogStore, MemoryStore,
-    Operation, OperationState, PasswordHash, Query, RowPage, SecretExport, SecretHash, SecretStore,
-    SecretWrite, ServerStore, Snapshot, SnapshotFilter, SnapshotSearch, SnapshotStore, StoreError,
-    StoreStatus, TableFault, TableStore, Task, UserKey,
+    Operation, OperationState, PasswordHash, Query, Record, RecordKind, RecordQuery, RowPage, SecretExport,
+    SecretHash, SecretStore, SecretWrite, ServerStore, Snapshot, SnapshotFilter, SnapshotSearch,
+    SnapshotStore, StoreError, StoreStatus, TableFault, TableStore, Task, UserKey,
 };
 use charter_tables::{Changes, RowsDigest, Spec};
 use std::{
@@ -227,6 +227,18 @@ impl SecretStore for FaultyStore {
 
     async fn delete_credentials_expired_before(&self, time: Timestamp) -> Result<usize, StoreError> {
         self.log().delete_credentials_expired_before(time).await
+    }
+
+    async fn record(&self, kind: RecordKind, id: Uuid) -> Result<Option<Record>, StoreError> {
+        self.log().record(kind, id).await
+    }
+
+    async fn records(&self, query: RecordQuery) -> Result<Vec<Record>, StoreError> {
+        self.log().records(query).await
+    }
+
+    async fn delete_records_expired_before(&self, time: Timestamp) -> Result<usize, StoreError> {
+        self.log().delete_records_expired_before(time).await
     }
 }
 

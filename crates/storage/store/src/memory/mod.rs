@@ -12,6 +12,7 @@ use crate::{
     error::StoreError,
     limits::{DELETE_ROWS_MAX, READ_EVENTS_MAX, READ_PAYLOAD_BYTES_MAX},
     log::{Append, Batch, IdempotencyKey, IdempotencyRecord, LogStore, Staging},
+    records::{Record, RecordKind, RecordQuery},
     secrets::{
         CredentialKind, CredentialRow, InstallationSecrets, Key32, PasswordHash, SecretHash, SecretStore,
         SecretWrite, UserKey, check_writes,
@@ -27,6 +28,7 @@ use std::{
     sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard},
 };
 use tokio::sync::OwnedMutexGuard;
+use uuid::Uuid;
 
 /// A store in memory. Its clones share the content.
 #[derive(Clone)]
@@ -299,6 +301,21 @@ impl SecretStore for MemoryStore {
     async fn delete_credentials_expired_before(&self, time: Timestamp) -> Result<usize, StoreError> {
         let _lock = self.state.head_lock.lock().await;
         Ok(self.write_contents().secrets.delete_expired_before(time))
+    }
+
+    async fn record(&self, kind: RecordKind, id: Uuid) -> Result<Option<Record>, StoreError> {
+        self.state.hooks.check_available()?;
+        Ok(self.read_contents().secrets.record(kind, id))
+    }
+
+    async fn records(&self, query: RecordQuery) -> Result<Vec<Record>, StoreError> {
+        self.state.hooks.check_available()?;
+        Ok(self.read_contents().secrets.records(query))
+    }
+
+    async fn delete_records_expired_before(&self, time: Timestamp) -> Result<usize, StoreError> {
+        let _lock = self.state.head_lock.lock().await;
+        Ok(self.write_contents().secrets.delete_records_expired_before(time))
     }
 }
 

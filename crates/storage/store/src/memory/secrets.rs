@@ -3,6 +3,7 @@
 use crate::{
     error::StoreError,
     limits::{DELETE_ROWS_MAX, SESSIONS_LISTED_MAX},
+    records::{Record, RecordKind, RecordQuery},
     secrets::{
         CredentialKind, CredentialRef, CredentialRow, InstallationSecrets, Key32, PasswordHash, SecretHash,
         SecretWrite, UserKey,
@@ -10,6 +11,7 @@ use crate::{
 };
 use charter_events::{Timestamp, UserId};
 use std::{cmp::Reverse, collections::BTreeMap};
+use uuid::Uuid;
 
 #[derive(Clone)]
 pub(super) struct Secrets {
@@ -20,6 +22,7 @@ pub(super) struct Secrets {
     pub(super) user_keys: BTreeMap<UserId, UserKey>,
     pub(super) passwords: BTreeMap<UserId, PasswordHash>,
     pub(super) credentials: Vec<(SecretHash, CredentialRow)>,
+    records: BTreeMap<(RecordKind, Uuid), Record>,
 }
 
 impl Secrets {
@@ -32,6 +35,7 @@ impl Secrets {
             user_keys: BTreeMap::new(),
             passwords: BTreeMap::new(),
             credentials: Vec::new(),
+            records: BTreeMap::new(),
         }
     }
 
@@ -74,6 +78,44 @@ impl Secrets {
         deleted
     }
 
+    pub(super) fn record(&self, kind: RecordKind, id: Uuid) -> Option<Record> {
+        self.records.get(&(kind, id)).cloned()
+    }
+
+    pub(super) fn records(&self, query: RecordQuery) -> Vec<Record> {
+        let Some(highest) = query.highest_id() else { return Vec::new() };
+        let of_kind = self.records.range((query.kind, Uuid::nil())..=(query.kind, highest));
+        let is_selected = |record: &&Record| query.user.is_none() || record.user == query.user;
+        of_kind.rev().map(|(_, record)| record).filter(is_selected).take(query.rows_max()).cloned().collect()
+    }
+
+    pub(super) fn delete_records_expired_before(&mut self, time: Timestamp) -> usize {
+        let mut deleted = 0;
+        self.records.retain(|_, record| {
+            let expired = deleted < DELETE_ROWS_MAX && record.expires_at.is_some_and(|end| end < time);
+            deleted += usize::from(expired);
+            !expired
+        });
+        deleted
+    }
+
+    fn insert_record(&mut self, record: &Record) -> Result<(), StoreError> {
+        if self.records.contains_key(&(record.kind, record.id)) {
+            return Err(StoreError::Refused("a record that is there already".into()));
+        }
+        self.put_record(record);
+        Ok(())
+    }
+
+    fn put_record(&mut self, record: &Record) {
+        self.records.insert((record.kind, record.id), record.clone());
+    }
+
+    fn destroy_user_key(&mut self, user: UserId) {
+        self.user_keys.remove(&user);
+        self.records.retain(|_, record| record.user != Some(user));
+    }
+
     pub(super) fn apply(&mut self, write: &SecretWrite) -> Result<(), StoreError> {
         match write {
             SecretWrite::PutUserKey { user, key } => {
@@ -82,7 +124,7 @@ impl Secrets {
                 }
                 self.user_keys.insert(*user, key.clone());
             }
-            SecretWrite::DestroyUserKey { user } => drop(self.user_keys.remove(user)),
+            SecretWrite::DestroyUserKey { user } => self.destroy_user_key(*user),
             SecretWrite::PutPassword { user, hash } => drop(self.passwords.insert(*user, hash.clone())),
             SecretWrite::ReplacePassword { user, old, new } => {
                 if let Some(known) =
@@ -129,6 +171,12 @@ impl Secrets {
                     ));
                 }
                 self.signing_key = key.clone();
+            }
+            SecretWrite::InsertRecord(record) => self.insert_record(record)?,
+            SecretWrite::PutRecord(record) => self.put_record(record),
+            SecretWrite::RemoveRecord { kind, id } => drop(self.records.remove(&(*kind, *id))),
+            SecretWrite::RemoveRecordsOf { kind, user } => {
+                self.records.retain(|_, record| record.kind != *kind || record.user != Some(*user));
             }
         }
         Ok(())
