@@ -107,6 +107,9 @@ pub(crate) enum Verb {
     /// Show who changed what, when and why
     #[command(display_order = HISTORY)]
     Audit(cmd::history::audit::Args),
+    /// Show who signed in, and who tried
+    #[command(subcommand, display_order = HISTORY)]
+    SignIn(cmd::history::sign_ins::Verb),
     /// Show who gained or lost which permission between two versions
     #[command(display_order = HISTORY)]
     Diff(cmd::history::diff::Args),

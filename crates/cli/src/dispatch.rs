@@ -98,6 +98,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Diff(args) => history::diff::run(app, args).await,
         Verb::Undo(args) => history::undo::run(app, args).await,
         Verb::Audit(args) => history::audit::run(app, args).await,
+        Verb::SignIn(verb) => history::sign_ins::run(app, verb).await,
         Verb::Events(verb) => history::events::run(app, verb).await,
         Verb::Log(verb) => history::log::run(app, verb).await,
         Verb::Follow(args) => history::follow::run(app, args).await,

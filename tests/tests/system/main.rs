@@ -37,6 +37,8 @@ mod revocation;
 mod scim;
 mod secret_leaks;
 mod servers;
+#[cfg(test)]
+mod sign_in_history;
 mod sql_examples;
 mod start_errors;
 mod stuck_parts;

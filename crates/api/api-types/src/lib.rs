@@ -38,6 +38,7 @@ mod schema;
 mod scim;
 mod servers;
 mod session;
+mod sign_ins;
 mod summary;
 mod undo;
 mod users;
@@ -136,6 +137,7 @@ pub use session::{
     BeganBy, ChangePasswordRequest, CurrentUser, OwnNames, Session, SessionStarted, SetupRequest, SetupState,
     SignInRequest, Token, TokenIssued, TokenRequest,
 };
+pub use sign_ins::{SignInEntry, SignInList, SignInOutcome};
 pub use summary::{
     AccessSummary, CountedUsers, SummaryCause, SummaryCauseKind, SummaryException, SummaryExtent,
     SummaryGroup, SummaryLine, SummaryLineKind, SummaryPlace,

@@ -9,6 +9,7 @@ use crate::{
     passwords::Passwords,
     profile_cache::ProfileCache,
     profile_encryption::ProfileCipher,
+    sign_in_history::SignInHistory,
 };
 use charter_engine::Engine;
 use charter_events::UserId;
@@ -68,6 +69,7 @@ pub struct Accounts {
     pub(crate) credentials: Cache<[u8; 32], CachedCredential>,
     pub(crate) unknown_hashes: Cache<[u8; 32], charter_events::Timestamp>,
     pub(crate) last_uses: LastUses,
+    pub(crate) sign_in_history: SignInHistory,
     pub(crate) sign_in_limiter: AttemptLimiter,
     pub(crate) reset_email_limiter: AttemptLimiter,
     /// Limits sessions that end because their user begins too many.
@@ -93,6 +95,7 @@ impl Accounts {
             credentials: Cache::new(CACHED_CREDENTIALS_MAX),
             unknown_hashes: Cache::new(CACHED_UNKNOWN_HASHES_MAX),
             last_uses: LastUses::default(),
+            sign_in_history: SignInHistory::default(),
             sign_in_limiter: AttemptLimiter::new(&config.sign_in),
             reset_email_limiter: AttemptLimiter::new(&RESET_EMAIL_LIMITS),
             surplus_session_limiter: AttemptLimiter::new(&SURPLUS_SESSION_LIMITS),

@@ -74,6 +74,8 @@ pub struct AccountsConfig {
     pub session_duration: Duration,
     /// A session that is idle for this time ends earlier, to about two minutes.
     pub session_idle: Duration,
+    /// For how many days sign-ins and failures are kept. With 0, none is recorded.
+    pub sign_in_days: u16,
     /// The users that may have a password and sign in with it.
     pub password_users: PasswordUsers,
     /// Limits on guessing passwords.
@@ -101,6 +103,7 @@ impl Default for AccountsConfig {
         Self {
             session_duration: Duration::from_secs(12 * 3_600),
             session_idle: Duration::from_secs(12 * 3_600),
+            sign_in_days: 90,
             password_users: PasswordUsers::All,
             sign_in: SignInLimits::default(),
             mailer: None,

@@ -41,6 +41,7 @@ mod self_service_rate_limit;
 mod sessions;
 mod setup;
 mod sign_in;
+mod sign_in_history;
 mod slugs;
 #[cfg(feature = "test-support")]
 mod test_support;
@@ -68,6 +69,7 @@ pub use secret::{OneTimeLink, SESSION_PREFIX, SecretText, TOKEN_PREFIX};
 pub use sessions::SessionInfo;
 pub use setup::{RecoveredAdministrator, RecoveryTarget};
 pub use sign_in::{SignInError, SignedIn};
+pub use sign_in_history::{SignInEntry, SignInOutcome, SignInPage, SignInQuery};
 pub use tokens::{IssuedToken, NewToken, TokenInfo};
 pub use user_goals::{PlannedUser, WantedUser};
 pub use user_search::{NAMED_USERS_MAX, NameSearchError, UserOrder, UserQuery};

@@ -105,6 +105,7 @@ impl ControlPlane {
         self.stop_tasks().await;
         drop(self.inner.housekeeping_lead.lock().await.take());
         self.accounts().flush_last_uses().await;
+        self.accounts().flush_sign_ins().await;
         self.close().await;
     }
 }

@@ -46,6 +46,7 @@ impl ControlPlane {
             return;
         }
         self.accounts().flush_last_uses().await;
+        self.accounts().flush_sign_ins().await;
         if !self.accepts_commands() {
             return;
         }

@@ -26,6 +26,10 @@ pub(crate) struct AccountArgs {
     #[arg(long, env = "CHARTER_SESSION_IDLE", value_name = "MINUTES", default_value_t = 240)]
     #[arg(value_parser = clap::value_parser!(u64).range(5..=720))]
     session_idle: u64,
+    /// Keep sign-ins and failures for this many days. With 0, none is recorded
+    #[arg(long, env = "CHARTER_SIGN_IN_DAYS", value_name = "DAYS", default_value_t = 90)]
+    #[arg(value_parser = clap::value_parser!(u16).range(0..=3650))]
+    sign_in_days: u16,
     /// The longest life of a new API token, such as `90d`. A token that is asked for without an end gets this one
     #[arg(long, env = "CHARTER_TOKEN_MAX", value_name = "DURATION", value_parser = parse_seconds)]
     token_max: Option<u32>,
@@ -54,6 +58,7 @@ impl AccountArgs {
         let session_idle = Duration::from_secs(self.session_idle * 60);
         config.accounts.password_users = self.users()?;
         config.accounts.session_idle = session_idle;
+        config.accounts.sign_in_days = self.sign_in_days;
         config.engine.limits.token_seconds = self.token_max;
         Ok(config)
     }

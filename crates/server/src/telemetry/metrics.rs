@@ -95,6 +95,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_server_info", Gauge, "This server and its build; always 1"),
     ("charter_server_version", Gauge, "Last reported policy version of each server"),
     ("charter_servers", Gauge, "Running servers"),
+    ("charter_sign_ins_dropped_total", Counter, "Sign-ins and failures that were too many to be recorded"),
     ("charter_sign_ins_total", Counter, "Sign-ins by method and outcome"),
     ("charter_store_unavailable_seconds", Gauge, "Seconds since the database became unreachable"),
     ("charter_stream_forked", Gauge, "1 if the stream has another history than the log"),

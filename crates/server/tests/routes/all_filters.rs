@@ -4,7 +4,7 @@ use crate::support::{Api, access_table};
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 34] = [
+const MISSPELT: [(&str, &str, &str, u16); 37] = [
     ("/access-requests", "state", "pendng", 400),
     ("/access-requests", "view", "mine", 400),
     ("/objects/{type}/{id}/request-options", "permission", "minecraft.server.restrat", 422),
@@ -35,6 +35,9 @@ const MISSPELT: [(&str, &str, &str, u16); 34] = [
     ("/audit", "object", "server:s11", 404),
     ("/audit", "type", "grnt", 400),
     ("/audit", "inherited", "yes", 400),
+    ("/sign-ins", "user", "alicia", 404),
+    ("/sign-ins", "outcome", "failed", 400),
+    ("/user/me/sign-ins", "outcome", "failed", 400),
     ("/history/diff", "user", "alicia", 404),
     ("/history/diff", "object", "server:s11", 404),
     ("/history/diff", "permission", "minecraft.server.restrat", 422),

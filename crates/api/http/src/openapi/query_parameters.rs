@@ -35,6 +35,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("expires_before", "", "Only grants that expire before this RFC 3339 time"),
     ("filter", "", "The filter that the resources must match (RFC 7644, 3.4.2.2)"),
     ("from", "/audit", "Only changes from this offset or RFC 3339 time on"),
+    ("from", "/sign-ins", "Only those from this RFC 3339 time on"),
     ("from", "", "The earlier version, as an offset or RFC 3339 time. It is required"),
     ("inherited", "/audit", "With `object`: whether to add the changes on its folders, groups and roles"),
     ("group", "/users", "Only members of this group: its id or slug"),
@@ -57,6 +58,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ),
     ("object_type", "", "Only permissions that can be granted on objects of this type"),
     ("offset", "", "The offset of the event"),
+    ("outcome", "", "Only sign-ins that ended like this"),
     ("owner", "", "Only objects of this owner: the user's id, username or external id"),
     (
         "parent",
@@ -114,6 +116,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("type", "", "Only objects of this type"),
     ("user", "/eligibilities", "Only those that this user can escalate by"),
     ("user", "/escalations", "Only those that this user requested"),
+    ("user", "/sign-ins", "Only those to the account of this user: id, username or external id"),
     ("user", "", "Only permissions of this user: id, username or external id"),
     ("view", "", "Only the caller's own, or only those that wait for an answer that the caller can give"),
     (
@@ -140,6 +143,7 @@ fn schema(name: &str, path: &str) -> Schema {
         "state" if path.ends_with("/access-requests") => {
             one_of(&["pending", "granted", "declined", "withdrawn", "lapsed"])
         }
+        "outcome" => one_of(&["accepted", "refused", "limited", "unavailable"]),
         "view" => one_of(&["own", "to_answer"]),
         "administrator" => one_of(&["true", "false"]),
         "sortOrder" => one_of(&["ascending", "descending"]),

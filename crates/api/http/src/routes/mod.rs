@@ -33,6 +33,7 @@ mod running_sessions;
 mod session;
 mod setup;
 mod sharing;
+mod sign_ins;
 mod tokens;
 mod transparency_log;
 mod undo;
@@ -83,6 +84,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/user/me/sessions", SignedIn, [], running_sessions::list_own;
     write  DELETE "/api/v1/user/me/sessions", SignedIn, [], running_sessions::end_all_own;
     write  DELETE "/api/v1/user/me/sessions/{id}", SignedIn, [], running_sessions::end_own;
+    read   GET    "/api/v1/user/me/sign-ins", SignedIn, ["limit", "cursor", "outcome", "from"], sign_ins::list_own;
     read   GET    "/api/v1/user/me/tokens", SignedIn, [], tokens::list_own;
     write  POST   "/api/v1/user/me/tokens", SignedIn, [], tokens::issue_own;
     write  POST   "/api/v1/user/me/tokens/renew", SignedIn, [], tokens::renew;
@@ -205,6 +207,8 @@ pub(crate) const ROUTES: &[Route] = routes! {
 
     read   GET    "/api/v1/audit", Key("core.audit.read"),
            ["limit", "cursor", "actor", "subject", "object", "type", "from", "to", "q", "inherited"], audit::list;
+    read   GET    "/api/v1/sign-ins", Key("core.audit.read"),
+           ["limit", "cursor", "user", "outcome", "from"], sign_ins::list;
     read   GET    "/api/v1/events", Key("core.audit.read"), ["after", "limit"], history::events;
     write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
     read   GET    "/api/v1/log", Key("core.audit.read"), ["digest"], history::log;

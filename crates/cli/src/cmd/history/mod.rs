@@ -5,4 +5,5 @@ pub(crate) mod diff;
 pub(crate) mod events;
 pub(crate) mod follow;
 pub(crate) mod log;
+pub(crate) mod sign_ins;
 pub(crate) mod undo;

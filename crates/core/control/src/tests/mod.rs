@@ -24,6 +24,7 @@ mod racing_servers;
 mod secret_leaks;
 mod seeded_bugs;
 mod sign_in;
+mod sign_in_history;
 mod sqlite;
 mod store_outage;
 mod tables;

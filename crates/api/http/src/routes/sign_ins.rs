@@ -1,0 +1,84 @@
+//! The routes that list sign-ins and failures: the caller's own, and everyone's.
+
+use crate::{
+    routes::running_sessions::began_by,
+    views::{UserNames, filters},
+};
+use charter_api_types as dto;
+use charter_control::{SignInEntry, SignInOutcome, SignInQuery};
+use charter_events::{Scope, UserId};
+use charter_http_core::{
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+    rule::READ_HISTORY,
+};
+
+/// Lists sign-ins and failures, newest first.
+///
+/// `core.audit.read` is needed platform-wide. Those at other servers appear after about ten seconds.
+#[utoipa::path(get, path = "/api/v1/sign-ins", operation_id = "sign_ins", tag = "history",
+    responses((status = 200, description = "One page of sign-ins", body = dto::SignInList)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::SignInList> {
+    request.require(READ_HISTORY, Scope::Global)?;
+    let user = match request.params.text("user") {
+        None => None,
+        // A caller who may not know which users exist gets an empty list.
+        Some(name) => Some(filters::user(&request, "user", name)?.unwrap_or(UserId::UNKNOWN)),
+    };
+    let mut list = page_of(&request, user).await?;
+    list.dropped = Some(request.app.control.accounts().dropped_sign_ins().await?);
+    Ok(ApiResponse::ok(request.policy.version(), list))
+}
+
+/// Lists the sign-ins to the caller's account, and the failures, newest first.
+#[utoipa::path(get, path = "/api/v1/user/me/sign-ins", operation_id = "own_sign_ins", tag = "me",
+    responses((status = 200, description = "One page of sign-ins", body = dto::SignInList)))]
+pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::SignInList> {
+    request.require_unlimited_token()?;
+    Ok(ApiResponse::ok(request.policy.version(), page_of(&request, Some(request.user)).await?))
+}
+
+async fn page_of(request: &AuthenticatedRequest, user: Option<UserId>) -> Result<dto::SignInList, Problem> {
+    let page = request.page_from_query()?;
+    let outcome = request.params.one_of("outcome", &SignInOutcome::ALL.map(SignInOutcome::as_str))?;
+    let before = match page.start.key.as_str() {
+        "" => None,
+        id => Some(id.parse().map_err(|_| Problem::internal())?),
+    };
+    let query = SignInQuery {
+        user,
+        outcome: SignInOutcome::ALL.into_iter().find(|known| outcome == Some(known.as_str())),
+        from: request.params.get("from")?,
+        before,
+        limit: page.limit,
+    };
+    let accounts = request.app.control.accounts();
+    let found = accounts.sign_ins(query).await?;
+    let users: Vec<UserId> = found.entries.iter().filter_map(|entry| entry.user).collect();
+    let names = UserNames::of(request, users).await;
+    Ok(dto::SignInList {
+        items: found.entries.into_iter().map(|entry| view(entry, &names)).collect(),
+        next: found.continues_before.map(|id| page.next_cursor_by_key(&id.to_string())),
+        kept_days: accounts.sign_in_days(),
+        dropped: None,
+    })
+}
+
+fn view(entry: SignInEntry, names: &UserNames) -> dto::SignInEntry {
+    dto::SignInEntry {
+        id: entry.id,
+        at: entry.at,
+        user: entry.user.map(|user| names.user(user)),
+        method: began_by(entry.method),
+        outcome: match entry.outcome {
+            SignInOutcome::Accepted => dto::SignInOutcome::Accepted,
+            SignInOutcome::Refused => dto::SignInOutcome::Refused,
+            SignInOutcome::Limited => dto::SignInOutcome::Limited,
+            SignInOutcome::Unavailable => dto::SignInOutcome::Unavailable,
+        },
+        reason: entry.reason,
+        address: entry.address,
+        user_agent: entry.user_agent,
+    }
+}

@@ -1,0 +1,158 @@
+//! `charter sign-in`: lists and exports the history of sign-ins.
+
+mod ocsf;
+
+use crate::{
+    app::App,
+    client::Client,
+    cmd::shared::{
+        args::LimitArgs, lists::note_more, names::without_user_prefix, times::parse_first_version,
+        values::counted,
+    },
+    example::example,
+    exit::{Exit, Outcome, ResultExt},
+    output::{TableLayout, as_sent, column},
+};
+use charter_api_types as dto;
+use charter_events::Timestamp;
+use charter_store::AsOf;
+use serde_json::Value;
+
+const ROWS_PER_REQUEST: usize = 500;
+
+const SIGN_IN: TableLayout = TableLayout {
+    columns: &[
+        column("WHEN", "/at"),
+        column("USER", "/user/username /user/id"),
+        column("METHOD", "/method"),
+        column("OUTCOME", "/outcome"),
+        column("REASON", "/reason"),
+        column("FROM", "/address"),
+    ],
+    name: "/id",
+    view: as_sent,
+};
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List your sign-ins and failures, or those of others, newest first
+    #[command(after_help = example(&["charter sign-in ls --everyone --outcome refused --from 12h"]))]
+    Ls {
+        /// List those of this user instead of yours
+        #[arg(long = "for", value_name = "USER")]
+        user: Option<String>,
+        /// List all, also failures that name no account
+        #[arg(long, conflicts_with = "user")]
+        everyone: bool,
+        #[command(flatten)]
+        filter: SignInFilterArgs,
+        #[command(flatten)]
+        limit: LimitArgs,
+    },
+    /// Print everyone's sign-ins and failures as OCSF Authentication events, one a line
+    #[command(after_help = example(&["charter sign-in export --from 2h > sign-ins.ndjson"]))]
+    Export {
+        #[command(flatten)]
+        filter: SignInFilterArgs,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct SignInFilterArgs {
+    /// Only those that ended like this
+    #[arg(long, value_parser = ["accepted", "refused", "limited", "unavailable"])]
+    outcome: Option<String>,
+    /// Start at a date, a time, or some time ago, such as `12h` or `30d`
+    #[arg(long, value_parser = parse_start, value_name = "TIME")]
+    from: Option<Timestamp>,
+}
+
+fn parse_start(text: &str) -> Result<Timestamp, String> {
+    match parse_first_version(text)? {
+        AsOf::Time(time) => Ok(time),
+        AsOf::Offset(_) => Err("sign-ins have no offsets: give a date, a time, or some time ago".to_owned()),
+    }
+}
+
+/// Reads a list of sign-ins page by page.
+struct Pages<'a> {
+    client: &'a Client,
+    path: &'static str,
+    filters: Vec<(&'static str, String)>,
+    cursor: Option<String>,
+}
+
+impl<'a> Pages<'a> {
+    fn new(client: &'a Client, path: &'static str, filter: SignInFilterArgs) -> Self {
+        let mut filters = Vec::new();
+        filters.extend(filter.outcome.map(|outcome| ("outcome", outcome)));
+        filters.extend(filter.from.map(|from| ("from", from.to_string())));
+        Self { client, path, filters, cursor: None }
+    }
+
+    async fn read(&mut self, rows: usize) -> Outcome<dto::SignInList> {
+        let mut query = self.filters.clone();
+        query.push(("limit", rows.clamp(1, ROWS_PER_REQUEST).to_string()));
+        query.extend(self.cursor.take().map(|cursor| ("cursor", cursor)));
+        let page: dto::SignInList = self.client.get(self.path, &query).await?.parse()?;
+        self.cursor.clone_from(&page.next);
+        Ok(page)
+    }
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let client = app.client()?;
+    match verb {
+        Verb::Ls { user, everyone, filter, limit } => {
+            let other = user.as_deref().filter(|user| *user != "me").map(without_user_prefix);
+            let path = if everyone || other.is_some() { "/sign-ins" } else { "/user/me/sign-ins" };
+            let mut pages = Pages::new(&client, path, filter);
+            pages.filters.extend(other.map(|user| ("user", user.to_owned())));
+            list(app, pages, limit.limit).await?;
+        }
+        Verb::Export { filter } => export(app, Pages::new(&client, "/sign-ins", filter)).await?,
+    }
+    Ok(Exit::Done)
+}
+
+async fn list(app: &App, mut pages: Pages<'_>, rows_max: usize) -> Outcome<()> {
+    let mut page = pages.read(rows_max).await?;
+    say_what_is_missing(app, &page);
+    let mut entries = page.items;
+    while pages.cursor.is_some() && entries.len() < rows_max {
+        page = pages.read(rows_max - entries.len()).await?;
+        entries.extend(page.items);
+    }
+    let rows: Result<Vec<Value>, _> = entries.iter().take(rows_max).map(serde_json::to_value).collect();
+    app.out.rows(&SIGN_IN, &rows.context("print the sign-ins")?)?;
+    if pages.cursor.is_some() || entries.len() > rows_max {
+        note_more(app, rows_max);
+    }
+    Ok(())
+}
+
+async fn export(app: &App, mut pages: Pages<'_>) -> Outcome<()> {
+    let log: dto::LogInfo = pages.client.get("/log", &[]).await?.parse()?;
+    let mut page = pages.read(ROWS_PER_REQUEST).await?;
+    say_what_is_missing(app, &page);
+    loop {
+        for entry in &page.items {
+            app.out.line(&ocsf::authentication(entry, log.log_id).to_string())?;
+        }
+        if page.next.is_none() {
+            return Ok(());
+        }
+        page = pages.read(ROWS_PER_REQUEST).await?;
+    }
+}
+
+fn say_what_is_missing(app: &App, page: &dto::SignInList) {
+    match page.kept_days {
+        0 => app.out.warn("This server records no sign-ins: it runs with `--sign-in-days 0`."),
+        days => app.out.note(&format!("Sign-ins are kept for {}.", counted(days, "day"))),
+    }
+    if let Some(dropped) = page.dropped.filter(|dropped| *dropped > 0) {
+        let dropped = counted(dropped, "attempt");
+        app.out.warn(&format!("Not recorded in that time, because there were too many: {dropped}."));
+    }
+}
