@@ -90,6 +90,8 @@ ids! {
     EscalationId,
     /// An access request.
     AccessRequestId,
+    /// A second factor (not its secret).
+    FactorId,
 }
 
 /// The bits of a UUID that hold its version.

@@ -59,6 +59,7 @@ pub use features::access_requests::{
 };
 pub use features::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
 pub use features::apps::{AppDeploys, LastSwitch, StartedDeploy};
+pub use features::factors::Factor;
 pub use features::integrations::{FOLDER_PERMISSIONS, Integration};
 pub use features::modules::{InstalledModule, ModuleConnection, UninstallStage};
 pub use list_filter::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};

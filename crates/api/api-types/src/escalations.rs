@@ -47,6 +47,9 @@ pub struct EscalationRules {
     /// Whether it is for emergencies: no approval, a longer reason, an alarm, and a review.
     #[serde(default)]
     pub break_glass: bool,
+    /// Whether the requester and the approvers need a fresh proof of who they are, which a token can't give.
+    #[serde(default, skip_serializing_if = "super::common::is_false")]
+    pub requires_proof: bool,
 }
 
 /// An eligibility to give, or new rules for one.

@@ -23,6 +23,7 @@ pub(crate) fn rules() -> EscalationRules {
         cooldown_seconds: 0,
         extensions: 1,
         break_glass: false,
+        requires_proof: false,
     }
 }
 

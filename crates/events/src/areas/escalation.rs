@@ -6,31 +6,72 @@ use crate::{
 };
 use uuid::Uuid;
 
-payload! {
-    /// The conditions of an eligibility.
-    EscalationRules {
-        /// The longest time of one escalation.
-        max_seconds: u32,
-        /// A regular expression that has to be found in the reason.
-        reason_pattern: Option<String>,
-        /// Whether a request has to name a ticket.
-        ticket_required: bool,
-        /// The group whose members approve, deny, end and review.
-        approvers: Option<GroupId>,
-        /// How many approvals a request needs.
-        approvals: u32,
-        /// How many denials end a request.
-        denials: u32,
-        /// How long a request waits for its approvals.
-        pending_seconds: u32,
-        /// How long the requester has to activate an approved request. With 0 the last approval activates it.
-        activation_seconds: u32,
-        /// How long a user has to wait after an escalation.
-        cooldown_seconds: u32,
-        /// How often an escalation can be extended.
-        extensions: u32,
-        /// Whether it is for emergencies: no approval, a longer reason, an alarm, and a review.
-        break_glass: bool,
+/// The conditions of an eligibility.
+#[derive(Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct EscalationRules {
+    /// The longest time of one escalation.
+    pub max_seconds: u32,
+    /// A regular expression that has to be found in the reason.
+    pub reason_pattern: Option<String>,
+    /// Whether a request has to name a ticket.
+    pub ticket_required: bool,
+    /// The group whose members approve, deny, end and review.
+    pub approvers: Option<GroupId>,
+    /// How many approvals a request needs.
+    pub approvals: u32,
+    /// How many denials end a request.
+    pub denials: u32,
+    /// How long a request waits for its approvals.
+    pub pending_seconds: u32,
+    /// How long the requester has to activate an approved request. With 0 the last approval activates it.
+    pub activation_seconds: u32,
+    /// How long a user has to wait after an escalation.
+    pub cooldown_seconds: u32,
+    /// How often an escalation can be extended.
+    pub extensions: u32,
+    /// Whether it is for emergencies: no approval, a longer reason, an alarm, and a review.
+    pub break_glass: bool,
+    /// Whether the requester and the approvers need a fresh proof of who they are, which a token can't give.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub requires_proof: bool,
+}
+
+/// The digest of a policy covers this text. It leaves out an unused member that earlier builds lack, so that the digests
+/// of their logs stay the same.
+impl std::fmt::Debug for EscalationRules {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self {
+            max_seconds,
+            reason_pattern,
+            ticket_required,
+            approvers,
+            approvals,
+            denials,
+            pending_seconds,
+            activation_seconds,
+            cooldown_seconds,
+            extensions,
+            break_glass,
+            requires_proof,
+        } = self;
+        let mut text = f.debug_struct("EscalationRules");
+        text.field("max_seconds", max_seconds)
+            .field("reason_pattern", reason_pattern)
+            .field("ticket_required", ticket_required)
+            .field("approvers", approvers)
+            .field("approvals", approvals)
+            .field("denials", denials)
+            .field("pending_seconds", pending_seconds)
+            .field("activation_seconds", activation_seconds)
+            .field("cooldown_seconds", cooldown_seconds)
+            .field("extensions", extensions)
+            .field("break_glass", break_glass);
+        if *requires_proof {
+            text.field("requires_proof", requires_proof);
+        }
+        text.finish()
     }
 }
 

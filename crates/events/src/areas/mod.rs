@@ -14,6 +14,7 @@ mod app;
 mod catalog;
 mod credential;
 mod escalation;
+mod factor;
 mod grant;
 mod group;
 mod history;
@@ -30,6 +31,7 @@ pub use agent::{AgentCertificate, AgentConnection, AgentRuntime, BootstrapToken,
 pub use app::{AppClass, AppSwitch};
 pub use catalog::{AliasDefinition, ObjectTypeDefinition, PermissionDefinition};
 pub use escalation::{Eligibility, EscalationRequest, EscalationRules};
+pub use factor::FactorKind;
 pub use grant::EndedBy;
 pub use integration::{IntegrationCounts, IntegrationResource};
 pub use module::{ModuleHost, ModuleRelease};
@@ -180,6 +182,10 @@ areas! {
             Declined = "access_request.declined" v 1 AccessRequestDeclined;
             Withdrawn = "access_request.withdrawn" v 1 AccessRequestWithdrawn;
             Lapsed = "access_request.lapsed" v 1 AccessRequestLapsed;
+        }
+        Factor(FactorEvent) in factor {
+            Added = "factor.added" v 1 FactorAdded;
+            Removed = "factor.removed" v 1 FactorRemoved;
         }
     }
 }

@@ -8,6 +8,7 @@ pub mod access_requests;
 pub mod agents;
 pub mod apps;
 mod description;
+pub mod factors;
 mod feature;
 pub mod integrations;
 pub mod modules;
@@ -26,4 +27,5 @@ features! {
     App => apps::Apps;
     Integration => integrations::Integrations;
     AccessRequest => access_requests::AccessRequests;
+    Factor => factors::Factors;
 }

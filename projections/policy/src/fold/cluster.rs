@@ -96,6 +96,7 @@ fn as_break_glass(e: &DirectEscalationReported) -> EscalationRequest {
         cooldown_seconds: 0,
         extensions: 0,
         break_glass: true,
+        requires_proof: false,
     };
     EscalationRequest {
         user: e.user.unwrap_or(UserId::UNKNOWN),

@@ -23,6 +23,7 @@ pub fn rules(policy: &Policy, rules: &EscalationRules) -> dto::EscalationRules {
         cooldown_seconds: rules.cooldown_seconds,
         extensions: rules.extensions,
         break_glass: rules.break_glass,
+        requires_proof: rules.requires_proof,
     }
 }
 

@@ -88,6 +88,7 @@ pub(crate) async fn give(
             cooldown_seconds: rules.cooldown_seconds,
             extensions: rules.extensions,
             break_glass: rules.break_glass,
+            requires_proof: rules.requires_proof,
         },
     };
     let receipt = request.submit(command, hash).await.map_err(|problem| {
