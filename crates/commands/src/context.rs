@@ -38,6 +38,8 @@ pub struct Context<'a> {
     pub if_match: Option<Offset>,
     /// What the command is recorded to be for.
     pub purpose: Option<Purpose<'a>>,
+    /// Whether the caller has just proved who they are.
+    pub has_fresh_proof: bool,
     /// Whether the command is a step of another one.
     pub(crate) is_step: bool,
     /// Disabled guards. Tests use them to prove that a test covers each guard; the product has no such switch.
@@ -55,6 +57,7 @@ impl<'a> Context<'a> {
             limits,
             if_match: None,
             purpose: None,
+            has_fresh_proof: false,
             is_step: false,
             #[cfg(feature = "mutants")]
             disabled_guards: crate::Guards::NONE,
@@ -65,6 +68,13 @@ impl<'a> Context<'a> {
     #[must_use]
     pub fn if_match(mut self, version: Option<Offset>) -> Self {
         self.if_match = version;
+        self
+    }
+
+    /// Says whether the caller has just proved who they are.
+    #[must_use]
+    pub fn fresh_proof(mut self, has_fresh_proof: bool) -> Self {
+        self.has_fresh_proof = has_fresh_proof;
         self
     }
 
@@ -84,6 +94,7 @@ impl<'a> Context<'a> {
             limits: self.limits,
             if_match: None,
             purpose: None,
+            has_fresh_proof: self.has_fresh_proof,
             is_step: true,
             #[cfg(feature = "mutants")]
             disabled_guards: self.disabled_guards,

@@ -7,10 +7,12 @@ use crate::{
     confinement::{decide_confined, record_of_acting},
     context::require_event_limit,
     escalations::end_dependent_escalations,
+    factors::require_no_way_past_factors,
     issuer_limit::end_exceeding_credentials,
     last_administrator::require_lasting_administrator,
     purpose::require_purpose,
     refusal::{Code, Refusal},
+    step_up::require_demanded_proof,
 };
 use charter_events::{Area, Event};
 use charter_policy::Policy;
@@ -26,6 +28,7 @@ pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Resu
     require_active_caller(policy, ctx)?;
     let stated_purpose = require_purpose(policy, command, ctx)?;
     let mut decided = decide_confined(policy, command, ctx)?;
+    require_no_way_past_factors(policy, command, &decided.events, ctx)?;
     end_dependent_escalations(policy, &mut decided.events, ctx)?;
     lapse_dependent_requests(policy, &mut decided.events, ctx);
     decided.ended_credentials += end_exceeding_credentials(policy, &mut decided.events, ctx)?;
@@ -35,6 +38,8 @@ pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Resu
     }
     require_within_limits(&decided.events, ctx)?;
     require_lasting_administrator(policy, &decided.events, ctx)?;
+    // Last, so that no caller is asked for a proof in vain.
+    require_demanded_proof(policy, command, &decided.events, ctx)?;
     Ok(decided)
 }
 

@@ -183,6 +183,12 @@ guards! {
     HoldToDecline,
     /// An access request lapses when its role gets more permissions.
     RequestLapsesWithItsRole,
+    /// Only a user who may vouch removes another's factors, or gives a user with a factor an identity or a token.
+    NoWayPastFactor,
+    /// A factor that another user may have added ends when its account comes to administer Charter.
+    InheritedFactorEnds,
+    /// The caller has a fresh proof if the effect of the command demands one.
+    FreshProof,
 }
 
 #[cfg(feature = "mutants")]

@@ -26,7 +26,7 @@ use charter_policy::{
 use gains::{Gain, gains};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use gains::may_widen_access;
+pub(crate) use gains::{administers, gains_platform_wide, may_widen_access};
 pub(crate) use inherited::{makers_other_than_administrators, untrusted_makers};
 
 /// A user with this global permission is trusted with the identities, addresses and first passwords of administrators.
@@ -79,6 +79,10 @@ pub(crate) fn end_exceeding_credentials(
         if ctx.is_guard_enabled(Guard::CredentialWithinIssuer) {
             ended.extend(exceeding_credentials(policy, events, &gains, ctx)?);
         }
+        if ctx.is_guard_enabled(Guard::InheritedFactorEnds) {
+            let removals = inherited::exposed_factors(policy, &gains, events, ctx.now);
+            events.extend(removals);
+        }
     }
     events.extend(ended.iter().flat_map(EndedCredential::events));
     if !ctx.is_guard_enabled(Guard::TokenEndsWithItsSignIn) {
@@ -128,7 +132,7 @@ fn exceeding_credentials(
 
 /// Whether a user is trusted with the credentials of administrators. They must be a permanent administrator or have the
 /// permission to vouch.
-fn may_vouch(policy: &Policy, issuer: UserId, now: Timestamp) -> bool {
+pub(crate) fn may_vouch(policy: &Policy, issuer: UserId, now: Timestamp) -> bool {
     policy.holds_everything(issuer, now)
         || VOUCH.parse::<PermissionKey>().is_ok_and(|key| {
             let wanted = [Pattern::from(key)];

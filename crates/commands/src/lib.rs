@@ -25,6 +25,7 @@ pub mod credentials;
 mod decide;
 mod delegation;
 pub mod escalations;
+pub mod factors;
 mod free_text;
 pub mod grants;
 pub mod groups;
@@ -45,6 +46,7 @@ mod recorded_reason;
 mod refusal;
 mod reserved;
 pub mod roles;
+mod step_up;
 pub mod users;
 
 pub use agents::{AGENTS_MAX, AgentReport};
@@ -53,6 +55,7 @@ pub use batch::{BATCH_COMMANDS_MAX, BatchStep};
 pub use context::{CommandEvents, Context, Ids};
 pub use decide::decide;
 pub use escalations::{EscalationAction, EscalationPlan, EscalationTarget, effective_rules, may_report_on};
+pub use factors::{FACTORS_PER_USER_MAX, FactorChoice};
 pub use guard::Guard;
 #[cfg(feature = "mutants")]
 pub use guard::{Guards, STAGED_EVENTS};
@@ -64,6 +67,7 @@ pub use modules::{MODULES_MAX, ModuleReport, UninstallPlan, module_with_files_of
 pub use operations::CLOCK_TOLERANCE_MICROS;
 pub use recorded_reason::{Purpose, RecordedReason, Undoes};
 pub use refusal::{Class, Code, REFUSALS, Refusal};
+pub use step_up::{FRESH_PROOF_SECONDS, ProofDemand, own_factors_refusal};
 
 use charter_policy::Policy;
 use command::commands;
@@ -154,6 +158,8 @@ commands! {
     "credential.end_listed_sessions" credentials::EndListedSessions;
     "credential.send_reset_link" credentials::SendResetLink;
     "credential.use_reset_link" credentials::UseResetLink;
+    "factor.add" factors::AddFactor;
+    "factor.remove" factors::RemoveFactors;
     "operations.record_rebuild" operations::RecordRebuild;
     "operations.record_backup" operations::RecordBackup;
     "operations.record_restore" operations::RecordRestore;

@@ -1,7 +1,9 @@
 //! The limits of a command (api.md, "Maxima"), each with its unit in the name. A command that exceeds one is refused
 //! with `limit_exceeded`.
 
+use crate::ProofDemand;
 use charter_events::Timestamp;
+use std::collections::BTreeSet;
 
 /// Limits on the content of a command and on the state that it creates. The defaults are the documented values.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,6 +51,8 @@ pub struct Limits {
     pub access_requests_a_day: usize,
     /// Whether an undo and the apply of a set begin with an event that says so. Earlier builds stop at those.
     pub writes_history_events: bool,
+    /// The steps for which the operator demands a fresh proof.
+    pub proof_demands: BTreeSet<ProofDemand>,
 }
 
 impl Limits {
@@ -82,6 +86,7 @@ impl Default for Limits {
             escalation_seconds: 86_400,
             access_requests_a_day: 20,
             writes_history_events: false,
+            proof_demands: BTreeSet::new(),
         }
     }
 }

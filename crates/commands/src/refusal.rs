@@ -7,6 +7,8 @@ use charter_events::ObjectId;
 pub enum Class {
     /// 422: the command itself is invalid.
     Invalid,
+    /// 401: the caller has to prove again who they are (RFC 9470).
+    ProofRequired,
     /// 403: the caller may not do this.
     Forbidden,
     /// 404: the resource does not exist, or the caller may not see it. Both give the same response.
@@ -22,6 +24,7 @@ impl Class {
     pub const fn status(self) -> u16 {
         match self {
             Self::Invalid => 422,
+            Self::ProofRequired => 401,
             Self::Forbidden => 403,
             Self::NotFound => 404,
             Self::Conflict => 409,
@@ -54,6 +57,9 @@ macro_rules! codes {
 }
 
 codes! {
+    /// The change demands a fresh proof of who the caller is. The session stays valid: step up, and send it again.
+    InsufficientUserAuthentication "insufficient_user_authentication" ProofRequired;
+
     /// The caller lacks the permission that the command requires on this scope; `missing` contains it.
     Forbidden "forbidden" Forbidden;
     /// The permissions of the caller's token do not include the permission that the command requires; `missing`
@@ -78,6 +84,8 @@ codes! {
     SeparationOfDuties "separation_of_duties" Forbidden;
     /// An integration can't do this, or the change would cross the boundary of an integration.
     IntegrationBoundary "integration_boundary" Forbidden;
+    /// The user has a second factor, and the change would be a way past it.
+    ProtectedByFactor "protected_by_factor" Forbidden;
 
     /// The resource does not exist, or the caller may not see it.
     NotFound "not_found" NotFound;

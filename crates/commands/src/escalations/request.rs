@@ -72,7 +72,7 @@ struct Basis<'p> {
 }
 
 /// Returns the eligibility that counts if a user has several like this one: that with the most approvals. Its rules get
-/// the lowest ceiling of them all.
+/// the lowest ceiling of them all, and demand a proof if any does.
 pub fn effective_rules(
     policy: &Policy,
     user: UserId,
@@ -93,7 +93,8 @@ pub fn effective_rules(
         .unwrap_or(one);
     let max_seconds =
         alike().map(|eligibility| eligibility.rules.max_seconds).fold(limits.escalation_seconds, u32::min);
-    (strictest.id, EscalationRules { max_seconds, ..strictest.rules.clone() })
+    let requires_proof = strictest.rules.requires_proof || alike().any(|other| other.rules.requires_proof);
+    (strictest.id, EscalationRules { max_seconds, requires_proof, ..strictest.rules.clone() })
 }
 
 impl RequestEscalation {

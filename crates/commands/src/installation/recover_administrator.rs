@@ -60,8 +60,8 @@ impl RecoverAdministrator {
         Ok(vec![registered.into()])
     }
 
-    /// Reverts everything that prevents the account from being an administrator. Its sessions end, because an intruder
-    /// who is signed in may be the reason for the recovery.
+    /// Reverts everything that prevents the account from being an administrator. Its sessions and its factors end,
+    /// because an intruder or a lost factor may be the reason for the recovery.
     fn known_account(&self, policy: &Policy) -> Result<Vec<Event>, Refusal> {
         let user = policy.user(self.user).ok_or_else(|| Refusal::not_found("user"))?;
         let profile = user
@@ -85,6 +85,7 @@ impl RecoverAdministrator {
                 UserProfileChanged { user: user.id, kind, profile: profile.clone(), changed: vec![] }.into(),
             );
         }
+        events.extend(crate::factors::removals(policy, user.id, |_| true));
         events.push(CredentialSessionsEnded { user: user.id }.into());
         Ok(events)
     }

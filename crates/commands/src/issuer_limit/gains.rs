@@ -29,10 +29,7 @@ impl Gain {
         if self.scope != Scope::Global || self.begins_escalation {
             return None;
         }
-        let administers = |item: &&Pattern| {
-            item.is_wildcard() && (**item == Pattern::all() || item.as_str().starts_with("core."))
-        };
-        let items: Vec<Pattern> = self.items.iter().filter(administers).cloned().collect();
+        let items: Vec<Pattern> = self.items.iter().filter(|item| administers(item)).cloned().collect();
         (!items.is_empty()).then_some(Self { items, ..*self })
     }
 
@@ -60,6 +57,17 @@ impl Gain {
         let duration = RequiredDuration::Until(self.until);
         policy.require_held(&Caller::of(user), items, self.scope, self.reach, duration, now).is_ok()
     }
+}
+
+/// Whether a pattern is a wildcard that covers permissions of `core`.
+pub(crate) fn administers(item: &Pattern) -> bool {
+    item.is_wildcard() && (*item == Pattern::all() || item.as_str().starts_with("core."))
+}
+
+/// Returns the patterns that any user may gain platform-wide from the events of one command.
+pub(crate) fn gains_platform_wide(policy: &Policy, events: &[Event], now: Timestamp) -> Vec<Pattern> {
+    let platform_wide = gains(policy, events, now).into_iter().filter(|gain| gain.scope == Scope::Global);
+    platform_wide.flat_map(|gain| gain.items).collect()
 }
 
 /// Whether an event can widen a user's access. The match has no wildcard arm, so that every new area must be

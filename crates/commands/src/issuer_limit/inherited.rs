@@ -3,10 +3,13 @@
 //! any owner of an object could then lock their user out.
 
 use super::{EndedCredential, gains::Gain, may_vouch};
-use crate::refusal::{Code, Refusal};
-use charter_events::{Event, Subject, Timestamp, UserId};
+use crate::{
+    factors::removals,
+    refusal::{Code, Refusal},
+};
+use charter_events::{Event, FactorId, Subject, Timestamp, UserId};
 use charter_policy::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit, Policy};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the users who may know a credential, unless they are permanent administrators or were at the time.
 pub(crate) fn makers_other_than_administrators(
@@ -43,20 +46,10 @@ pub(super) struct Exposure {
 pub(super) fn exposures(policy: &Policy, gains: &[Gain], now: Timestamp) -> Vec<Exposure> {
     let mut exposures = Vec::new();
     for gain in gains.iter().filter_map(Gain::of_administration) {
-        let users: Vec<UserId> = match gain.to {
-            Subject::User(user) => vec![user],
-            Subject::Group(group) => policy.members(group).collect(),
-        };
-        for user in users {
+        for user in users_of(policy, gain.to) {
             let is_exposed = |known: &CredentialMaker| {
                 known.limit == MakerLimit::Administration
-                    && !may_vouch(policy, known.maker, now)
-                    && gain.any_is_new_to(
-                        policy,
-                        user,
-                        &gain.items_missing_for(policy, known.maker, now),
-                        now,
-                    )
+                    && exceeds_maker(policy, &gain, user, known.maker, now)
             };
             exposures.extend(
                 policy.credential_makers(user).filter(is_exposed).map(|known| Exposure { user, known }),
@@ -64,6 +57,43 @@ pub(super) fn exposures(policy: &Policy, gains: &[Gain], now: Timestamp) -> Vec<
         }
     }
     exposures
+}
+
+fn users_of(policy: &Policy, subject: Subject) -> Vec<UserId> {
+    match subject {
+        Subject::User(user) => vec![user],
+        Subject::Group(group) => policy.members(group).collect(),
+    }
+}
+
+/// Whether a gain gives a user something that a maker lacks and is not trusted with.
+fn exceeds_maker(policy: &Policy, gain: &Gain, user: UserId, maker: UserId, now: Timestamp) -> bool {
+    !may_vouch(policy, maker, now)
+        && gain.any_is_new_to(policy, user, &gain.items_missing_for(policy, maker, now), now)
+}
+
+/// Returns the events that remove the factors which another user may have added to the accounts that come to administer
+/// Charter, unless the command removes them anyway. A later factor inherits the makers of the earlier ones, but not the
+/// other way round.
+pub(super) fn exposed_factors(
+    policy: &Policy,
+    gains: &[Gain],
+    events: &[Event],
+    now: Timestamp,
+) -> Vec<Event> {
+    let mut exposed: BTreeMap<UserId, BTreeSet<FactorId>> = BTreeMap::new();
+    for gain in gains.iter().filter_map(Gain::of_administration) {
+        for user in users_of(policy, gain.to) {
+            for factor in policy.factors_of(user) {
+                if factor.makers.iter().any(|maker| exceeds_maker(policy, &gain, user, *maker, now)) {
+                    exposed.entry(user).or_default().insert(factor.id);
+                }
+            }
+        }
+    }
+    let of_users =
+        exposed.iter().flat_map(|(user, ids)| removals(policy, *user, |factor| ids.contains(&factor.id)));
+    of_users.filter(|removal| !events.contains(removal)).collect()
 }
 
 /// An identity can't end, because its user would lose their way in.

@@ -47,6 +47,7 @@ pub(crate) struct World {
     pub(crate) now: Timestamp,
     pub(crate) limits: Limits,
     pub(crate) if_match: Option<Offset>,
+    pub(crate) has_fresh_proof: bool,
     ids: IdCounter,
     /// The events since the beginning, with their actors in `actors`. If the policy is reset to an earlier version, the
     /// log continues from there.
@@ -104,6 +105,7 @@ impl World {
             now: at(NOW),
             limits: Limits::default(),
             if_match: None,
+            has_fresh_proof: true,
             ids: IdCounter(SequentialIds::new()),
             log: Vec::new(),
             actors: Vec::new(),
@@ -180,7 +182,9 @@ impl World {
         command: impl Into<Command>,
     ) -> Result<CommandEvents, Refusal> {
         let command = self.prepare(command);
-        let context = Context::new(caller, self.now, &mut self.ids, &self.limits).if_match(self.if_match);
+        let context = Context::new(caller, self.now, &mut self.ids, &self.limits)
+            .if_match(self.if_match)
+            .fresh_proof(self.has_fresh_proof);
         #[cfg(feature = "mutants")]
         let context = {
             let mut context = context;

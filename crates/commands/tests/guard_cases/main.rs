@@ -21,6 +21,7 @@ mod escalation_clusters;
 mod escalation_duties;
 mod escalation_random;
 mod expiry;
+mod factors;
 mod fixture;
 mod goals;
 mod grants;
@@ -44,6 +45,7 @@ mod roles;
 mod rules_catalog_and_users;
 mod rules_grants_and_roles;
 mod rules_objects;
+mod step_up;
 mod temporary_admin;
 mod transfer;
 mod undo;
@@ -60,6 +62,8 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         all_people::CASES,
         catalog::CASES,
         expiry::CASES,
+        factors::CASES,
+        step_up::CASES,
         grants::CASES,
         groups::CASES,
         identity::CASES,

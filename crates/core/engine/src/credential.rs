@@ -1,5 +1,6 @@
 //! Whether a session or token is valid under a policy. This is checked when a request arrives, and again by the writer.
 
+use charter_commands::FRESH_PROOF_SECONDS;
 use charter_events::{Pattern, SessionId, Timestamp, TokenId};
 use charter_policy::Policy;
 use charter_store::{CredentialKind, CredentialRow};
@@ -21,6 +22,16 @@ impl CredentialCheck {
     /// When the user signed in. None for a token.
     pub fn signed_in_at(&self) -> Option<Timestamp> {
         (self.0.kind == CredentialKind::Session).then_some(self.0.created_at)
+    }
+
+    /// Whether the user has just proved who they are. Only a session can say so.
+    pub fn has_fresh_proof(&self, now: Timestamp) -> bool {
+        let proved_at = self.0.origin.as_ref().and_then(|origin| origin.proved_at);
+        // A proof from far in the future was dated by a clock that has been corrected since.
+        let is_fresh = |at: Timestamp| {
+            now < at.plus_seconds(FRESH_PROOF_SECONDS) && at < now.plus_seconds(FRESH_PROOF_SECONDS)
+        };
+        self.0.kind == CredentialKind::Session && proved_at.is_some_and(is_fresh)
     }
 
     /// Whether the credential is valid under a policy at a given time.

@@ -432,8 +432,12 @@ pub(super) fn decide_at(
     now: Timestamp,
 ) -> Result<CommandEvents, Refusal> {
     let mut ids = Uuid::now_v7;
+    // A preview changes nothing, and users want to see it before they are asked for a proof.
+    let has_fresh_proof = request.meta.preview.is_some()
+        || request.meta.credential.as_ref().is_some_and(|credential| credential.has_fresh_proof(now));
     let mut context = Context::new(&request.caller, now, &mut ids, &inner.config.limits)
         .if_match(request.meta.if_match)
+        .fresh_proof(has_fresh_proof)
         .recorded_reason(request.meta.reason.as_deref());
     #[cfg(feature = "failpoints")]
     {

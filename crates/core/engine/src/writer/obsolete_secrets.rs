@@ -1,7 +1,7 @@
 //! Removes the stored secrets of credentials that an event ends, whichever command caused it.
 
 use charter_events::{CredentialPasswordChanged, CredentialTokenRevoked, Event};
-use charter_store::{CredentialRef, SecretWrite};
+use charter_store::{CredentialRef, RecordKind, SecretWrite};
 
 /// The writes that remove the secrets of credentials that these events end. Sessions stay stored: they are invalid by
 /// the version they began at.
@@ -12,6 +12,9 @@ pub(crate) fn obsolete_secrets(events: &[Event]) -> Vec<SecretWrite> {
         }
         Event::CredentialPasswordChanged(CredentialPasswordChanged { user, has_password: false }) => {
             Some(SecretWrite::RemovePassword { user: *user })
+        }
+        Event::FactorRemoved(removed) => {
+            Some(SecretWrite::RemoveRecord { kind: RecordKind::Factor, id: removed.factor.as_uuid() })
         }
         _ => None,
     });

@@ -28,6 +28,7 @@ pub(super) fn table() -> String {
         token_permission_items,
         // These are set by an option, or only pace the server's own work.
         token_seconds: _,
+        proof_demands: _,
         deletion_grace_micros_min: _,
         expired_grants: _,
         uninstall_step_events: _,

@@ -4,6 +4,7 @@
 mod access_requests;
 mod agents;
 mod apps;
+mod factors;
 mod integrations;
 mod modules;
 
@@ -23,6 +24,7 @@ pub(super) fn command(generator: &mut CommandGenerator, area: &str, name: &str) 
         "app" => generator.app_command(name),
         "integration" => generator.integration_command(name),
         "access_request" => generator.access_request_command(name),
+        "factor" => generator.factor_command(name),
         _ => None,
     }
 }
@@ -34,6 +36,7 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Featur
         FeatureEvent::Agent(event) => agents::may_cause(act, caller, event),
         FeatureEvent::App(event) => apps::may_cause(act, caller, event),
         FeatureEvent::AccessRequest(event) => access_requests::may_cause(act, caller, event),
+        FeatureEvent::Factor(event) => factors::may_cause(act, caller, event),
         // This search has no caller of an integration: `integrations` is the search for those.
         FeatureEvent::Integration(_) => act.has_permanently(caller, "*"),
     }
