@@ -57,6 +57,10 @@ const OWN_CHANGE_LIMITS: SignInLimits =
 const GATEWAY_CODE_LIMITS: SignInLimits =
     SignInLimits { per_name_burst: 100, per_name_refill: Duration::from_secs(12), ..RESET_EMAIL_LIMITS };
 
+/// Limits the challenges of a user's factors, each of which the store keeps for a while: 30 at once, and 300 an hour.
+const CHALLENGE_LIMITS: SignInLimits =
+    SignInLimits { per_name_burst: 30, per_name_refill: Duration::from_secs(12), ..RESET_EMAIL_LIMITS };
+
 /// The use cases on users and their credentials.
 pub struct Accounts {
     pub(crate) engine: Engine,
@@ -77,6 +81,7 @@ pub struct Accounts {
     /// Limits changes that users make to their own accounts.
     pub(crate) own_change_limiter: AttemptLimiter,
     pub(crate) gateway_code_limiter: AttemptLimiter,
+    pub(crate) challenge_limiter: AttemptLimiter,
     pub(crate) passwords: Passwords,
     /// Locks for profile changes: a profile is read, changed and written as a whole.
     pub(crate) profile_locks: [tokio::sync::Mutex<()>; PROFILE_LOCKS],
@@ -101,6 +106,7 @@ impl Accounts {
             surplus_session_limiter: AttemptLimiter::new(&SURPLUS_SESSION_LIMITS),
             own_change_limiter: AttemptLimiter::new(&OWN_CHANGE_LIMITS),
             gateway_code_limiter: AttemptLimiter::new(&GATEWAY_CODE_LIMITS),
+            challenge_limiter: AttemptLimiter::new(&CHALLENGE_LIMITS),
             passwords: Passwords::new(&config.sign_in),
             profile_locks: [const { tokio::sync::Mutex::const_new(()) }; PROFILE_LOCKS],
             config,

@@ -24,7 +24,7 @@ const IDLE_MARGIN_MICROS: i64 = 2 * USE_RECORDED_MICROS;
 /// How many uses one write to the store contains.
 const USES_PER_WRITE_MAX: usize = 1_000;
 
-/// Why a bearer secret was not accepted. Clients get the same 401 for all variants but the last.
+/// Why a bearer secret was not accepted. Clients get the same 401 for the first three variants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum AuthError {
     /// The text does not have the form of a secret.
@@ -36,6 +36,11 @@ pub enum AuthError {
     /// The credential has expired, was revoked or ended, or its user is not active.
     #[error("the session or token is no longer valid")]
     Ended,
+    /// The session is valid, but its user has to add a second factor first (403).
+    #[error(
+        "this installation requires a second factor of you: add one in the dashboard, or with `charter factor add`"
+    )]
+    FactorRequired,
     /// The store is unreachable, or this server did not reach the version at which the credential began in time (503).
     #[error("sessions and tokens can't be checked now")]
     Unavailable,
@@ -101,8 +106,27 @@ impl Accounts {
         self.authenticate_hash(hash_of(secret), kind).await
     }
 
+    /// Like [`Self::authenticate`], but also accepts a session that can do nothing but add a factor. Only the routes
+    /// that lead there may call it.
+    ///
+    /// # Errors
+    /// [`AuthError`].
+    pub async fn authenticate_without_factor(&self, secret: &str) -> Result<Authenticated, AuthError> {
+        let kind = kind_from_prefix(secret).ok_or(AuthError::Malformed)?;
+        self.valid_credential(hash_of(secret), kind).await
+    }
+
     /// Authenticates the credential whose secret has this hash. The caller must have proof that the client may use it.
     pub(crate) async fn authenticate_hash(
+        &self,
+        hash: [u8; 32],
+        kind: CredentialKind,
+    ) -> Result<Authenticated, AuthError> {
+        let authenticated = self.valid_credential(hash, kind).await?;
+        if self.must_add_factor(&authenticated) { Err(AuthError::FactorRequired) } else { Ok(authenticated) }
+    }
+
+    async fn valid_credential(
         &self,
         hash: [u8; 32],
         kind: CredentialKind,

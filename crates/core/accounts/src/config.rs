@@ -68,6 +68,25 @@ impl FromStr for PasswordUsers {
     }
 }
 
+/// The users who need a second factor when they sign in with a password.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FactorRequirement {
+    Administrators,
+    Everyone,
+}
+
+impl FactorRequirement {
+    pub const ALL: [Self; 2] = [Self::Administrators, Self::Everyone];
+
+    /// The name that the setting has for it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Administrators => "administrators",
+            Self::Everyone => "everyone",
+        }
+    }
+}
+
 #[derive(Clone)]
 pub struct AccountsConfig {
     /// How long a session lasts at most.
@@ -78,6 +97,7 @@ pub struct AccountsConfig {
     pub sign_in_days: u16,
     /// The users that may have a password and sign in with it.
     pub password_users: PasswordUsers,
+    pub require_factor: Option<FactorRequirement>,
     /// Limits on guessing passwords.
     pub sign_in: SignInLimits,
     /// Sends e-mails. When absent, one-time links are returned to the callers that create them.
@@ -105,6 +125,7 @@ impl Default for AccountsConfig {
             session_idle: Duration::from_secs(12 * 3_600),
             sign_in_days: 90,
             password_users: PasswordUsers::All,
+            require_factor: None,
             sign_in: SignInLimits::default(),
             mailer: None,
             mail_retry_pause: Duration::from_secs(2),

@@ -4,7 +4,7 @@ use crate::{
     secret::{OneTimeLink, SecretText},
     security_notices::{ChangedBy, SecurityChange, SecurityNotice},
 };
-use charter_events::{DisplayName, Profile, Timestamp};
+use charter_events::{DisplayName, FactorKind, Profile, Timestamp};
 
 /// The subject and the text of an e-mail.
 type SubjectAndText = (String, SecretText);
@@ -179,5 +179,13 @@ fn describe(change: &SecurityChange) -> String {
         }
         SecurityChange::TokenIssued(name) => format!("An API token was issued: {name}"),
         SecurityChange::TokenRevoked(name) => format!("An API token was revoked: {name}"),
+        SecurityChange::FactorAdded(FactorKind::Code) => "An authenticator app was added.".to_owned(),
+        SecurityChange::FactorAdded(FactorKind::Passkey) => "A passkey was added.".to_owned(),
+        SecurityChange::FactorAdded(FactorKind::RecoveryCodes) => "New recovery codes were made.".to_owned(),
+        SecurityChange::FactorRemoved(FactorKind::Code) => "An authenticator app was removed.".to_owned(),
+        SecurityChange::FactorRemoved(FactorKind::Passkey) => "A passkey was removed.".to_owned(),
+        SecurityChange::FactorRemoved(FactorKind::RecoveryCodes) => {
+            "Your earlier recovery codes no longer work.".to_owned()
+        }
     }
 }

@@ -44,6 +44,18 @@ pub enum IdentityError {
         /// Seconds until the next attempt is allowed.
         retry_after_seconds: u64,
     },
+    /// The code, passkey or password does not prove who the caller is. They don't learn why (403).
+    #[error("this proof is wrong, has expired or was used before")]
+    WrongProof,
+    /// A token can't step up (409).
+    #[error("you sent an API token, which can't give a proof: sign in")]
+    NoSession,
+    /// The installation has no public URL with a host name (409).
+    #[error("passkeys need a host name: the operator has to set `--public-url`")]
+    PasskeysUnavailable,
+    /// The enrolment is unknown, finished, too old or another user's (409).
+    #[error("this enrolment has ended: begin again")]
+    EnrolmentExpired,
     /// The link is unknown, used, expired, replaced or withdrawn. The client does not learn which (401).
     #[error("this link is not valid, or no longer: ask for a new one")]
     InvalidLink,
@@ -65,6 +77,10 @@ impl IdentityError {
             Self::RecentSignInRequired => "recent_sign_in_required",
             Self::PasswordsOff => "passwords_off",
             Self::TooManyAttempts { .. } => "too_many_attempts",
+            Self::WrongProof => "wrong_proof",
+            Self::NoSession => "no_session",
+            Self::PasskeysUnavailable => "passkeys_unavailable",
+            Self::EnrolmentExpired => "enrolment_expired",
             Self::InvalidLink => "invalid_link",
             Self::NoMail => "no_mail",
             Self::MailQueueFull => "overloaded",

@@ -1,4 +1,4 @@
-//! Users and their credentials: encrypted profiles, passwords, sessions, API tokens, one-time links and e-mail.
+//! Users and their credentials: encrypted profiles, passwords, factors, sessions, API tokens, links and e-mail.
 //!
 //! The only crate that handles secrets and decrypts personal data. Each use case prepares one command
 //! (validates, hashes, encrypts, creates ids) and submits it to the engine; the command decides what is allowed.
@@ -16,6 +16,7 @@ mod credential_cache;
 mod email_templates;
 mod error;
 mod escalation_notices;
+mod factors;
 mod find_user;
 mod forced_sign_out;
 mod gateway_sessions;
@@ -43,9 +44,11 @@ mod setup;
 mod sign_in;
 mod sign_in_history;
 mod slugs;
+mod step_up;
 #[cfg(feature = "test-support")]
 mod test_support;
 mod tokens;
+mod typed_code;
 mod user_goals;
 mod user_search;
 mod users;
@@ -53,8 +56,12 @@ mod users;
 pub use accounts::Accounts;
 pub use admin_reset_link::IssuedResetLink;
 pub use authenticate::{AuthError, Authenticated};
-pub use config::{AccountsConfig, PasswordUsers, SignInLimits};
+pub use config::{AccountsConfig, FactorRequirement, PasswordUsers, SignInLimits};
 pub use error::IdentityError;
+pub use factors::{
+    AddedFactor, CodeEnrolment, Enrolment, EnrolmentAnswer, EnrolmentOptions, FactorInfo, FactorProof,
+    NewPasskey, PasskeyChallenge, PasskeyEnrolment, PasskeyProof, ProofOptions, ReplacedCodes,
+};
 pub use find_user::{REFERENCE_BYTES_MAX, is_id, parse_id};
 pub use integrations::NewIntegration;
 pub use invitations::{InvitationAcceptance, IssuedInvitation};
@@ -70,6 +77,7 @@ pub use sessions::SessionInfo;
 pub use setup::{RecoveredAdministrator, RecoveryTarget};
 pub use sign_in::{SignInError, SignedIn};
 pub use sign_in_history::{SignInEntry, SignInOutcome, SignInPage, SignInQuery};
+pub use step_up::Proof;
 pub use tokens::{IssuedToken, NewToken, TokenInfo};
 pub use user_goals::{PlannedUser, WantedUser};
 pub use user_search::{NAMED_USERS_MAX, NameSearchError, UserOrder, UserQuery};

@@ -84,15 +84,7 @@ impl ProfileCipher {
         let mut plain = Zeroizing::new(serde_json::to_vec(profile).map_err(|_| EncryptError)?);
         let padded = plain.len().next_multiple_of(PADDING_BYTES);
         plain.resize(padded, b' ');
-        let nonce: [u8; NONCE_BYTES] = random_bytes().ok_or(EncryptError)?;
-        let payload = Payload { msg: &plain, aad: &self.associated_data(user) };
-        let encrypted = XChaCha20Poly1305::new(key.expose().into())
-            .encrypt(&XNonce::from(nonce), payload)
-            .map_err(|_| EncryptError)?;
-        let mut bytes = Vec::with_capacity(1 + NONCE_BYTES + encrypted.len());
-        bytes.push(VERSION);
-        bytes.extend(nonce);
-        bytes.extend(encrypted);
+        let bytes = seal(key, &self.associated_data(user), &plain)?;
         Ok(SealedProfile {
             sealed: Sealed::new(&bytes),
             username: self.tag(profile.username.as_str()),
@@ -104,15 +96,7 @@ impl ProfileCipher {
 
     /// Decrypts a profile. None when it was not encrypted for this user of this log with this key.
     pub(crate) fn decrypt(&self, user: UserId, key: &UserKey, encrypted: &Sealed) -> Option<Profile> {
-        let (version, rest) = encrypted.as_bytes().split_first()?;
-        let (nonce, encrypted) = rest.split_first_chunk::<NONCE_BYTES>()?;
-        if *version != VERSION {
-            return None;
-        }
-        let payload = Payload { msg: encrypted, aad: &self.associated_data(user) };
-        let plain =
-            XChaCha20Poly1305::new(key.expose().into()).decrypt(&XNonce::from(*nonce), payload).ok()?;
-        serde_json::from_slice(&Zeroizing::new(plain)).ok()
+        serde_json::from_slice(&open(key, &self.associated_data(user), encrypted.as_bytes())?).ok()
     }
 
     fn associated_data(&self, user: UserId) -> [u8; 32] {
@@ -122,6 +106,30 @@ impl ProfileCipher {
         rest.copy_from_slice(user.as_uuid().as_bytes());
         bytes
     }
+}
+
+/// Encrypts data of a user, so that it can be read only with the same associated data.
+pub(crate) fn seal(key: &UserKey, associated: &[u8], plain: &[u8]) -> Result<Vec<u8>, EncryptError> {
+    let nonce: [u8; NONCE_BYTES] = random_bytes().ok_or(EncryptError)?;
+    let payload = Payload { msg: plain, aad: associated };
+    let encrypted = XChaCha20Poly1305::new(key.expose().into())
+        .encrypt(&XNonce::from(nonce), payload)
+        .map_err(|_| EncryptError)?;
+    Ok([&[VERSION][..], &nonce, &encrypted].concat())
+}
+
+/// Reverses [`seal`].
+pub(crate) fn open(key: &UserKey, associated: &[u8], sealed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+    let (version, rest) = sealed.split_first()?;
+    let (nonce, encrypted) = rest.split_first_chunk::<NONCE_BYTES>()?;
+    if *version != VERSION {
+        return None;
+    }
+    let payload = Payload { msg: encrypted, aad: associated };
+    XChaCha20Poly1305::new(key.expose().into())
+        .decrypt(&XNonce::from(*nonce), payload)
+        .ok()
+        .map(Zeroizing::new)
 }
 
 /// The tag of a username or external id with the key of an installation. With it, a user is found by name in a log,

@@ -5,7 +5,7 @@
 //! server that appended the events sends them, and no command waits for them. Fewer notices than requested e-mails fit
 //! into the queue; those that don't fit are dropped.
 
-use charter_events::{DisplayName, Event, ProfileField, Sealed, Timestamp, UserId, UserKind};
+use charter_events::{DisplayName, Event, FactorKind, ProfileField, Sealed, Timestamp, UserId, UserKind};
 use charter_policy::{Caller, Policy};
 use std::collections::BTreeMap;
 
@@ -19,6 +19,8 @@ pub(crate) enum SecurityChange {
     IdentityUnlinked,
     TokenIssued(DisplayName),
     TokenRevoked(DisplayName),
+    FactorAdded(FactorKind),
+    FactorRemoved(FactorKind),
 }
 
 /// Who made a change. Without a name, because users may not be allowed to see who administers their account.
@@ -96,6 +98,11 @@ fn security_changes(before: &Policy, event: &Event) -> Vec<(UserId, SecurityChan
                 .map(|token| (token.user, SecurityChange::TokenRevoked(token.name.clone())))
                 .into_iter()
                 .collect()
+        }
+        Event::FactorAdded(added) => vec![(added.user, SecurityChange::FactorAdded(added.kind))],
+        Event::FactorRemoved(removed) => {
+            let factors = before.factors_of(removed.user).iter().filter(|factor| factor.id == removed.factor);
+            factors.map(|factor| (removed.user, SecurityChange::FactorRemoved(factor.kind))).collect()
         }
         _ => Vec::new(),
     }

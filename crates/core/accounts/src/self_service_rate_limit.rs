@@ -30,7 +30,8 @@ fn is_own(policy: &Policy, command: &Command, caller: UserId, now: Timestamp) ->
         Command::ChangePassword(command) => command.user == caller,
         Command::UseResetLink(command) => command.user == caller,
         Command::IssueToken(command) => command.user == caller,
-        Command::RenewToken(_) => true,
+        Command::RenewToken(_) | Command::AddFactor(_) => true,
+        Command::RemoveFactors(command) => command.user == caller,
         Command::RevokeToken(command) => {
             policy.token(command.token).is_some_and(|token| token.user == caller)
         }

@@ -3,7 +3,8 @@
 use crate::{
     accounts::Accounts,
     error::IdentityError,
-    secret::{SecretText, hash_of, random_bytes},
+    secret::{SecretText, hash_of},
+    typed_code,
     users::PreparedUser,
 };
 use charter_commands::{Code, RecoverAdministrator, Setup};
@@ -16,8 +17,6 @@ use charter_store::{CredentialKind, SecretHash, SecretWrite};
 const CODE_CHARS: usize = 26;
 /// A hyphen separates groups of this many characters.
 const CODE_GROUP_CHARS: usize = 5;
-/// Crockford's base 32: without `I`, `L`, `O` and `U`, which are easily misread.
-const CODE_ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 /// The account that becomes an administrator.
 #[derive(Clone)]
@@ -42,7 +41,7 @@ impl Accounts {
             self.store.write_secrets(&[SecretWrite::ClearSetupCode]).await?;
             return Ok(None);
         }
-        let code = new_code().ok_or(StartError::NoRandomness)?;
+        let code = typed_code::new::<CODE_CHARS>(CODE_GROUP_CHARS).ok_or(StartError::NoRandomness)?;
         self.store.write_secrets(&[SecretWrite::PutSetupCode { hash: code_hash(&code) }]).await?;
         Ok(Some(code))
     }
@@ -129,28 +128,13 @@ impl Accounts {
     }
 }
 
-fn new_code() -> Option<SecretText> {
-    let bytes = random_bytes::<CODE_CHARS>()?;
-    let mut text = String::with_capacity(CODE_CHARS + CODE_CHARS / CODE_GROUP_CHARS);
-    for (index, byte) in bytes.into_iter().enumerate() {
-        if index > 0 && index % CODE_GROUP_CHARS == 0 {
-            text.push('-');
-        }
-        let character = CODE_ALPHABET.get(usize::from(byte % 32))?;
-        text.push(char::from(*character));
-    }
-    Some(SecretText::new(text))
-}
-
 /// The hash of a setup code. Users type the code, so case and hyphens are ignored.
 fn code_hash(code: &SecretText) -> SecretHash {
-    let plain: String =
-        code.expose().chars().filter(|c| c.is_ascii_alphanumeric()).map(|c| c.to_ascii_uppercase()).collect();
-    SecretHash::new(hash_of(&format!("setup_{}", SecretText::new(plain).expose())))
+    SecretHash::new(hash_of(&format!("setup_{}", typed_code::plain(code).expose())))
 }
 
 // A code has at least 128 random bits.
-const _: () = assert!(CODE_CHARS * 5 >= 128 && CODE_ALPHABET.len() == 32);
+const _: () = assert!(CODE_CHARS * 5 >= 128);
 
 impl std::fmt::Debug for RecoveryTarget {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

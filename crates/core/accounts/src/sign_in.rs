@@ -3,7 +3,10 @@
 
 use crate::{
     accounts::Accounts,
+    attempt_limiter::Attempt,
     config::PasswordUsers,
+    error::IdentityError,
+    factors::{FactorProof, ProofOptions},
     passwords::{self, Busy, RemainingUses},
     secret::{SESSION_PREFIX, SecretText, hash_of, new_secret},
 };
@@ -15,6 +18,7 @@ use charter_store::{
     CredentialKind, CredentialRow, PasswordHash, SecretWrite, SignInOrigin, StoreError, USER_AGENT_BYTES_MAX,
     causes,
 };
+use std::sync::Arc;
 use uuid::Uuid;
 
 /// How many sessions a user may have. A further one ends the oldest.
@@ -34,6 +38,14 @@ pub enum SignInError {
          for a link to choose your own"
     )]
     PasswordUsedUp,
+    /// The password is right, and the user has a second factor (401).
+    #[error(
+        "this account has a second factor: sign in with a one-time code, a passkey or a recovery code too"
+    )]
+    SecondFactorRequired,
+    /// The password is right, and the proof of the second factor is not (401).
+    #[error("this proof is wrong, has expired or was used before")]
+    WrongProof,
     /// There were too many attempts at the name, from the address, or overall (429).
     #[error("too many attempts: wait a while, then try again")]
     TooManyAttempts {
@@ -49,6 +61,21 @@ impl From<StoreError> for SignInError {
     fn from(error: StoreError) -> Self {
         tracing::error!(error = %causes(&error), "a sign-in failed");
         Self::Unavailable
+    }
+}
+
+impl From<IdentityError> for SignInError {
+    fn from(error: IdentityError) -> Self {
+        match error {
+            IdentityError::WrongProof | IdentityError::PasskeysUnavailable => Self::WrongProof,
+            IdentityError::TooManyAttempts { retry_after_seconds } => {
+                Self::TooManyAttempts { retry_after_seconds }
+            }
+            error => {
+                tracing::error!(error = %causes(&error), "a second factor can't be checked");
+                Self::Unavailable
+            }
+        }
     }
 }
 
@@ -68,6 +95,17 @@ pub struct SignedIn {
     pub expires_at: Timestamp,
     /// Another user set the password, and it was valid for this sign-in only: the user must choose a new one now.
     pub must_change_password: bool,
+}
+
+/// A password that was right.
+struct CheckedPassword {
+    /// The policy from before it was read.
+    policy: Arc<Policy>,
+    user: UserId,
+    /// Its stored hash, if it works for one sign-in.
+    temporary: Option<PasswordHash>,
+    /// It still counts against the limits.
+    attempt: Attempt,
 }
 
 /// Truncates the user agent to the length that the store holds.
@@ -98,11 +136,60 @@ impl Accounts {
         name: &str,
         password: SecretText,
     ) -> Result<SignedIn, SignInError> {
+        self.sign_in_with_proof(origin, name, password, None).await
+    }
+
+    /// Like [`Self::sign_in_from`], with the proof that a user with a second factor needs.
+    ///
+    /// # Errors
+    /// [`SignInError`].
+    pub async fn sign_in_with_proof(
+        &self,
+        origin: Option<SignInOrigin>,
+        name: &str,
+        password: SecretText,
+        proof: Option<&FactorProof>,
+    ) -> Result<SignedIn, SignInError> {
+        let from = ClientKey::address(origin.as_ref().and_then(|origin| origin.address));
+        let CheckedPassword { policy, user, temporary, attempt } =
+            self.check_password(from, name, password).await?;
+        if policy.has_factor(user) {
+            let Some(proof) = proof else {
+                self.sign_in_limiter.give_back(&attempt);
+                return Err(SignInError::SecondFactorRequired);
+            };
+            self.verify_factor(user, proof).await?;
+        }
+        self.sign_in_limiter.succeeded(&attempt, self.engine.time());
+        let origin = origin.map(|origin| SignInOrigin { proved_at: Some(self.engine.now()), ..origin });
+        self.begin_session(&policy, user, temporary, origin).await
+    }
+
+    /// Returns the proofs with which a user can complete their sign-in, if their password is right.
+    ///
+    /// # Errors
+    /// [`SignInError`].
+    pub async fn sign_in_options(
+        &self,
+        from: ClientKey,
+        name: &str,
+        password: SecretText,
+    ) -> Result<ProofOptions, SignInError> {
+        let checked = self.check_password(from, name, password).await?;
+        self.sign_in_limiter.give_back(&checked.attempt);
+        Ok(self.factor_options(checked.user).await?)
+    }
+
+    async fn check_password(
+        &self,
+        from: ClientKey,
+        name: &str,
+        password: SecretText,
+    ) -> Result<CheckedPassword, SignInError> {
         if *self.password_users() == PasswordUsers::None {
             return Err(SignInError::PasswordsOff);
         }
         let limiter = &self.sign_in_limiter;
-        let from = ClientKey::address(origin.as_ref().and_then(|origin| origin.address));
         let name_tag = self.profile_cipher.purpose_tag("sign-in", &comparable(name));
         let attempt = limiter
             .attempt(name_tag.as_bytes(), from, self.engine.time())
@@ -128,8 +215,7 @@ impl Accounts {
             // This counts as an attempt: the user who set the password knows it too.
             RemainingUses::UsedUp => return Err(SignInError::PasswordUsedUp),
         };
-        limiter.succeeded(&attempt, self.engine.time());
-        self.begin_session(&policy, user, temporary, origin).await
+        Ok(CheckedPassword { policy, user, temporary, attempt })
     }
 
     /// Begins a session for the user who is linked to an identity. Only its issuer and subject count. The error is the
@@ -163,6 +249,11 @@ impl Accounts {
             .user_by_identity(&policy, identity)
             .filter(|user| policy.user(*user).is_some_and(|user| user.is_active()))
             .ok_or(SignInError::Refused)?;
+        // The provider does not know Charter's own factors, so its sign-in is no proof for a user who has one.
+        let origin = origin.map(|origin| SignInOrigin {
+            proved_at: origin.proved_at.filter(|_| !policy.has_factor(user)),
+            ..origin
+        });
         self.begin_session(&policy, user, None, origin).await
     }
 
