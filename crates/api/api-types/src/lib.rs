@@ -17,6 +17,7 @@ mod common;
 mod demo;
 mod escalation_denies;
 mod escalations;
+mod factors;
 mod filter;
 mod gateway;
 mod goals;
@@ -77,6 +78,11 @@ pub use escalations::{
     Eligibility, EligibilityCreate, EligibleAccess, Escalation, EscalationApproval, EscalationCreate,
     EscalationDryRun, EscalationNote, EscalationReason, EscalationRules, RequestedAccess,
     RequestedPermission,
+};
+pub use factors::{
+    AddFactorRequest, CodeEnrolment, Enrolment, EnrolmentRequest, Factor, FactorAdded, FactorKind, Factors,
+    NewPasskey, PasskeyChallenge, PasskeyEnrolment, PasskeyProof, Proof, ProofOptions, RecoveryCodes,
+    SignInChallengeRequest, SignInProtection,
 };
 pub use filter::{FilterRequest, FilterResponse};
 pub use gateway::{GatewayRedirect, GatewayRoute, GatewaySignIn};

@@ -42,6 +42,10 @@ pub struct SignInRequest {
     pub username: String,
     /// The password.
     pub password: Secret,
+    /// The second factor, after `second_factor_required`: `code` or `passkey`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub proof: Option<super::Proof>,
     /// Whether the session is set as a cookie, which scripts can't read. The response then does not contain the secret.
     /// The request must come from a page of this installation, with the header `X-Charter-Request`.
     #[serde(default, skip_serializing_if = "super::common::is_false")]
@@ -85,6 +89,9 @@ pub struct CurrentUser {
     pub names: Option<OwnNames>,
     /// Whether the caller is an administrator, and their token is not limited to some permissions.
     pub administrator: bool,
+    /// Whether the caller can do nothing else until they add a second factor.
+    #[serde(default, skip_serializing_if = "super::common::is_false")]
+    pub must_add_factor: bool,
     /// The permissions that the caller has platform-wide, in byte order. A user interface can hide actions by it; the
     /// server checks every request again.
     pub permissions: Vec<String>,

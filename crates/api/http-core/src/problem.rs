@@ -389,6 +389,7 @@ impl From<Refusal> for Problem {
     fn from(refusal: Refusal) -> Self {
         let status = match refusal.code.class() {
             Class::Invalid => StatusCode::UNPROCESSABLE_ENTITY,
+            Class::ProofRequired => return sign_in::proof_required(refusal),
             Class::Forbidden => StatusCode::FORBIDDEN,
             Class::NotFound => {
                 let field = refusal.field.as_deref().unwrap_or_default();

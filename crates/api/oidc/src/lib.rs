@@ -27,5 +27,5 @@ pub use issuer::{InvalidIssuer, Issuer};
 pub use relying_party::{
     AuthorizationResponse, Client, DeviceAuthorization, DevicePoll, RelyingParty, SignOut, Subject,
 };
-pub use requirements::SignInRequirements;
+pub use requirements::{SignInAge, SignInRequirements};
 pub use secret::Secret;

@@ -8,7 +8,7 @@ use crate::{
     issuer::Issuer,
     provider::Provider,
     provider_error::{ProviderErrorCode, displayable},
-    requirements::SignInRequirements,
+    requirements::{SignInAge, SignInRequirements},
     secret::Secret,
     token::{Audience, Expected, SKEW_SECONDS},
 };
@@ -82,6 +82,8 @@ pub struct Subject {
     pub issuer: String,
     /// The provider's identifier of the user.
     pub subject: String,
+    /// When they signed in there (`auth_time`), in seconds since 1970. Only an ID token says it, and not each one.
+    pub signed_in_at: Option<i64>,
 }
 
 /// The provider's notice that a user has signed out there.
@@ -215,7 +217,7 @@ impl RelyingParty {
             let audience = Audience::Application(audience);
             let expected = Expected { issuer: self.issuer.as_str(), audience, nonce: None, now };
             let subject = self.provider.claims(&self.http, &metadata, token, &expected).await?.sub;
-            Ok(Subject { issuer: self.issuer.to_string(), subject })
+            Ok(Subject { issuer: self.issuer.to_string(), subject, signed_in_at: None })
         })
         .await
     }
@@ -234,7 +236,8 @@ impl RelyingParty {
             let audience = Audience::SignedOutClient([&self.client.id, &self.device_client.id]);
             let expected = Expected { issuer: self.issuer.as_str(), audience, nonce: None, now };
             let claims = self.provider.claims(&self.http, &metadata, &token, &expected).await?;
-            let subject = Subject { issuer: self.issuer.to_string(), subject: claims.sub };
+            let subject =
+                Subject { issuer: self.issuer.to_string(), subject: claims.sub, signed_in_at: None };
             Ok(SignOut { subject, latest_time: claims.iat.saturating_add(SKEW_SECONDS) })
         })
         .await
@@ -244,7 +247,12 @@ impl RelyingParty {
     ///
     /// # Errors
     /// [`OidcError`] if the provider's metadata can't be read.
-    pub async fn authorization_url(&self, flow: &Flow, now: i64) -> Result<String, OidcError> {
+    pub async fn authorization_url(
+        &self,
+        flow: &Flow,
+        age: SignInAge,
+        now: i64,
+    ) -> Result<String, OidcError> {
         with_timeout(async {
             let mut url = self.provider.metadata(&self.http, now).await?.authorization.clone();
             url.query_pairs_mut()
@@ -256,7 +264,7 @@ impl RelyingParty {
                 .append_pair("nonce", flow.nonce.expose())
                 .append_pair("code_challenge", &flow.challenge())
                 .append_pair("code_challenge_method", "S256")
-                .extend_pairs(self.requirements.parameters());
+                .extend_pairs(self.requirements.parameters(age));
             Ok(url.into())
         })
         .await
@@ -305,11 +313,11 @@ impl RelyingParty {
     ///
     /// # Errors
     /// [`OidcError`].
-    pub async fn begin_device(&self, now: i64) -> Result<DeviceAuthorization, OidcError> {
+    pub async fn begin_device(&self, age: SignInAge, now: i64) -> Result<DeviceAuthorization, OidcError> {
         with_timeout(async {
             let metadata = self.provider.metadata(&self.http, now).await?;
             let at = metadata.device.clone().ok_or(OidcError::NoDeviceFlow)?;
-            let required = self.requirements.parameters();
+            let required = self.requirements.parameters(age);
             let mut form = vec![("scope", self.client.scopes.as_str())];
             form.extend(required.iter().map(|(name, value)| (*name, value.as_str())));
             let response = self.send_device_form(&metadata, &at, &form).await?;
@@ -365,7 +373,11 @@ impl RelyingParty {
             Expected { issuer: self.issuer.as_str(), audience: Audience::Client(&client.id), nonce, now };
         let claims = self.provider.claims(&self.http, metadata, token.expose(), &expected).await?;
         self.requirements.check(&claims, now).map_err(OidcError::TooWeak)?;
-        Ok(Subject { issuer: self.issuer.to_string(), subject: claims.sub })
+        Ok(Subject {
+            issuer: self.issuer.to_string(),
+            subject: claims.sub,
+            signed_in_at: claims.auth_time.as_i64(),
+        })
     }
 
     /// Sends a request of the device flow. Dex, Google and Microsoft read the client from the form there. A provider

@@ -18,11 +18,21 @@ pub struct SignInRequirements {
     pub age_seconds_max: Option<u32>,
 }
 
+/// Whether the provider may rely on a session that the user has there.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SignInAge {
+    /// It may, as far as the requirements allow.
+    Any,
+    /// The user has to sign in again.
+    Fresh,
+}
+
 impl SignInRequirements {
     /// Returns the parameters that ask the provider for such a sign-in. The standard has none for methods.
-    pub(crate) fn parameters(&self) -> Vec<(&'static str, String)> {
+    pub(crate) fn parameters(&self, age: SignInAge) -> Vec<(&'static str, String)> {
         let classes = (!self.classes.is_empty()).then(|| ("acr_values", self.classes.join(" ")));
-        let age = self.age_seconds_max.map(|seconds| ("max_age", seconds.to_string()));
+        let seconds_max = if age == SignInAge::Fresh { Some(0) } else { self.age_seconds_max };
+        let age = seconds_max.map(|seconds| ("max_age", seconds.to_string()));
         classes.into_iter().chain(age).collect()
     }
 

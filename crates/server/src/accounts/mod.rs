@@ -8,10 +8,10 @@ use crate::{
     input::parse_seconds,
     reporter::Reporter,
 };
-use charter_control::{Config, ControlPlane, PasswordUsers};
+use charter_control::{Config, ControlPlane, FactorRequirement, PasswordUsers, ProofDemand};
 use charter_events::UserId;
 use oidc::OidcArgs;
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 const NAMED_USERS_MAX: usize = 20;
 
@@ -33,6 +33,32 @@ pub(crate) struct AccountArgs {
     /// The longest life of a new API token, such as `90d`. A token that is asked for without an end gets this one
     #[arg(long, env = "CHARTER_TOKEN_MAX", value_name = "DURATION", value_parser = parse_seconds)]
     token_max: Option<u32>,
+    /// Users who need a second factor when they sign in with a password: `administrators` or `everyone`. Until they
+    /// have one, they can only add it
+    #[arg(long, env = "CHARTER_REQUIRE_FACTOR", value_name = "USERS", value_parser = parse_requirement)]
+    require_factor: Option<FactorRequirement>,
+    /// Steps that need a proof of the last five minutes, which a token can't give: `all`, or any of `administrator`,
+    /// `module`, `node`, `backup`, `keys` and `weakening`, separated by commas
+    #[arg(long, env = "CHARTER_STEP_UP", value_name = "STEPS", value_parser = parse_demands)]
+    step_up: Option<BTreeSet<ProofDemand>>,
+}
+
+fn parse_requirement(text: &str) -> std::result::Result<FactorRequirement, String> {
+    let named = FactorRequirement::ALL.into_iter().find(|users| users.as_str() == text.trim());
+    named.ok_or_else(|| "use `administrators` or `everyone`".to_owned())
+}
+
+fn parse_demands(text: &str) -> std::result::Result<BTreeSet<ProofDemand>, String> {
+    if text.trim() == "all" {
+        return Ok(ProofDemand::ALL.into());
+    }
+    let parse = |name: &str| {
+        let named = ProofDemand::ALL.into_iter().find(|demand| demand.as_str() == name.trim());
+        named.ok_or_else(|| {
+            format!("use `all`, or any of {}", ProofDemand::ALL.map(ProofDemand::as_str).join(", "))
+        })
+    };
+    text.split(',').map(parse).collect()
 }
 
 impl AccountArgs {
@@ -60,6 +86,8 @@ impl AccountArgs {
         config.accounts.session_idle = session_idle;
         config.accounts.sign_in_days = self.sign_in_days;
         config.engine.limits.token_seconds = self.token_max;
+        config.accounts.require_factor = self.require_factor;
+        config.engine.limits.proof_demands = self.step_up.clone().unwrap_or_default();
         Ok(config)
     }
 }

@@ -2,7 +2,18 @@
 
 use super::Problem;
 use axum::http::{StatusCode, header};
+use charter_commands::{FRESH_PROOF_SECONDS, Refusal};
 use charter_control::{AuthError, IdentityError, SignInError};
+
+/// The challenge of RFC 9470.
+const STEP_UP_CHALLENGE: &str = "Bearer realm=\"charter\", error=\"insufficient_user_authentication\", \
+     error_description=\"A more recent authentication is required\", max_age=\"300\"";
+const _: () = assert!(FRESH_PROOF_SECONDS == 300);
+
+pub(super) fn proof_required(refusal: Refusal) -> Problem {
+    Problem::new(StatusCode::UNAUTHORIZED, refusal.code.as_str(), refusal.detail)
+        .with_header(header::WWW_AUTHENTICATE, STEP_UP_CHALLENGE)
+}
 
 impl From<IdentityError> for Problem {
     fn from(error: IdentityError) -> Self {
@@ -26,6 +37,12 @@ impl From<IdentityError> for Problem {
             IdentityError::TooManyAttempts { retry_after_seconds } => {
                 Self::too_many_attempts(retry_after_seconds)
             }
+            IdentityError::WrongProof => Self::new(StatusCode::FORBIDDEN, "wrong_proof", detail),
+            IdentityError::NoSession => Self::new(StatusCode::CONFLICT, "no_session", detail),
+            IdentityError::PasskeysUnavailable => {
+                Self::new(StatusCode::CONFLICT, "passkeys_unavailable", detail)
+            }
+            IdentityError::EnrolmentExpired => Self::new(StatusCode::CONFLICT, "enrolment_expired", detail),
             IdentityError::InvalidLink => Self::new(StatusCode::UNAUTHORIZED, "invalid_link", detail)
                 .with_field("secret")
                 .with_header(header::WWW_AUTHENTICATE, "Bearer realm=\"charter\""),
@@ -43,6 +60,9 @@ impl From<AuthError> for Problem {
             AuthError::Unavailable => {
                 Self::overloaded("unavailable", "the database can't be reached: try again later")
             }
+            AuthError::FactorRequired => {
+                Self::new(StatusCode::FORBIDDEN, "factor_required", error.to_string())
+            }
             AuthError::Malformed | AuthError::Unknown | AuthError::Ended => Self::invalid_token(),
         }
     }
@@ -58,6 +78,12 @@ impl From<SignInError> for Problem {
                 Self::new(StatusCode::UNAUTHORIZED, "password_used_up", error.to_string())
                     .with_header(header::WWW_AUTHENTICATE, "Bearer realm=\"charter\"")
             }
+            SignInError::SecondFactorRequired => {
+                Self::new(StatusCode::UNAUTHORIZED, "second_factor_required", error.to_string())
+                    .with_header(header::WWW_AUTHENTICATE, "Bearer realm=\"charter\"")
+            }
+            SignInError::WrongProof => Self::new(StatusCode::UNAUTHORIZED, "wrong_proof", error.to_string())
+                .with_header(header::WWW_AUTHENTICATE, "Bearer realm=\"charter\""),
             SignInError::TooManyAttempts { retry_after_seconds } => {
                 Self::too_many_attempts(retry_after_seconds)
             }

@@ -33,7 +33,7 @@ pub(super) async fn authenticate_and_limit(
     }
     let place =
         if is_preview { None } else { Some(app.concurrency.admit_lookup(ClientKey::address(client_ip))?) };
-    let authenticated = authenticate(app, method, headers).await;
+    let authenticated = authenticate(app, route, method, headers).await;
     drop(place);
     let authenticated = match authenticated {
         Ok(authenticated) => authenticated,
@@ -54,9 +54,40 @@ pub(super) async fn authenticate_and_limit(
 
 /// Authenticates the caller. With a header `Authorization` the cookie is ignored, because browsers send cookies by
 /// themselves.
-async fn authenticate(app: &App, method: &Method, headers: &HeaderMap) -> Result<Authenticated, Problem> {
+async fn authenticate(
+    app: &App,
+    route: &RouteRule,
+    method: &Method,
+    headers: &HeaderMap,
+) -> Result<Authenticated, Problem> {
+    let secret = match bearer_secret(headers)? {
+        Some(secret) => secret,
+        None => cookie_secret(app, method, headers)?,
+    };
+    let accounts = app.control.accounts();
+    if accounts.factor_requirement().is_some() && leads_to_factor(route) {
+        return Ok(Box::pin(accounts.authenticate_without_factor(secret)).await?);
+    }
+    Ok(accounts.authenticate(secret).await?)
+}
+
+/// Whether a user needs a route before they have the factor that the operator requires.
+fn leads_to_factor(route: &RouteRule) -> bool {
+    const PATHS: [&str; 7] = [
+        "/api/v1/session",
+        "/api/v1/session/step-up",
+        "/api/v1/session/step-up/challenge",
+        "/api/v1/user/me",
+        "/api/v1/user/me/password",
+        "/api/v1/user/me/factors",
+        "/api/v1/user/me/factors/enrolments",
+    ];
+    PATHS.contains(&route.path)
+}
+
+fn bearer_secret(headers: &HeaderMap) -> Result<Option<&str>, Problem> {
     let mut values = headers.get_all(header::AUTHORIZATION).iter();
-    let Some(value) = values.next() else { return authenticate_by_cookie(app, method, headers).await };
+    let Some(value) = values.next() else { return Ok(None) };
     if values.next().is_some() {
         return Err(Problem::invalid_header("Authorization", "send it only once"));
     }
@@ -65,15 +96,11 @@ async fn authenticate(app: &App, method: &Method, headers: &HeaderMap) -> Result
     if !scheme.eq_ignore_ascii_case("bearer") {
         return Err(Problem::unauthenticated());
     }
-    Ok(app.control.accounts().authenticate(secret.trim()).await?)
+    Ok(Some(secret.trim()))
 }
 
-/// Authenticates the session of a browser, which must send the request from a page of this installation.
-async fn authenticate_by_cookie(
-    app: &App,
-    method: &Method,
-    headers: &HeaderMap,
-) -> Result<Authenticated, Problem> {
+/// Returns the session of a browser, which must send the request from a page of this installation.
+fn cookie_secret<'a>(app: &App, method: &Method, headers: &'a HeaderMap) -> Result<&'a str, Problem> {
     let Some(secret) = cookies::read_session(&app.config, headers)? else {
         return Err(Problem::unauthenticated());
     };
@@ -81,5 +108,5 @@ async fn authenticate_by_cookie(
     if !secret.starts_with(SESSION_PREFIX) {
         return Err(Problem::invalid_token());
     }
-    Ok(app.control.accounts().authenticate(secret).await?)
+    Ok(secret)
 }

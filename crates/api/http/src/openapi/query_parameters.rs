@@ -34,6 +34,7 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
     ("excludedAttributes", "", "The attributes to leave out, separated by commas"),
     ("expires_before", "", "Only grants that expire before this RFC 3339 time"),
     ("filter", "", "The filter that the resources must match (RFC 7644, 3.4.2.2)"),
+    ("fresh", "", "Whether the user has to sign in again at the identity provider, for a fresh proof"),
     ("from", "/audit", "Only changes from this offset or RFC 3339 time on"),
     ("from", "/sign-ins", "Only those from this RFC 3339 time on"),
     ("from", "", "The earlier version, as an offset or RFC 3339 time. It is required"),
@@ -147,7 +148,7 @@ fn schema(name: &str, path: &str) -> Schema {
         "view" => one_of(&["own", "to_answer"]),
         "administrator" => one_of(&["true", "false"]),
         "sortOrder" => one_of(&["ascending", "descending"]),
-        "inherited" | "every_place" | "details" | "digest" => one_of(&["true", "false"]),
+        "inherited" | "every_place" | "details" | "digest" | "fresh" => one_of(&["true", "false"]),
         "scope" if !path.ends_with("/grants") => one_of(&["global", "object"]),
         _ => text(),
     }

@@ -3,6 +3,7 @@
 
 use crate::views;
 use charter_api_types as dto;
+use charter_control::ProofDemand;
 use charter_events::Scope;
 use charter_http_core::{
     body::NoBody,
@@ -18,6 +19,7 @@ use charter_http_core::{
     responses((status = 202, description = "The operation that was started", body = dto::Operation)))]
 pub(crate) async fn create(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::Operation> {
     request.require("core.backup.create", Scope::Global)?;
+    request.app.control.accounts().require_proof(&request.authenticated, ProofDemand::Backup)?;
     let meta = request.meta(body.hash).await?;
     let operation = request.app.control.start_backup(Some(request.user), meta).await?;
     let location = format!("/api/v1/operations/{}", operation.id);

@@ -35,6 +35,7 @@ pub(crate) async fn me(request: AuthenticatedRequest) -> ApiResult<dto::CurrentU
         identity: profile.and_then(|profile| profile.identity.clone()).map(Into::into),
         names: Some(own_names),
         administrator: is_unlimited && request.policy.is_administrator(request.user, request.now),
+        must_add_factor: request.app.control.accounts().must_add_factor(&request.authenticated),
         permissions: entries
             .iter()
             .filter(|entry| entry.state == EffectiveState::Allowed)

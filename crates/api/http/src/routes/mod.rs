@@ -10,6 +10,7 @@ mod clock;
 mod decisions;
 mod demo;
 mod diff;
+mod factors;
 mod filter;
 mod grants;
 mod groups;
@@ -27,6 +28,7 @@ mod operations;
 mod permissions;
 mod preview;
 mod projections;
+mod proofs;
 mod provider_sign_out;
 mod roles;
 mod running_sessions;
@@ -73,10 +75,14 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/sign-in", Public, [], session::sign_in_methods;
     read   POST   "/api/v1/session", Public, [], session::sign_in;
     write  DELETE "/api/v1/session", SignedIn, [], session::sign_out;
-    read   GET    "/api/v1/session/oidc", Public, ["return_to"], oidc::begin;
+    read   POST   "/api/v1/session/challenge", Public, [], proofs::sign_in_options;
+    read   POST   "/api/v1/session/step-up/challenge", SignedIn, [], proofs::step_up_options;
+    read   POST   "/api/v1/session/step-up", SignedIn, [], proofs::step_up;
+    read   GET    "/api/v1/sign-in/protection", Key("core.user.read"), [], factors::protection;
+    read   GET    "/api/v1/session/oidc", Public, ["return_to", "fresh"], oidc::begin;
     read   GET    "/api/v1/session/oidc/callback", Public, ["code", "state", "iss", "error", "*"], oidc::callback;
     read   POST   "/api/v1/session/oidc/sign-out", Public, [], provider_sign_out::sign_out;
-    read   POST   "/api/v1/session/device", Public, [], oidc::begin_device;
+    read   POST   "/api/v1/session/device", Public, ["fresh"], oidc::begin_device;
     read   POST   "/api/v1/session/device/token", Public, [], oidc::finish_device;
     read   GET    "/api/v1/user/me", SignedIn, [], me::me;
     read   GET    "/api/v1/user/me/access", SignedIn, ["limit", "cursor"], me::access;
@@ -90,6 +96,11 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/user/me/tokens/renew", SignedIn, [], tokens::renew;
     write  DELETE "/api/v1/user/me/tokens/{id}", SignedIn, [], tokens::revoke_own;
     write  POST   "/api/v1/user/me/identity/confirm", SignedIn, [], me::confirm_identity;
+    read   GET    "/api/v1/user/me/factors", SignedIn, [], factors::list_own;
+    read   POST   "/api/v1/user/me/factors/enrolments", SignedIn, [], factors::begin_enrolment;
+    write  POST   "/api/v1/user/me/factors", SignedIn, [], factors::add;
+    write  POST   "/api/v1/user/me/factors/recovery-codes", SignedIn, [], factors::replace_recovery_codes;
+    write  DELETE "/api/v1/user/me/factors/{id}", SignedIn, [], factors::remove_own;
 
     read   GET    "/api/v1/users", Key("core.user.read"),
            ["limit", "cursor", "q", "sort", "kind", "status", "group", "administrator", "as_of"], users::list;
@@ -114,6 +125,8 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/users/{id}/sessions", Key("core.user.edit"), [], running_sessions::list_for_user;
     write  DELETE "/api/v1/users/{id}/sessions", Key("core.user.edit"), [], running_sessions::end_all_for_user;
     write  DELETE "/api/v1/users/{id}/sessions/{session}", Key("core.user.edit"), [], running_sessions::end_for_user;
+    read   GET    "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::list_for_user;
+    write  DELETE "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::remove_all_for_user;
     write  DELETE "/api/v1/sessions", Key("core.user.edit"), [], running_sessions::end_for_everyone;
 
     read   GET    "/api/v1/invitations", Key("core.user.read"), ["limit", "cursor"], invitations::list;

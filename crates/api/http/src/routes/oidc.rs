@@ -6,7 +6,9 @@ use crate::{
 };
 use axum::http::Method;
 use charter_api_types as dto;
-use charter_control::{IdentityError, SecretText, SignInMethod, SignedIn, is_invitation_secret};
+use charter_control::{
+    IdentityError, SecretText, SignInMethod, SignInOrigin, SignedIn, is_invitation_secret,
+};
 use charter_events::{Hash, Timestamp};
 use charter_http_core::{
     body::{Body, NoBody},
@@ -21,7 +23,7 @@ use charter_http_core::{
     request_context::PublicRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_oidc::{AuthorizationResponse, DevicePoll, Flow, OidcError, ProviderFault, Subject};
+use charter_oidc::{AuthorizationResponse, DevicePoll, Flow, OidcError, ProviderFault, SignInAge, Subject};
 
 /// The time a user has to complete the sign-in at the identity provider, in seconds.
 const FLOW_SECONDS_MAX: i64 = 600;
@@ -57,7 +59,8 @@ async fn redirect_to_provider(request: &PublicRequest) -> ApiResult<()> {
     let oidc = request.app.require_oidc()?;
     cookies::require_own_site(&request.app.config, &Method::GET, &request.headers)?;
     let return_to = request.params.get("return_to")?.unwrap_or_default();
-    let (location, flow_cookie) = start_flow(oidc, return_to, None, request.now).await?;
+    let (location, flow_cookie) =
+        start_flow(oidc, return_to, None, wanted_age(request)?, request.now).await?;
     let cookie = cookies::set_flow(&request.app.config, &flow_cookie, FLOW_SECONDS_MAX);
     Ok(ApiResponse::see_other(request.policy.version(), location).cookie(cookie))
 }
@@ -86,9 +89,20 @@ pub(crate) async fn begin_invitation(
         return Err(IdentityError::InvalidLink.into());
     }
     let invitation = InvitationFlow::new(&secret, display_name);
-    let (location, flow_cookie) = start_flow(oidc, return_to, Some(invitation), request.now).await?;
+    let (location, flow_cookie) =
+        start_flow(oidc, return_to, Some(invitation), SignInAge::Any, request.now).await?;
     let cookie = cookies::set_flow(&request.app.config, &flow_cookie, FLOW_SECONDS_MAX);
     Ok(ApiResponse::ok(request.policy.version(), dto::OidcRedirect { location }).cookie(cookie))
+}
+
+fn wanted_age(request: &PublicRequest) -> Result<SignInAge, Problem> {
+    Ok(if request.params.get("fresh")? == Some(true) { SignInAge::Fresh } else { SignInAge::Any })
+}
+
+/// The proof of a session is as old as the sign-in at the provider, whatever was asked for.
+fn origin_of(request: &PublicRequest, method: SignInMethod, subject: &Subject) -> SignInOrigin {
+    let micros = subject.signed_in_at.and_then(|seconds| seconds.checked_mul(1_000_000));
+    SignInOrigin { proved_at: micros.and_then(Timestamp::from_micros), ..request.sign_in_origin(method) }
 }
 
 /// Starts a sign-in. Returns the URL of the identity provider and the value of the flow cookie.
@@ -96,10 +110,11 @@ async fn start_flow(
     oidc: &OidcState,
     return_to: ReturnTo,
     invitation: Option<InvitationFlow>,
+    age: SignInAge,
     now: Timestamp,
 ) -> Result<(String, String), Problem> {
     let flow = Flow::new().ok_or(OidcError::NoRandomness)?;
-    let location = oidc.relying_party.authorization_url(&flow, unix_seconds(now)).await?;
+    let location = oidc.relying_party.authorization_url(&flow, age, unix_seconds(now)).await?;
     let expires_at = now.saturating_add_micros(FLOW_SECONDS_MAX * 1_000_000);
     let flow_cookie = oidc.cipher.encrypt(&BrowserFlow::new(&flow, return_to, expires_at, invitation));
     Ok((location, flow_cookie.ok_or_else(Problem::internal)?))
@@ -151,7 +166,7 @@ async fn handle_callback(request: &PublicRequest) -> ApiResult<()> {
     }
     let session = control
         .accounts()
-        .sign_in_with_identity_from(Some(request.sign_in_origin(method)), &identity)
+        .sign_in_with_identity_from(Some(origin_of(request, method, &subject)), &identity)
         .await
         .map_err(Problem::from_identity_sign_in)?;
     let cookie =
@@ -172,7 +187,7 @@ pub(crate) async fn begin_device(
     _body: NoBody,
 ) -> ApiResult<dto::DeviceAuthorization> {
     let oidc = request.app.require_oidc()?;
-    let device = oidc.relying_party.begin_device(unix_seconds(request.now)).await?;
+    let device = oidc.relying_party.begin_device(wanted_age(&request)?, unix_seconds(request.now)).await?;
     let micros = i64::try_from(device.expires_in).unwrap_or(i64::MAX).saturating_mul(1_000_000);
     let flow = DeviceFlow::new(&device.code, device.interval, request.now.saturating_add_micros(micros));
     // Encryption only fails if the device code of the provider is too long for a handle.
@@ -237,7 +252,7 @@ pub(crate) async fn finish_device(
 }
 
 async fn sign_in_by_code(request: &PublicRequest, subject: &Subject) -> Result<SignedIn, Problem> {
-    let origin = request.sign_in_origin(SignInMethod::DeviceCode);
+    let origin = origin_of(request, SignInMethod::DeviceCode, subject);
     let accounts = request.app.control.accounts();
     let signed_in = accounts.sign_in_with_identity_from(Some(origin), &to_identity(subject)?).await;
     signed_in.map_err(Problem::from_identity_sign_in)

@@ -17,7 +17,8 @@ use std::sync::Arc;
 /// Signs in with a password.
 ///
 /// The response contains the secret of the session, which is never shown again. With `cookie`, the secret is set as a
-/// cookie instead.
+/// cookie instead. A user with a second factor gets 401 `second_factor_required`, and sends the request again with
+/// `proof`.
 #[utoipa::path(post, path = "/api/v1/session", operation_id = "sign_in", tag = "me",
     request_body = dto::SignInRequest,
     responses((status = 201, description = "The new session", body = dto::SessionStarted)))]
@@ -32,11 +33,13 @@ pub(crate) async fn sign_in(
         cookies::require_own_site(&config, &Method::POST, &request.headers)?;
     }
     let password = SecretText::new(credentials.password.into_inner());
+    let proof = credentials.proof.map(super::proofs::factor_proof).transpose()?;
+    let origin = Some(request.sign_in_origin(SignInMethod::Password));
     let session = request
         .app
         .control
         .accounts()
-        .sign_in_from(Some(request.sign_in_origin(SignInMethod::Password)), &credentials.username, password)
+        .sign_in_with_proof(origin, &credentials.username, password, proof.as_ref())
         .await;
     let session = counted(SignInMethod::Password, session.map_err(Problem::from))?;
     session_created(&request, session, credentials.cookie).await

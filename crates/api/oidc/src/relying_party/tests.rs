@@ -168,7 +168,7 @@ fn flow() -> Flow {
 async fn authorization_url_has_all_parameters_and_no_secret() {
     let provider = Provider::start().await;
     let flow = flow();
-    let at = provider.party(Some("hunter2")).authorization_url(&flow, NOW).await.unwrap();
+    let at = provider.party(Some("hunter2")).authorization_url(&flow, SignInAge::Any, NOW).await.unwrap();
     let url = Url::parse(&at).unwrap();
     let pairs: Vec<(String, String)> = url.query_pairs().into_owned().collect();
     let expected = [
@@ -193,7 +193,10 @@ async fn code_is_exchanged_with_the_verifier() {
     provider.set_token_response(200, provider.token(NOW, Some("n")));
     let party = provider.party(Some("a secret/+:"));
     let subject = party.handle_callback(code("c0de"), &flow, NOW).await.unwrap();
-    assert_eq!(subject, Subject { issuer: provider.issuer.clone(), subject: "ada".to_owned() });
+    assert_eq!(
+        subject,
+        Subject { issuer: provider.issuer.clone(), subject: "ada".to_owned(), signed_in_at: None }
+    );
     let requests = provider.state.lock().unwrap().requests.clone();
     let token = requests.iter().find(|line| line.starts_with("token")).unwrap();
     let verifier = format!("code_verifier={}", flow.verifier.expose());
@@ -343,21 +346,21 @@ async fn unavailable_provider_is_retried_after_a_pause() {
     let party = provider.party(None);
     let flow = flow();
     let unavailable = OidcError::Unavailable(ProviderFault::Status(503));
-    assert_eq!(party.authorization_url(&flow, NOW).await, Err(unavailable));
+    assert_eq!(party.authorization_url(&flow, SignInAge::Any, NOW).await, Err(unavailable));
     provider.state.lock().unwrap().metadata.0 = 200;
     assert_eq!(
-        party.authorization_url(&flow, NOW + 4).await,
+        party.authorization_url(&flow, SignInAge::Any, NOW + 4).await,
         Err(OidcError::Unavailable(ProviderFault::RecentlyFailed))
     );
     assert_eq!(provider.take_requests(), ["description"]);
-    assert!(party.authorization_url(&flow, NOW + 5).await.is_ok());
+    assert!(party.authorization_url(&flow, SignInAge::Any, NOW + 5).await.is_ok());
     // No server listens there.
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let unreachable =
         Provider { issuer: format!("http://{}", listener.local_addr().unwrap()), state: provider.state };
     drop(listener);
     assert_eq!(
-        unreachable.party(None).authorization_url(&flow, NOW).await,
+        unreachable.party(None).authorization_url(&flow, SignInAge::Any, NOW).await,
         Err(OidcError::Unavailable(ProviderFault::Unreachable))
     );
 }
@@ -366,11 +369,11 @@ async fn unavailable_provider_is_retried_after_a_pause() {
 async fn redirected_or_foreign_metadata_is_rejected() {
     let provider = Provider::start().await;
     provider.state.lock().unwrap().metadata.0 = 302;
-    let sent = provider.party(None).authorization_url(&flow(), NOW).await;
+    let sent = provider.party(None).authorization_url(&flow(), SignInAge::Any, NOW).await;
     assert_eq!(sent, Err(OidcError::Unavailable(ProviderFault::Status(302))));
     provider.state.lock().unwrap().metadata.0 = 200;
     provider.set_metadata("issuer", json!("https://evil.example"));
-    let sent = provider.party(None).authorization_url(&flow(), NOW).await;
+    let sent = provider.party(None).authorization_url(&flow(), SignInAge::Any, NOW).await;
     assert_eq!(sent, Err(OidcError::Unavailable(ProviderFault::OtherIssuer)));
     assert_eq!(provider.take_requests(), ["description", "description"]);
 }
@@ -387,7 +390,7 @@ async fn device_flow_starts_with_valid_codes_and_addresses() {
         let mut body = began.clone();
         body[name] = value;
         provider.state.lock().unwrap().device = (200, body);
-        party.begin_device(NOW).await
+        party.begin_device(SignInAge::Any, NOW).await
     };
     let device = begin("more", json!(1)).await.unwrap();
     assert_eq!((device.code.expose(), device.user_code.as_str()), ("dc", "WDJB-MJHT"));
@@ -413,17 +416,24 @@ async fn device_flow_starts_with_valid_codes_and_addresses() {
         );
     }
     provider.state.lock().unwrap().device = (400, json!({"error": "unauthorized_client"}));
-    let refused = party.begin_device(NOW).await.map(drop);
+    let refused = party.begin_device(SignInAge::Any, NOW).await.map(drop);
     assert_eq!(refused, Err(OidcError::Misconfigured("unauthorized_client")));
     provider.set_metadata("device_authorization_endpoint", json!(null));
-    assert_eq!(provider.party(None).begin_device(NOW).await.map(drop), Err(OidcError::NoDeviceFlow));
+    assert_eq!(
+        provider.party(None).begin_device(SignInAge::Any, NOW).await.map(drop),
+        Err(OidcError::NoDeviceFlow)
+    );
 }
 
 #[tokio::test]
 async fn device_flow_responses_are_mapped_to_states() {
     let provider = Provider::start().await;
     let party = provider.party(None);
-    let done = DevicePoll::Done(Subject { issuer: provider.issuer.clone(), subject: "ada".to_owned() });
+    let done = DevicePoll::Done(Subject {
+        issuer: provider.issuer.clone(),
+        subject: "ada".to_owned(),
+        signed_in_at: None,
+    });
     let refusal = |code: &str| (400, json!({ "error": code }));
     for ((status, body), expected) in [
         (refusal("authorization_pending"), Ok(DevicePoll::Pending)),
@@ -474,7 +484,7 @@ async fn dex_finds_id_and_secret_in_the_device_form() {
     });
     let provider = Provider::with_device_response(200, began).await;
     let party = provider.party(Some("s"));
-    party.begin_device(NOW).await.unwrap();
+    party.begin_device(SignInAge::Any, NOW).await.unwrap();
     assert_eq!(provider.last_request(), "device  scope=openid&client_id=charter&client_secret=s");
     assert_eq!(
         provider.poll(&party, 401, json!({"error": "authorization_pending"})).await,
@@ -486,7 +496,7 @@ async fn dex_finds_id_and_secret_in_the_device_form() {
 #[tokio::test]
 async fn provider_that_refuses_the_secret_in_the_form_is_asked_with_basic() {
     let provider = Provider::with_device_response(401, json!({"error": "invalid_client"})).await;
-    provider.party(Some("s")).begin_device(NOW).await.unwrap_err();
+    provider.party(Some("s")).begin_device(SignInAge::Any, NOW).await.unwrap_err();
     let basic = STANDARD.encode("charter:s");
     assert_eq!(provider.last_request(), format!("device Basic {basic} scope=openid&client_id=charter"));
 }
@@ -499,7 +509,7 @@ async fn google_has_another_client_for_devices() {
     });
     let provider = Provider::with_device_response(200, began).await;
     let party = provider.party(Some("s")).with_device_client("tv".to_owned(), Some(Secret::new("t")));
-    party.begin_device(NOW).await.unwrap();
+    party.begin_device(SignInAge::Any, NOW).await.unwrap();
     assert_eq!(provider.last_request(), "device  scope=openid&client_id=tv&client_secret=t");
     let pending = json!({"error": "authorization_pending", "error_description": "Precondition Required"});
     assert_eq!(provider.poll(&party, 428, pending).await, Ok(DevicePoll::Pending));

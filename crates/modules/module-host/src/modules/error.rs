@@ -85,6 +85,7 @@ impl From<AuthError> for ModuleError {
     fn from(error: AuthError) -> Self {
         match error {
             AuthError::Unavailable => Self::new(503, "unavailable", error),
+            AuthError::FactorRequired => Self::new(403, "factor_required", error),
             _ => Self::new(401, "invalid_token", error),
         }
     }

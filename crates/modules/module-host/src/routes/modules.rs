@@ -66,8 +66,7 @@ pub(crate) async fn install(
     body: Body<dto::ModuleInstall>,
 ) -> ApiResult<dto::Module> {
     request.require("core.module.install", Scope::Global)?;
-    // A request with invalid headers must not run the program.
-    request.meta(body.hash).await?;
+    require_may_run_program(&request, body.hash).await?;
     let (catalog, release) = modules_of(&request)?.inspect(&request.caller, &body.value.path).await?;
     let name = catalog.namespace.clone();
     let host = modules_of(&request)?.this_host().await?;
@@ -83,6 +82,20 @@ pub(crate) async fn install(
     Ok(ApiResponse::created(version, format!("/api/v1/modules/{name}"), module))
 }
 
+/// The program runs before its command is decided, and also for a preview. So a request with invalid headers, or without
+/// the proof that the command would demand, is refused first.
+async fn require_may_run_program(
+    request: &AuthenticatedRequest,
+    body: charter_events::Hash,
+) -> Result<(), Problem> {
+    request.meta(body).await?;
+    Ok(request
+        .app
+        .control
+        .accounts()
+        .require_proof(&request.authenticated, charter_control::ProofDemand::Module)?)
+}
+
 /// Replaces the program of a module, and restarts it.
 ///
 /// Only a permanent administrator may. Permissions that the new program lacks become deprecated.
@@ -95,7 +108,7 @@ pub(crate) async fn upgrade(
     body: Body<dto::ModuleUpgrade>,
 ) -> ApiResult<dto::Module> {
     let name = installed(&request, "core.module.install")?;
-    request.meta(body.hash).await?;
+    require_may_run_program(&request, body.hash).await?;
     let (catalog, release) = modules_of(&request)?.inspect(&request.caller, &body.value.path).await?;
     if catalog.namespace != name {
         let detail = format!("the program is the module `{}`, not `{name}`", catalog.namespace);
