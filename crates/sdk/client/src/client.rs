@@ -5,6 +5,7 @@ use crate::{
     idempotency::IdempotencyKeys,
     request::Request,
     response::{Metadata, RESPONSE_MEBIBYTES_MAX, Response, Rows},
+    step_up::{Prover, Session},
 };
 use charter_api_types::{List, Secret};
 use reqwest::{Certificate, Method, redirect};
@@ -81,6 +82,7 @@ impl ClientBuilder {
             allows_stale: self.allows_stale,
             observer: self.observer,
             secret: None,
+            session: None,
             reason: None,
             idempotency_keys: None,
         })
@@ -98,6 +100,8 @@ pub struct Client {
     allows_stale: bool,
     observer: Option<Observer>,
     secret: Option<Secret>,
+    /// Present in place of the secret, if that can be replaced by a step-up.
+    session: Option<Arc<Session>>,
     reason: Option<String>,
     /// Present if changes may be sent again.
     idempotency_keys: Option<Arc<IdempotencyKeys>>,
@@ -124,7 +128,15 @@ impl Client {
     /// Returns a copy that sends the secret of this token or session.
     #[must_use]
     pub fn with_secret(&self, secret: Option<Secret>) -> Self {
-        Self { secret, ..self.clone() }
+        Self { secret, session: None, ..self.clone() }
+    }
+
+    /// Returns a copy that sends the secret of this session. If the server demands a fresh proof, the prover gives one,
+    /// and the request is sent once more. From then on, all copies of the result use the session that replaced it.
+    #[must_use]
+    pub fn with_session(&self, secret: Secret, prover: impl Prover + 'static) -> Self {
+        let session = Arc::new(Session::new(secret, Box::new(prover)));
+        Self { secret: None, session: Some(session), ..self.clone() }
     }
 
     /// Returns a copy whose changes are recorded with this reason.
@@ -147,7 +159,7 @@ impl Client {
 
     /// Whether requests are sent with a secret.
     pub const fn has_secret(&self) -> bool {
-        self.secret.is_some()
+        self.secret.is_some() || self.session.is_some()
     }
 
     /// Reads a resource.
@@ -202,6 +214,19 @@ impl Client {
 
     /// Sends any request, and returns the body of its response as it is.
     pub async fn send_for_bytes(&self, request: Request) -> Result<Response<Vec<u8>>, Error> {
+        let Some(session) = &self.session else { return self.send_once(request).await };
+        let secret = session.secret().await;
+        let result = self.with_secret(Some(secret.clone())).send_once(request.clone()).await;
+        if !result.as_ref().is_err_and(Error::needs_fresh_proof) {
+            return result;
+        }
+        match session.fresher_than(&secret).await {
+            Some(fresher) => self.with_secret(Some(fresher)).send_once(request).await,
+            None => result,
+        }
+    }
+
+    async fn send_once(&self, request: Request) -> Result<Response<Vec<u8>>, Error> {
         let response = self.begin(request).await?;
         let metadata = Metadata::of(response.headers());
         // A refusal may be outdated too, so this comes before the status.

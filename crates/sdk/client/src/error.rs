@@ -5,6 +5,9 @@ use reqwest::StatusCode;
 use serde_json::Value;
 use std::fmt;
 
+/// The code of a refusal by RFC 9470.
+pub(crate) const FRESH_PROOF_NEEDED: &str = "insufficient_user_authentication";
+
 /// Why a client can't be created.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -93,6 +96,11 @@ impl Error {
             _ => None,
         }
     }
+
+    /// Whether the server demands a fresh proof of who the caller is. See [`Refusal::needs_fresh_proof`].
+    pub fn needs_fresh_proof(&self) -> bool {
+        matches!(self, Self::Refused(refusal) if refusal.needs_fresh_proof())
+    }
 }
 
 /// A response with a status other than 2xx. It is displayed as one line that ends with its code.
@@ -109,6 +117,12 @@ impl Refusal {
     /// Returns the stable code, on which programs can rely.
     pub fn code(&self) -> Option<&str> {
         self.text("code")
+    }
+
+    /// Whether the server demands a fresh proof of who the caller is. The status is 401, but the session or token has
+    /// not ended.
+    pub fn needs_fresh_proof(&self) -> bool {
+        self.status == StatusCode::UNAUTHORIZED && self.code() == Some(FRESH_PROOF_NEEDED)
     }
 
     /// Returns what went wrong, as text for people. It may change.

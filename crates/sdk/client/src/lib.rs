@@ -26,7 +26,8 @@
 //! - A response with `Policy-Stale` is an error, unless [`ClientBuilder::allow_stale`] is set.
 //! - The system's authorities are trusted, or only those of [`ClientBuilder::authorities`].
 //! - No redirect is followed and no proxy is used, so the secret reaches only the server.
-//! - No request is repeated. [`Client::for_retries`] makes it safe for the caller to repeat a change.
+//! - No request is repeated, except after a step-up ([`Client::with_session`]). [`Client::for_retries`] makes it safe
+//!   for the caller to repeat a change.
 //! - A body of more than [`RESPONSE_MEBIBYTES_MAX`] MiB is an error.
 #![warn(missing_docs)]
 
@@ -39,6 +40,7 @@ mod object_names;
 mod request;
 mod response;
 mod routes;
+mod step_up;
 
 pub use charter_api_types as types;
 pub use client::{Client, ClientBuilder};
@@ -46,3 +48,4 @@ pub use error::{BuildError, Error, Refusal};
 pub use request::{Request, route};
 pub use reqwest::{Method, StatusCode, header};
 pub use response::{Metadata, RESPONSE_MEBIBYTES_MAX, Response, Rows};
+pub use step_up::{Prover, Proving};
