@@ -57,8 +57,11 @@ func (e *Error) Is(target error) bool { return target == e.Kind }
 // Unwrap returns the error of the connection or the context, if there was one.
 func (e *Error) Unwrap() error { return e.cause }
 
-func kindOfStatus(status int) error {
+func kindOfStatus(status int, code string) error {
 	switch {
+	// The token has not ended, but this step needs a person.
+	case status == http.StatusUnauthorized && code == "insufficient_user_authentication":
+		return ErrDenied
 	case status == http.StatusUnauthorized:
 		return ErrUnauthenticated
 	case status == http.StatusForbidden:

@@ -165,7 +165,7 @@ func readProblem(response *http.Response, body []byte) *Error {
 	failure := badResponse(fmt.Sprintf("the response has the status %d, and is not Charter's", response.StatusCode))
 	if response.StatusCode >= 400 && json.Unmarshal(body, &problem) == nil && problem.Code != "" {
 		failure = &Error{
-			Kind:     kindOfStatus(response.StatusCode),
+			Kind:     kindOfStatus(response.StatusCode, problem.Code),
 			Code:     problem.Code,
 			Detail:   problem.Detail,
 			Field:    problem.Field,

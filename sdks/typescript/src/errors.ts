@@ -71,6 +71,8 @@ export class UnavailableError extends CharterError {
 }
 
 export function errorOfStatus(status: number, details: ErrorDetails): CharterError {
+  // The token has not ended, but this step needs a person.
+  if (status === 401 && details.code === "insufficient_user_authentication") return new DeniedError(details);
   if (status === 401) return new UnauthenticatedError(details);
   if (status === 403) return new DeniedError(details);
   if (status === 404) return new NotFoundError(details);

@@ -235,6 +235,7 @@ pub fn target_error(error: &charter_client::Error, message: String) -> Error {
     }
     match error.status() {
         Some(StatusCode::FORBIDDEN) => Error::Denied(message),
+        Some(StatusCode::UNAUTHORIZED) if error.needs_fresh_proof() => Error::Denied(message),
         Some(StatusCode::UNAUTHORIZED) => Error::NotAuthenticated(message),
         Some(StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED | StatusCode::PRECONDITION_REQUIRED) => {
             Error::Refused(message)

@@ -50,7 +50,8 @@ fn describe(Eligibility { subject, role, rules, .. }: &Eligibility) -> String {
     let group = subject.group.as_ref().map(|group| format!("group:{}", group.slug));
     let name = user.or(group).unwrap_or_else(|| "a hidden subject".to_owned());
     let approval = if rules.approvals.unwrap_or(0) == 0 { "without" } else { "with" };
+    let proof = if rules.requires_proof { ", after a fresh proof" } else { "" };
     format!(
-        "{name} may escalate to role:{role}, {approval} approval; only `charter eligibility withdraw` ends that"
+        "{name} may escalate to role:{role}, {approval} approval{proof}; only `charter eligibility withdraw` ends that"
     )
 }

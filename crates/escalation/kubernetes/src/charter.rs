@@ -25,6 +25,9 @@ pub(crate) enum CharterError {
     Refused { status: StatusCode, code: String, detail: String },
     #[error("Charter does not accept the sign-in: run `charter login`, or use another token")]
     NotSignedIn,
+    /// The sign-in is valid, but too old for this step, or it is a token.
+    #[error("{detail}: run `charter step-up`, then this command again")]
+    NeedsFreshProof { detail: String },
     /// There is no answer that can be relied on.
     #[error("Charter at {server} does not answer: {cause}")]
     Unreachable { server: String, cause: String },
@@ -104,6 +107,7 @@ impl Charter {
         let status = refusal.status;
         let detail = refusal.detail().map_or_else(|| status.to_string(), str::to_owned);
         match (status.as_u16(), refusal.code()) {
+            _ if refusal.needs_fresh_proof() => CharterError::NeedsFreshProof { detail },
             (401, Some(_)) => CharterError::NotSignedIn,
             (400 | 403 | 404 | 409 | 422, Some(code)) => {
                 CharterError::Refused { status, code: code.to_owned(), detail }

@@ -91,8 +91,12 @@ def problem(status: int, body: object) -> CharterError:
     if status < 400:
         raise bad_response(f"the response has the status {status}")
     kind = ERROR_BY_STATUS.get(status, Invalid if status < 500 else Unavailable)
+    code = member(body, "code", str)
+    # The token has not ended, but this step needs a person.
+    if kind is Unauthenticated and code == "insufficient_user_authentication":
+        kind = Denied
     return kind(
-        member(body, "code", str),
+        code,
         optional(body, "detail", str) or "",
         field=optional(body, "field", str),
         resource=optional(body, "resource", str),

@@ -165,6 +165,7 @@ fn needs(rules: &EscalationRules) -> String {
         rules.break_glass.then_some("--break-glass"),
         rules.ticket_required.then_some("--ticket"),
         (rules.approvals.unwrap_or(0) > 0).then_some("approval"),
+        rules.requires_proof.then_some("a fresh proof"),
     ];
     needs.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }

@@ -7,7 +7,7 @@ use std::{fmt, time::Duration};
 /// What an application does about an error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ErrorKind {
-    /// The user or the application may not do it: a no of `require`, or 403.
+    /// The user or the application may not do it: a no of `require`, 403, or a demand for a fresh proof.
     Denied,
     /// Something that the call names does not exist, or is hidden: 404.
     NotFound,
@@ -23,8 +23,9 @@ pub enum ErrorKind {
 }
 
 impl ErrorKind {
-    fn of(status: StatusCode) -> Self {
+    fn of(status: StatusCode, code: &str) -> Self {
         match status.as_u16() {
+            401 if code == crate::error::FRESH_PROOF_NEEDED => Self::Denied,
             401 => Self::Unauthenticated,
             403 => Self::Denied,
             404 => Self::NotFound,
@@ -134,7 +135,7 @@ impl Error {
             .filter(|problem| is_error && !problem.code.is_empty())
         {
             Some(problem) => Self {
-                kind: ErrorKind::of(status),
+                kind: ErrorKind::of(status, &problem.code),
                 status: Some(status),
                 retry_after,
                 problem: Box::new(problem),
