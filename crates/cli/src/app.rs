@@ -5,17 +5,13 @@ use crate::{
     contexts::{self, ContextFile, Contexts, DEFAULT_SERVER},
     exit::{Failure, Outcome, ResultExt},
     output::{Format, Out, TableLayout, text_of},
+    prompts::{SECRET_BYTES_MAX, hidden_line, is_at_terminal, line_from_stdin, variable},
+    proof::TerminalProver,
 };
 use charter_api_types::Secret;
 use charter_server::input::{path_or_empty, text_file};
 use clap::builder::TypedValueParser;
-use std::{
-    io::{self, BufRead, IsTerminal, Read},
-    path::PathBuf,
-};
-
-/// The longest secret or line of text read from stdin or a file, in bytes.
-const SECRET_BYTES_MAX: u64 = 4096;
+use std::{io::Read, path::PathBuf};
 
 /// Options every command takes.
 #[derive(Debug, Clone, clap::Args)]
@@ -75,6 +71,8 @@ pub(crate) struct Target {
     pub(crate) server: String,
     /// The session's or token's secret, if the user is signed in.
     pub(crate) secret: Option<Secret>,
+    /// Whether the secret is from a variable or a file, where this program can't replace it.
+    pub(crate) is_secret_given: bool,
     /// A hint for a 401 response: the context's secret belongs to another server and is not sent.
     sign_in_hint: Option<String>,
 }
@@ -119,31 +117,37 @@ impl App {
         }
         let context_server = context.map_or(DEFAULT_SERVER, |c| c.server.as_str()).trim_end_matches('/');
         let (server, context_secret) = contexts.sign_in(&name, self.globals.server.as_deref());
-        let secret = match &self.globals.token_file {
+        let given = match &self.globals.token_file {
             Some(file) if !file.as_os_str().is_empty() => Some(secret_from_file(file)?),
-            _ => std::env::var("CHARTER_TOKEN")
-                .ok()
-                .filter(|t| !t.is_empty())
-                .map(Secret::new)
-                .or(context_secret),
+            _ => variable("CHARTER_TOKEN").map(Secret::new),
         };
+        let is_secret_given = given.is_some();
+        let secret = given.or(context_secret);
         let is_withheld = secret.is_none() && context.is_some_and(|c| c.secret.is_some());
         let sign_in_hint = is_withheld.then(|| {
             format!(
                 "the sign-in of the context `{name}` belongs to {context_server}, and is not sent to {server}"
             )
         });
-        Ok(Target { context: name, server, secret, sign_in_hint })
+        Ok(Target { context: name, server, secret, is_secret_given, sign_in_hint })
     }
 
-    /// Creates a client of the server in use, with the credential if there is one.
+    /// Creates a client of the server in use, with the credential if there is one. At a terminal it asks for a fresh
+    /// proof when the server demands one.
     pub(crate) fn client(&self) -> Outcome<Client> {
         let target = self.target()?;
         if self.globals.context.is_some() && target.secret.is_none() {
             // A mistyped name would look like a missing sign-in.
             self.contexts()?.named(&target.context)?;
         }
-        let client = Client::new(target.server, target.secret, self.globals.reason.clone())?;
+        let mut client = Client::new(target.server.clone(), target.secret.clone(), self.reason())?;
+        if let Some(secret) = target.secret
+            && !target.is_secret_given
+            && is_at_terminal()
+        {
+            let prover = TerminalProver { context: target.context, server: target.server, out: self.out };
+            client = client.with_session(secret, prover);
+        }
         Ok(client.with_sign_in_hint(target.sign_in_hint).with_preview(self.globals.preview))
     }
 
@@ -174,7 +178,7 @@ impl App {
         if yes || self.is_preview() {
             return Ok(());
         }
-        if !io::stdin().is_terminal() {
+        if !is_at_terminal() {
             return Err(Failure::usage(format!("this would {what}")).hint("add `--yes` to confirm it"));
         }
         self.out.warn(&format!("This will {what}. To confirm, type `{name}`:"));
@@ -189,7 +193,7 @@ impl App {
     pub(crate) fn text_or_prompt(&self, given: Option<String>, prompt: &str, flag: &str) -> Outcome<String> {
         match given {
             Some(text) => Ok(text),
-            None if io::stdin().is_terminal() => {
+            None if is_at_terminal() => {
                 self.out.warn(&format!("{prompt}:"));
                 line_from_stdin()
             }
@@ -203,15 +207,15 @@ impl App {
         if from_stdin {
             return line_from_stdin().map(Secret::new);
         }
-        if let Some(text) = std::env::var("CHARTER_PASSWORD").ok().filter(|t| !t.is_empty()) {
+        if let Some(text) = variable("CHARTER_PASSWORD") {
             return Ok(Secret::new(text));
         }
-        if !io::stdin().is_terminal() {
+        if !is_at_terminal() {
             return Err(Failure::usage("a password is needed")
                 .hint("pass it to stdin with `--password-stdin`, or set `CHARTER_PASSWORD`"));
         }
-        let text = rpassword::prompt_password("Password: ").context("read a password")?;
-        if twice && rpassword::prompt_password("Again: ").context("read a password")? != text {
+        let text = hidden_line("Password: ")?;
+        if twice && hidden_line("Again: ")? != text {
             return Err(Failure::error("the passwords differ"));
         }
         Ok(Secret::new(text))
@@ -230,13 +234,6 @@ fn secret_from_file(path: &std::path::Path) -> Outcome<Secret> {
     let file = std::fs::File::open(path).context(&what)?;
     file.take(SECRET_BYTES_MAX).read_to_end(&mut bytes).context(&what)?;
     Ok(Secret::new(text_file::decode(path, &bytes)?.trim()))
-}
-
-/// Reads one line from stdin, without its line break.
-pub(crate) fn line_from_stdin() -> Outcome<String> {
-    let mut line = String::new();
-    io::stdin().lock().take(SECRET_BYTES_MAX).read_line(&mut line).context("read stdin")?;
-    Ok(line.trim_end_matches(['\r', '\n']).to_owned())
 }
 
 /// Returns the warnings in the response to a change.

@@ -144,6 +144,12 @@ pub(crate) enum Verb {
     /// Choose a new password with that link
     #[command(display_order = ACCOUNT)]
     ResetPassword(cmd::shared::links::LinkArgs),
+    /// Second factors: an authenticator app, recovery codes
+    #[command(subcommand, display_order = ACCOUNT)]
+    Factor(cmd::account::factor::Verb),
+    /// Prove who you are again, for a step that demands it
+    #[command(display_order = ACCOUNT)]
+    StepUp(cmd::account::login::StepUp),
     /// API tokens, yours or those of a service
     #[command(subcommand, display_order = ACCOUNT)]
     Token(cmd::account::token::Verb),

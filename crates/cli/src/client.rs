@@ -7,7 +7,7 @@ mod preview;
 
 use crate::exit::{Exit, Failure, Outcome, ResultExt};
 use charter_api_types::{Secret, SetupState};
-use charter_client::{BuildError, Error, Method, Request, Response, header};
+use charter_client::{BuildError, Error, Method, Prover, Request, Response, header};
 use failures::failure_of;
 use notices::Notices;
 use serde::{Serialize, de::DeserializeOwned};
@@ -69,6 +69,11 @@ impl Client {
     /// Adds a hint that is shown when the server rejects a request as unauthenticated.
     pub(crate) fn with_sign_in_hint(self, why: Option<String>) -> Self {
         Self { sign_in_hint: why, ..self }
+    }
+
+    /// Uses a session that the prover steps up when the server demands a fresh proof.
+    pub(crate) fn with_session(self, secret: Secret, prover: impl Prover + 'static) -> Self {
+        Self { api: self.api.with_session(secret, prover), ..self }
     }
 
     /// Returns a client whose changes are carried out once, however often it sends them.

@@ -2,6 +2,7 @@
 //! only its owner can read it.
 
 use crate::exit::{Exit, Failure, Outcome, ResultExt};
+use charter_api_types::SessionStarted;
 use charter_client::contexts::ReadError;
 use std::{
     fs,
@@ -70,6 +71,21 @@ pub(crate) fn path() -> Outcome<PathBuf> {
     charter_client::contexts::path().ok_or_else(|| {
         Failure::error("no folder is known for the context file").hint("set `CHARTER_CONFIG` or `HOME`")
     })
+}
+
+/// Writes a session into the context with this name.
+pub(crate) fn save_session(name: &str, server: &str, started: &SessionStarted) -> Outcome<()> {
+    let path = path()?;
+    let mut all = Contexts::load(&path)?;
+    let context = Context {
+        server: server.to_owned(),
+        username: started.user.username.clone(),
+        secret: started.secret.clone(),
+        expires_at: Some(started.expires_at.to_string()),
+    };
+    all.contexts.insert(name.to_owned(), context);
+    all.current.get_or_insert_with(|| name.to_owned());
+    all.save(&path)
 }
 
 #[cfg(test)]

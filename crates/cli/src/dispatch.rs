@@ -67,6 +67,8 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Password(args) => account::login::password(app, args).await,
         Verb::ForgotPassword(args) => account::password_reset::forgot(app, args).await,
         Verb::ResetPassword(args) => account::password_reset::reset(app, args).await,
+        Verb::Factor(verb) => account::factor::run(app, verb).await,
+        Verb::StepUp(args) => account::login::step_up(app, args).await,
         Verb::Invitation(verb) => manage::invitation::run(app, verb).await,
         Verb::Context(verb) => account::context::run(app, verb),
         Verb::Check(args) => ask::decisions::check(app, args).await,

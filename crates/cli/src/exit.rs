@@ -15,7 +15,7 @@ pub(crate) enum Exit {
     Error = 1,
     /// The command line or an input file is invalid.
     Usage = 2,
-    /// The answer is no, or the caller lacks a permission.
+    /// The answer is no, or the caller lacks a permission or a fresh proof.
     Denied = 3,
     /// The caller is not signed in, or not any more.
     NotAuthenticated = 4,
@@ -99,6 +99,17 @@ impl Failure {
     pub(crate) fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hints.push(hint.into());
         self
+    }
+
+    /// Whether a server refused the request with this code.
+    pub(crate) fn has_code(&self, code: &str) -> bool {
+        self.code.as_deref() == Some(code)
+    }
+
+    /// Returns the lines that are printed for it.
+    pub(crate) fn describe(&self) -> String {
+        let hints = self.hints.iter().map(|hint| format!("hint: {hint}"));
+        std::iter::once(format!("error: {}", self.message)).chain(hints).collect::<Vec<_>>().join("\n")
     }
 }
 

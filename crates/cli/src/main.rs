@@ -14,6 +14,8 @@ mod example;
 mod exit;
 mod help;
 mod output;
+mod prompts;
+mod proof;
 mod variables;
 mod verb_groups;
 
@@ -46,7 +48,7 @@ fn main() -> ExitCode {
         Ok(exit) => exit.into(),
         // The reader of a server's logs may have stalled. That of a command may be a person with a pager.
         Err(failure) if is_server => {
-            charter_daemon::print_last_lines(describe(&failure));
+            charter_daemon::print_last_lines(failure.describe());
             failure.exit.into()
         }
         Err(failure) => report(&failure),
@@ -55,12 +57,7 @@ fn main() -> ExitCode {
 
 fn report(failure: &Failure) -> ExitCode {
     if failure.cause != Cause::ReaderLeft {
-        output::to_stderr(&describe(failure));
+        output::to_stderr(&failure.describe());
     }
     failure.exit.into()
-}
-
-fn describe(failure: &Failure) -> String {
-    let hints = failure.hints.iter().map(|hint| format!("hint: {hint}"));
-    std::iter::once(format!("error: {}", failure.message)).chain(hints).collect::<Vec<_>>().join("\n")
 }

@@ -5,13 +5,14 @@
 use crate::{
     cli::Cli,
     exit::{Failure, Outcome},
+    proof::CODE_VARIABLE,
 };
 use clap::{Command, CommandFactory};
 use std::collections::BTreeSet;
 
 /// Variables that belong to no flag.
-const WITHOUT_FLAG: [&str; 4] =
-    ["CHARTER_CONFIG", "CHARTER_TOKEN", "CHARTER_PASSWORD", "CHARTER_SMB_PASSWORD"];
+const WITHOUT_FLAG: [&str; 5] =
+    ["CHARTER_CONFIG", "CHARTER_TOKEN", "CHARTER_PASSWORD", "CHARTER_SMB_PASSWORD", CODE_VARIABLE];
 /// How many letters a name may differ in from a known one to count as mistyped.
 const TYPO_LETTERS_MAX: usize = 2;
 

@@ -36,6 +36,8 @@ fn exit_of(refusal: &Refusal) -> Exit {
     match refusal.status {
         // A user who opens a one-time link is not signed in, and does not have to be.
         StatusCode::UNAUTHORIZED if refusal.code() == Some("invalid_link") => Exit::Error,
+        // The session or token has not ended, and a script must not take it for that.
+        StatusCode::UNAUTHORIZED if refusal.needs_fresh_proof() => Exit::Denied,
         StatusCode::UNAUTHORIZED => Exit::NotAuthenticated,
         StatusCode::FORBIDDEN => Exit::Denied,
         StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED | StatusCode::PRECONDITION_REQUIRED => {
@@ -51,6 +53,17 @@ fn hint_for(refusal: &Refusal) -> Option<&'static str> {
         (StatusCode::UNAUTHORIZED, Some("sign_in_refused")) => {
             Some("`charter forgot-password` sends you a link to replace a forgotten password")
         }
+        _ if refusal.needs_fresh_proof() => Some(
+            "use a session, not a token: run `charter step-up`, then this command again within 5 minutes",
+        ),
+        (StatusCode::UNAUTHORIZED, Some("wrong_proof")) => {
+            Some("each code works once: wait for the next one, or use a recovery code")
+        }
+        (StatusCode::FORBIDDEN, Some("factor_required")) => Some("`charter factor add` adds a second factor"),
+        (StatusCode::CONFLICT, Some("no_session")) => {
+            Some("sign in with `charter login`, and leave out the token")
+        }
+        (StatusCode::CONFLICT, Some("enrolment_expired")) => Some("`charter factor add` shows a new secret"),
         (StatusCode::UNAUTHORIZED, _) => Some("`charter login` signs you in"),
         (StatusCode::FORBIDDEN, Some("token_too_narrow")) => {
             Some("use another token, or sign in with `charter login`")

@@ -6,7 +6,7 @@ mod progress;
 mod table;
 
 pub(crate) use columns::{TableLayout, as_sent, column, text_of};
-pub(crate) use progress::Progress;
+pub(crate) use progress::{Progress, hide_progress};
 
 use crate::exit::{Failure, Outcome, ResultExt};
 use serde_json::Value;

@@ -1,10 +1,17 @@
 //! Shows the progress of long work: a bar on a terminal, and nothing elsewhere.
 
-use indicatif::{HumanCount, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
-use std::{fmt::Write, time::Duration};
+use indicatif::{HumanCount, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle, WeakProgressBar};
+use std::{
+    fmt::Write,
+    sync::{Mutex, PoisonError},
+    time::Duration,
+};
 
 /// The shortest time between two updates of a bar, in milliseconds.
 const TICK_MS: u64 = 120;
+
+/// The newest visible bar. A prompt in the middle of a command has to hide it.
+static VISIBLE: Mutex<Option<WeakProgressBar>> = Mutex::new(None);
 
 /// A progress bar, which may be hidden.
 #[derive(Debug)]
@@ -32,6 +39,7 @@ impl Progress {
         bar.set_message(what.to_owned());
         if visible {
             bar.enable_steady_tick(Duration::from_millis(TICK_MS));
+            *VISIBLE.lock().unwrap_or_else(PoisonError::into_inner) = Some(bar.downgrade());
         }
         Self(bar)
     }
@@ -44,6 +52,26 @@ impl Progress {
     /// Removes the bar.
     pub(crate) fn finish(self) {
         self.0.finish_and_clear();
+    }
+}
+
+/// A bar that is not drawn until this is dropped.
+#[derive(Debug)]
+pub(crate) struct HiddenProgress(ProgressBar);
+
+/// Hides the bar that is shown, if there is one.
+pub(crate) fn hide_progress() -> Option<HiddenProgress> {
+    let visible = VISIBLE.lock().unwrap_or_else(PoisonError::into_inner);
+    let bar = visible.as_ref()?.upgrade().filter(|bar| !bar.is_finished())?;
+    bar.set_draw_target(ProgressDrawTarget::hidden());
+    // The cursor is at the end of the bar's line. A bar can't report an error.
+    drop(std::io::Write::write_all(&mut std::io::stderr(), b"\n"));
+    Some(HiddenProgress(bar))
+}
+
+impl Drop for HiddenProgress {
+    fn drop(&mut self) {
+        self.0.set_draw_target(ProgressDrawTarget::stderr());
     }
 }
 

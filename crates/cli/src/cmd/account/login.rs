@@ -1,15 +1,18 @@
-//! `charter login`, `logout`, `whoami`, `password`: the caller's own sign-in, which is stored in the context file.
+//! `charter login`, `logout`, `whoami`, `password`, `step-up`: the caller's own sign-in, which is stored in the context
+//! file.
 
-use super::device;
 use crate::{
     app::{App, Target},
     client::Client,
-    contexts::{self, Context, ContextFile},
+    cmd::shared::values::is_true,
+    contexts::{self, ContextFile},
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
+    proof::{self, AnswerSource, device},
 };
 use charter_api_types::{
-    ChangePasswordRequest, CurrentUser, Secret, SessionStarted, SignInMethods, SignInRequest,
+    ChangePasswordRequest, CurrentUser, ProofOptions, Secret, SessionStarted, SignInChallengeRequest,
+    SignInMethods, SignInRequest,
 };
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -19,7 +22,8 @@ use serde_json::{Value, json};
 pub(crate) struct Args {
     /// Your username or login name [default: a prompt]
     username: Option<String>,
-    /// Read the password from stdin. Otherwise it is in `CHARTER_PASSWORD`, or you are prompted
+    /// Read the password from stdin, and the code of a second factor from the next line. Otherwise they are in
+    /// `CHARTER_PASSWORD` and `CHARTER_ONE_TIME_CODE`, or you are prompted
     #[arg(long)]
     password_stdin: bool,
     /// Sign in at the server's identity provider, with a code that you enter in a browser on any machine
@@ -32,6 +36,14 @@ pub(crate) struct Password {
     /// Read the current and the new password from stdin, one on each line
     #[arg(long)]
     password_stdin: bool,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct StepUp {
+    /// Read the code from stdin, or the password if you have no second factor. Otherwise it is in
+    /// `CHARTER_ONE_TIME_CODE` or `CHARTER_PASSWORD`, or you are prompted
+    #[arg(long)]
+    stdin: bool,
 }
 
 const ME: TableLayout = TableLayout {
@@ -49,8 +61,8 @@ pub(crate) async fn login(app: &App, args: Args) -> Outcome {
     let target = app.target()?;
     if args.oidc {
         let client = Client::new(target.server.clone(), None, None)?;
-        let started = device::sign_in(app, &client).await?;
-        save_session(app, &target, started, None)?;
+        let started = device::sign_in(&client, app.out).await?;
+        save_session(app, &target, &started)?;
         return Ok(Exit::Done);
     }
     if args.username.is_none() {
@@ -58,17 +70,65 @@ pub(crate) async fn login(app: &App, args: Args) -> Outcome {
     }
     let username = app.text_or_prompt(args.username, "Username", "USERNAME")?;
     let password = app.password(args.password_stdin, false)?;
-    sign_in(app, &target, username, password).await?;
+    sign_in(app, &target, username, password, AnswerSource::of_flag(args.password_stdin)).await?;
     Ok(Exit::Done)
 }
 
 /// Signs in and writes the session into the context.
-pub(crate) async fn sign_in(app: &App, target: &Target, username: String, password: Secret) -> Outcome<()> {
+pub(crate) async fn sign_in(
+    app: &App,
+    target: &Target,
+    username: String,
+    password: Secret,
+    code_source: AnswerSource,
+) -> Outcome<()> {
     let client = Client::new(target.server.clone(), None, None)?;
-    let answer = client
-        .post("/session", &SignInRequest { username: username.clone(), password, cookie: false })
-        .await?;
-    save_session(app, target, answer.parse()?, Some(username))
+    let request = SignInRequest { username, password, cookie: false, proof: None };
+    let mut started: SessionStarted = match client.post("/session", &request).await {
+        Err(failure) if failure.has_code("second_factor_required") => {
+            sign_in_with_code(app, &client, &request, code_source).await?
+        }
+        response => response?.parse()?,
+    };
+    started.user.username.get_or_insert(request.username);
+    save_session(app, target, &started)?;
+    warn_of_required_factor(app, &Client::new(target.server.clone(), started.secret, None)?).await;
+    Ok(())
+}
+
+async fn sign_in_with_code(
+    app: &App,
+    client: &Client,
+    request: &SignInRequest,
+    source: AnswerSource,
+) -> Outcome<SessionStarted> {
+    let challenge =
+        SignInChallengeRequest { username: request.username.clone(), password: request.password.clone() };
+    let options: ProofOptions = client.post("/session/challenge", &challenge).await?.parse()?;
+    let send = |proof| async move {
+        client.post("/session", &SignInRequest { proof: Some(proof), ..request.clone() }).await?.parse()
+    };
+    proof::prove(&options, source, app.out, send).await
+}
+
+/// The user is signed in, whatever this finds.
+async fn warn_of_required_factor(app: &App, client: &Client) {
+    match client.get("/user/me", &[]).await {
+        Ok(me) if is_true(&me.body, "must_add_factor") => app.out.warn(
+            "You need a second factor before you can do anything else. Run `charter factor add` now, or add a passkey \
+             in the dashboard.",
+        ),
+        Ok(_) => {}
+        Err(failure) => app.out.warn(&format!("warning: can't read your account: {}", failure.message)),
+    }
+}
+
+pub(crate) async fn step_up(app: &App, args: StepUp) -> Outcome {
+    let target = app.target()?;
+    let started = proof::step_up(&app.client()?, AnswerSource::of_flag(args.stdin), app.out).await?;
+    keep_replaced_session(app, &target, &started)?;
+    app.out.note("Your proof is fresh for 5 minutes.");
+    Ok(Exit::Done)
 }
 
 /// Mentions the identity provider to a caller who did not say how to sign in, if the server has one.
@@ -86,24 +146,9 @@ async fn mention_provider(app: &App, target: &Target) -> Outcome<()> {
 }
 
 /// Writes a new session into the context.
-fn save_session(
-    app: &App,
-    target: &Target,
-    started: SessionStarted,
-    typed_username: Option<String>,
-) -> Outcome<()> {
-    let path = contexts::path()?;
-    let mut all = contexts::Contexts::load(&path)?;
-    let context = Context {
-        server: target.server.clone(),
-        username: started.user.username.or(typed_username),
-        secret: started.secret,
-        expires_at: Some(started.expires_at.to_string()),
-    };
-    let who = context.username.clone().unwrap_or_default();
-    all.contexts.insert(target.context.clone(), context);
-    all.current.get_or_insert_with(|| target.context.clone());
-    all.save(&path)?;
+fn save_session(app: &App, target: &Target, started: &SessionStarted) -> Outcome<()> {
+    contexts::save_session(&target.context, &target.server, started)?;
+    let who = started.user.username.as_deref().unwrap_or_default();
     app.out.note(&format!("Signed in as {who} at {}.", target.server));
     if started.must_change_password {
         app.out.warn(
@@ -167,30 +212,19 @@ pub(crate) async fn password(app: &App, args: Password) -> Outcome {
     let answer = client.put("/user/me/password", &ChangePasswordRequest { current, new }).await?;
     app.out.note("Your password was changed. Your other sessions ended.");
     if !answer.body.is_null() {
-        save_new_secret(app, &target, answer.parse()?)?;
+        keep_replaced_session(app, &target, &answer.parse()?)?;
     }
     Ok(Exit::Done)
 }
 
 /// Stores the new secret of the session in the context that the old one came from. If that came from a variable or a
 /// file, the new one is printed, and the caller has to store it.
-fn save_new_secret(app: &App, target: &Target, session: SessionStarted) -> Outcome<()> {
-    let Some(secret) = session.secret else { return Ok(()) };
-    let path = contexts::path()?;
-    let mut all = contexts::Contexts::load(&path)?;
-    let used = target.secret.as_ref().map(Secret::expose);
-    let context = all.contexts.get_mut(&target.context);
-    match context.filter(|context| context.secret.as_ref().map(Secret::expose) == used) {
-        Some(context) => {
-            context.secret = Some(secret);
-            all.save(&path)
-        }
-        None => {
-            app.out.text(secret.expose())?;
-            app.out.note(
-                "Store this secret of your session. It is shown once, and the old one stopped working.",
-            );
-            Ok(())
-        }
+pub(super) fn keep_replaced_session(app: &App, target: &Target, session: &SessionStarted) -> Outcome<()> {
+    let Some(secret) = &session.secret else { return Ok(()) };
+    if !target.is_secret_given {
+        return contexts::save_session(&target.context, &target.server, session);
     }
+    app.out.text(secret.expose())?;
+    app.out.note("Store this secret of your session. It is shown once, and the old one stopped working.");
+    Ok(())
 }

@@ -1,7 +1,7 @@
 //! The verbs under "Your account" in `charter --help`.
 
 pub(crate) mod context;
-mod device;
+pub(crate) mod factor;
 pub(crate) mod login;
 pub(crate) mod password_reset;
 pub(crate) mod session;

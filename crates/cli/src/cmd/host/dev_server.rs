@@ -74,8 +74,12 @@ async fn first_administrator(banner: &Banner, password: &Secret) -> Outcome<Secr
         email: None,
     };
     client.post("/setup", &setup).await?;
-    let sign_in =
-        SignInRequest { username: ADMINISTRATOR.to_owned(), password: password.clone(), cookie: false };
+    let sign_in = SignInRequest {
+        username: ADMINISTRATOR.to_owned(),
+        password: password.clone(),
+        cookie: false,
+        proof: None,
+    };
     let started: SessionStarted = client.post("/session", &sign_in).await?.parse()?;
     started.secret.ok_or_else(|| Failure::error("the new server returned no session"))
 }

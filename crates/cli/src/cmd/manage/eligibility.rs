@@ -52,6 +52,9 @@ pub(crate) struct GiveArgs {
     /// A request has to name a ticket
     #[arg(long)]
     require_ticket: bool,
+    /// The requester and the approvers need a fresh proof of who they are, which a token can't give
+    #[arg(long)]
+    requires_proof: bool,
     /// The group whose members approve, deny, end and review
     #[arg(long, value_name = "GROUP")]
     approvers: Option<String>,
@@ -109,6 +112,7 @@ async fn give(app: &App, client: &Client, args: GiveArgs) -> Outcome<()> {
             cooldown_seconds: args.cooldown.unwrap_or(0),
             extensions: args.extensions,
             break_glass: args.break_glass,
+            requires_proof: args.requires_proof,
         },
     };
     let response = client.post("/eligibilities", &body).await?;

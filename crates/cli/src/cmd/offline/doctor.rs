@@ -1,6 +1,6 @@
 //! `charter doctor`: examines a store without changing it. Checks that it can be opened, that it has the schema this
 //! build needs, that both ends of the log verify, that this build can fold it, which servers run on it, and whether the
-//! stream follows.
+//! stream follows. It also recommends second factors and step-up.
 
 use crate::{
     app::App,
@@ -18,10 +18,12 @@ use charter_server::{
     store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
 };
 use charter_store::verify::check_ends;
+use protection::{Protection, ProtectionArgs};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
 mod clock;
+mod protection;
 mod stream;
 
 /// The number of events before the head that are verified.
@@ -33,6 +35,8 @@ pub(crate) struct Args {
     store: StoreArgs,
     #[command(flatten)]
     nats: NatsArgs,
+    #[command(flatten)]
+    protection: ProtectionArgs,
     /// Don't compute the policy from the log, which is faster
     #[arg(long)]
     no_fold: bool,
@@ -54,6 +58,15 @@ impl Findings {
             Err(detail) => ("WRONG", detail),
         };
         self.0.push(json!({"check": check, "result": label, "detail": detail}));
+    }
+
+    fn push_protection(&mut self, check: &str, protection: Protection) {
+        match protection {
+            Protection::InPlace(detail) => self.push(check, Ok(detail)),
+            Protection::Recommended(detail) => {
+                self.0.push(json!({"check": check, "result": "advice", "detail": detail}))
+            }
+        }
     }
 
     fn wrong(&self) -> usize {
@@ -79,15 +92,17 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let head = check_log(&mut findings, &opened).await?;
     findings.push("clock", clock::examine(opened.store.as_ref()).await);
     findings.push("lost events", lost_events(&location, &opened).await);
-    if !args.no_fold {
-        check_fold(app, &mut findings, &opened, &head).await;
-    }
+    let policy = if args.no_fold { None } else { check_fold(app, &mut findings, &opened, &head).await };
     if location.is_shared() {
         findings.push("servers", active_servers(&opened).await);
     }
     if let Some(nats) = nats {
         findings.push("stream", stream::examine(&nats, opened.store.as_ref(), &head).await);
     }
+    if let Some(policy) = &policy {
+        findings.push_protection("second factors", args.protection.examine_factors(policy));
+    }
+    findings.push_protection("step-up", args.protection.examine_step_up());
     opened.close().await;
     app.out.rows(&SHAPE, &findings.0)?;
     match findings.wrong() {
@@ -131,7 +146,7 @@ async fn check_log(findings: &mut Findings, opened: &OpenStore) -> Outcome<Head>
     Ok(head)
 }
 
-async fn check_fold(app: &App, findings: &mut Findings, opened: &OpenStore, head: &Head) {
+async fn check_fold(app: &App, findings: &mut Findings, opened: &OpenStore, head: &Head) -> Option<Policy> {
     let bar = Arc::new(app.out.progress("folding", Some(head.offset.get())));
     let shown = Arc::clone(&bar);
     let progress: charter_control::StartProgressFn =
@@ -147,8 +162,12 @@ async fn check_fold(app: &App, findings: &mut Findings, opened: &OpenStore, head
             if let Some(cause) = clock::waiting_erasures(opened.store.as_ref(), &folded.policy).await {
                 findings.push("erasures", Err(cause));
             }
+            Some(folded.policy)
         }
-        Err(error) => findings.push("fold", Err(error_chain(&error))),
+        Err(error) => {
+            findings.push("fold", Err(error_chain(&error)));
+            None
+        }
     }
 }
 

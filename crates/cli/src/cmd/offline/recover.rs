@@ -80,6 +80,7 @@ async fn recover(
 ) -> Outcome<&'static str> {
     let existing = control.accounts().user_by_username(&control.policy(), args.username.as_str());
     let was_one = existing.is_some_and(|user| control.policy().is_administrator(user, now()));
+    let had_factor = existing.is_some_and(|user| control.policy().has_factor(user));
     if let Some(user) = existing {
         app.out.note(&format!("Found the user {} ({user}).", args.username));
     }
@@ -104,6 +105,12 @@ async fn recover(
         .recover_administrator(target, password, meta)
         .await
         .map_err(|error| refused(&error))?;
+    if had_factor {
+        app.out.warn(&format!(
+            "The second factors of {} were removed. `charter factor add` adds a new one.",
+            args.username
+        ));
+    }
     Ok(match existing {
         Some(_) if was_one => "was already an administrator",
         Some(_) => "is an administrator again",

@@ -5,6 +5,7 @@ use crate::{
     client::Client,
     cmd::{account::login::sign_in, shared::names::parse_username},
     exit::{Exit, Failure, Outcome},
+    proof::AnswerSource,
 };
 use charter_api_types::{Secret, SetupRequest, SetupState};
 use charter_events::{DisplayName, Slug};
@@ -58,6 +59,6 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         }
     })?;
     app.out.note(&format!("{username} is the first administrator of this installation."));
-    sign_in(app, &target, username, password).await?;
+    sign_in(app, &target, username, password, AnswerSource::VariableOrTerminal).await?;
     Ok(Exit::Done)
 }

@@ -54,6 +54,7 @@ pub(crate) fn rules_text(rules: &EscalationRules) -> String {
         rules.denials.filter(|count| *count > 1).map(|count| format!("{count} denials end it")),
         set(rules.activation_seconds).map(|seconds| format!("activation within {}", duration_text(seconds))),
         rules.ticket_required.then(|| "a ticket".to_owned()),
+        rules.requires_proof.then(|| "a fresh proof".to_owned()),
         rules.reason_pattern.as_ref().map(|pattern| format!("a reason with `{pattern}`")),
         set(rules.cooldown_seconds).map(|seconds| format!("cool-down {}", duration_text(seconds))),
         set(rules.extensions).map(|count| counted(count, "extension")),

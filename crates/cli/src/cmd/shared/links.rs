@@ -22,7 +22,7 @@ pub(crate) fn anonymous_client(app: &App) -> Outcome<Client> {
 
 impl LinkArgs {
     pub(crate) fn read(self, app: &App) -> Outcome<(Secret, Secret)> {
-        let given = self.stdin.then(crate::app::line_from_stdin).transpose()?;
+        let given = self.stdin.then(crate::prompts::line_from_stdin).transpose()?;
         let link = app.text_or_prompt(given, "The link, or the code after `#` in it", "--stdin")?;
         let secret = code_in_link(&link);
         if secret.is_empty() {

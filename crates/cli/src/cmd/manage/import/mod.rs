@@ -193,6 +193,6 @@ fn is_fatal(failure: &Failure) -> bool {
     match failure.status {
         // The error occurred before a request was sent, so it is only about this line.
         None => failure.exit != Exit::Usage,
-        Some(status) => status == 401 || status == 429 || status >= 500,
+        Some(status) => failure.exit == Exit::NotAuthenticated || status == 429 || status >= 500,
     }
 }

@@ -2,9 +2,9 @@
 //! browser on any machine. The result is a session of the server. This program never receives a secret of the provider.
 
 use crate::{
-    app::App,
     client::Client,
     exit::{Exit, Failure, Outcome},
+    output::Out,
 };
 use charter_api_types::{DeviceAuthorization, DeviceTokenRequest, SessionStarted};
 use charter_server::shutdown_signal;
@@ -23,15 +23,25 @@ enum PollStep {
 }
 
 /// Shows the code and waits until the user has typed it.
-pub(super) async fn sign_in(app: &App, client: &Client) -> Outcome<SessionStarted> {
+pub(crate) async fn sign_in(client: &Client, out: Out) -> Outcome<SessionStarted> {
     let shutdown = shutdown_signal()?;
-    let device: DeviceAuthorization = client.post("/session/device", &json!({})).await?.parse()?;
-    app.out.warn(&instructions(&device));
-    let bar = app.out.progress("waiting", None);
-    let signed_in = tokio::select! {
-        signed_in = poll_until_signed_in(client, &device) => signed_in,
+    tokio::select! {
+        signed_in = show_code_and_wait(client, "/session/device", out) => signed_in,
         () = shutdown => Err(Failure::new(Exit::NotAuthenticated, "interrupted: you are not signed in")),
-    };
+    }
+}
+
+/// The same, but the provider has to ask who the user is, also if it knows their browser. It catches no signal, because
+/// the rest of the command could not be interrupted afterwards.
+pub(super) async fn sign_in_again(client: &Client, out: Out) -> Outcome<SessionStarted> {
+    show_code_and_wait(client, "/session/device?fresh=true", out).await
+}
+
+async fn show_code_and_wait(client: &Client, path: &str, out: Out) -> Outcome<SessionStarted> {
+    let device: DeviceAuthorization = client.post(path, &json!({})).await?.parse()?;
+    out.warn(&instructions(&device));
+    let bar = out.progress("waiting", None);
+    let signed_in = poll_until_signed_in(client, &device).await;
     bar.finish();
     signed_in
 }

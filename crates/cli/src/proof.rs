@@ -1,0 +1,96 @@
+//! Asks users to prove who they are: by a code when they sign in, and again when the server demands a fresh proof.
+
+mod answers;
+pub(crate) mod device;
+
+pub(crate) use answers::{AnswerSource, CODE_VARIABLE};
+
+use crate::{
+    client::Client,
+    contexts,
+    exit::{Exit, Failure, Outcome},
+    output::{Out, hide_progress},
+};
+use charter_api_types::{CurrentUser, Proof, ProofOptions, Secret, SessionStarted};
+use charter_client::{Method, Prover, Proving};
+
+/// How often a user at a terminal is asked. The server allows few wrong proofs.
+const TRIES_MAX: usize = 3;
+
+/// Asks for a proof that the options allow, and sends it. At a terminal a wrong one can be typed again.
+pub(crate) async fn prove<Sent: Future<Output = Outcome<SessionStarted>>>(
+    options: &ProofOptions,
+    source: AnswerSource,
+    out: Out,
+    send: impl Fn(Proof) -> Sent,
+) -> Outcome<SessionStarted> {
+    let mut tries = 1;
+    loop {
+        let answer = source.read(options, out)?;
+        match send(answer.proof).await {
+            Err(failure) if answer.is_typed && failure.has_code("wrong_proof") && tries < TRIES_MAX => {
+                out.warn(&format!("Try again: {}", failure.message));
+                tries += 1;
+            }
+            result => return result,
+        }
+    }
+}
+
+/// Gives a fresh proof for the client's session, and returns the session that replaces it.
+pub(crate) async fn step_up(client: &Client, source: AnswerSource, out: Out) -> Outcome<SessionStarted> {
+    let options: ProofOptions = client.send(Method::POST, "/session/step-up/challenge").await?.parse()?;
+    if options.provider && !options.password {
+        return step_up_at_provider(client, out).await;
+    }
+    let send = |proof: Proof| async move { client.post("/session/step-up", &proof).await?.parse() };
+    prove(&options, source, out, send).await
+}
+
+/// This is a new sign-in, and the browser may be signed in to another account than this program.
+async fn step_up_at_provider(client: &Client, out: Out) -> Outcome<SessionStarted> {
+    let before: CurrentUser = client.get("/user/me", &[]).await?.parse()?;
+    let anonymous = Client::new(client.server().to_owned(), None, None)?;
+    let started = device::sign_in_again(&anonymous, out).await?;
+    if started.user.id != before.user.id {
+        let other = Client::new(client.server().to_owned(), started.secret, None)?;
+        other.send(Method::DELETE, "/session").await?;
+        return Err(Failure::new(Exit::Denied, "you signed in at the provider as another user"));
+    }
+    if let Err(failure) = client.send(Method::DELETE, "/session").await {
+        out.warn(&format!("warning: your earlier session continues: {}", failure.message));
+    }
+    Ok(started)
+}
+
+/// Steps up the session of a context in the middle of a command, by asking at the terminal.
+#[derive(Debug)]
+pub(crate) struct TerminalProver {
+    pub(crate) context: String,
+    pub(crate) server: String,
+    pub(crate) out: Out,
+}
+
+impl TerminalProver {
+    async fn replace_session(&self, secret: Secret) -> Outcome<Option<Secret>> {
+        let _hidden = hide_progress();
+        self.out.warn("This step needs a fresh proof of who you are.");
+        let client = Client::new(self.server.clone(), Some(secret), None)?;
+        let started = step_up(&client, AnswerSource::Terminal, self.out).await?;
+        contexts::save_session(&self.context, &self.server, &started).map_err(|failure| {
+            failure.hint("your session was replaced: `charter login` signs you in again")
+        })?;
+        Ok(started.secret)
+    }
+}
+
+impl Prover for TerminalProver {
+    fn step_up(&self, secret: Secret) -> Proving<'_> {
+        Box::pin(async move {
+            self.replace_session(secret).await.unwrap_or_else(|failure| {
+                self.out.warn(&failure.describe());
+                None
+            })
+        })
+    }
+}
