@@ -183,6 +183,21 @@ install_faketime() {
   cp usr/lib/*/faketime/libfaketimeMT.so.1 .
 }
 
+tool oathtool 'install oathtool'
+works_oathtool() { oathtool --version; }
+install_oathtool() {
+  from_debian oathtool
+  expose usr/bin/oathtool
+}
+
+# It gives a program a terminal.
+tool script 'install script of util-linux'
+works_script() { script --version; }
+install_script() {
+  from_debian bsdutils
+  expose usr/bin/script
+}
+
 tool nginx 'install nginx'
 works_nginx() { nginx -v; }
 install_nginx() {

@@ -35,6 +35,8 @@ mod rebuilt_projections;
 mod restore;
 mod revocation;
 mod scim;
+#[cfg(test)]
+mod second_factor;
 mod secret_leaks;
 mod servers;
 #[cfg(test)]

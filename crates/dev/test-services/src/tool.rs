@@ -30,6 +30,7 @@ impl Tool {
     pub const NGINX: Self = Self("nginx");
     pub const NODE: Self = Self("node");
     pub const NODE_TOOLS: Self = Self("node-tools");
+    pub const OATHTOOL: Self = Self("oathtool");
     pub const OLDEST_NATS: Self = Self("oldest-nats");
     pub const PGBOUNCER: Self = Self("pgbouncer");
     pub const POSTGRES: Self = Self("postgres");
@@ -37,6 +38,7 @@ impl Tool {
     pub const PUPPET: Self = Self("puppet");
     pub const ROOT: Self = Self("root");
     pub const SAMBA: Self = Self("samba");
+    pub const SCRIPT: Self = Self("script");
     pub const SDDL_VECTORS: Self = Self("sddl-vectors");
     pub const SEAWEEDFS: Self = Self("seaweedfs");
     pub const TRAEFIK: Self = Self("traefik");
