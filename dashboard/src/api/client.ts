@@ -1,10 +1,14 @@
 // Sends requests with the session cookie. The only file that calls `fetch`, besides the event stream.
 
 import { type ApiRequest, entityTag } from "./requests";
+import { askForProof } from "./stepUp";
 import type { Schema } from "./types";
 
 /** How long reads insist on the version of the user's last change. Other servers have it long before. */
 const OWN_CHANGE_MILLISECONDS = 10_000;
+
+/** These requests end the session of the cookie, and their response sets the next one. */
+const REPLACES_SESSION = /^POST \/api\/v1\/(session\/step-up|user\/me\/factors)$/;
 
 /** A refusal of the server, or with status 0 no response at all. */
 export class ApiError extends Error {
@@ -15,6 +19,10 @@ export class ApiError extends Error {
 
 export function problemOf(error: unknown): ApiError["problem"] | undefined {
   return error instanceof ApiError ? error.problem : undefined;
+}
+
+export function isSessionOver(error: unknown): boolean {
+  return ["unauthenticated", "invalid_token"].includes(problemOf(error)?.code ?? "");
 }
 
 /** Returns the URL of a route. The page is at the root of the installation, which may be below a path of a proxy. */
@@ -38,12 +46,12 @@ export interface Receipt<Response> {
 let ownChange = { version: 0, until: 0 };
 
 export async function read<Response>(request: ApiRequest<Response>, signal?: AbortSignal): Promise<Response> {
-  return (await exchange(request, new Headers(), signal)).response;
+  return (await exchangeInSession(request, new Headers(), signal)).response;
 }
 
 /** Reads a response, with the version and the time that it is of. */
 export function readDated<Response>(request: ApiRequest<Response>): Promise<Receipt<Response>> {
-  return exchange(request, new Headers());
+  return exchangeInSession(request, new Headers());
 }
 
 /** Sends a change. With the same `idempotencyKey`, a repetition after a lost response changes nothing again. */
@@ -56,7 +64,7 @@ export async function send<Response>(
   // A header is a string of bytes, and the server reads them as UTF-8.
   if (line) headers.set("x-reason", Array.from(new TextEncoder().encode(line), (b) => String.fromCharCode(b)).join(""));
   if (idempotencyKey) headers.set("idempotency-key", idempotencyKey);
-  const receipt = await exchange(request, headers);
+  const receipt = await exchangeWithProof(request, headers);
   ownChange = { version: receipt.version, until: Date.now() + OWN_CHANGE_MILLISECONDS };
   return receipt;
 }
@@ -65,6 +73,40 @@ export async function send<Response>(
 export async function sendAs<Response>(secret: string | undefined, request: ApiRequest<Response>): Promise<Response> {
   const headers = new Headers(secret ? { authorization: `Bearer ${secret}` } : {});
   return (await exchange(request, headers, undefined, "omit")).response;
+}
+
+/** If the server demands a fresh proof, the user is asked for it, and the same request is sent again. */
+async function exchangeWithProof<T>(request: ApiRequest<T>, headers: Headers): Promise<Receipt<T>> {
+  for (let isRepeated = false; ; isRepeated = true) {
+    try {
+      return await exchangeInSession(request, headers);
+    } catch (error) {
+      const needsProof = problemOf(error)?.code === "insufficient_user_authentication";
+      if (!needsProof || !(await askForProof(isRepeated))) throw error;
+    }
+  }
+}
+
+let sessionsReplaced = 0;
+/** Settles when no request is under way that may replace the session. */
+let replacement: Promise<unknown> = Promise.resolve();
+
+/** A request that left with a cookie that was replaced meanwhile is sent again, so the user is not signed out. */
+async function exchangeInSession<T>(request: ApiRequest<T>, headers: Headers, signal?: AbortSignal) {
+  for (;;) {
+    const replacedBefore = sessionsReplaced;
+    const attempt = exchange(request, headers, signal);
+    if (REPLACES_SESSION.test(`${request.method} ${request.path}`))
+      replacement = Promise.allSettled([replacement, attempt.then(() => sessionsReplaced++)]);
+    try {
+      return await attempt;
+    } catch (error) {
+      if (!isSessionOver(error)) throw error;
+      // The refusal may arrive before the new cookie.
+      await replacement;
+      if (sessionsReplaced === replacedBefore) throw error;
+    }
+  }
 }
 
 async function exchange<T>(

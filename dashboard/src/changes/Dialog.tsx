@@ -13,16 +13,26 @@ export function Dialog({
   isAlert,
   isLocked,
   isWide,
+  isOnTop,
+  onClose = closeDialog,
   children,
 }: {
   title: string;
   isAlert?: boolean;
   isLocked?: boolean;
   isWide?: boolean;
+  /** Whether it is above the open dialog, which it leaves as it is. */
+  isOnTop?: boolean;
+  onClose?: () => void;
   children: ReactNode;
 }) {
   return (
-    <ModalOverlay className="overlay" isOpen isKeyboardDismissDisabled={isLocked} onOpenChange={closeDialog}>
+    <ModalOverlay
+      className={isOnTop ? "overlay overlay--top" : "overlay"}
+      isOpen
+      isKeyboardDismissDisabled={isLocked}
+      onOpenChange={onClose}
+    >
       <Modal className={isWide ? "modal modal--wide" : "modal"}>
         <AriaDialog role={isAlert ? "alertdialog" : "dialog"}>
           <Heading slot="title">{title}</Heading>
@@ -40,7 +50,7 @@ export interface Secret {
 }
 
 /** Shows a secret until the user says that they have it. */
-export function ShownOnce({ label, text, about }: Secret) {
+export function ShownOnce({ label, text, about, onDone = closeDialog }: Secret & { onDone?: () => void }) {
   return (
     <>
       <p>{about}</p>
@@ -49,7 +59,7 @@ export function ShownOnce({ label, text, about }: Secret) {
       </p>
       <Copy label={label} text={text} />
       <p className="actions">
-        <button className="btn btn--main" autoFocus onClick={closeDialog}>
+        <button className="btn btn--main" autoFocus onClick={onDone}>
           {t("I have copied it")}
         </button>
       </p>

@@ -5,9 +5,7 @@ import { useRef } from "react";
 import { problemOf, send } from "../api/client";
 import { refresh } from "../api/queries";
 import type { ApiRequest } from "../api/requests";
-
-/** `crypto.randomUUID` is missing on pages without TLS. */
-const randomKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
+import { randomKey } from "../api/stepUp";
 
 export function useSave<Response>() {
   const attempt = useRef({ request: "", key: "" });

@@ -3,9 +3,13 @@
 import { useRef, useState } from "react";
 import { t } from "../i18n/texts";
 
+const ROWS_MAX = 10;
+
 export function Copy({ label, text }: { label: string; text: string }) {
   const input = useRef<HTMLInputElement & HTMLTextAreaElement>(null);
-  const Control = text.includes("\n") ? "textarea" : "input";
+  const lines = text.split("\n").length;
+  const Control = lines > 1 ? "textarea" : "input";
+  const rows = lines > 1 ? Math.min(lines, ROWS_MAX) : undefined;
   const [status, setStatus] = useState("");
   const copy = async () => {
     input.current?.select();
@@ -20,7 +24,7 @@ export function Copy({ label, text }: { label: string; text: string }) {
   return (
     <div>
       <div className="copy">
-        <Control ref={input} className="in" readOnly aria-label={label} value={text} />
+        <Control ref={input} className="in" readOnly rows={rows} aria-label={label} value={text} />
         <button className="btn" type="button" onClick={() => void copy()}>
           {t("Copy")}
         </button>

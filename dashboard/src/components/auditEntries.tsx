@@ -37,6 +37,8 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "escalation.approved": "{actor} approved {role} on {scope} for {user}",
   "escalation.denied": "{actor} refused {role} on {scope} to {user}",
   "escalation.requested": "{user} asked for {role} on {scope}",
+  "factor.added": "{user} added {factor}",
+  "factor.removed": "{actor} removed {factor} of {user}",
   "grant.ended": "A grant to {subject} on {scope} ended: {content}",
   "grant.expired": "A grant to {subject} on {scope} expired: {content}",
   "grant.issued": "{actor} gave {subject} the role {role} on {scope}",
@@ -83,6 +85,12 @@ const DENY_SENTENCES: Partial<Record<string, Text>> = {
   "grant.ended": "The deny to {subject} on {scope} ended: {content}",
   "grant.expired": "The deny to {subject} on {scope} expired: {content}",
   "grant.revoked": "{actor} lifted the deny to {subject} on {scope}: {content}",
+};
+
+const FACTORS: Partial<Record<string, Text>> = {
+  code: "an authenticator app",
+  passkey: "a passkey",
+  recovery_codes: "recovery codes",
 };
 
 type Members = Partial<Record<string, unknown>>;
@@ -151,7 +159,7 @@ export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (ke
   const actor = <Author entry={entry} />;
   const sentence = sentenceOf(entry, authorOf(entry) !== undefined);
   if (sentence) {
-    const { permissions }: Members = { ...entry.old, ...after };
+    const { permissions, kind }: Members = { ...entry.old, ...after };
     const keys = Array.isArray(permissions) ? permissions.map((key) => `“${describe(String(key))}”`).join(", ") : "";
     return rich(sentence, {
       actor,
@@ -160,6 +168,7 @@ export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (ke
       role,
       subject: user ?? group,
       content: role ?? keys,
+      factor: t(FACTORS[String(kind)] ?? "a second factor"),
       app: <span className="name">{valueText(after.app)}</span>,
       scope: object ?? t("the platform"),
     });
@@ -198,6 +207,7 @@ export function Values({ entry }: { entry: AuditEntry }) {
   const isLeftOut = (name: string) => {
     if (isAboutApp(entry)) return name === "summary" || name === "app";
     if (entry.type.startsWith("operations.backup") && (name === "hash" || name === "digest")) return true;
+    if (entry.type.startsWith("factor.")) return name === "summary" || name === "kind";
     if (name === "summary") return !SENTENCES[entry.type];
     return entry.type === "grant.issued" && (name === "effect" || name === "permissions");
   };

@@ -2,7 +2,7 @@
 
 import type { UseInfiniteQueryResult, UseQueryResult } from "@tanstack/react-query";
 import type { ReactNode } from "react";
-import { problemOf } from "../api/client";
+import { isSessionOver, problemOf } from "../api/client";
 import { refresh } from "../api/queries";
 import { rich, t } from "../i18n/texts";
 import { Icon, type IconName } from "./Icon";
@@ -39,8 +39,9 @@ export function errorMessage(error: unknown): string {
   const problem = problemOf(error);
   if (!problem) return asSentence(error instanceof Error ? error.message : String(error));
   if (problem.code === "unreachable") return t("The server did not respond. Try again in a moment.");
-  if (problem.code === "unauthenticated" || problem.code === "invalid_token")
-    return t("Your session had ended, so this was not done. Try again.");
+  if (isSessionOver(error)) return t("Your session had ended, so this was not done. Try again.");
+  if (problem.code === "insufficient_user_authentication")
+    return t("This was not done, because it needs a fresh proof of who you are.");
   if (problem.status === 412) return t("Another user changed this meanwhile. Look at their change, and try again.");
   const blockers = (problem.events ?? []).map((it) => it.detail).filter((text) => !problem.detail?.includes(text));
   const details = [problem.detail ?? problem.title ?? problem.code, ...blockers];

@@ -11,7 +11,9 @@ import { LANGUAGES, t } from "../i18n/texts";
 import { useSignOut } from "../shell/AccountMenu";
 import { useCaller } from "../shell/caller";
 import { preferences } from "../shell/preferences";
+import { OwnFactors } from "./factors/Factors";
 import { Sessions } from "./people/Sessions";
+import { SignIns } from "./people/SignIns";
 import { Tokens } from "./people/Tokens";
 import { NewPassword } from "./sign-in/Entry";
 
@@ -29,6 +31,7 @@ function SettingsHeading({ title }: { title: string }) {
         label={t("Settings")}
         tabs={[
           ["/account", t("Your account")],
+          ["/account/sign-ins", t("Sign-ins")],
           ["/settings", t("Appearance")],
         ]}
       />
@@ -75,8 +78,18 @@ export function Account() {
           </Option>
         )}
       </ul>
+      <OwnFactors />
       <Sessions />
       <Tokens />
+    </>
+  );
+}
+
+export function OwnSignIns() {
+  return (
+    <>
+      <SettingsHeading title={t("Your sign-ins")} />
+      <SignIns of="me" />
     </>
   );
 }

@@ -3,10 +3,12 @@
 import { type ReactNode, useEffect, useState } from "react";
 import { problemOf } from "../api/client";
 import { cache, ME, refresh, useRead } from "../api/queries";
+import { cancelProof } from "../api/stepUp";
 import { dialog, notice } from "../changes/feedback";
 import { userName } from "../components/names";
 import { Failure, Loading } from "../components/states";
 import { Entry } from "../screens/sign-in/Entry";
+import { FirstFactor, FirstRecoveryCodes } from "../screens/sign-in/FirstFactor";
 import { GATEWAY_PATH, OpenApplication } from "../screens/sign-in/OpenApplication";
 import { ChoosePassword, SignIn } from "../screens/sign-in/SignIn";
 import { usePath } from "./address";
@@ -14,6 +16,7 @@ import { CallerContext } from "./caller";
 import { leaveGuard } from "./history";
 import { Shell } from "./Shell";
 import { SignInCover } from "./SignInCover";
+import { PROVED_PATH, ProvedAtProvider, StepUp } from "./StepUp";
 
 /** Longer delays overflow the timers of browsers. */
 const TIMER_MILLISECONDS_MAX = 2 ** 31 - 1;
@@ -22,15 +25,20 @@ export function Session({ children }: { children: ReactNode }) {
   const me = useRead(ME);
   const path = usePath();
   const [oneTimePassword, setOneTimePassword] = useState<string>();
+  // They outlast the form that added the factor, which goes as soon as the server no longer demands one.
+  const [recoveryCodes, setRecoveryCodes] = useState<string[]>();
   // The error is gone while the request is repeated, and the form must keep what was typed.
   const [isSignedOut, setSignedOut] = useState(false);
   const isRefused = problemOf(me.error)?.status === 401;
+  const isEnrolling = recoveryCodes !== undefined || me.data?.must_add_factor === true;
   // The user whose page is shown, or waits with unsaved work behind the sign-in.
   const [user, setUser] = useState<string>();
   if (isRefused ? !isSignedOut : isSignedOut && me.isSuccess) {
     setSignedOut(isRefused);
+    setRecoveryCodes(undefined);
     if (isRefused && !leaveGuard.get() && !dialog.get()) setUser(undefined);
-  } else if (user === undefined && !isSignedOut && !oneTimePassword && me.data) setUser(me.data.user.id);
+  } else if (user === undefined && !isSignedOut && !oneTimePassword && !isEnrolling && me.data)
+    setUser(me.data.user.id);
   const isAnotherUser = user !== undefined && me.data?.user.id !== user;
   const validUntil = me.data?.valid_until;
 
@@ -49,6 +57,11 @@ export function Session({ children }: { children: ReactNode }) {
     };
   }, [user]);
 
+  // A request that waits for a proof must not be sent in the session of whoever signs in next.
+  useEffect(() => {
+    if (isSignedOut) cancelProof();
+  }, [isSignedOut]);
+
   // The caller's permissions change without an event when one of their grants begins or ends.
   useEffect(() => {
     if (!validUntil) return;
@@ -60,15 +73,28 @@ export function Session({ children }: { children: ReactNode }) {
   }, [validUntil]);
 
   const keepsEditsOf = user && me.data && (me.data.user.username ?? userName(me.data.user));
+  const enrolment = recoveryCodes ? (
+    <FirstRecoveryCodes codes={recoveryCodes} onDone={() => setRecoveryCodes(undefined)} />
+  ) : (
+    <FirstFactor onRecoveryCodes={setRecoveryCodes} />
+  );
   const entry = oneTimePassword ? (
     <ChoosePassword current={oneTimePassword} onDone={() => setOneTimePassword(undefined)} />
+  ) : isSignedOut ? (
+    <SignIn hasEnded={me.data !== undefined} keepsEditsOf={keepsEditsOf} onOneTimePassword={setOneTimePassword} />
   ) : (
-    isSignedOut && (
-      <SignIn hasEnded={me.data !== undefined} keepsEditsOf={keepsEditsOf} onOneTimePassword={setOneTimePassword} />
-    )
+    isEnrolling && enrolment
   );
   if (isAnotherUser) return entry || <Loading />;
-  if (entry && user === undefined) return entry;
+  if (path === PROVED_PATH) return <ProvedAtProvider />;
+  const stepUp = me.data && <StepUp user={me.data.user.id} />;
+  if (entry && user === undefined)
+    return (
+      <>
+        {entry}
+        {stepUp}
+      </>
+    );
   if (!me.data)
     return me.error ? (
       <Entry title="Charter">
@@ -82,6 +108,7 @@ export function Session({ children }: { children: ReactNode }) {
     <CallerContext value={me.data}>
       <Shell key={user}>{children}</Shell>
       {entry && <SignInCover>{entry}</SignInCover>}
+      {stepUp}
     </CallerContext>
   );
 }

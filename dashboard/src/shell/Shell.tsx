@@ -8,6 +8,7 @@ import { Brand, Icon } from "../components/Icon";
 import { Note } from "../components/states";
 import { t } from "../i18n/texts";
 import { useMayReadApps } from "../screens/apps/app";
+import { providerFailure } from "../screens/sign-in/Provider";
 import { useWaiting } from "../screens/today/waiting";
 import { AccountMenu } from "./AccountMenu";
 import { Link, useAddress, useGoTo, useMoment, usePath } from "./address";
@@ -127,6 +128,8 @@ export function Shell({ children }: { children: ReactNode }) {
   const caller = useCaller();
   const openDialog = useDialog();
   const path = usePath();
+  // A step-up at the provider that fails ends here, in a session that goes on.
+  const [{ sign_in_error }] = useAddress();
   const isReachable = useLiveUpdates(caller.can("core.audit.read"));
   const [menuOpenAt, setMenuOpenAt] = useState<string>();
   const main = useRef<HTMLElement>(null);
@@ -178,6 +181,11 @@ export function Shell({ children }: { children: ReactNode }) {
       <main className="main" ref={main} tabIndex={-1}>
         <div className="bars">
           <PastBar />
+          {sign_in_error && (
+            <Note icon="warn" alert>
+              {providerFailure(sign_in_error)}
+            </Note>
+          )}
           {!isReachable && (
             <Note icon="warn" alert>
               <strong>{t("The server does not respond.")}</strong> {t("What you see may be out of date.")}

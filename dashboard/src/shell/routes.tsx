@@ -6,7 +6,7 @@ import { t } from "../i18n/texts";
 import { AccessRequestPage } from "../screens/access-requests/AccessRequestPage";
 import { AccessRequests } from "../screens/access-requests/AccessRequests";
 import { AskPage } from "../screens/access-requests/AskPage";
-import { Account, Appearance } from "../screens/Account";
+import { Account, Appearance, OwnSignIns } from "../screens/Account";
 import { AppPage } from "../screens/apps/AppPage";
 import { Apps } from "../screens/apps/Apps";
 import { Differences } from "../screens/apps/Differences";
@@ -15,6 +15,7 @@ import { Audit } from "../screens/history/Audit";
 import { Compare } from "../screens/history/Compare";
 import { Proofs } from "../screens/history/Proofs";
 import { Sets } from "../screens/history/Sets";
+import { SignInRecord } from "../screens/history/SignInRecord";
 import { MapPage } from "../screens/map/MapPage";
 import { Browser, Platform } from "../screens/objects/Browser";
 import { ObjectPage } from "../screens/objects/ObjectPage";
@@ -65,6 +66,7 @@ const SCREENS = [
   screen("/history/compare", <Compare />, { permission: "core.audit.read" }),
   screen("/history/sets", <Sets />, present("core.audit.read")),
   screen("/history/proofs", <Proofs />, present("core.audit.read")),
+  screen("/history/sign-ins", <SignInRecord />, present("core.audit.read")),
   screen("/requests", <Requests />),
   screen("/requests/eligibilities", <Eligibilities />),
   screen("/requests/:id", <RequestPage />),
@@ -81,6 +83,7 @@ const SCREENS = [
   screen("/apps/:tenant/:app/:from/:to", <Differences />, present()),
   screen("/system", <System />, present("core.projection.read")),
   screen("/account", <Account />, present()),
+  screen("/account/sign-ins", <OwnSignIns />, present()),
   screen("/settings", <Appearance />),
 ];
 

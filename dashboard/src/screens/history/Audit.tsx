@@ -26,6 +26,7 @@ const AREAS = {
   group: t("Groups"),
   user: t("Accounts"),
   credential: t("Credentials"),
+  factor: t("Second factor"),
   object: t("Objects"),
   escalation: t("Requests"),
   catalog: t("Catalog"),
@@ -45,6 +46,7 @@ export function HistoryHeading({ title, children }: { title: string; children?: 
         tabs={[
           ["/history", t("Changes")],
           ["/history/compare", t("Then and now")],
+          !isPast && ["/history/sign-ins", t("Sign-ins")],
           !isPast && ["/history/sets", t("Access in files")],
           !isPast && ["/history/proofs", t("Proofs")],
         ]}

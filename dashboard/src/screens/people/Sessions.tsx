@@ -10,7 +10,7 @@ import { Loaded } from "../../components/states";
 import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 
-const METHODS: Record<Schema<"BeganBy">, string> = {
+export const METHODS: Record<Schema<"BeganBy">, string> = {
   password: t("Password"),
   identity_provider: t("Identity provider"),
   device_code: t("Code on another device"),

@@ -23,6 +23,7 @@ import { AccessReport, GroupGrants } from "./AccessReport";
 import { RemoveMember } from "./Groups";
 import { Offboard, SameAccessAs } from "./Offboard";
 import { Sessions } from "./Sessions";
+import { SignIns } from "./SignIns";
 import { Tokens } from "./Tokens";
 import { STATUS_NAMES } from "./UserList";
 import { UserSettings } from "./UserSettings";
@@ -230,9 +231,11 @@ export function UserPage() {
         ];
         const showsTokens = !as_of && !user.integration && caller.can("core.user.edit");
         const showsSessions = showsTokens && user.kind === "person" && (caller.administrator || !user.administrator);
+        const showsSignIns = !as_of && !user.integration && user.kind === "person" && caller.can("core.audit.read");
         const tabs: Partial<Record<string, React.ReactNode>> = {
           permissions: <Permissions user={user} />,
           sessions: <Sessions user={user.id === caller.user.id ? undefined : user} />,
+          "sign-ins": <SignIns of={{ user: user.id }} />,
           tokens: <Tokens user={user} />,
           history: <AuditList filter={{ subject: `user:${user.id}` }} />,
           settings: <UserSettings user={user} />,
@@ -254,6 +257,7 @@ export function UserPage() {
                 [page, t("Access")],
                 caller.canRead("core.decision.read") && [`${page}/permissions`, t("What they may do")],
                 showsSessions && [`${page}/sessions`, t("Sessions")],
+                showsSignIns && [`${page}/sign-ins`, t("Sign-ins")],
                 showsTokens && [`${page}/tokens`, t("Tokens")],
                 caller.can("core.audit.read") && [`${page}/history`, t("History")],
                 [`${page}/settings`, t("Account")],

@@ -11,6 +11,7 @@ import { fromLocalInput, fullTime } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
 import { Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { FactorsOf } from "../factors/Factors";
 import { NewPassword } from "../sign-in/Entry";
 import { STATUS_NAMES } from "./UserList";
 import { linkToPassOn } from "./links";
@@ -52,6 +53,7 @@ function SignInMethods({ user, mayEdit }: { user: User; mayEdit: boolean }) {
   const name = userName(user);
   const { identity, set_by } = user;
   const caller = useCaller();
+  const isPast = useMoment() !== undefined;
   const setBy = (by: UserRef | null | undefined) => (by ? ` ${t("Set by {name}.", { name: userName(by) })}` : "");
   const ends = t("All sessions of the account end.");
   return (
@@ -88,6 +90,7 @@ function SignInMethods({ user, mayEdit }: { user: User; mayEdit: boolean }) {
           />
         )}
       </Option>
+      {mayEdit && !isPast && <FactorsOf user={user} />}
       <Option
         title={t("Identity at a provider")}
         about={

@@ -83,6 +83,13 @@ function NewEligibility() {
             )}
           </div>
           <CheckField name="ticket_required" label={t("A ticket is required")} />
+          <CheckField
+            name="requires_proof"
+            label={t("A fresh proof is required")}
+            hint={t(
+              "Who asks and who approves confirm who they are, with their second factor if they have one. A token can't.",
+            )}
+          />
         </>
       }
       request={({
@@ -96,6 +103,7 @@ function NewEligibility() {
         cooldown_seconds = "0",
         activation_seconds = "0",
         ticket_required,
+        requires_proof,
       }) => {
         if (!way) throw new Error(t("Choose how they get the role."));
         const approval = needsApproval
@@ -116,6 +124,7 @@ function NewEligibility() {
               ...limits,
               approvers,
               ticket_required: !!ticket_required,
+              requires_proof: requires_proof ? true : undefined,
               break_glass: way === "breakGlass",
             },
           },

@@ -87,6 +87,7 @@ export function rulesText(rules: Schema<"EscalationRules">): string {
     !approvals && !rules.break_glass && t("without approval"),
     !approvals && approvers && t("overseen by {group}", { group: approvers }),
     rules.ticket_required && t("a ticket"),
+    rules.requires_proof && t("a fresh proof"),
     extensions > 0 && t("{count} extension|{count} extensions", { count: extensions }),
     cooldown_seconds > 0 && t("a pause of {duration}", { duration: duration(cooldown_seconds) }),
   ]

@@ -30,6 +30,7 @@ interface EntryFormProps<Response, Required extends string> {
   submit: string;
   request: (values: Values<Required>) => ApiRequest<Response>;
   onDone: (response: Response, values: Values<Required>) => unknown;
+  onRefused?: (error: unknown, values: Values<Required>) => void;
   children: ReactNode;
 }
 
@@ -44,7 +45,13 @@ export function EntryForm<Response, Required extends string>(props: EntryFormPro
         if (!values || save.isPending) return;
         save.mutate(
           { request: props.request(values) },
-          { onSuccess: ({ response }) => void props.onDone(response, values), onError: () => form.set("password", "") },
+          {
+            onSuccess: ({ response }) => void props.onDone(response, values),
+            onError: (error) => {
+              form.set("password", "");
+              props.onRefused?.(error, values);
+            },
+          },
         );
       }}
     >

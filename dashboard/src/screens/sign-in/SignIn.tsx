@@ -1,15 +1,18 @@
-// The first-run setup, and signing in: with a password, at the identity provider, or with a code on another device.
+// The first-run setup, and signing in: with a password and a factor, at the identity provider, or on another device.
 
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { problemOf, send, urlOf } from "../../api/client";
 import { refresh, useRead } from "../../api/queries";
 import { get, post, put } from "../../api/requests";
+import type { Schema } from "../../api/types";
 import { Field } from "../../components/form";
-import { errorMessage, Loaded, Note } from "../../components/states";
-import { rich, t } from "../../i18n/texts";
+import { Loaded, Note } from "../../components/states";
+import { t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { Entry, EntryForm, NewPassword } from "./Entry";
+import { DeviceCode, providerFailure } from "./Provider";
+import { type FirstStep, SecondStep } from "./SecondStep";
 
 export const signIn = (username: string, password: string) =>
   post("/session", { body: { username, password, cookie: true } });
@@ -82,66 +85,6 @@ function Forgotten({ onBack }: { onBack: () => void }) {
   );
 }
 
-const SLOW_DOWN_SECONDS = 5;
-
-/** Shows a code, and waits until the user has entered it at the provider. */
-function DeviceCode({ provider }: { provider: string }) {
-  const poll = useMutation({
-    gcTime: 0,
-    async mutationFn({ device_handle, interval }: { device_handle: string; interval: number }) {
-      for (let seconds = interval; ;) {
-        await new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
-        try {
-          return await send(post("/session/device/token", { body: { device_handle, cookie: true } }));
-        } catch (error) {
-          const code = problemOf(error)?.code;
-          if (code === "slow_down") seconds += SLOW_DOWN_SECONDS;
-          else if (code !== "authorization_pending") throw error;
-        }
-      }
-    },
-    onSuccess: refresh,
-  });
-  const begin = useMutation({
-    mutationFn: () => send(post("/session/device")),
-    onSuccess: ({ response }) => poll.mutate(response),
-  });
-  const started = begin.data?.response;
-  const error = begin.error ?? poll.error;
-  if (started && !error) {
-    return (
-      <Note icon="clock" alert>
-        {rich("On your other device, open {address} and enter {code}. This page continues by itself.", {
-          address: <strong>{started.verification_uri}</strong>,
-          code: <strong className="marked">{started.user_code}</strong>,
-        })}
-      </Note>
-    );
-  }
-  return (
-    <>
-      {error && (
-        <Note icon="warn" alert>
-          {errorMessage(error)}
-        </Note>
-      )}
-      <button className="btn btn--bare" onClick={() => begin.mutate()}>
-        {t("Use {provider} on another device", { provider })}
-      </button>
-    </>
-  );
-}
-
-/** The server sends only a code: a text from the address would let any site write on this page. */
-function providerFailure(code: string): string {
-  if (code === "identity_unknown")
-    return t("No active account is linked to your identity at the provider. Ask an administrator for an invitation.");
-  if (code === "sign_in_too_weak")
-    return t("This installation requires a stronger or more recent sign-in. Sign out at the provider, and try again.");
-  if (code === "oidc_unavailable") return t("The identity provider did not respond. Try again in a moment.");
-  return t("The sign-in at the identity provider failed. Try again.");
-}
-
 /** Returns the page to come back to from the provider. The server takes no more than a short, plain path. */
 function returnTo(): string {
   const page = location.pathname + location.hash.replace(/[?&]sign_in_error=[^&]*/, "");
@@ -161,8 +104,23 @@ export function SignIn({
   const setup = useRead(get("/setup"));
   const methods = useRead(get("/sign-in"));
   const [hasForgotten, setForgotten] = useState(false);
-  const [{ sign_in_error }] = useAddress();
+  const [{ sign_in_error }, setAddress] = useAddress();
+  const [first, setFirst] = useState<FirstStep>();
+  const open = () => {
+    if (sign_in_error) setAddress({ sign_in_error: undefined });
+    return refresh();
+  };
+  const enter = (session: Schema<"SessionStarted">, password: string) =>
+    session.must_change_password ? onOneTimePassword(password) : open();
   if (setup.data?.needed) return <Setup />;
+  if (first)
+    return (
+      <SecondStep
+        first={first}
+        onDone={(session) => enter(session, first.password)}
+        onBack={() => setFirst(undefined)}
+      />
+    );
   if (hasForgotten) return <Forgotten onBack={() => setForgotten(false)} />;
   if (setup.isPending) return null;
   return (
@@ -195,9 +153,10 @@ export function SignIn({
                   required={["username", "password"]}
                   submit={t("Sign in")}
                   request={(values) => signIn(values.username, values.password)}
-                  onDone={(session, values) =>
-                    session.must_change_password ? onOneTimePassword(values.password) : refresh()
-                  }
+                  onDone={(session, values) => enter(session, values.password)}
+                  onRefused={(error, { username, password }) => {
+                    if (problemOf(error)?.code === "second_factor_required") setFirst({ username, password });
+                  }}
                 >
                   <Field
                     name="username"
@@ -226,7 +185,7 @@ export function SignIn({
                 {keepsEditsOf && (
                   <p className="hint">{t("It opens in a new tab. Come back to this one afterwards.")}</p>
                 )}
-                <DeviceCode provider={oidc.name} />
+                <DeviceCode provider={oidc.name} onDone={open} />
               </>
             )}
           </>

@@ -18,6 +18,7 @@ import { useCaller } from "../../shell/caller";
 import { useAgents, useModules, useOperations, useProjections, useStream } from "../operations/status";
 import { AfterDeny } from "./AfterDeny";
 import { LoadCompany } from "./LoadCompany";
+import { Protection } from "./Protection";
 import { startOfDay, useEndingGrants, useWaiting, type Waiting, WEEK_DAYS } from "./waiting";
 
 const ENDS_SHOWN = 50;
@@ -265,6 +266,7 @@ export function Today() {
         <div>
           {caller.can("core.audit.read") && <Recent />}
           {caller.can("core.projection.read") && <Health />}
+          {caller.administrator && <Protection />}
         </div>
       </div>
     </>

@@ -1,0 +1,3 @@
+// The part of the library for QR codes that the dashboard needs.
+
+export { encode } from "uqr";
