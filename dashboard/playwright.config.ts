@@ -28,7 +28,7 @@ export default defineConfig<Options>({
       executablePath: findChromium(),
       // No name of the internet resolves, so the browser can reach nothing but the servers of the tests.
       args: [
-        "--host-resolver-rules=MAP app.localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+        "--host-resolver-rules=MAP localhost 127.0.0.1, MAP app.localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
         "--disable-quic",
         "--disable-gpu",
         "--disable-lcd-text",

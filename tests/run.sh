@@ -81,7 +81,7 @@ if [ -e "$run/short/browser" ]; then
   TESTS="quickstart units.spec typed.spec $(cat "$run/screens")"
   export TESTS
 fi
-step browser dashboard-tools node-tools chromium postgres nats minetest go caddy
+step browser dashboard-tools node-tools chromium postgres nats minetest go caddy faketime
 step sdk-rust python
 if [ ! -e "$run/short/sdks" ]; then
   step sdk-python sdk-python postgres utilities

@@ -26,9 +26,10 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await ada.pick("Group that approves", "Operations");
   await ada.type("Extensions", "1");
   await ada.type("Minutes to start it", "30");
+  await ada.tick("A fresh proof is required");
   await ada.inspect("new-eligibility");
   await ada.confirm("Save");
-  await expect(ada.row(/Builders/)).toContainText("up to 1 hour, 1 approval from ops, 1 extension");
+  await expect(ada.row(/Builders/)).toContainText("up to 1 hour, 1 approval from ops, a fresh proof, 1 extension");
   await ada.inspect("eligibilities");
 
   await greta.go("Requests");

@@ -2,6 +2,7 @@
 
 import { findViolations } from "../support/accessibility";
 import { PASSWORD } from "../support/installation";
+import { signInAtProvider } from "../support/provider";
 import { expect, HOME, test } from "../support/test";
 import type { User } from "../support/user";
 
@@ -196,14 +197,6 @@ test.describe("with a mail server", () => {
 
 test.describe("with an identity provider", () => {
   test.use({ withProvider: true });
-
-  /** The provider's pages are not ours, so they are filled in the quickest way. */
-  async function signInAtProvider({ page }: User, login: string) {
-    await page.locator("[name=login]").fill(login);
-    await page.locator("[name=password]").fill("any");
-    await page.getByRole("button", { name: "Sign-in" }).click();
-    await page.getByRole("button", { name: "Continue" }).click();
-  }
 
   test("people sign in there, accept invitations there, and use a code on another device", async ({
     site,

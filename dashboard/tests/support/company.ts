@@ -23,7 +23,7 @@ export async function companyData(): Promise<string> {
   const site = new Installation();
   const unfinished = await mkdtemp(`${folder}-`);
   try {
-    await site.start({ store: "sqlite", prefix: "", withProvider: false, withMail: false });
+    await site.start({ store: "sqlite", host: "127.0.0.1", prefix: "", withProvider: false, withMail: false });
     await site.setUp();
     await site.addDemo("--company");
     // A search waits for the tables, so the copies start with complete ones.

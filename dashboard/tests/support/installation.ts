@@ -7,12 +7,14 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "@playwright/test";
-import { built, freePort, listen, Process, ROOT } from "./programs";
+import { built, clockAhead, freePort, listen, Process, ROOT } from "./programs";
 
 export const PASSWORD = "correct horse battery staple";
 
 export interface Settings {
   store: "sqlite" | "postgres";
+  /** The host of the public URL. */
+  host: "127.0.0.1" | "localhost";
   /** The path below which a proxy offers the server. Without it, the browser connects directly. */
   prefix: string;
   withProvider: boolean;
@@ -29,6 +31,7 @@ export class Installation {
   /** The text of each e-mail that the server sent. */
   readonly mails: string[] = [];
   private port = 0;
+  private minutesAhead = 0;
   private command: string[] = [];
   private readonly env: Record<string, string> = {};
   private server?: Process;
@@ -39,15 +42,20 @@ export class Installation {
     return this.server?.output ?? "";
   }
 
+  /** The time of the server's clock. */
+  get now() {
+    return Date.now() + this.minutesAhead * 60_000;
+  }
+
   get data() {
     return join(this.folder, "data");
   }
 
-  async start({ store, prefix, withProvider, withMail }: Settings) {
+  async start({ store, host, prefix, withProvider, withMail }: Settings) {
     this.folder = await mkdtemp(join(tmpdir(), "charter-dashboard-"));
     this.cleanups.push(() => rm(this.folder, { recursive: true }));
     this.port = await freePort();
-    this.url = `http://127.0.0.1:${prefix ? await this.startProxy(prefix) : this.port}${prefix}/`;
+    this.url = `http://${host}:${prefix ? await this.startProxy(prefix) : this.port}${prefix}/`;
     this.agentAddress = `127.0.0.1:${await freePort()}`;
     Object.assign(this.env, {
       CHARTER_DATA: this.data,
@@ -78,6 +86,13 @@ export class Installation {
 
   async stopServer() {
     await this.server?.stop();
+  }
+
+  /** Starts a server on SQLite again, as if some minutes had passed. */
+  async restartLater(minutes: number, options: Record<string, string> = {}) {
+    await this.stopServer();
+    this.minutesAhead += minutes;
+    await this.startServer({ ...options, ...clockAhead(this.minutesAhead) });
   }
 
   /** Continues with a copy of the data folder of another installation on SQLite, whose administrator is `ada`. */

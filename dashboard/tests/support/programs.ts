@@ -1,6 +1,6 @@
 // The programs that the tests run, and their processes.
 
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { type AddressInfo, createServer, type Server } from "node:net";
@@ -22,6 +22,15 @@ export const findChromium = () =>
   process.env.CHARTER_TEST_CHROMIUM ?? findOnPath(["chromium", "chromium-browser", "google-chrome"]);
 
 export const findFirefox = () => process.env.CHARTER_TEST_FIREFOX ?? findOnPath(["firefox-esr"]);
+
+/** Returns the variables with which libfaketime shifts the clock of a program. */
+export function clockAhead(minutes: number): Record<string, string> {
+  const unpacked = join(ROOT, "target/tools/faketime/libfaketimeMT.so.1");
+  const library = existsSync(unpacked)
+    ? unpacked
+    : execFileSync("faketime", ["-m", "now", "printenv", "LD_PRELOAD"], { encoding: "utf8" }).trim();
+  return { LD_PRELOAD: library, FAKETIME: `+${minutes}m`, FAKETIME_DONT_FAKE_MONOTONIC: "1" };
+}
 
 export async function listen(server: Server): Promise<number> {
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -70,14 +70,15 @@ async function serveFromDisk(context: BrowserContext, folder: string) {
 export const test = base.extend<Options & Fixtures>({
   input: ["mouse", { option: true }],
   store: ["sqlite", { option: true }],
+  host: ["127.0.0.1", { option: true }],
   prefix: ["", { option: true }],
   withProvider: [false, { option: true }],
   withMail: [false, { option: true }],
 
-  async site({ store, prefix, withProvider, withMail }, use, info) {
+  async site({ store, host, prefix, withProvider, withMail }, use, info) {
     const site = new Installation();
     try {
-      await site.start({ store, prefix, withProvider, withMail });
+      await site.start({ store, host, prefix, withProvider, withMail });
       await use(site);
       if (info.status !== "passed") await info.attach("server", { body: site.log.slice(-2_000) });
     } finally {
