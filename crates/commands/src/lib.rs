@@ -165,6 +165,7 @@ commands! {
     "operations.record_restore" operations::RecordRestore;
     "operations.skip_event" operations::SkipEvent;
     "operations.correct_clock" operations::CorrectClock;
+    "operations.rotate_keys" operations::RotateKeys;
     "history.undo" history::Undo;
     "changes.apply" changes::ApplyChanges;
     "several" batch::CommandBatch;

@@ -63,6 +63,7 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "operations.backup_taken": "{actor} took a backup",
   "operations.projection_rebuilt": "{actor} rebuilt a projection",
   "operations.clock_corrected": "{actor} corrected the clock",
+  "operations.key_rotated": "{actor} replaced a key of the installation",
   "history.undone": "{actor} undid a change",
   "history.set_applied": "{actor} applied a plan",
   "operations.projection_skipped": "{actor} let a projection skip an event",

@@ -126,6 +126,9 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Operations(OperationsEvent::ClockCorrected(_)) => {
             managed(UPDATE, entity("clock", log_id, None))
         }
+        Area::Operations(OperationsEvent::KeyRotated(e)) => {
+            managed(UPDATE, entity("key", e.key.as_str(), None))
+        }
         Area::History(HistoryEvent::Undone(e)) => managed(UPDATE, entity("command", e.first, None)),
         Area::History(HistoryEvent::SetApplied(e)) => {
             managed(UPDATE, entity("set", &e.set, Some(e.set.as_str())))

@@ -12,6 +12,7 @@ pub use enroll::{AGENTS_MAX, EnrollAgent, IssueBootstrapToken, RequestRotation};
 pub use jobs::{EndQueuedJobs, QueueJob};
 pub use report::{AgentReport, DisconnectAgent, RecordSupersededUse, ReportAgent};
 pub use revoke::RevokeAgent;
+pub(crate) use revoke::revocation;
 pub(crate) use revoked_tokens::end_work_of_revoked_tokens;
 
 use crate::{Code, Refusal};

@@ -35,6 +35,7 @@ pub use factor::FactorKind;
 pub use grant::EndedBy;
 pub use integration::{IntegrationCounts, IntegrationResource};
 pub use module::{ModuleHost, ModuleRelease};
+pub use operations::KeyPurpose;
 pub use role::SeededRole;
 
 use crate::registry::{DecodeError, EventType, areas, from_json, registry};
@@ -106,6 +107,7 @@ areas! {
             BackupTaken = "operations.backup_taken" v 1 BackupTaken;
             BackupRestored = "operations.backup_restored" v 1 BackupRestored;
             ClockCorrected = "operations.clock_corrected" v 1 ClockCorrected;
+            KeyRotated = "operations.key_rotated" v 1 KeyRotated;
         }
         History(HistoryEvent) in history {
             Undone = "history.undone" v 1 HistoryUndone;

@@ -7,6 +7,7 @@ use crate::{
     registry::payload,
     time::Timestamp,
 };
+use serde::{Deserialize, Serialize};
 
 payload! {
     /// A projection was rebuilt from the first event, compared with the active generation, and activated.
@@ -81,4 +82,58 @@ payload! {
 impl ClockCorrected {
     /// The event's type, for readers that don't decode events.
     pub const TYPE: &str = "operations.clock_corrected";
+}
+
+/// What a key of the installation is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum KeyPurpose {
+    /// It signs the certificates by which nodes and servers recognise each other.
+    AgentAuthority,
+    /// It signs checkpoints of the log.
+    LogSigning,
+    /// Servers recognise each other by it.
+    Servers,
+    /// It signs or encrypts what clients carry: cursors, hints to ask for access, and the state of a sign-in.
+    Clients,
+}
+
+impl KeyPurpose {
+    /// All purposes.
+    pub const ALL: [Self; 4] = [Self::AgentAuthority, Self::LogSigning, Self::Servers, Self::Clients];
+
+    /// Returns the name that events and the API use.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::AgentAuthority => "agent_authority",
+            Self::LogSigning => "log_signing",
+            Self::Servers => "servers",
+            Self::Clients => "clients",
+        }
+    }
+}
+
+payload! {
+    /// A key of the installation was replaced by a new one.
+    KeyRotated {
+        /// Which key.
+        key: KeyPurpose,
+        /// How often it has been replaced, with this time.
+        generation: u32,
+        /// Earlier generations are accepted at most until just before this time. Absent: they end with this event.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        overlap_until: Option<Timestamp>,
+        /// The public key that verifies checkpoints from this event on; only for `log_signing`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        verifier_key: Option<String>,
+        /// The public key that it replaces. That one vouches only for the events before this one.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        replaced_verifier_key: Option<String>,
+    }
+}
+
+impl KeyRotated {
+    /// The event's type, for readers that don't decode every event.
+    pub const TYPE: &str = "operations.key_rotated";
 }

@@ -108,6 +108,7 @@ impl Fold<'_> {
             Area::Escalation(event) => self.escalation_event(event),
             Area::History(_)
             | Area::Operations(OperationsEvent::ProjectionRebuilt(_))
+            | Area::Operations(OperationsEvent::KeyRotated(_))
             | Area::Operations(OperationsEvent::BackupTaken(_))
             | Area::Operations(OperationsEvent::BackupRestored(_)) => Ok(()),
         }

@@ -169,6 +169,7 @@ fn operations_entry<'a>(entry: Entry<'a>, event: OperationsEvent<'_>) -> Entry<'
         OperationsEvent::BackupTaken(e) => entry.backup_taken(e),
         OperationsEvent::BackupRestored(e) => entry.backup_restored(e),
         OperationsEvent::ClockCorrected(e) => entry.clock_corrected(e),
+        OperationsEvent::KeyRotated(e) => entry.key_rotated(e),
     }
 }
 

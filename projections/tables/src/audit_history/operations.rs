@@ -2,7 +2,7 @@
 
 use super::entry::Entry;
 use charter_events::{
-    BackupRestored, BackupTaken, ClockCorrected, Hash, HistoryEvent, Offset, ProjectionRebuilt,
+    BackupRestored, BackupTaken, ClockCorrected, Hash, HistoryEvent, KeyRotated, Offset, ProjectionRebuilt,
     ProjectionSkipped,
 };
 
@@ -31,6 +31,15 @@ impl Entry<'_> {
 
     pub(super) fn clock_corrected(self, e: &ClockCorrected) -> Self {
         self.old_value("time", e.from.to_string()).new_value("time", e.to.to_string())
+    }
+
+    pub(super) fn key_rotated(self, e: &KeyRotated) -> Self {
+        self.new_value("key", e.key.as_str())
+            .new_value("generation", e.generation)
+            .optional_new_value("overlap_until", e.overlap_until.map(|until| until.to_string()))
+            .optional_old_value("verifier_key", e.replaced_verifier_key.as_deref())
+            .optional_new_value("verifier_key", e.verifier_key.as_deref())
+            .search_term(e.key.as_str())
     }
 
     pub(super) fn history_event(self, event: HistoryEvent<'_>) -> Self {

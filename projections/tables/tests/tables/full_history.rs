@@ -33,7 +33,7 @@ fn add_examples(history: History) -> History {
     let is_told_by_examples = |event: &Event| {
         matches!(
             event.area(),
-            Area::Operations(OperationsEvent::ClockCorrected(_))
+            Area::Operations(OperationsEvent::ClockCorrected(_) | OperationsEvent::KeyRotated(_))
                 | Area::History(_)
                 | Area::Escalation(_)
                 | Area::Feature(_)

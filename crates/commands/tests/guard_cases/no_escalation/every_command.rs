@@ -308,6 +308,16 @@ impl CommandGenerator {
                 }
                 .into()
             }
+            "operations.rotate_keys" => {
+                let rotation = charter_events::KeyRotated {
+                    key: charter_events::KeyPurpose::Clients,
+                    generation: 1,
+                    overlap_until: None,
+                    verifier_key: None,
+                    replaced_verifier_key: None,
+                };
+                charter_commands::RotateKeys { rotations: vec![rotation] }.into()
+            }
             "operations.skip_event" => {
                 let number = self.rng.between(1, usize::try_from(head.get()).unwrap_or(1));
                 let offset = Offset::new(number as u64).unwrap_or(head);

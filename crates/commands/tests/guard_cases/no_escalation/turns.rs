@@ -157,6 +157,7 @@ impl CommandGenerator {
                     "user.confirm_identity",
                     "user.offboard",
                     "operations.correct_clock",
+                    "operations.rotate_keys",
                 ];
                 let name = *self.rng.pick(&names);
                 self.command_named(name, user("root"), log)
