@@ -17,6 +17,7 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["the screen offers it for a stopped projection, and no request can make an event that stops one", /\/skip$/],
   ["components are built and deployed by jobs, with the command line", /^POST \/api\/v1\/apps\/.*\/deploy$/],
   ["an operator confirms a clock on its host, with the command line", /^POST \/api\/v1\/clock\//],
+  ["an operator replaces keys with the command line", /^POST \/api\/v1\/keys\//],
   ["the servers collect old versions by themselves", /^POST \/api\/v1\/apps\/.*\/collect$/],
   ["it changes nothing, and only nodes ask it", /^POST \/api\/v1\/apps\/check$/],
   ["the connector and the plug-in for Kubernetes send them", /\/(direct-escalations|confirm-end|cluster-links)/],

@@ -191,6 +191,9 @@ pub(crate) enum Verb {
     /// Show or rebuild the tables behind lists and searches
     #[command(subcommand, display_order = SERVER)]
     Projections(cmd::host::projections::Verb),
+    /// List or replace the keys of the installation
+    #[command(subcommand, display_order = SERVER)]
+    Keys(cmd::host::keys::Verb),
     /// Take or verify a backup
     #[command(display_order = SERVER)]
     Backup(cmd::host::backup::Args),

@@ -28,6 +28,7 @@ impl Verb {
                 | Self::Eligibility(_)
                 | Self::Agent(_)
                 | Self::Deploy(_)
+                | Self::Keys(_)
                 | Self::Token(_)
                 | Self::Session(_)
                 | Self::Undo(_)
@@ -57,6 +58,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Setup(args) => set_up::setup::run(app, args).await,
         Verb::Migrate(args) => offline::migrate::run(app, args).await,
         Verb::Clock(args) => host::clock::run(app, args).await,
+        Verb::Keys(verb) => host::keys::run(app, verb).await,
         Verb::Servers => host::servers::run(app).await,
         Verb::Projections(verb) => host::projections::run(app, verb).await,
         Verb::Replay(verb) => offline::replay::run(app, verb).await,

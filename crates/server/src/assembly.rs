@@ -15,6 +15,7 @@ use crate::{
     store::{OpenStore, store_failure},
     stream::{BusConnection, RunningPublisher},
     telemetry::{metrics::Metrics, traces},
+    wrapping,
 };
 use charter_control::{Backups, Clock, Config, ControlPlane, StartError, Started, SystemClock};
 use charter_http::HttpConfig;
@@ -102,7 +103,9 @@ impl Parts {
         }
         let others = opened.store.active_servers(SystemClock.now()).await;
         let others = others.map_err(|error| store_failure(&error))?;
-        let started = ControlPlane::start(opened.store.clone(), control_config(&setup, reporter)?).await;
+        let config = control_config(&setup, reporter)?;
+        wrapping::require_unwrapped(opened.store.as_ref(), &config.wrapping_keys).await?;
+        let started = ControlPlane::start(opened.store.clone(), config).await;
         let Started { control, setup_code, .. } = started.map_err(|error| not_started(&error))?;
         control.spawn(keep_head_file(control.clone(), location.data_folder().to_owned()));
         options.backups.warn_about_old_keys_file(location, control.log_id());
@@ -113,6 +116,7 @@ impl Parts {
                 return Err(error);
             }
         };
+        wrapping::warn_of_unwrapped_keys(reporter.as_ref(), &control);
         accounts::warn_of_lasting_tokens(reporter.as_ref(), &control);
         accounts::warn_if_no_administrator_can_sign_in(reporter.as_ref(), &control);
         if let Some(gateway) = &gateway {
@@ -180,6 +184,7 @@ fn control_config(Setup { options, location, .. }: &Setup, reporter: &Arc<dyn Re
     config.engine.stale_decisions = Duration::from_secs(options.stale_decisions);
     config.backups =
         options.backups.folder(location).map(|folder| Arc::new(FolderBackups(folder)) as Arc<dyn Backups>);
+    config.wrapping_keys = options.wrapping.keys()?;
     config.accounts.mailer = options.mail.mailer()?;
     config.accounts.public_url = options.mail.public_url()?.map(|url| url.to_string());
     config.accounts.oidc_issuer = options.oidc.issuer()?;

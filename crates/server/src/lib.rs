@@ -28,6 +28,7 @@ mod signals;
 pub mod store;
 mod stream;
 mod telemetry;
+pub mod wrapping;
 
 pub use banner::Banner;
 pub use charter_control::StartProgress;

@@ -13,6 +13,7 @@ use crate::{
         logs::{self, LogFormat},
         traces::TracesArgs,
     },
+    wrapping::WrappingArgs,
 };
 use charter_bus_nats::NatsConfig;
 use charter_events::DisplayName;
@@ -35,6 +36,8 @@ pub struct Options {
     pub(crate) nats_max_bytes: Option<NonZeroU64>,
     #[command(flatten)]
     pub(crate) backups: FolderArgs,
+    #[command(flatten)]
+    pub(crate) wrapping: WrappingArgs,
     #[command(flatten)]
     pub(crate) mail: MailArgs,
     #[command(flatten)]
@@ -102,6 +105,7 @@ impl Options {
         self.listening.refuse_plaintext()?;
         self.listening.refuse_trust_in_all()?;
         let tls = self.listening.tls()?;
+        self.wrapping.keys()?;
         self.mail.check()?;
         self.features.escalations.webhook()?;
         self.features.apps.check()?;
@@ -124,6 +128,7 @@ impl Options {
             ("trusted_proxy", self.listening.refuse_trust_in_all()),
             ("webhook_url", self.features.escalations.webhook().map(drop)),
             ("gateway_routes", self.gateway_routes().map(drop)),
+            ("wrapping_key_file", self.wrapping.keys().map(drop)),
             ("bucket", self.features.apps.check()),
             ("smtp_url", self.mail.check()),
             ("otlp_endpoint", self.traces.address().map(drop)),

@@ -25,6 +25,7 @@ mod grants;
 mod groups;
 mod integrations;
 mod invitations;
+mod keys;
 mod map;
 mod modules;
 mod objects;
@@ -102,6 +103,7 @@ pub use invitations::{
     Delivery, EmailStatus, ForgotPasswordRequest, Invitation, InvitationAccept, InvitationCreate,
     PendingInvitation, ResetLink, ResetRequest,
 };
+pub use keys::{InstallationKey, RotateKeysRequest};
 pub use map::{
     AccessMap, Activity, ActivityPeriod, MapAccess, MapCell, MapChange, MapColumn, MapEligibility, MapGap,
     MapRequest, MapRow,

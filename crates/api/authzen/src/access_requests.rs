@@ -30,10 +30,10 @@ impl Access {
         request.policy.eligibility_allowing(self.user, &self.key, Scope::Object(self.object), request.now)
     }
 
-    fn binding(&self, request: &AuthenticatedRequest, expires_at: Timestamp) -> Option<Hmac<Sha256>> {
+    fn binding(&self, secret: &[u8; 32], expires_at: Timestamp) -> Option<Hmac<Sha256>> {
         let Self { user, key, object } = self;
         Some(
-            Hmac::new_from_slice(request.app.control.cursor_key())
+            Hmac::new_from_slice(secret)
                 .ok()?
                 .chain_update(format!("access request {user} {key} {object} {expires_at}")),
         )
@@ -41,10 +41,10 @@ impl Access {
 
     pub(crate) fn hint(&self, request: &AuthenticatedRequest) -> Option<RequestHint> {
         let expires_at = self.eligibility(request).map(|_| request.now.plus_seconds(HINT_SECONDS))?;
+        let binding = self.binding(&request.app.control.keys().client_key(), expires_at)?;
         Some(RequestHint {
             expires_at,
-            binding_token: Hash::new(self.binding(request, expires_at)?.finalize().into_bytes().into())
-                .to_string(),
+            binding_token: Hash::new(binding.finalize().into_bytes().into()).to_string(),
         })
     }
 }
@@ -63,7 +63,12 @@ fn denied_access(
         object: request.app.control.resolve_object_of(&request.policy, &resource.kind, &resource.id)?,
     };
     let token: Hash = denial.binding_token.as_ref()?.parse().ok()?;
-    access.binding(request, denial.expires_at)?.verify_slice(token.as_bytes()).is_ok().then_some(access)
+    let keys = request.app.control.keys().accepted_client_keys();
+    let is_bound = keys
+        .iter()
+        .filter_map(|key| access.binding(key.expose(), denial.expires_at))
+        .any(|binding| binding.verify_slice(token.as_bytes()).is_ok());
+    is_bound.then_some(access)
 }
 
 pub(crate) fn command(

@@ -47,7 +47,7 @@ impl App {
     ) -> Self {
         // Creates the metric. It is not set to 0, because several servers in one process share it.
         metrics::gauge!("charter_http_event_streams").increment(0.0);
-        let oidc = config.oidc.as_ref().map(|provider| OidcState::new(provider, control.cursor_key()));
+        let oidc = config.oidc.as_ref().map(|provider| OidcState::new(provider, control.keys()));
         Self(Arc::new(AppState {
             control,
             oidc: oidc.map(Arc::new),

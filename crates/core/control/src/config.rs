@@ -1,6 +1,6 @@
 //! The configuration of a running control plane. Every bound has its unit in its name.
 
-use crate::backup_port::Backups;
+use crate::{backup_port::Backups, keys::WrappingKeys};
 use charter_accounts::AccountsConfig;
 use charter_engine::EngineConfig;
 use charter_events::DisplayName;
@@ -29,6 +29,8 @@ pub struct Config {
     pub backups: Option<Arc<dyn Backups>>,
     /// Whether the start creates a setup code while there never was an administrator.
     pub create_setup_code: bool,
+    /// What encrypts the installation's keys in the store.
+    pub wrapping_keys: WrappingKeys,
 }
 
 impl Default for Config {
@@ -44,6 +46,7 @@ impl Default for Config {
             checkpoint_every: Duration::from_secs(1),
             backups: None,
             create_setup_code: true,
+            wrapping_keys: WrappingKeys::default(),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! [`ControlPlane`], the entry point for everything: reading the published policy, submitting commands, shutting down.
 
-use crate::{config::Config, replays::HistoricalPolicies, transparency_log::TransparencyLog};
+use crate::{config::Config, keys::Keys, replays::HistoricalPolicies, transparency_log::TransparencyLog};
 use charter_accounts::{Accounts, SecretText};
 use charter_engine::{BlockingPool, Engine, Operations};
 use charter_events::{Offset, Timestamp};
@@ -52,7 +52,7 @@ pub(crate) struct ControlState {
     pub(crate) historical_policies: Arc<HistoricalPolicies>,
     /// Limits how many comparisons run at the same time.
     pub(crate) diffs: BlockingPool,
-    pub(crate) cursor_key: [u8; 32],
+    pub(crate) keys: Arc<Keys>,
     /// Whether core's catalog must still be upgraded to this build's. A server of an older build could not read that.
     pub(crate) catalog_due: AtomicBool,
     /// When the gap began because of which erasures wait for the operator.
@@ -94,9 +94,9 @@ impl ControlPlane {
         &self.inner.transparency_log
     }
 
-    /// Returns the key that list cursors are signed with.
-    pub fn cursor_key(&self) -> &[u8; 32] {
-        &self.inner.cursor_key
+    /// Returns the keys of the installation that can be replaced.
+    pub fn keys(&self) -> &Arc<Keys> {
+        &self.inner.keys
     }
 
     /// Completes the queued commands, ends all tasks and this server's lease, and writes a snapshot. Later commands are

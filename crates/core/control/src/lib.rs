@@ -17,6 +17,8 @@ pub mod erasures;
 mod housekeeping;
 #[cfg(any(test, feature = "failpoints"))]
 pub mod interleaving;
+mod keys;
+mod leak;
 mod replays;
 mod resolve;
 mod start;
@@ -67,6 +69,11 @@ pub use charter_store::{SignInMethod, SignInOrigin};
 pub use config::Config;
 pub use control::{ControlPlane, Started};
 pub use diff::{DIFF_STEPS_MAX, DiffError, PolicyAt, SUMMARY_STEPS_MAX};
+pub use keys::{
+    InstallationKey, InvalidWrappingKeys, KeyHistory, KeyRing, KeyState, KeyUnavailable, Keys, Overlap,
+    WrappingKeys,
+};
+pub use leak::EndedAfterLeak;
 pub use replays::AsOfError;
 pub use transparency_log::{SignedCheckpoint, TransparencyLog, TreeError};
 pub use undo::{UndoError, UndoneCommand};

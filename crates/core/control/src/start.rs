@@ -5,13 +5,15 @@ use crate::{
     control::{ControlPlane, ControlState, Started},
     diff,
     housekeeping::{self, bring_catalog_up_to_date},
+    keys::{self, Keys, Overlap},
     replays::HistoricalPolicies,
     transparency_log::{self, TransparencyLog},
 };
 use charter_accounts::{Accounts, SecretText};
 use charter_commands::{Code, CreateInstallation};
-use charter_engine::{CommandError, Engine, OperationError, Operations, Request, StartError};
-use charter_events::{DisplayName, Offset};
+use charter_engine::{CommandError, Engine, OperationError, Operations, Request, RequestMeta, StartError};
+use charter_events::{DisplayName, KeyPurpose, Offset, Via};
+use charter_policy::Caller;
 use charter_projector::Projector;
 use charter_store::{Store, causes};
 use std::sync::{Arc, atomic::AtomicBool};
@@ -44,6 +46,7 @@ impl ControlPlane {
         engine.spawn(housekeeping::run(control.clone()));
         engine
             .spawn(transparency_log::run(Arc::clone(&inner.transparency_log), inner.config.checkpoint_every));
+        engine.spawn(keys::follow(Arc::clone(&inner.keys)));
         inner.projector.start();
         Ok(Started { control, setup_code, from_snapshot })
     }
@@ -59,13 +62,14 @@ async fn assemble(engine: &Engine, config: Config) -> Result<ControlPlane, Start
             tracing::warn!(error = %causes(&error), "operations of stopped servers can't be ended now")
         }
     }
+    let keys = Arc::new(Keys::load(engine, &secrets, config.wrapping_keys.clone()).await?);
     let state = ControlState {
-        transparency_log: Arc::new(TransparencyLog::new(engine, &secrets)?),
+        transparency_log: Arc::new(TransparencyLog::new(engine, Arc::clone(&keys))?),
         accounts: Accounts::start(engine, config.accounts.clone(), secrets.tag_key),
         projector: Arc::new(Projector::new(engine, operations.clone(), config.projector.clone())),
         historical_policies: Arc::new(HistoricalPolicies::new(engine, &config)),
         diffs: diff::pool(),
-        cursor_key: *secrets.cursor_key.expose(),
+        keys,
         catalog_due: AtomicBool::new(true),
         erasures_wait_since: std::sync::Mutex::default(),
         housekeeping_lead: Mutex::default(),
@@ -86,6 +90,12 @@ async fn prepare(control: &ControlPlane) -> Result<Option<SecretText>, StartErro
             None => DEFAULT_NAME.parse::<DisplayName>()?,
         };
         match control.submit(Request::by_system(CreateInstallation { name })).await {
+            // The keys that were made with the store are not wrapped, and nothing depends on them yet.
+            Ok(_) if control.keys().wraps() => {
+                let meta = RequestMeta::new(Via::System);
+                control.keys().rotate(Caller::System, &KeyPurpose::ALL, Overlap::None, meta).await?;
+                control.keys().current().await?;
+            }
             Ok(_) => {}
             // Another server was faster.
             Err(CommandError::Refused(refusal)) if refusal.code == Code::AlreadyInstalled => {}

@@ -8,10 +8,11 @@
 //! was folded: the signature covers what the log holds now. Hashes that are read again later must equal those in the
 //! tree. So a log that is changed under a running server is not served as if it were the signed one.
 
+use crate::keys::Keys;
 use charter_engine::Engine;
-use charter_events::{Head, Offset};
+use charter_events::{Head, KeyPurpose, Offset};
 use charter_store::{
-    Fault, FaultKind, InstallationSecrets, Store, StoreError, causes,
+    Fault, FaultKind, Store, StoreError, causes,
     chain::{self, Verifier, write_record},
 };
 use charter_transparency::{
@@ -59,7 +60,7 @@ pub struct SignedCheckpoint {
 pub struct TransparencyLog {
     engine: Engine,
     store: Arc<dyn Store>,
-    signer: Signer,
+    keys: Arc<Keys>,
     state: RwLock<TreeState>,
 }
 
@@ -72,19 +73,14 @@ struct TreeState {
 }
 
 impl TransparencyLog {
-    /// Creates the empty tree of a log. It signs with the key of the installation.
-    pub(crate) fn new(engine: &Engine, secrets: &InstallationSecrets) -> Result<Self, StoreError> {
+    /// Creates the empty tree of a log. It signs with the current key of the installation.
+    pub(crate) fn new(engine: &Engine, keys: Arc<Keys>) -> Result<Self, StoreError> {
         let log_id = engine.log_id();
         let missing =
             || Fault::new(Offset::ZERO, FaultKind::File("the signing key for checkpoints is missing".into()));
-        let key = secrets.signing_key.as_ref().ok_or_else(missing)?;
+        keys.last_read().of(KeyPurpose::LogSigning).current.verifier_key.as_ref().ok_or_else(missing)?;
         let state = TreeState { tree: Arc::default(), verifier: Verifier::from_start(log_id), signed: None };
-        Ok(Self {
-            engine: engine.clone(),
-            store: engine.store(),
-            signer: Signer::new(&origin(log_id), key),
-            state: RwLock::new(state),
-        })
+        Ok(Self { engine: engine.clone(), store: engine.store(), keys, state: RwLock::new(state) })
     }
 
     fn load(&self) -> TreeState {
@@ -158,16 +154,20 @@ async fn grow(log: &TransparencyLog) -> Result<u64, StoreError> {
         }
         let root = log.load().tree.root();
         let checkpoint = Checkpoint { origin: origin(head.log_id), size, root };
-        let note = checkpoint.sign(&log.signer);
+        // The keys are read after the head, so a replaced key never signs the event that replaces it.
+        let ring = log.keys.current().await?;
+        // Reading the keys has reported one that can't be unwrapped. The last checkpoint then stays.
+        let Ok(key) = ring.of(KeyPurpose::LogSigning).current.secret() else { return Ok(size) };
+        let note = checkpoint.sign(&Signer::new(&checkpoint.origin, key));
         log.update(|state| state.signed = Some(Arc::new(SignedCheckpoint { checkpoint, note })));
     }
     Ok(size)
 }
 
 impl TransparencyLog {
-    /// Returns the public key that verifies the checkpoints of this log: `<name>+<id>+<base64>`.
+    /// Returns the public key that verifies new checkpoints of this log: `<name>+<id>+<base64>`.
     pub fn verifier_key(&self) -> String {
-        self.signer.verifier_key().to_string()
+        self.keys.last_read().of(KeyPurpose::LogSigning).current.verifier_key.clone().unwrap_or_default()
     }
 
     /// Returns the newest checkpoint. A new one is signed about once a second while the log grows.

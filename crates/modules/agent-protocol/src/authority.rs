@@ -2,8 +2,8 @@
 
 use charter_plugin::{SERVER_NAME, key_from_seed};
 use rcgen::{
-    Certificate, CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair, PKCS_ED25519,
-    PublicKeyData, SignatureAlgorithm, date_time_ymd,
+    BasicConstraints, Certificate, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
+    PKCS_ED25519, PublicKeyData, SignatureAlgorithm, date_time_ymd,
 };
 use rustls::{
     RootCertStore, ServerConfig, crypto::aws_lc_rs, pki_types::TrustAnchor, server::WebPkiClientVerifier,
@@ -68,10 +68,23 @@ impl Authority {
 
     /// Returns the TLS of a server, with a key that exists only in memory. A client may come without a certificate.
     pub fn acceptor(&self) -> io::Result<TlsAcceptor> {
-        Ok(Arc::new(self.server_config().map_err(io::Error::other)?).into())
+        self.acceptor_replacing(&[])
     }
 
-    fn server_config(&self) -> Result<ServerConfig, TlsError> {
+    /// Like [`Authority::acceptor`], also for nodes that trust a replaced authority or have a certificate of it.
+    pub fn acceptor_replacing(&self, replaced: &[Self]) -> io::Result<TlsAcceptor> {
+        Ok(Arc::new(self.server_config(replaced).map_err(io::Error::other)?).into())
+    }
+
+    /// Returns the certificate by which a node that trusts this authority accepts the servers of its successor.
+    fn endorse(&self, successor: &Self) -> Result<Certificate, TlsError> {
+        let mut params = named(NAME);
+        params.not_before = date_time_ymd(1970, 1, 1);
+        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+        Ok(params.signed_by(&PublicKey(successor.public_key), &self.issuer)?)
+    }
+
+    fn server_config(&self, replaced: &[Self]) -> Result<ServerConfig, TlsError> {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let key = KeyPair::generate_for(&PKCS_ED25519)?;
         let mut params = CertificateParams::new([SERVER_NAME.to_owned()])?;
@@ -79,14 +92,17 @@ impl Authority {
         // It is valid at any time, so a node with a wrong clock can connect.
         params.not_before = date_time_ymd(1970, 1, 1);
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
-        let clients = WebPkiClientVerifier::builder_with_provider(
-            roots(&self.public_key).into(),
-            Arc::clone(&provider),
-        );
+        let mut chain = vec![params.signed_by(&key, &self.issuer)?.der().clone()];
+        let mut trusted = roots(&self.public_key);
+        for earlier in replaced {
+            chain.push(earlier.endorse(self)?.der().clone());
+            trusted.roots.extend(roots(&earlier.public_key).roots);
+        }
+        let clients = WebPkiClientVerifier::builder_with_provider(trusted.into(), Arc::clone(&provider));
         let mut config = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])?
             .with_client_cert_verifier(clients.allow_unauthenticated().build()?)
-            .with_single_cert(vec![params.signed_by(&key, &self.issuer)?.into()], key.into())?;
+            .with_single_cert(chain, key.into())?;
         config.alpn_protocols = vec![b"h2".to_vec()];
         config.send_tls13_tickets = 0;
         Ok(config)
@@ -118,6 +134,41 @@ mod tests {
         client::{WebPkiServerVerifier, danger::ServerCertVerifier},
         pki_types::UnixTime,
     };
+
+    /// Whether a node that trusts one authority, and has a certificate of another, completes a handshake.
+    async fn connects(server: &TlsAcceptor, trusted: &Authority, issuer: &Authority) -> bool {
+        let key = KeyPair::generate_for(&PKCS_ED25519).unwrap();
+        let valid = Duration::ZERO..Duration::from_secs(u32::MAX.into());
+        let certificate = issuer.certify("node", key.public_key_raw().try_into().unwrap(), valid).unwrap();
+        let config = rustls::ClientConfig::builder_with_provider(aws_lc_rs::default_provider().into())
+            .with_protocol_versions(&[&TLS13])
+            .unwrap()
+            .with_root_certificates(roots(&trusted.public_key))
+            .with_client_auth_cert(vec![certificate.der().clone()], key.into())
+            .unwrap();
+        let node = tokio_rustls::TlsConnector::from(Arc::new(config));
+        let (near, far) = tokio::io::duplex(64 * 1024);
+        let (near, far) =
+            tokio::join!(node.connect(SERVER_NAME.try_into().unwrap(), near), server.accept(far));
+        near.is_ok() && far.is_ok()
+    }
+
+    #[tokio::test]
+    async fn replaced_authorities_count_only_while_they_overlap() {
+        let authority = |seed| Authority::from_seed(&[seed; 32]).unwrap();
+        let current = authority(3);
+        let overlapping = current.acceptor_replacing(&[authority(2), authority(1)]).unwrap();
+        let alone = current.acceptor().unwrap();
+
+        for trusted in 0..=3 {
+            for issuer in 0..=3 {
+                let in_overlap = connects(&overlapping, &authority(trusted), &authority(issuer)).await;
+                assert_eq!(in_overlap, trusted > 0 && issuer > 0, "{trusted} {issuer}");
+                let afterwards = connects(&alone, &authority(trusted), &authority(issuer)).await;
+                assert_eq!(afterwards, trusted == 3 && issuer == 3, "{trusted} {issuer}");
+            }
+        }
+    }
 
     #[test]
     fn certificate_of_an_agent_does_not_pass_for_a_server() {

@@ -6,7 +6,7 @@ use crate::{
     state::StateFolder,
 };
 use anyhow::{Context, Result, anyhow, bail};
-use charter_agent_protocol::{CertificateRequest, Client, NodeKey, Token, connect};
+use charter_agent_protocol::{Certificate, CertificateRequest, Client, NodeKey, Token, connect};
 use serde::{Deserialize, Serialize};
 use tonic::Code;
 
@@ -42,7 +42,10 @@ impl Identity {
         match answered(client.rotate(CertificateRequest { public_key: key.public_key(), secret: Vec::new() }))
             .await
         {
-            Ok(certificate) => Self { key: key.to_pem(), certificate: certificate.pem, ..self }.save(state),
+            Ok(issued) => {
+                let authority = authority_of(&issued).unwrap_or(self.authority);
+                Self { authority, key: key.to_pem(), certificate: issued.pem, ..self }.save(state)
+            }
             Err(status) => {
                 if status.code() == Code::FailedPrecondition {
                     state.remove(ROTATION_KEY)?;
@@ -74,9 +77,9 @@ pub(crate) async fn enroll(state: &StateFolder, servers: Vec<String>, token: Tok
         match attempt.await {
             Ok(issued) => {
                 let identity = Identity {
+                    authority: authority_of(&issued).unwrap_or(token.authority),
                     node: issued.node,
                     servers,
-                    authority: token.authority,
                     key: key.to_pem(),
                     certificate: issued.pem,
                 };
@@ -87,6 +90,11 @@ pub(crate) async fn enroll(state: &StateFolder, servers: Vec<String>, token: Tok
         }
     }
     bail!("can't enroll at {}", failures.join("; "))
+}
+
+/// Returns the authority that a trusted server names as the current one. An earlier server names none.
+fn authority_of(issued: &Certificate) -> Option<[u8; 32]> {
+    issued.authority.as_slice().try_into().ok()
 }
 
 fn pending_key(state: &StateFolder, name: &str) -> Result<NodeKey> {

@@ -1,30 +1,34 @@
-//! Connections between the servers of an installation. They recognise each other by a key that is derived from the
-//! installation's secrets, so there is no certificate to set up. Must not know what they send each other.
+//! Connections between the servers of an installation. They recognise each other by a key of the
+//! installation, so there is no certificate to set up. Must not know what they send each other.
 
-use charter_control::ControlPlane;
-use charter_events::ModuleHost;
+use charter_control::{ControlPlane, InstallationKey, KeyRing};
+use charter_events::{KeyPurpose, ModuleHost};
 use charter_plugin::{Address, Identity, Listener, MutualTls};
-use hmac::{Hmac, KeyInit, Mac};
-use sha2::Sha256;
-use std::{collections::HashMap, io, net::SocketAddr, time::Duration};
+use std::{collections::HashMap, io, net::SocketAddr, sync::Arc, time::Duration};
 use tokio::{
     net::TcpListener,
-    sync::{Mutex, OnceCell},
-    time::timeout,
+    sync::{Mutex, OnceCell, watch},
+    time::{sleep, timeout},
 };
 use tonic::{service::Routes, transport::Channel};
 use uuid::Uuid;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+const LISTEN_RETRY: Duration = Duration::from_secs(5);
 
 /// The other servers, as one server sees them.
 pub(crate) struct Peers {
     control: ControlPlane,
     listen: SocketAddr,
     routes: Mutex<Routes>,
-    tls: OnceCell<MutualTls>,
     address: OnceCell<SocketAddr>,
-    channels: Mutex<HashMap<Uuid, Channel>>,
+    channels: Mutex<HashMap<Uuid, PeerChannel>>,
+}
+
+struct PeerChannel {
+    channel: Channel,
+    /// The generation of the key that it was opened with.
+    generation: u32,
 }
 
 impl Peers {
@@ -34,7 +38,6 @@ impl Peers {
             control,
             listen,
             routes: Mutex::default(),
-            tls: OnceCell::new(),
             address: OnceCell::new(),
             channels: Mutex::default(),
         }
@@ -50,22 +53,6 @@ impl Peers {
         self.control.config().follow_every.is_some()
     }
 
-    /// Derives a secret that all servers of the installation share.
-    pub(crate) async fn shared_secret(&self, purpose: &str) -> io::Result<[u8; 32]> {
-        let secrets = self.control.store().installation_secrets().await.map_err(io::Error::other)?;
-        let mac = Hmac::<Sha256>::new_from_slice(secrets.tag_key.expose()).map_err(io::Error::other)?;
-        // The first byte is not UTF-8, so the tag of no name can equal the result.
-        Ok(mac.chain_update(b"\xff").chain_update(purpose).finalize().into_bytes().into())
-    }
-
-    async fn tls(&self) -> io::Result<&MutualTls> {
-        let derive = async {
-            let identity = Identity::from_seed(&self.shared_secret("charter peer key").await?)?;
-            identity.trusting(identity.certificate())
-        };
-        self.tls.get_or_try_init(|| derive).await
-    }
-
     /// Returns how the others reach this server. On a shared store it listens for them from now on.
     pub(crate) async fn this_server(&self) -> io::Result<ModuleHost> {
         let server = self.control.server_id();
@@ -78,10 +65,10 @@ impl Peers {
     }
 
     async fn start_listening(&self) -> io::Result<SocketAddr> {
-        let listener = TcpListener::bind(self.listen).await?;
+        let listener = TcpListener::bind(self.listen).await?.into_std()?;
         let address = listener.local_addr()?;
         let routes = self.routes.lock().await.clone();
-        let served = charter_plugin::serve(Listener::Tcp(listener), self.tls().await?.clone(), routes);
+        let served = serve_with_current_key(listener, self.control.keys().changes(), routes);
         self.control.spawn(self.control.stop_signal().clone().run_until_cancelled_owned(served));
         Ok(address)
     }
@@ -100,22 +87,63 @@ impl Peers {
 
     /// Returns the connection to a server. After a failed call, [forget](Peers::forget) it.
     pub(crate) async fn channel(&self, host: &ModuleHost) -> io::Result<Channel> {
-        if let Some(channel) = self.channels.lock().await.get(&host.server) {
-            return Ok(channel.clone());
+        let key = key_of(&self.control.keys().last_read()).clone();
+        let generation = key.generation;
+        if let Some(open) =
+            self.channels.lock().await.get(&host.server).filter(|open| open.generation == generation)
+        {
+            return Ok(open.channel.clone());
         }
         let address =
             Address::Tcp(host.address.as_deref().unwrap_or_default().parse().map_err(io::Error::other)?);
-        let channel =
-            timeout(CONNECT_TIMEOUT, charter_plugin::connect(&address, self.tls().await?)).await??;
+        let channel = timeout(CONNECT_TIMEOUT, charter_plugin::connect(&address, &tls_of(&key)?)).await??;
         let mut channels = self.channels.lock().await;
         let running = self.control.servers();
         channels.retain(|server, _| running.iter().any(|lease| lease.server == *server));
-        channels.insert(host.server, channel.clone());
+        channels.insert(host.server, PeerChannel { channel: channel.clone(), generation });
         Ok(channel)
     }
 
     /// Drops the connection to a server, so that the next call opens a new one.
     pub(crate) async fn forget(&self, host: &ModuleHost) {
         self.channels.lock().await.remove(&host.server);
+    }
+}
+
+fn key_of(ring: &KeyRing) -> &InstallationKey {
+    &ring.of(KeyPurpose::Servers).current
+}
+
+fn tls_of(key: &InstallationKey) -> io::Result<MutualTls> {
+    let identity = Identity::from_seed(key.secret().map_err(io::Error::other)?.expose())?;
+    identity.trusting(identity.certificate())
+}
+
+/// Serves the other servers. A new key closes all connections, because any holder of the replaced one may have one.
+async fn serve_with_current_key(
+    listener: std::net::TcpListener,
+    mut rings: watch::Receiver<Arc<KeyRing>>,
+    routes: Routes,
+) {
+    loop {
+        let key = key_of(&rings.borrow_and_update()).clone();
+        let served = async {
+            let socket = listener.try_clone().and_then(TcpListener::from_std);
+            match socket.and_then(|socket| Ok((socket, tls_of(&key)?))) {
+                Ok((socket, tls)) => {
+                    match charter_plugin::serve(Listener::Tcp(socket), tls, routes.clone()).await {}
+                }
+                Err(error) => tracing::error!(%error, "the server can't accept other servers"),
+            }
+            sleep(LISTEN_RETRY).await;
+        };
+        let replaced =
+            async { rings.wait_for(|ring| key_of(ring).generation != key.generation).await.is_ok() };
+        tokio::select! {
+            () = served => {}
+            is_running = replaced => if !is_running {
+                return;
+            },
+        }
     }
 }

@@ -144,10 +144,10 @@ impl Encryptable for DeviceFlow {
 }
 
 /// Encrypts and decrypts sign-in flows.
-pub struct FlowCipher(Zeroizing<[u8; 32]>);
+pub(super) struct FlowCipher(Zeroizing<[u8; 32]>);
 
 impl FlowCipher {
-    pub fn new(key: &[u8; 32], issuer: &str, client: &str) -> Self {
+    pub(super) fn new(key: &[u8; 32], issuer: &str, client: &str) -> Self {
         let mut block = [0; 64];
         block[..32].copy_from_slice(key);
         let mut mac = Hmac::<Sha256>::new(&block.into());
@@ -157,7 +157,7 @@ impl FlowCipher {
     }
 
     /// Encrypts a value. Returns `None` if there is no randomness, or if the result is too long for a cookie.
-    pub fn encrypt<T: Encryptable>(&self, value: &T) -> Option<String> {
+    pub(super) fn encrypt<T: Encryptable>(&self, value: &T) -> Option<String> {
         let plain = Zeroizing::new(serde_json::to_vec(value).ok()?);
         let mut nonce = [0; NONCE_BYTES];
         getrandom::fill(&mut nonce).ok()?;
@@ -169,7 +169,7 @@ impl FlowCipher {
 
     /// Decrypts a value that this or another server encrypted and that has not expired. Returns `None` for anything
     /// else.
-    pub fn decrypt<T: Encryptable>(&self, text: &str, now: Timestamp) -> Option<T> {
+    pub(super) fn decrypt<T: Encryptable>(&self, text: &str, now: Timestamp) -> Option<T> {
         if text.len() > ENCRYPTED_CHARS_MAX {
             return None;
         }

@@ -12,9 +12,10 @@ pub use flow_store::{FlowStore, PollPermission};
 pub use return_to::ReturnTo;
 
 use crate::problem::Problem;
+use charter_control::Keys;
 use charter_events::{Identity, Timestamp};
 use charter_oidc::{RelyingParty, Subject};
-use encrypted_flow::FlowCipher;
+use encrypted_flow::{Encryptable, FlowCipher};
 use std::sync::Arc;
 
 /// The path that browsers return to, below the installation's public address.
@@ -41,7 +42,7 @@ pub struct OidcState {
     /// The client of the provider.
     pub relying_party: Arc<RelyingParty>,
     /// Encrypts what clients carry during a flow.
-    pub cipher: FlowCipher,
+    pub cipher: FlowCiphers,
     /// The flows of browsers that have returned to this server.
     pub returned_flows: FlowStore,
     /// When this server may poll the provider about device flows.
@@ -49,9 +50,9 @@ pub struct OidcState {
 }
 
 impl OidcState {
-    pub(crate) fn new(provider: &IdentityProvider, key: &[u8; 32]) -> Self {
+    pub(crate) fn new(provider: &IdentityProvider, keys: &Arc<Keys>) -> Self {
         let IdentityProvider { name, relying_party } = provider.clone();
-        let cipher = FlowCipher::new(key, relying_party.issuer().as_str(), relying_party.client_id());
+        let cipher = FlowCiphers { keys: Arc::clone(keys), relying_party: Arc::clone(&relying_party) };
         Self {
             name,
             relying_party,
@@ -59,6 +60,31 @@ impl OidcState {
             returned_flows: FlowStore::default(),
             device_polls: FlowStore::default(),
         }
+    }
+}
+
+/// Encrypts flows with the installation's current key, and also decrypts with those that overlap.
+pub struct FlowCiphers {
+    keys: Arc<Keys>,
+    relying_party: Arc<RelyingParty>,
+}
+
+impl FlowCiphers {
+    /// Returns `None` if there is no randomness, or if the result is too long for a cookie.
+    pub fn encrypt<T: Encryptable>(&self, value: &T) -> Option<String> {
+        self.cipher_of(&self.keys.client_key()).encrypt(value)
+    }
+
+    /// Returns `None` for anything but a value that a server encrypted and that has not expired.
+    pub fn decrypt<T: Encryptable>(&self, text: &str, now: Timestamp) -> Option<T> {
+        self.keys
+            .accepted_client_keys()
+            .iter()
+            .find_map(|key| self.cipher_of(key.expose()).decrypt(text, now))
+    }
+
+    fn cipher_of(&self, key: &[u8; 32]) -> FlowCipher {
+        FlowCipher::new(key, self.relying_party.issuer().as_str(), self.relying_party.client_id())
     }
 }
 

@@ -52,12 +52,17 @@ impl AuthenticatedRequest {
     ) -> Result<PageRequest, Problem> {
         let segments: Vec<&str> = self.path_params.iter().map(|(_, value)| value.as_str()).collect();
         let binding = CursorBinding::new(self.route.path, &segments, filter, self.user);
-        let key = self.app.control.cursor_key();
+        let keys = self.app.control.keys();
         let start = match cursor {
             None => Cursor::at(self.policy.version(), 0, None),
-            Some(text) => Cursor::verify(text, binding, key)?,
+            Some(text) => {
+                let accepted = keys.accepted_client_keys();
+                let verified =
+                    accepted.iter().find_map(|key| Cursor::verify(text, binding, key.expose()).ok());
+                verified.ok_or_else(Problem::invalid_cursor)?
+            }
         };
-        Ok(PageRequest { start, limit, binding, key: *key })
+        Ok(PageRequest { start, limit, binding, key: keys.client_key() })
     }
 }
 

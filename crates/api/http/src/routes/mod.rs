@@ -18,6 +18,7 @@ mod health;
 mod history;
 mod integrations;
 mod invitations;
+mod keys;
 mod map;
 mod me;
 mod object_access;
@@ -231,6 +232,8 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/servers", Key("core.projection.read"), [], health::servers;
     read   GET    "/api/v1/clock", Key("core.projection.read"), [], clock::get;
     write  POST   "/api/v1/clock/confirm", Key("core.clock.confirm"), [], clock::confirm;
+    read   GET    "/api/v1/keys", Key("core.backup.create"), [], keys::list;
+    write  POST   "/api/v1/keys/rotate", Key("core.backup.create"), [], keys::rotate;
 
     read   GET    "/api/v1/projections", Key("core.projection.read"), [], projections::list;
     read   POST   "/api/v1/projections/{name}/rebuild", Key("core.projection.rebuild"), [], projections::rebuild;

@@ -50,7 +50,7 @@ pub(crate) async fn enroll(shared: &NodesState, request: CertificateRequest) -> 
             Ok(()) => {}
         }
     }
-    issued(&shared.control.policy(), key).ok_or_else(invalid)
+    issued(shared, &shared.control.policy(), key).await?.ok_or_else(invalid)
 }
 
 pub(crate) async fn rotate(
@@ -63,7 +63,7 @@ pub(crate) async fn rotate(
         shared.report(identity, AgentReport::Rotated(sign(shared, identity.agent, key).await?)).await;
     let policy = shared.newest_policy().await?;
     let is_own = policy.agent_with_key(key).is_some_and(|agent| agent.id == identity.agent);
-    if let Some(certificate) = issued(&policy, key).filter(|_| is_own) {
+    if let Some(certificate) = issued(shared, &policy, key).await?.filter(|_| is_own) {
         return Ok(certificate);
     }
     note_refusal(shared, identity).await?;
@@ -79,12 +79,15 @@ fn public_key(request: &CertificateRequest) -> Result<Hash, Status> {
         .map_err(|_| Status::invalid_argument("the key must be Ed25519"))
 }
 
-fn issued(policy: &Policy, key: Hash) -> Option<Certificate> {
-    let agent = policy.agent_with_key(key)?;
-    Some(Certificate {
-        pem: agent.credential.as_ref()?.certificate.pem.clone(),
-        node: agent.name.to_string(),
-    })
+async fn issued(shared: &NodesState, policy: &Policy, key: Hash) -> Result<Option<Certificate>, Status> {
+    let authority = shared.authorities().await.map_err(failed)?.current.public_key();
+    Ok(policy.agent_with_key(key).and_then(|agent| {
+        Some(Certificate {
+            pem: agent.credential.as_ref()?.certificate.pem.clone(),
+            node: agent.name.to_string(),
+            authority: authority.to_vec(),
+        })
+    }))
 }
 
 /// The result is worth nothing until it is in the log.
@@ -93,8 +96,9 @@ async fn sign(shared: &NodesState, agent: AgentId, public_key: Hash) -> Result<A
     let [from, expires_at] =
         [-DAY_MICROS, LIFETIME_MICROS].map(|micros| shared.control.now().saturating_add_micros(micros));
     let since_epoch = |time: Timestamp| Duration::from_micros(time.as_micros().try_into().unwrap_or(0));
-    let authority = shared.authority().await.map_err(failed)?;
-    let signed = authority
+    let authorities = shared.authorities().await.map_err(failed)?;
+    let signed = authorities
+        .current
         .certify(&agent.to_string(), *public_key.as_bytes(), since_epoch(from)..since_epoch(expires_at))
         .map_err(failed)?;
     Ok(AgentCertificate { fingerprint: sha256(signed.der()), public_key, pem: signed.pem(), expires_at })

@@ -27,7 +27,7 @@ use tokio::{
     task::{AbortHandle, JoinSet},
     time::{sleep, timeout},
 };
-use tokio_rustls::{TlsAcceptor, server::TlsStream};
+use tokio_rustls::server::TlsStream;
 
 /// An anonymous client has shown no valid certificate yet. This is its time for the handshake and an enrollment.
 const ANONYMOUS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -70,7 +70,7 @@ impl<K: Eq + Hash> Connections<K> {
 }
 
 /// Dropping the future closes all connections.
-pub(crate) async fn run(shared: Arc<NodesState>, listener: TcpListener, tls: TlsAcceptor) -> Infallible {
+pub(crate) async fn run(shared: Arc<NodesState>, listener: TcpListener) -> Infallible {
     let mut admissions = JoinSet::new();
     let mut anonymous = Connections::new(ANONYMOUS_PER_ADDRESS_MAX, ANONYMOUS_MAX);
     let mut served = JoinSet::new();
@@ -79,7 +79,7 @@ pub(crate) async fn run(shared: Arc<NodesState>, listener: TcpListener, tls: Tls
         tokio::select! {
             accepted = listener.accept() => match accepted {
                 Ok((stream, address)) => {
-                    let admission = timeout(ANONYMOUS_TIMEOUT, admit(Arc::clone(&shared), tls.clone(), stream));
+                    let admission = timeout(ANONYMOUS_TIMEOUT, admit(Arc::clone(&shared), stream));
                     anonymous.add(client_network(address.ip()), admissions.spawn(admission));
                 }
                 Err(error) => {
@@ -102,11 +102,10 @@ pub(crate) async fn run(shared: Arc<NodesState>, listener: TcpListener, tls: Tls
 /// Returns the connection of an agent. An anonymous one is served here.
 async fn admit(
     shared: Arc<NodesState>,
-    tls: TlsAcceptor,
     stream: TcpStream,
 ) -> io::Result<Option<(AgentId, TlsStream<TcpStream>, Service)>> {
     stream.set_nodelay(true)?;
-    let stream = tls.accept(stream).await?;
+    let stream = shared.authorities().await?.tls.accept(stream).await?;
     let fingerprint = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).map(|der| sha256(der));
     let service = Service { identity: identify(&shared, fingerprint).await, shared };
     match service.valid_agent() {

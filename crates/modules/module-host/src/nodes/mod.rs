@@ -1,6 +1,7 @@
 //! The server's end of agents: enrolls them, holds their connections, and hands them jobs and calls. Credentials,
 //! connections and jobs are in the log, so any server can take any agent. Must not know modules or HTTP routes.
 
+mod authorities;
 mod calls;
 mod certificates;
 mod housekeeping;
@@ -23,10 +24,7 @@ use std::{
     num::NonZeroU32,
     sync::{Arc, OnceLock},
 };
-use tokio::{
-    net::TcpSocket,
-    sync::{Mutex, OnceCell},
-};
+use tokio::{net::TcpSocket, sync::Mutex};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tonic::service::Routes;
 use uuid::Uuid;
@@ -47,7 +45,7 @@ impl Nodes {
         Self(Arc::new(NodesState {
             control,
             peers,
-            authority: OnceCell::new(),
+            authorities: authorities::AuthorityCache::default(),
             address: OnceLock::new(),
             sessions: Mutex::default(),
             connection_rate: RateLimiter::keyed(CONNECTION_RATE),
@@ -69,13 +67,13 @@ impl Nodes {
             socket.set_reuseaddr(true)?;
             socket.bind(address)?;
             let bound = socket.local_addr()?;
-            let tls = self.0.authority().await?.acceptor()?;
+            // A key that can't be used ends the start, and not each connection.
+            self.0.authorities().await?;
             self.0.address.get_or_init(|| bound);
-            tasks.spawn(stop.clone().run_until_cancelled_owned(listener::run(
-                Arc::clone(&self.0),
-                socket.listen(BACKLOG)?,
-                tls,
-            )));
+            tasks.spawn(
+                stop.clone()
+                    .run_until_cancelled_owned(listener::run(Arc::clone(&self.0), socket.listen(BACKLOG)?)),
+            );
         }
         tasks.spawn(housekeeping::Housekeeping(Arc::clone(&self.0)).repeat_until(stop.clone()));
         Ok(())
@@ -95,7 +93,8 @@ impl Nodes {
 
     /// Creates a bootstrap token. It works once a command has recorded its hash.
     pub async fn new_token(&self) -> io::Result<(SecretText, Hash)> {
-        let mut token = Token { secret: [0; 32], authority: self.0.authority().await?.public_key() };
+        let mut token =
+            Token { secret: [0; 32], authority: self.0.authorities().await?.current.public_key() };
         getrandom::fill(&mut token.secret).map_err(io::Error::other)?;
         Ok((token.expose().into(), sha256(&token.secret)))
     }

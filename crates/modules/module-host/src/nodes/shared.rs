@@ -1,7 +1,10 @@
 //! The state that the parts of this crate share, and the check of an agent's certificate.
 
-use crate::peers::Peers;
-use charter_agent_protocol::{Assignment, Authority};
+use crate::{
+    nodes::authorities::{Authorities, AuthorityCache},
+    peers::Peers,
+};
+use charter_agent_protocol::Assignment;
 use charter_commands::{AgentReport, Class, Code, Command, ReportAgent};
 use charter_control::{CommandError, ControlPlane, PermitPool, Request};
 use charter_events::{AgentId, Hash, UserId};
@@ -15,7 +18,7 @@ use std::{
     net::SocketAddr,
     sync::{Arc, OnceLock},
 };
-use tokio::sync::{Mutex, OnceCell, mpsc, oneshot};
+use tokio::sync::{Mutex, mpsc, oneshot};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tonic::Status;
 use uuid::Uuid;
@@ -23,7 +26,7 @@ use uuid::Uuid;
 pub(crate) struct NodesState {
     pub(crate) control: ControlPlane,
     pub(crate) peers: Arc<Peers>,
-    pub(crate) authority: OnceCell<Authority>,
+    pub(crate) authorities: AuthorityCache,
     pub(crate) address: OnceLock<SocketAddr>,
     /// The connections that this server holds, by their id in the log.
     pub(crate) sessions: Mutex<HashMap<Uuid, SessionHandle>>,
@@ -50,10 +53,8 @@ pub(crate) struct Identity {
 }
 
 impl NodesState {
-    pub(crate) async fn authority(&self) -> io::Result<&Authority> {
-        let derive =
-            async { Authority::from_seed(&self.peers.shared_secret("charter agent authority").await?) };
-        self.authority.get_or_try_init(|| derive).await
+    pub(crate) async fn authorities(&self) -> io::Result<Arc<Authorities>> {
+        self.authorities.get(&self.control).await
     }
 
     pub(crate) fn authenticate<'p>(

@@ -1,0 +1,98 @@
+//! `charter keys`: lists the keys of the installation, and replaces them.
+
+use crate::{
+    app::App,
+    cmd::shared::{args::ConfirmArgs, times::parse_end},
+    exit::{Exit, Outcome},
+    output::{TableLayout, as_sent, column},
+};
+use charter_api_types::RotateKeysRequest;
+use charter_events::{KeyPurpose, Timestamp};
+use serde_json::Value;
+
+const SHAPE: TableLayout = TableLayout {
+    columns: &[
+        column("KEY", "/key"),
+        column("GENERATION", "/generation"),
+        column("STATE", "/state"),
+        column("CREATED", "/created_at"),
+        column("UNTIL", "/overlap_until"),
+        column("WRAPPED", "/wrapped"),
+    ],
+    name: "/key",
+    view: as_sent,
+};
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// List the keys, with their earlier generations
+    Ls,
+    /// Replace keys on all servers
+    Rotate(Rotate),
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Rotate {
+    /// Which keys: `agent_authority`, `log_signing`, `servers` or `clients`
+    #[arg(value_name = "KEY", value_parser = parse_purpose, required_unless_present = "all")]
+    keys: Vec<KeyPurpose>,
+    /// Replace all four
+    #[arg(long, conflicts_with = "keys")]
+    all: bool,
+    /// Until when the replaced keys are accepted, such as 7d [default: 90 days for nodes, an hour for clients]
+    #[arg(long, value_name = "TIME", value_parser = parse_end)]
+    until: Option<Timestamp>,
+    /// End the earlier keys at once. For `agent_authority` that revokes all nodes
+    #[arg(long, conflicts_with = "until")]
+    no_overlap: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+}
+
+fn parse_purpose(text: &str) -> Result<KeyPurpose, String> {
+    let known = KeyPurpose::ALL.into_iter().find(|purpose| purpose.as_str() == text);
+    known.ok_or_else(|| {
+        format!("only these can be replaced: {}", KeyPurpose::ALL.map(KeyPurpose::as_str).join(", "))
+    })
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    match verb {
+        Verb::Ls => {
+            app.out.rows(&SHAPE, &items(&app.client()?.get("/keys", &[]).await?.body))?;
+            app.out
+                .note("Fixed keys can't be replaced or wrapped. They protect the names of users in the log.");
+        }
+        Verb::Rotate(args) => rotate(app, args).await?,
+    }
+    Ok(Exit::Done)
+}
+
+async fn rotate(app: &App, args: Rotate) -> Outcome<()> {
+    let keys = if args.all { KeyPurpose::ALL.to_vec() } else { args.keys };
+    let replaces_authority = keys.contains(&KeyPurpose::AgentAuthority);
+    if replaces_authority && args.no_overlap {
+        app.confirm(args.confirm.yes, "revoke all nodes", "revoke")?;
+    }
+    let request = RotateKeysRequest { keys, overlap_until: args.until, no_overlap: args.no_overlap };
+    let rows = items(&app.client()?.post("/keys/rotate", &request).await?.body);
+    app.out.rows(&SHAPE, &rows)?;
+    // The newest generation comes first.
+    let verifier_key = rows.iter().find_map(|row| row.get("verifier_key")?.as_str());
+    if let Some(key) = verifier_key.filter(|_| request.keys.contains(&KeyPurpose::LogSigning)) {
+        app.out.note(&format!("Give this key to all who verify checkpoints: {key}"));
+    }
+    if replaces_authority {
+        app.out.note(if args.no_overlap {
+            "All nodes are revoked. Enroll them again with `charter agent enroll`."
+        } else {
+            "Nodes change to the new authority when they are connected. Upgrade earlier agents: they trust only the \
+             replaced one."
+        });
+    }
+    Ok(())
+}
+
+fn items(body: &Value) -> Vec<Value> {
+    body.get("items").and_then(Value::as_array).cloned().unwrap_or_default()
+}
