@@ -1,7 +1,7 @@
 //! Compares a log with saved checkpoints while it is read. Must not know where it is read from.
 
 use crate::ToolError;
-use charter_events::{Hash, LogId, Offset, StoredEvent};
+use charter_events::{Event, Hash, KeyRotated, LogId, Offset, StoredEvent};
 use charter_transparency::{Checkpoint, Tree, origin};
 use std::collections::VecDeque;
 
@@ -46,6 +46,26 @@ pub enum VerifyError {
 impl From<charter_store::StoreError> for VerifyError {
     fn from(error: charter_store::StoreError) -> Self {
         Self::Tool(error.into())
+    }
+}
+
+/// A key that signed checkpoints until the log recorded its successor.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReplacedKey {
+    /// The public key, as text.
+    pub verifier_key: String,
+    /// The event that replaced it. The key vouches only for the events before.
+    pub at: Offset,
+}
+
+impl ReplacedKey {
+    /// Returns the key that an event replaces. An event that can't be decoded fails when it is applied.
+    pub(crate) fn by(event: &StoredEvent) -> Option<Self> {
+        if event.type_name != KeyRotated::TYPE {
+            return None;
+        }
+        let Ok(Event::KeyRotated(rotation)) = event.decode() else { return None };
+        Some(Self { verifier_key: rotation.replaced_verifier_key?, at: event.offset })
     }
 }
 

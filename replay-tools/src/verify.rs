@@ -1,6 +1,7 @@
 //! Verifies a whole log in a store: its hash chain, its Merkle tree against saved checkpoints, and that this build can
 //! apply all events. [`verify_file`](crate::verify_file) does the same for a file.
 
+pub use crate::checkpoint_check::ReplacedKey;
 use crate::{Progress, ToolError, VerifyError, checkpoint_check::CheckpointVerifier};
 use charter_events::{Hash, Offset, Timestamp};
 use charter_policy::Policy;
@@ -22,6 +23,8 @@ pub struct VerifiedLog {
     pub digest: [u8; 32],
     /// When the last event was recorded.
     pub recorded_at: Timestamp,
+    /// The keys for checkpoints that the log says were replaced.
+    pub replaced_keys: Vec<ReplacedKey>,
 }
 
 /// Verifies every event's hash and link and the recorded head, and applies each event.
@@ -51,10 +54,21 @@ pub async fn verify_against(
     mut progress: impl FnMut(Progress) + Send,
 ) -> Result<VerifiedLog, VerifyError> {
     let mut verifier = CheckpointVerifier::new(log.head().await?.log_id, checkpoints)?;
-    let scanned = verify::scan_each(log, Offset::ZERO, &mut progress, |event| verifier.event(event)).await?;
+    let mut replaced_keys = Vec::new();
+    let scanned = verify::scan_each(log, Offset::ZERO, &mut progress, |event| {
+        verifier.event(event);
+        replaced_keys.extend(ReplacedKey::by(event));
+    })
+    .await?;
     let root = verifier.end()?;
     let policy = fold(log, scanned.head.offset, progress).await?;
-    Ok(VerifiedLog { scanned, root, digest: policy.digest(), recorded_at: policy.recorded_at() })
+    Ok(VerifiedLog {
+        scanned,
+        root,
+        digest: policy.digest(),
+        recorded_at: policy.recorded_at(),
+        replaced_keys,
+    })
 }
 
 /// Returns the policy at an offset, by applying all events from the first one.

@@ -3,7 +3,7 @@
 
 use crate::{
     Progress, ToolError, VerifyError,
-    checkpoint_check::CheckpointVerifier,
+    checkpoint_check::{CheckpointVerifier, ReplacedKey},
     ndjson::{FORMAT, Header, LINE_BYTES_MAX},
     verify::VerifiedLog,
 };
@@ -124,9 +124,11 @@ pub fn verify_file(
     let mut policy = Some(Policy::new());
     let mut events = 0_u64;
     let mut fold_error = None;
+    let mut replaced_keys = Vec::new();
     while lines.read()? {
         let event = state.line(&lines.line).map_err(|fault| lines.bad(fault))?;
         verifier.event(&event);
+        replaced_keys.extend(ReplacedKey::by(&event));
         // An invalid later line matters more than an event that this build can't apply.
         if let Some(Err(error)) = policy.as_mut().map(|policy| apply(policy, &event)) {
             policy = None;
@@ -145,7 +147,13 @@ pub fn verify_file(
         (policy, None) => {
             let policy = policy.unwrap_or_default();
             let scanned = ScanResult { events, head };
-            Ok(VerifiedLog { scanned, root, digest: policy.digest(), recorded_at: policy.recorded_at() })
+            Ok(VerifiedLog {
+                scanned,
+                root,
+                digest: policy.digest(),
+                recorded_at: policy.recorded_at(),
+                replaced_keys,
+            })
         }
     }
 }

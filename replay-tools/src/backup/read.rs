@@ -8,7 +8,7 @@ use super::{
 use crate::{Progress, secrets::Hex};
 use charter_events::{Hash, Head, StoredEvent, Timestamp, UserId};
 use charter_policy::Policy;
-use charter_store::{PasswordHash, Record, chain, chain::Verifier};
+use charter_store::{PasswordHash, Record, RecordKind, chain, chain::Verifier};
 use std::io::BufRead;
 
 /// The contents of a backup.
@@ -32,6 +32,8 @@ pub struct Verified {
     pub contents: Contents,
     /// The policy that results from its events.
     pub policy: Policy,
+    /// The records of the keys that have replaced the installation's first ones.
+    pub key_records: Vec<Record>,
 }
 
 /// Checks that a backup is complete, unchanged, and one chain of events.
@@ -60,6 +62,7 @@ pub fn verify(
 ) -> Result<Verified, BackupError> {
     let mut file = BackupReader::begin(input)?;
     let mut policy = Policy::new();
+    let mut key_records = Vec::new();
     while let Some(entry) = file.next()? {
         if let Entry::Event(stored) = &entry {
             let failed = |why: String| BackupError::Replay { offset: stored.offset, why };
@@ -67,8 +70,13 @@ pub fn verify(
             policy.apply(&stored.meta(), &event).map_err(|e| failed(e.to_string()))?;
         }
         file.report_progress(&entry, progress)?;
+        if let Entry::Record(record) = entry
+            && record.kind == RecordKind::Key
+        {
+            key_records.push(record);
+        }
     }
-    Ok(Verified { contents: file.contents()?, policy })
+    Ok(Verified { contents: file.contents()?, policy, key_records })
 }
 
 /// How many events are read between two reports of the progress.

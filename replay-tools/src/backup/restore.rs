@@ -67,7 +67,7 @@ pub async fn restore<F: Read + Seek + Send>(
     now: Timestamp,
     progress: ProgressCallback<'_>,
 ) -> Result<Restored, BackupError> {
-    let Verified { contents, policy } = verified;
+    let Verified { contents, policy, .. } = verified;
     if let Some(keys) = options.keys.as_ref().filter(|keys| keys.log_id != contents.head.log_id) {
         return Err(BackupError::OtherKeys { keys: keys.log_id, backup: contents.head.log_id });
     }

@@ -187,7 +187,7 @@ async fn with_progress_bar(
 }
 
 fn verify_file(app: &App, args: &Verify) -> Outcome {
-    let (_, Verified { contents, policy }) = open_verified(app, &args.file)?;
+    let (_, Verified { contents, policy, .. }) = open_verified(app, &args.file)?;
     let keys = args.keys.as_deref().map(read_keys_file).transpose()?;
     let Contents { head, made_at, passwords, digest, bytes } = contents;
     if let Some(keys) = keys.as_ref().filter(|keys| keys.log_id != head.log_id) {

@@ -1,19 +1,20 @@
 //! `charter recover-admin`: makes a user an administrator again, for a caller who controls the host. Opens the store
 //! itself, so no server may run on a data folder. The log records it as an act of the system, made with the command
-//! line.
+//! line. After a leak it also ends every secret that a backup holds.
 
 use crate::{
     app::App,
-    cmd::shared::{names::parse_username, times::now},
+    cmd::shared::{args::ConfirmArgs, names::parse_username, times::now},
     exit::{Exit, Failure, Outcome, error_chain},
 };
 use charter_control::{Config, ControlPlane, IdentityError, RecoveryTarget, RequestMeta, SecretText};
-use charter_events::{DisplayName, Profile, Slug, Via};
+use charter_events::{DisplayName, KeyPurpose, Profile, Slug, UserId, Via};
 use charter_server::{
     ErrorKind,
     loss::require_no_loss,
     schema::{OwnerArgs, bring_up_to_date},
     store::{Access, StoreArgs, StoreLocation},
+    wrapping::WrappingArgs,
 };
 
 #[derive(Debug, clap::Args)]
@@ -34,6 +35,14 @@ pub(crate) struct Args {
     /// Don't change the password of an existing account
     #[arg(long, conflicts_with = "password_stdin")]
     keep_password: bool,
+    /// After a backup or the database has leaked: also replace all keys, revoke all nodes, and remove all other
+    /// passwords, one-time codes and recovery codes. No server may run
+    #[arg(long, conflicts_with = "keep_password")]
+    after_leak: bool,
+    #[command(flatten)]
+    wrapping: WrappingArgs,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
@@ -43,6 +52,14 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     {
         return Err(Failure::error(format!("there is no installation in `{}`", path.display()))
             .hint("use `--data FOLDER`, or set `CHARTER_DATA`"));
+    }
+    let wrapping_keys = args.wrapping.keys()?;
+    if args.after_leak {
+        app.confirm(
+            args.confirm.yes,
+            "remove all passwords and one-time codes, and revoke all nodes",
+            "leaked",
+        )?;
     }
     let password = if args.keep_password { None } else { Some(app.password(args.password_stdin, true)?) };
     bring_up_to_date(&location, &args.owner, |text| app.out.warn(text)).await?;
@@ -54,10 +71,17 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
             failure
         }
     })?;
+    if args.after_leak
+        && let Err(failure) = opened.require_no_servers(now()).await
+    {
+        opened.close().await;
+        return Err(failure.into());
+    }
     // Only run this command: create no setup code and verify nothing in the background.
     let config = Config::default().with(|config| {
         config.create_setup_code = false;
         config.engine.verify_every = None;
+        config.wrapping_keys = wrapping_keys;
     });
     let control = ControlPlane::start(opened.store.clone(), config).await?.control;
     let password = password.map(|p| SecretText::new(p.into_inner()));
@@ -66,7 +90,11 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     opened.close().await;
     let outcome = recovered?;
     // The server of a data folder had to be stopped.
-    let then = if location.is_shared() { "Sign in with" } else { "Start the server, then sign in with" };
+    let then = if location.is_shared() && !args.after_leak {
+        "Sign in with"
+    } else {
+        "Start the server, then sign in with"
+    };
     app.out.note(&format!("{} {outcome}. {then} `charter login {}`.", args.username, args.username));
     Ok(Exit::Done)
 }
@@ -100,9 +128,9 @@ async fn recover(
         }),
     };
     let meta = RequestMeta { reason: app.reason(), ..RequestMeta::new(Via::Cli) };
-    control
+    let recovered = control
         .accounts()
-        .recover_administrator(target, password, meta)
+        .recover_administrator(target, password, meta.clone())
         .await
         .map_err(|error| refused(&error))?;
     if had_factor {
@@ -111,11 +139,41 @@ async fn recover(
             args.username
         ));
     }
+    if args.after_leak {
+        end_leaked_secrets(app, control, recovered.user, &meta).await?;
+    }
     Ok(match existing {
         Some(_) if was_one => "was already an administrator",
         Some(_) => "is an administrator again",
         None => "was created as an administrator",
     })
+}
+
+async fn end_leaked_secrets(
+    app: &App,
+    control: &ControlPlane,
+    user: UserId,
+    meta: &RequestMeta,
+) -> Outcome<()> {
+    let unfinished = |why: String| {
+        Failure::error(format!("some leaked secrets may still work: {why}")).hint("run this command again")
+    };
+    let was_wrapped = control.keys().last_read().accepted(now()).any(|key| key.is_wrapped);
+    let ended =
+        control.end_leaked_secrets(user, meta).await.map_err(|error| unfinished(error_chain(&error)))?;
+    let ring = control.keys().current().await.map_err(|error| unfinished(error_chain(&error)))?;
+    app.out.note(&format!(
+        "The keys are replaced. Passwords removed: {}. Users whose codes were removed: {}. Nodes to enroll again: {}.",
+        ended.passwords, ended.users_with_codes, ended.nodes
+    ));
+    if let Some(key) = &ring.of(KeyPurpose::LogSigning).current.verifier_key {
+        app.out.note(&format!("Give this key to all who verify checkpoints: {key}"));
+    }
+    if was_wrapped && !control.keys().wraps() {
+        app.out
+            .warn("The new keys are not wrapped. To wrap them, run this again with `--wrapping-key-file`.");
+    }
+    Ok(())
 }
 
 fn refused(error: &IdentityError) -> Failure {

@@ -9,6 +9,7 @@ use crate::{
     },
     exit::{Exit, Failure, Outcome, error_chain},
 };
+use charter_control::KeyRing;
 use charter_events::LogId;
 use charter_replay_tools::{
     Progress,
@@ -18,6 +19,7 @@ use charter_server::{
     loss::{Records, examine_closed, require_no_other_log},
     schema::{OwnerArgs, SchemaVersions, bring_up_to_date, schema_versions},
     store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
+    wrapping::{WrappingArgs, missing_wrapping_key},
 };
 use serde_json::json;
 use std::{fs::File, path::PathBuf};
@@ -35,6 +37,11 @@ pub(crate) struct Args {
     /// Restore passwords too. This includes passwords that were changed after the backup because they had leaked
     #[arg(long, requires = "keys")]
     keep_passwords: bool,
+    #[command(flatten)]
+    wrapping: WrappingArgs,
+    /// Restore although the wrapping key is lost. No server starts before `charter recover-admin --after-leak`
+    #[arg(long)]
+    lost_wrapping_key: bool,
     /// Where it is to be kept: a store with nothing in it
     #[command(flatten)]
     store: StoreArgs,
@@ -51,6 +58,9 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         let backup = verified.contents.head.log_id;
         return Err(backup_failure(&BackupError::OtherKeys { keys: keys.log_id, backup }));
     }
+    if !args.lost_wrapping_key {
+        require_wrapping_key(&verified, &args.wrapping)?;
+    }
     require_empty_store(app, &location, &args.owner).await?;
     require_no_other_log(&location, verified.contents.head.log_id).await?;
     let module_folders = module_folders(&verified, &location);
@@ -63,6 +73,14 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         app.out.warn(&format!("A server may wait for `charter accept-loss` here: {}.", failure.message));
     }
     Ok(exit)
+}
+
+/// Refuses a backup with keys that a server could not use.
+fn require_wrapping_key(verified: &Verified, wrapping: &WrappingArgs) -> Outcome<()> {
+    let ring = KeyRing::of_records(&verified.key_records, &wrapping.keys()?)
+        .map_err(|error| store_failure(&error))?;
+    ring.require_unwrapped(now())
+        .map_err(|error| missing_wrapping_key(&error).hint("if it is lost, use `--lost-wrapping-key`").into())
 }
 
 /// Returns where a server looks for the data of modules, unless it has `--module-folder`.

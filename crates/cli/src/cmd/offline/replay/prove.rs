@@ -14,7 +14,10 @@ use charter_replay_tools::{
     Progress,
     prove::{ProofCheckpoint, prove},
 };
-use charter_server::store::{Access, OpenStore, StoreArgs};
+use charter_server::{
+    store::{Access, OpenStore, StoreArgs},
+    wrapping::WrappingArgs,
+};
 use charter_store::chain::write_record;
 use charter_transparency::{InclusionProof, PROOF_BYTES_MAX, VerifierKey, origin};
 use serde_json::json;
@@ -24,6 +27,8 @@ use std::path::{Path, PathBuf};
 pub(crate) struct Prove {
     #[command(flatten)]
     store: StoreArgs,
+    #[command(flatten)]
+    wrapping: WrappingArgs,
     /// Offset of the event
     #[arg(long, value_name = "OFFSET", value_parser = clap::value_parser!(u64).range(1..))]
     offset: u64,
@@ -50,7 +55,7 @@ pub(super) async fn run_prove(app: &App, args: Prove) -> Outcome {
         .ok_or_else(|| Failure::usage(format!("{} is larger than any offset", args.offset)))?;
     let files = CheckpointFiles::read(args.checkpoint.as_slice())?;
     let opened = args.store.location()?.open(Access::ReadOnly).await?;
-    let proof = create_proof(app, &opened, offset, &files).await;
+    let proof = create_proof(app, &opened, offset, &files, &args.wrapping).await;
     opened.close().await;
     let proof = proof?.to_string();
     app.out.value(&json!({"offset": offset, "proof": proof}), || proof.clone())?;
@@ -62,10 +67,11 @@ async fn create_proof(
     opened: &OpenStore,
     offset: Offset,
     files: &CheckpointFiles,
+    wrapping: &WrappingArgs,
 ) -> Outcome<InclusionProof> {
     let own = match files.first() {
         Some(_) => None,
-        None => store_signing_key(opened).await?,
+        None => store_signing_key(opened, &wrapping.keys()?).await?,
     };
     let by = match (files.first(), &own) {
         (Some(note), _) => ProofCheckpoint::Existing(note),

@@ -7,12 +7,17 @@ use crate::{
     exit::{Exit, Failure, Outcome, error_chain},
     output::Format,
 };
+use charter_control::{KeyRing, WrappingKeys};
+use charter_events::KeyPurpose;
 use charter_replay_tools::{
     Progress, ToolError, VerifyError,
     verify::{VerifiedLog, verify_against},
     verify_file::verify_file,
 };
-use charter_server::store::{Access, OpenStore, StoreArgs, store_failure};
+use charter_server::{
+    store::{Access, OpenStore, StoreArgs, store_failure},
+    wrapping::missing_wrapping_key,
+};
 use charter_transparency::{Checkpoint, NoteError, Signer, VerifierKey, origin};
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -28,9 +33,9 @@ pub(crate) struct Verify {
     /// that the whole log was cut or rewritten
     #[arg(long, value_name = "FILE")]
     checkpoint: Vec<PathBuf>,
-    /// Key that signed the checkpoints, from `charter log show`, also kept elsewhere
+    /// Key that signed the checkpoints, from `charter log show`, also kept elsewhere. Can be repeated
     #[arg(long, value_name = "KEY", value_parser = parse_key)]
-    key: Option<VerifierKey>,
+    key: Vec<VerifierKey>,
 }
 
 pub(super) fn parse_key(text: &str) -> Result<VerifierKey, NoteError> {
@@ -39,13 +44,13 @@ pub(super) fn parse_key(text: &str) -> Result<VerifierKey, NoteError> {
 
 pub(super) async fn run_verify(app: &App, args: Verify) -> Outcome {
     let files = CheckpointFiles::read(&args.checkpoint)?;
-    if let Some(key) = &args.key {
-        files.check(key)?;
+    if !args.key.is_empty() {
+        files.check(&args.key)?;
     }
     let verified = match &args.file {
         Some(path) => {
             args.store.refuse_beside_file(path)?;
-            if args.key.is_none() && !files.is_empty() {
+            if args.key.is_empty() && !files.is_empty() {
                 app.out
                     .warn("The signatures of the checkpoints were not checked. Use `--key` to check them.");
             }
@@ -58,7 +63,14 @@ pub(super) async fn run_verify(app: &App, args: Verify) -> Outcome {
             done?
         }
     };
+    let of_replaced_keys = files.check_replaced(&verified.replaced_keys)?;
     print_valid_log(app, &verified, &files.checkpoints)?;
+    if of_replaced_keys > 0 {
+        app.out.warn(&format!(
+            "Not current: {} of a key that was replaced since. Trust only those that you kept before that.",
+            counted(of_replaced_keys, "checkpoint")
+        ));
+    }
     if files.is_empty() {
         app.out.note(
             "This does not reveal a log that was rewritten or cut as a whole. Use `--checkpoint` to compare it with a \
@@ -86,30 +98,43 @@ async fn check_store(
     args: &Verify,
     files: &CheckpointFiles,
 ) -> Outcome<VerifiedLog> {
-    if args.key.is_none() && !files.is_empty() {
-        match store_signing_key(opened).await? {
-            Some(signer) => {
-                files.check(&signer.verifier_key())?;
-                app.out.note(
-                    "The signatures were checked with the key in the store, which an attacker could also use. Use \
-                     `--key` with a key that you kept elsewhere.",
-                );
-            }
-            None => {
-                app.out.warn("The signatures of the checkpoints were not checked: the store has no key yet.")
-            }
+    if args.key.is_empty() && !files.is_empty() {
+        let ring = store_keys(opened, &WrappingKeys::default()).await?;
+        let texts = ring.of(KeyPurpose::LogSigning).all().filter_map(|key| key.verifier_key.as_deref());
+        let keys = texts.map(parse_key).collect::<Result<Vec<_>, _>>();
+        let keys = keys.map_err(|error| Failure::error(format!("a key in the store is damaged: {error}")))?;
+        if keys.is_empty() {
+            app.out.warn("The signatures of the checkpoints were not checked: the store has no key yet.");
+        } else {
+            files.check(&keys)?;
+            app.out.note(
+                "The signatures were checked with the key in the store, which an attacker could also use. Use \
+                 `--key` with a key that you kept elsewhere.",
+            );
         }
     }
     verify_store(app, opened, &files.checkpoints).await
 }
 
-/// Returns the store's own signing key. A store that an older build created has none.
-pub(super) async fn store_signing_key(opened: &OpenStore) -> Outcome<Option<Signer>> {
-    let log_id = opened.store.head().await.map_err(|error| store_failure(&error))?.log_id;
-    let secrets = opened.store.installation_secrets().await.map_err(|error| {
+async fn store_keys(opened: &OpenStore, wrapping: &WrappingKeys) -> Outcome<KeyRing> {
+    Ok(KeyRing::read(opened.store.as_ref(), wrapping).await.map_err(|error| {
         store_failure(&error).hint("the key that signs checkpoints can't be read: use `--key`")
-    })?;
-    Ok(secrets.signing_key.map(|key| Signer::new(&origin(log_id), &key)))
+    })?)
+}
+
+/// Returns the store's current signing key. A store that an older build created has none.
+pub(super) async fn store_signing_key(
+    opened: &OpenStore,
+    wrapping: &WrappingKeys,
+) -> Outcome<Option<Signer>> {
+    let log_id = opened.store.head().await.map_err(|error| store_failure(&error))?.log_id;
+    let ring = store_keys(opened, wrapping).await?;
+    let key = &ring.of(KeyPurpose::LogSigning).current;
+    if key.verifier_key.is_none() {
+        return Ok(None);
+    }
+    let secret = key.secret().map_err(|error| missing_wrapping_key(&error))?;
+    Ok(Some(Signer::new(&origin(log_id), secret)))
 }
 
 /// Verifies a store's log, with a progress bar.
