@@ -18,6 +18,8 @@ mod faults_postgres;
 #[cfg(test)]
 mod gateways;
 #[cfg(test)]
+mod keys;
+#[cfg(test)]
 mod kubernetes;
 mod links_page;
 #[cfg(test)]

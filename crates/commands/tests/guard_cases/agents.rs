@@ -7,7 +7,7 @@ use crate::{
 use charter_commands::*;
 use charter_events::{
     AgentCertificate, AgentConnection, AgentId, AgentRuntime, BackupRestored, Hash, JobId, JobOrder,
-    JobOutcome, Offset,
+    JobOutcome, KeyPurpose, KeyRotated, Offset,
 };
 use charter_policy::Policy;
 use charter_testkit::{history::parsed, ids, to_user};
@@ -69,6 +69,17 @@ pub(crate) fn start(agent: AgentId, name: &str, end: &str) -> QueueJob {
             expires_at: parsed(end),
         },
     }
+}
+
+fn new_authority(overlap_until: Option<&str>) -> RotateKeys {
+    let rotation = KeyRotated {
+        key: KeyPurpose::AgentAuthority,
+        generation: 1,
+        overlap_until: overlap_until.map(parsed),
+        verifier_key: None,
+        replaced_verifier_key: None,
+    };
+    RotateKeys { rotations: vec![rotation] }
 }
 
 fn states(w: &World) -> Vec<&'static str> {
@@ -155,6 +166,23 @@ cases! {
         let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO };
         w.ok("system", RecordRestore { restored });
         assert_eq!(states(&w), ["unknown", "unknown"]);
+    }
+
+    fn new_authority_asks_nodes_to_rotate_or_revokes_them_and_admits_no_suspended_one() {
+        let (mut w, agent) = connected();
+        let credential = |w: &World| w.policy.agent(agent).and_then(|known| known.credential.clone());
+        w.refused("b", new_authority(Some(END)), Code::NotHeld);
+        for end in [NOW, "2028-01-01T00:00:00Z"] {
+            w.refused("root", new_authority(Some(end)), Code::InvalidTime);
+        }
+        w.ok("root", new_authority(Some(END)));
+        assert!(credential(&w).is_some_and(|held| held.rotation_requested));
+        let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO };
+        w.ok("system", RecordRestore { restored });
+        w.ok("root", new_authority(Some(END)));
+        assert!(credential(&w).is_some_and(|held| held.suspended));
+        w.ok("system", new_authority(None));
+        assert!(credential(&w).is_none());
     }
 
     fn no_user_fills_the_queue_for_others() {

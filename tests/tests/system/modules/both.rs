@@ -122,3 +122,19 @@ async fn one_of_two_servers_runs_it(module: &'static str) {
     fixture.cli("module uninstall NAME --yes");
     fixture.until_no_process_is_left().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn calls_pass_between_servers_after_their_key_is_replaced() {
+    let (fixture, olga) = Fixture::with_server("echo", 2).await;
+    let at_other = olga.with_url(&fixture.fleet.server(1).unwrap().url);
+    fixture.call(&at_other, "GET echo", Value::Null, 200).await;
+
+    fixture.cli("keys rotate servers");
+
+    // A server has the new key once it lists it.
+    let version = fixture.admin.get("/api/v1/keys").await.unwrap().version.unwrap();
+    let other = fixture.fleet.admin(1).unwrap();
+    other.get_with_version_min("/api/v1/keys", version).await.unwrap().expect(200).unwrap();
+    let is_passed_on = async || fixture.try_call(&at_other, "GET echo", Value::Null).await.status == 200;
+    eventually("the call is passed on", 60, is_passed_on).await.unwrap();
+}
