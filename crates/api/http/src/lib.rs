@@ -18,7 +18,7 @@ mod openmetrics;
 mod pages;
 mod preview_router;
 mod routes;
-mod sign_in_metrics;
+mod sign_in_attempt;
 pub mod views;
 
 pub use access_table::access_table;
@@ -57,7 +57,7 @@ pub fn router_with_features(
     features: &'static [Feature],
 ) -> Router {
     feature::install(features, &mut config);
-    sign_in_metrics::register();
+    sign_in_attempt::register();
     let routes: Vec<_> = access_table::all_routes(features).collect();
     let app = App::new(control, config, move || openapi(features).to_json().unwrap_or_default());
     let mut served = Router::new();

@@ -2,7 +2,7 @@
 
 use crate::{
     routes::{invitations, session},
-    sign_in_metrics::counted,
+    sign_in_attempt::{Attempt, Claim},
 };
 use axum::http::Method;
 use charter_api_types as dto;
@@ -133,14 +133,17 @@ async fn start_flow(
                 ("Set-Cookie" = String, description = "The session")))))]
 pub(crate) async fn callback(request: PublicRequest) -> ApiResult<()> {
     let config = &request.app.config;
+    let mut attempt = Attempt::new(&request, SignInMethod::IdentityProvider, Claim::Nobody);
+    let signed_in = handle_callback(&request, &mut attempt).await;
     // The flow cookie is cleared whether or not the sign-in succeeds, because it works only once.
-    counted(SignInMethod::IdentityProvider, handle_callback(&request).await)
+    attempt
+        .finish(signed_in)
         .or_else(|problem| show_failure(&request, problem))
         .map(|answer| answer.cookie(cookies::clear_flow(config)))
         .map_err(|problem| problem.cookie(cookies::clear_flow(config)))
 }
 
-async fn handle_callback(request: &PublicRequest) -> ApiResult<()> {
+async fn handle_callback(request: &PublicRequest, attempt: &mut Attempt<'_>) -> ApiResult<()> {
     let oidc = request.app.require_oidc()?;
     let control = &request.app.control;
     let cookie = cookies::read_flow(&request.app.config, &request.headers)?;
@@ -156,6 +159,7 @@ async fn handle_callback(request: &PublicRequest) -> ApiResult<()> {
     let answer = AuthorizationResponse { code: text("code"), error: text("error"), issuer: text("iss") };
     let subject = oidc.relying_party.handle_callback(answer, &flow, unix_seconds(request.now)).await?;
     let identity = to_identity(&subject)?;
+    attempt.claim = Claim::Identity(identity.clone());
     let method =
         if browser_flow.invitation.is_some() { SignInMethod::Link } else { SignInMethod::IdentityProvider };
     if let Some(invited) = browser_flow.invitation {
@@ -238,6 +242,7 @@ pub(crate) async fn finish_device(
     ) {
         oidc.device_polls.end(id);
     }
+    let mut attempt = Attempt::new(&request, SignInMethod::DeviceCode, Claim::Nobody);
     let signed_in = match polled {
         Ok(DevicePoll::Pending) => return Err(Problem::authorization_pending(flow.interval)),
         Ok(DevicePoll::SlowDown) => {
@@ -245,15 +250,22 @@ pub(crate) async fn finish_device(
         }
         Ok(DevicePoll::Expired) => return Err(Problem::device_expired()),
         Ok(DevicePoll::Denied) => Err(Problem::declined()),
-        Ok(DevicePoll::Done(subject)) => sign_in_by_code(&request, &subject).await,
+        Ok(DevicePoll::Done(subject)) => sign_in_by_code(&request, &subject, &mut attempt).await,
         Err(error) => Err(error.into()),
     };
-    session::session_created(&request, counted(SignInMethod::DeviceCode, signed_in)?, in_cookie).await
+    let signed_in = attempt.finish(signed_in)?;
+    session::session_created(&request, signed_in, in_cookie).await
 }
 
-async fn sign_in_by_code(request: &PublicRequest, subject: &Subject) -> Result<SignedIn, Problem> {
+async fn sign_in_by_code(
+    request: &PublicRequest,
+    subject: &Subject,
+    attempt: &mut Attempt<'_>,
+) -> Result<SignedIn, Problem> {
+    let identity = to_identity(subject)?;
+    attempt.claim = Claim::Identity(identity.clone());
     let origin = origin_of(request, SignInMethod::DeviceCode, subject);
     let accounts = request.app.control.accounts();
-    let signed_in = accounts.sign_in_with_identity_from(Some(origin), &to_identity(subject)?).await;
+    let signed_in = accounts.sign_in_with_identity_from(Some(origin), &identity).await;
     signed_in.map_err(Problem::from_identity_sign_in)
 }

@@ -1,9 +1,14 @@
 //! The routes with which a user proves who they are: the challenge before a second factor, and the step-up.
 
-use crate::routes::session;
+use crate::{
+    routes::session,
+    sign_in_attempt::{Attempt, Claim},
+};
 use axum::http::{HeaderValue, header};
 use charter_api_types as dto;
-use charter_control::{ClientKey, FactorProof, PasskeyProof, Proof, ProofOptions, SecretText, SignedIn};
+use charter_control::{
+    ClientKey, FactorProof, PasskeyProof, Proof, ProofOptions, SecretText, SignInMethod, SignedIn,
+};
 use charter_http_core::{
     body::{Body, NoBody},
     cookies,
@@ -25,7 +30,9 @@ pub(crate) async fn sign_in_options(
     let dto::SignInChallengeRequest { username, password } = body.value;
     let from = ClientKey::address(request.client_ip);
     let options =
-        request.app.control.accounts().sign_in_options(from, &username, secret_text(password)).await?;
+        request.app.control.accounts().sign_in_options(from, &username, secret_text(password)).await;
+    let attempt = Attempt::new(&request, SignInMethod::Password, Claim::Name(&username));
+    let options = options.map_err(|error| attempt.failed(error))?;
     Ok(ApiResponse::ok(request.policy.version(), options_view(options)))
 }
 
@@ -54,7 +61,9 @@ pub(crate) async fn step_up(
     let proof = proof(body.value)?;
     let meta = request.meta(body.hash).await?;
     let control = &request.app.control;
-    let session = control.accounts().step_up(&request.authenticated, &proof, meta).await?;
+    let session = control.accounts().step_up(&request.authenticated, &proof, meta).await;
+    let attempt = Attempt::new(&request, SignInMethod::Password, Claim::User(request.user));
+    let session = session.map_err(|error| attempt.failed(error))?;
     let location = format!("/api/v1/user/me/sessions/{}", session.session);
     let Handover { session, cookie } = hand_over(&request, session).await;
     Ok(ApiResponse::created(control.version(), location, session).cookie(cookie))

@@ -1,6 +1,6 @@
 //! The routes to sign in with a password and to sign out.
 
-use crate::sign_in_metrics::counted;
+use crate::sign_in_attempt::{Attempt, Claim};
 use axum::http::{Method, StatusCode, header};
 use charter_api_types as dto;
 use charter_control::{PasswordUsers, SecretText, SignInMethod, SignedIn};
@@ -41,7 +41,8 @@ pub(crate) async fn sign_in(
         .accounts()
         .sign_in_with_proof(origin, &credentials.username, password, proof.as_ref())
         .await;
-    let session = counted(SignInMethod::Password, session.map_err(Problem::from))?;
+    let attempt = Attempt::new(&request, SignInMethod::Password, Claim::Name(&credentials.username));
+    let session = attempt.finish(session.map_err(Problem::from))?;
     session_created(&request, session, credentials.cookie).await
 }
 
