@@ -4,6 +4,7 @@
 
 mod requirements;
 mod sign_out;
+mod step_up;
 
 use charter_test_services::free_port;
 use charter_tests::{
