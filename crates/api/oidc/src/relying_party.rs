@@ -317,7 +317,7 @@ impl RelyingParty {
         with_timeout(async {
             let metadata = self.provider.metadata(&self.http, now).await?;
             let at = metadata.device.clone().ok_or(OidcError::NoDeviceFlow)?;
-            let required = self.requirements.parameters(age);
+            let required = self.requirements.device_parameters(age);
             let mut form = vec![("scope", self.client.scopes.as_str())];
             form.extend(required.iter().map(|(name, value)| (*name, value.as_str())));
             let response = self.send_device_form(&metadata, &at, &form).await?;

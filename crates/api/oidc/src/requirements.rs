@@ -7,6 +7,8 @@ use crate::{
 };
 use serde_json::Value;
 
+const FRESH_DEVICE_SECONDS: u32 = 60;
+
 /// By default nothing is required.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SignInRequirements {
@@ -30,8 +32,18 @@ pub enum SignInAge {
 impl SignInRequirements {
     /// Returns the parameters that ask the provider for such a sign-in. The standard has none for methods.
     pub(crate) fn parameters(&self, age: SignInAge) -> Vec<(&'static str, String)> {
+        self.parameters_with_age(if age == SignInAge::Fresh { Some(0) } else { self.age_seconds_max })
+    }
+
+    /// The same for a device flow. A provider may turn `max_age=0` into `prompt=login`, which that flow does not have,
+    /// and then state no `auth_time`. So a fresh sign-in is one of the last minute.
+    pub(crate) fn device_parameters(&self, age: SignInAge) -> Vec<(&'static str, String)> {
+        let fresh = (age == SignInAge::Fresh).then_some(FRESH_DEVICE_SECONDS);
+        self.parameters_with_age(fresh.into_iter().chain(self.age_seconds_max).min())
+    }
+
+    fn parameters_with_age(&self, seconds_max: Option<u32>) -> Vec<(&'static str, String)> {
         let classes = (!self.classes.is_empty()).then(|| ("acr_values", self.classes.join(" ")));
-        let seconds_max = if age == SignInAge::Fresh { Some(0) } else { self.age_seconds_max };
         let age = seconds_max.map(|seconds| ("max_age", seconds.to_string()));
         classes.into_iter().chain(age).collect()
     }
