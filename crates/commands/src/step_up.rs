@@ -2,84 +2,15 @@
 //! effect: a group, a role, an undo or a plan is no way round.
 
 use crate::{
-    Code, Command, Context, Guard, Refusal,
+    Command, Context, Guard, Refusal,
     authorize::core_key,
     delegation::{content, reachable_grants},
     issuer_limit::{administers, gains_platform_wide},
+    proof_demand::{ProofDemand, needs_proof, own_factors_refusal},
 };
 use charter_events::{Effect, Eligibility, EscalationId, Event, ProfileField, Scope, UserId};
 use charter_policy::{Caller, Policy};
 use std::collections::BTreeSet;
-
-/// For how long a proof is fresh.
-pub const FRESH_PROOF_SECONDS: u32 = 300;
-
-/// A step for which the operator can demand a fresh proof.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ProofDemand {
-    /// Making an administrator. Every other demand includes it: a new administrator could take the step.
-    Administrator,
-    /// Installing or upgrading a module.
-    Module,
-    /// Issuing the bootstrap token of a node.
-    Node,
-    /// Taking a backup.
-    Backup,
-    /// Rotating a key of the installation.
-    Keys,
-    /// Removing another user's factors, or the demand of an eligibility.
-    Weakening,
-}
-
-impl ProofDemand {
-    /// All demands.
-    pub const ALL: [Self; 6] =
-        [Self::Administrator, Self::Module, Self::Node, Self::Backup, Self::Keys, Self::Weakening];
-
-    /// Returns the name that the setting has for it.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Administrator => "administrator",
-            Self::Module => "module",
-            Self::Node => "node",
-            Self::Backup => "backup",
-            Self::Keys => "keys",
-            Self::Weakening => "weakening",
-        }
-    }
-
-    /// Returns the refusal for a caller who takes this step without a fresh proof.
-    pub fn refusal(self) -> Refusal {
-        needs_proof(match self {
-            Self::Administrator => "to make an administrator, or a credential of one",
-            Self::Module => "to install or upgrade a module",
-            Self::Node => "to enroll a node, or to let another user do it",
-            Self::Backup => "to take a backup, or to let another user do it",
-            Self::Keys => "to rotate a key",
-            Self::Weakening => "to remove a user's factors, or an eligibility's demand for a proof",
-        })
-    }
-
-    /// Returns the permission for the step, if other users than administrators can take it.
-    const fn permission(self) -> Option<&'static str> {
-        match self {
-            Self::Node => Some("core.agent.enroll"),
-            Self::Backup => Some("core.backup.create"),
-            Self::Administrator | Self::Module | Self::Keys | Self::Weakening => None,
-        }
-    }
-}
-
-/// Returns the refusal for a caller who changes their own factors without a fresh proof. That is always demanded,
-/// because otherwise an open session could add the factor with which it proves itself.
-pub fn own_factors_refusal() -> Refusal {
-    needs_proof("to change your second factors")
-}
-
-fn needs_proof(purpose: &str) -> Refusal {
-    let detail = format!("you need a fresh proof of who you are {purpose}; a token can't give one");
-    Refusal::new(Code::InsufficientUserAuthentication, detail)
-}
 
 /// Refuses a command whose effect demands a fresh proof that the caller does not have.
 pub(crate) fn require_demanded_proof(

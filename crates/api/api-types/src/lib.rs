@@ -33,6 +33,7 @@ mod offboarding;
 mod oidc;
 mod own_access;
 mod projections;
+mod proofs;
 mod question_details;
 mod questions;
 mod roles;
@@ -82,8 +83,7 @@ pub use escalations::{
 };
 pub use factors::{
     AddFactorRequest, CodeEnrolment, Enrolment, EnrolmentRequest, Factor, FactorAdded, FactorKind, Factors,
-    NewPasskey, PasskeyChallenge, PasskeyEnrolment, PasskeyProof, Proof, ProofOptions, RecoveryCodes,
-    SignInChallengeRequest, SignInProtection,
+    NewPasskey, PasskeyEnrolment, RecoveryCodes, SignInProtection,
 };
 pub use filter::{FilterRequest, FilterResponse};
 pub use gateway::{GatewayRedirect, GatewayRoute, GatewaySignIn};
@@ -124,6 +124,7 @@ pub use own_access::{OwnAccess, OwnGrant};
 pub use projections::{
     BackupResult, Operation, Projection, ProjectionFault, ProjectionGeneration, RebuildRequest, SkipRequest,
 };
+pub use proofs::{PasskeyChallenge, PasskeyProof, Proof, ProofOptions, SignInChallengeRequest};
 pub use question_details::{ExplanationDetails, InactiveGrant};
 pub use questions::{
     AllowedObjectsRequest, AllowedObjectsResponse, CheckBatchRequest, CheckBatchResponse, CheckItem,

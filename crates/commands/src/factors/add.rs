@@ -4,9 +4,9 @@
 //! Refusals: `forbidden` for a caller who is no person; `session_required`; `insufficient_user_authentication`;
 //! `invalid_state`; `stale`; `limit_exceeded`.
 
-use super::removals;
 use crate::{
-    Code, CommandEvents, Context, Refusal, command::Decide, issuer_limit::makers_other_than_administrators,
+    Code, CommandEvents, Context, Refusal, command::Decide, factor_removals::removals,
+    issuer_limit::makers_other_than_administrators,
 };
 use charter_events::{CredentialSessionsEnded, Event, FactorAdded, FactorId, FactorKind, UserId, UserKind};
 use charter_policy::{AccountCredential, Caller, Policy};

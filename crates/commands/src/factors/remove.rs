@@ -4,10 +4,9 @@
 //! `core.user.edit`, `not_held` or `outlives_holder` as for a reset of the password, and `protected_by_factor`;
 //! `not_found`; `invalid_state`.
 
-use super::removals;
 use crate::{
     CommandEvents, Context, Guard, Refusal, authorize::require_global, command::Decide,
-    delegation::require_holds_all_of_user, users::find_existing_user,
+    delegation::require_holds_all_of_user, factor_removals::removals, users::find_existing_user,
 };
 use charter_events::{CredentialSessionsEnded, FactorId, FactorKind, UserId};
 use charter_policy::{Caller, Factor, Policy};

@@ -85,7 +85,7 @@ impl RecoverAdministrator {
                 UserProfileChanged { user: user.id, kind, profile: profile.clone(), changed: vec![] }.into(),
             );
         }
-        events.extend(crate::factors::removals(policy, user.id, |_| true));
+        events.extend(crate::factor_removals::removals(policy, user.id, |_| true));
         events.push(CredentialSessionsEnded { user: user.id }.into());
         Ok(events)
     }

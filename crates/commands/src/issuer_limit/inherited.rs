@@ -4,7 +4,7 @@
 
 use super::{EndedCredential, gains::Gain, may_vouch};
 use crate::{
-    factors::removals,
+    factor_removals::removals,
     refusal::{Code, Refusal},
 };
 use charter_events::{Event, FactorId, Subject, Timestamp, UserId};

@@ -56,7 +56,7 @@ impl Decide for EraseUser {
         events.extend(
             policy.tokens_of(user.id).map(|token| Event::from(CredentialTokenRevoked { token: token.id })),
         );
-        events.extend(crate::factors::removals(policy, user.id, |_| true));
+        events.extend(crate::factor_removals::removals(policy, user.id, |_| true));
         events.push(UserErased { user: user.id }.into());
         Ok(CommandEvents::new(events))
     }

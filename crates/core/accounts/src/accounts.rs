@@ -9,7 +9,7 @@ use crate::{
     passwords::Passwords,
     profile_cache::ProfileCache,
     profile_encryption::ProfileCipher,
-    sign_in_history::SignInHistory,
+    sign_in_records::SignInHistory,
 };
 use charter_engine::Engine;
 use charter_events::UserId;

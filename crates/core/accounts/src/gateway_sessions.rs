@@ -11,7 +11,8 @@ use crate::{
     accounts::Accounts,
     authenticate::{AuthError, Authenticated},
     secret::{SecretText, hash_of, random_bytes},
-    sign_in::{SignInError, SignedIn},
+    sign_in::SignInError,
+    signed_in::SignedIn,
 };
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use charter_engine::Credential;

@@ -9,6 +9,7 @@ use crate::{
     factors::{FactorProof, ProofOptions},
     passwords::{self, Busy, RemainingUses},
     secret::{SESSION_PREFIX, SecretText, hash_of, new_secret},
+    signed_in::SignedIn,
 };
 use charter_commands::EndSession;
 use charter_engine::{ClientKey, RequestMeta};
@@ -83,18 +84,6 @@ impl From<Busy> for SignInError {
     fn from(Busy: Busy) -> Self {
         Self::TooManyAttempts { retry_after_seconds: 1 }
     }
-}
-
-/// A session that has just begun.
-#[derive(Debug, Clone)]
-pub struct SignedIn {
-    /// The secret that the client sends from now on. Returned once.
-    pub secret: SecretText,
-    pub session: SessionId,
-    pub user: UserId,
-    pub expires_at: Timestamp,
-    /// Another user set the password, and it was valid for this sign-in only: the user must choose a new one now.
-    pub must_change_password: bool,
 }
 
 /// A password that was right.

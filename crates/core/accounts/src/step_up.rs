@@ -7,7 +7,7 @@ use crate::{
     error::{IdentityError, no_randomness},
     factors::{FactorProof, ProofOptions},
     secret::{SESSION_PREFIX, SecretText, new_secret},
-    sign_in::SignedIn,
+    signed_in::SignedIn,
 };
 use charter_commands::{EndSession, ProofDemand};
 use charter_engine::{
@@ -39,8 +39,8 @@ impl Replacement {
 }
 
 impl Accounts {
-    /// Refuses a step that is no command, or that has an effect before its command, if the operator demands a fresh proof
-    /// for it and the caller has none.
+    /// Refuses a step that is no command, or that has an effect before its command, if the operator demands a fresh
+    /// proof for it and the caller has none.
     ///
     /// # Errors
     /// `insufficient_user_authentication`.

@@ -7,7 +7,7 @@ use crate::{
     passwords,
     profile_encryption::EncryptError,
     secret::{SESSION_PREFIX, SecretText, new_secret, random_bytes},
-    sign_in::SignedIn,
+    signed_in::SignedIn,
 };
 use charter_commands::{ChangePassword, Code, EditUser, RegisterUser};
 use charter_engine::{

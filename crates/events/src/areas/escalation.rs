@@ -38,8 +38,8 @@ pub struct EscalationRules {
     pub requires_proof: bool,
 }
 
-/// The digest of a policy covers this text. It leaves out an unused member that earlier builds lack, so that the digests
-/// of their logs stay the same.
+/// The digest of a policy covers this text. It leaves out an unused member that earlier builds lack, so that the
+/// digests of their logs stay the same.
 impl std::fmt::Debug for EscalationRules {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self {

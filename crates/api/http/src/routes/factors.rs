@@ -1,7 +1,8 @@
 //! The routes that list, add and remove second factors.
 
 use super::{
-    proofs::{Handover, hand_over, secret_text},
+    proof_input::secret_text,
+    proofs::{Handover, hand_over},
     users::path_user,
 };
 use charter_api_types as dto;

@@ -29,6 +29,7 @@ mod operations;
 mod permissions;
 mod preview;
 mod projections;
+mod proof_input;
 mod proofs;
 mod provider_sign_out;
 mod roles;

@@ -1,18 +1,16 @@
 //! The routes with which a user proves who they are: the challenge before a second factor, and the step-up.
 
+use super::proof_input::{proof, secret_text};
 use crate::{
     routes::session,
     sign_in_attempt::{Attempt, Claim},
 };
 use axum::http::{HeaderValue, header};
 use charter_api_types as dto;
-use charter_control::{
-    ClientKey, FactorProof, PasskeyProof, Proof, ProofOptions, SecretText, SignInMethod, SignedIn,
-};
+use charter_control::{ClientKey, ProofOptions, SignInMethod, SignedIn};
 use charter_http_core::{
     body::{Body, NoBody},
     cookies,
-    problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
 };
@@ -84,40 +82,6 @@ pub(super) async fn hand_over(request: &AuthenticatedRequest, session: SignedIn)
     let mut session = session::with_secret(app, session).await;
     session.secret.take_if(|_| by_cookie);
     Handover { session, cookie }
-}
-
-/// Reads the second factor of a sign-in.
-pub(super) fn factor_proof(given: dto::Proof) -> Result<FactorProof, Problem> {
-    match proof(given) {
-        Ok(Proof::Factor(proof)) => Ok(proof),
-        _ => Err(Problem::invalid_member("invalid_value", "proof", "must have either `code` or `passkey`")),
-    }
-}
-
-fn proof(given: dto::Proof) -> Result<Proof, Problem> {
-    match given {
-        dto::Proof { password: Some(password), code: None, passkey: None } => {
-            Ok(Proof::Password(secret_text(password)))
-        }
-        dto::Proof { password: None, code: Some(code), passkey: None } => {
-            Ok(Proof::Factor(FactorProof::Code(secret_text(code))))
-        }
-        dto::Proof { password: None, code: None, passkey: Some(passkey) } => {
-            let dto::PasskeyProof { challenge_id, id, client_data_json, authenticator_data, signature } =
-                passkey;
-            let proof = PasskeyProof { challenge_id, id, client_data_json, authenticator_data, signature };
-            Ok(Proof::Factor(FactorProof::Passkey(proof)))
-        }
-        _ => Err(Problem::invalid_member(
-            "invalid_value",
-            "",
-            "send exactly one of `password`, `code` and `passkey`",
-        )),
-    }
-}
-
-pub(super) fn secret_text(secret: dto::Secret) -> SecretText {
-    SecretText::new(secret.into_inner())
 }
 
 fn options_view(options: ProofOptions) -> dto::ProofOptions {

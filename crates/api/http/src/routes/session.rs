@@ -33,7 +33,7 @@ pub(crate) async fn sign_in(
         cookies::require_own_site(&config, &Method::POST, &request.headers)?;
     }
     let password = SecretText::new(credentials.password.into_inner());
-    let proof = credentials.proof.map(super::proofs::factor_proof).transpose()?;
+    let proof = credentials.proof.map(super::proof_input::factor_proof).transpose()?;
     let origin = Some(request.sign_in_origin(SignInMethod::Password));
     let session = request
         .app

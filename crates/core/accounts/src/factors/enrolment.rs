@@ -1,5 +1,5 @@
-//! Adds a factor in two steps: Charter makes a secret or a challenge, and the user shows that their device has it. Until
-//! then it protects nothing and locks no one out.
+//! Adds a factor in two steps: Charter makes a secret or a challenge, and the user shows that their device has it.
+//! Until then it protects nothing and locks no one out.
 
 use super::{
     codes::{Code, CodeSecret},
@@ -14,7 +14,7 @@ use crate::{
     authenticate::Authenticated,
     error::{IdentityError, no_randomness},
     secret::SecretText,
-    sign_in::SignedIn,
+    signed_in::SignedIn,
 };
 use charter_commands::{AddFactor, own_factors_refusal};
 use charter_engine::{CredentialCheck, Receipt, Request, RequestMeta};

@@ -1,5 +1,5 @@
-//! Recovery codes, for a user who has lost their other factors. Each has 120 random bits, so a plain hash is enough, and
-//! guesses need no limit.
+//! Recovery codes, for a user who has lost their other factors. Each has 120 random bits, so a plain hash is enough,
+//! and guesses need no limit.
 
 use crate::{
     secret::{SecretText, hash_of},

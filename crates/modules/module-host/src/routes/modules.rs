@@ -82,8 +82,8 @@ pub(crate) async fn install(
     Ok(ApiResponse::created(version, format!("/api/v1/modules/{name}"), module))
 }
 
-/// The program runs before its command is decided, and also for a preview. So a request with invalid headers, or without
-/// the proof that the command would demand, is refused first.
+/// The program runs before its command is decided, and also for a preview. So a request with invalid headers, or
+/// without the proof that the command would demand, is refused first.
 async fn require_may_run_program(
     request: &AuthenticatedRequest,
     body: charter_events::Hash,

@@ -47,7 +47,7 @@ impl Share {
 }
 
 #[derive(Default)]
-pub(super) struct Pending {
+pub(crate) struct Pending {
     /// The hour that `taken` counts, since 1970.
     hour: i64,
     /// Only entries that are kept add to it, so the limits bound its size too.
@@ -60,14 +60,14 @@ pub(super) struct Pending {
 }
 
 /// A copy of what waits.
-pub(super) struct Unwritten {
-    pub(super) entries: Vec<SignInEntry>,
-    pub(super) dropped: Vec<Dropped>,
+pub(crate) struct Unwritten {
+    pub(crate) entries: Vec<SignInEntry>,
+    pub(crate) dropped: Vec<Dropped>,
 }
 
 impl Pending {
     /// Adds an entry, or counts it as dropped. Returns whether it was added.
-    pub(super) fn add(&mut self, entry: SignInEntry) -> bool {
+    pub(crate) fn add(&mut self, entry: SignInEntry) -> bool {
         let hour = entry.at.as_micros().div_euclid(HOUR_MICROS);
         if hour != self.hour {
             self.hour = hour;
@@ -95,12 +95,12 @@ impl Pending {
         self.dropped.push(today);
     }
 
-    pub(super) fn unwritten(&self) -> Unwritten {
+    pub(crate) fn unwritten(&self) -> Unwritten {
         Unwritten { entries: self.entries.clone(), dropped: self.dropped.clone() }
     }
 
     /// Forgets what [`Self::unwritten`] returned last, and keeps what was added since.
-    pub(super) fn mark_written(&mut self, written: &Unwritten) {
+    pub(crate) fn mark_written(&mut self, written: &Unwritten) {
         self.entries.drain(..written.entries.len().min(self.entries.len()));
         self.dropped.retain(|day| !written.dropped.contains(day));
     }

@@ -3,38 +3,20 @@
 //!
 //! A sign-in never waits for its record. Records wait in memory until housekeeping writes them.
 
-mod entry;
-mod pending;
-
-pub use entry::{SignInEntry, SignInOutcome};
-
-use crate::accounts::Accounts;
+use crate::{
+    accounts::Accounts,
+    sign_in_records::entry::{self, DAY_MICROS, SignInEntry, SignInOutcome},
+};
 use charter_events::{Timestamp, UserId};
 use charter_policy::{Policy, UserStatus};
 use charter_store::{
     RECORDS_LISTED_MAX, Record, RecordKind, RecordQuery, SecretWrite, SignInOrigin, StoreError,
     USER_AGENT_BYTES_MAX, causes,
 };
-use entry::DAY_MICROS;
-use pending::Pending;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use uuid::Uuid;
 
 /// How often the store is read for one page. Then the page ends, and the next one continues the search.
 const READS_PER_PAGE_MAX: usize = 10;
-
-/// What this server has not written yet.
-#[derive(Default)]
-pub(crate) struct SignInHistory {
-    pending: Mutex<Pending>,
-    writing: tokio::sync::Mutex<()>,
-}
-
-impl SignInHistory {
-    fn pending(&self) -> MutexGuard<'_, Pending> {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
 
 /// Selects a page of the history.
 #[derive(Debug, Clone, Copy)]

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use uuid::Uuid;
 
-pub(super) const DAY_MICROS: i64 = 24 * 3_600 * 1_000_000;
+pub(crate) const DAY_MICROS: i64 = 24 * 3_600 * 1_000_000;
 
 /// How a sign-in ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +61,7 @@ struct Stored {
 }
 
 impl SignInEntry {
-    pub(super) fn to_record(&self, expires_at: Timestamp) -> Result<Record, StoreError> {
+    pub(crate) fn to_record(&self, expires_at: Timestamp) -> Result<Record, StoreError> {
         let stored = Stored {
             method: self.method.as_str().to_owned(),
             outcome: self.outcome,
@@ -80,7 +80,7 @@ impl SignInEntry {
         })
     }
 
-    pub(super) fn from_record(record: &Record) -> Result<Self, StoreError> {
+    pub(crate) fn from_record(record: &Record) -> Result<Self, StoreError> {
         let stored: Stored = serde_json::from_slice(record.value.expose()).map_err(|_| unreadable(record))?;
         Ok(Self {
             id: record.id,
@@ -97,15 +97,15 @@ impl SignInEntry {
 
 /// How many sign-ins one server dropped within a day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Dropped {
-    pub(super) id: Uuid,
+pub(crate) struct Dropped {
+    pub(crate) id: Uuid,
     /// When the first of them was dropped.
-    pub(super) since: Timestamp,
-    pub(super) count: u64,
+    pub(crate) since: Timestamp,
+    pub(crate) count: u64,
 }
 
 impl Dropped {
-    pub(super) fn to_record(self, kept_micros: i64) -> Record {
+    pub(crate) fn to_record(self, kept_micros: i64) -> Record {
         Record {
             kind: RecordKind::DroppedSignIns,
             id: self.id,
@@ -117,7 +117,7 @@ impl Dropped {
     }
 }
 
-pub(super) fn dropped_count(record: &Record) -> Result<u64, StoreError> {
+pub(crate) fn dropped_count(record: &Record) -> Result<u64, StoreError> {
     record.value.expose().try_into().map(u64::from_be_bytes).map_err(|_| unreadable(record))
 }
 
