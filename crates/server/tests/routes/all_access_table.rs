@@ -230,6 +230,7 @@ fn public_routes_that_write_are_the_expected_ones() {
     let expected = [
         "setup",
         "session",
+        "session/challenge",
         "session/oidc/sign-out",
         "session/device",
         "session/device/token",

@@ -21,6 +21,8 @@ fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
     vec![
         ("POST", "/setup", json!({"code": "x", "username": "x", "password": "x"})),
         ("POST", "/session", json!({"username": "x", "password": "x"})),
+        ("POST", "/session/challenge", json!({"username": "x", "password": "x"})),
+        ("POST", "/session/step-up", json!({})),
         ("PUT", "/user/me/password", json!({"current": "x", "new": "x"})),
         ("POST", "/user/me/tokens", json!({"name": "x"})),
         ("POST", "/users", json!({"username": "x"})),
@@ -189,6 +191,7 @@ async fn every_route_with_a_body_is_tested() {
         let public = [
             "setup",
             "session",
+            "/session/challenge",
             "/session/device/token",
             "/invitations/accept",
             "/invitations/oidc",

@@ -225,8 +225,10 @@ const OTHER_PARAMETERS: &[&str] = &[
     "follow",
     "wait",
     "view",
+    "outcome",
     "format",
     "return_to",
+    "fresh",
     // The routes of gateways are compared with it, and nothing is looked up.
     "request",
     // An identity provider sends these.

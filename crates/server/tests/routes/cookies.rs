@@ -99,7 +99,9 @@ async fn write_from_page_of_another_site_is_refused_on_every_route() {
         if fixture.api.call("GET", "/user/me").by(&session).send().await.status != 200 {
             session = fixture.new_session("boss").await.0;
         }
-        let cookie = format!("charter={session}");
+        let of_new_user = crate::factors::is_about_own_proofs(row.path.trim_start_matches("/api/v1"));
+        let cookie =
+            format!("charter={}", prepared.secret.as_ref().filter(|_| of_new_user).unwrap_or(&session));
         let head = fixture.api.head();
         let body = prepared.body().map(ToString::to_string).unwrap_or_default();
         let call = |method: &str| {

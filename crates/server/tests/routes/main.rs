@@ -40,6 +40,7 @@ mod escalations;
 mod event_stream;
 mod event_stream_end;
 mod events;
+mod factors;
 mod filter;
 mod generated_clients;
 mod grant_batches;

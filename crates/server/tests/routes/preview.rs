@@ -288,7 +288,7 @@ async fn assert_preview_of_fixture_agrees(row: &charter_http::RouteRule) {
     let prepared = fixture.prepare(row, ADMIN).await;
     let path = prepared.path(row);
     let body = prepared.body().cloned().unwrap_or_default();
-    let secret = fixture.secrets[ADMIN].as_ref().unwrap();
+    let secret = prepared.secret.as_ref().or(fixture.secrets[ADMIN].as_ref()).unwrap();
     assert_preview_agrees(&fixture.api, secret, row.method, path.trim_start_matches("/api/v1"), body).await;
 }
 

@@ -205,6 +205,9 @@ impl RouteFixture {
         if ["escalation", "eligibilities", "/requests", "/cluster-"].iter().any(|part| path.contains(part)) {
             return crate::escalations::prepare_row(self, row, prepared).await;
         }
+        if crate::factors::is_about_own_proofs(path) {
+            return crate::factors::prepare(&self.api, row, prepared).await;
+        }
         match area {
             "user" => self.prepare_own(row, USERNAMES[column], &mut prepared).await,
             "session" if row.method == "DELETE" => {

@@ -47,6 +47,9 @@ impl CommandGenerator {
     fn possible_user_steps(&self) -> Vec<&'static str> {
         let mut names = Vec::new();
         for account in self.world.policy.users() {
+            if self.world.policy.has_factor(account.id) {
+                names.extend(["factor.remove"; 2]);
+            }
             let is_due = account.erase_at.is_some_and(|time| time <= self.world.now);
             match account.status {
                 UserStatus::Invited => names.extend(["user.renew_invitation", "user.withdraw_invitation"]),
