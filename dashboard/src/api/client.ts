@@ -64,7 +64,7 @@ export async function send<Response>(
   // A header is a string of bytes, and the server reads them as UTF-8.
   if (line) headers.set("x-reason", Array.from(new TextEncoder().encode(line), (b) => String.fromCharCode(b)).join(""));
   if (idempotencyKey) headers.set("idempotency-key", idempotencyKey);
-  const receipt = await exchangeWithProof(request, headers);
+  const receipt = await withProof(() => exchangeInSession(request, headers));
   ownChange = { version: receipt.version, until: Date.now() + OWN_CHANGE_MILLISECONDS };
   return receipt;
 }
@@ -76,10 +76,10 @@ export async function sendAs<Response>(secret: string | undefined, request: ApiR
 }
 
 /** If the server demands a fresh proof, the user is asked for it, and the same request is sent again. */
-async function exchangeWithProof<T>(request: ApiRequest<T>, headers: Headers): Promise<Receipt<T>> {
+export async function withProof<Result>(attempt: () => Promise<Result>): Promise<Result> {
   for (let isRepeated = false; ; isRepeated = true) {
     try {
-      return await exchangeInSession(request, headers);
+      return await attempt();
     } catch (error) {
       const needsProof = problemOf(error)?.code === "insufficient_user_authentication";
       if (!needsProof || !(await askForProof(isRepeated))) throw error;

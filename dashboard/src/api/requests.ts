@@ -22,7 +22,7 @@ type Output<O> = O extends { responses: infer R } ? Content<R[(200 | 201 | 202 |
 export interface ApiRequest<Response = unknown> {
   method: string;
   path: string;
-  query?: Record<string, string | number | boolean | undefined>;
+  query?: Record<string, string | number | undefined>;
   body?: unknown;
   version?: number;
   /** Whether the response is wanted as a `Blob`. */

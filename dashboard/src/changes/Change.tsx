@@ -1,7 +1,7 @@
 // The one way in which a dialog changes something: fields, who gains and loses, a reason, and then a notice with undo.
 
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { problemOf } from "../api/client";
+import { problemOf, withProof } from "../api/client";
 import { cache, refresh } from "../api/queries";
 import type { ApiRequest } from "../api/requests";
 import type { CharterObject } from "../api/types";
@@ -75,7 +75,8 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
   const submit = async (request: ApiRequest<Response>) => {
     if (preview !== "none" && !previewed.result) {
       // The user was faster than the preview. They see it first, unless it has nothing to say.
-      const result = await cache.query(previewQuery(request));
+      // A preview that starts a program needs the same proof as its change.
+      const result = await withProof(() => cache.query(previewQuery(request)));
       if (hasConsequences(result)) return;
     }
     const reason = form.values.log_reason;

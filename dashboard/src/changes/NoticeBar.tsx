@@ -49,7 +49,9 @@ const EVENTS_READ = 20;
 function Summary({ entries }: { entries: AuditEntry[] }) {
   const { describe } = usePermissions();
   const chosen = entries.filter((it) => it.undoable);
-  const isConsequence = ({ type }: AuditEntry) => /^(grant|credential|history)\./.test(type);
+  const isConsequence = ({ type, old, new: after }: AuditEntry) =>
+    /^(grant|credential|history)\./.test(type) ||
+    (type.startsWith("factor.") && Object.values({ ...old, ...after }).includes("recovery_codes"));
   const entry = chosen[0] ?? entries.find((it) => !isConsequence(it)) ?? entries[0];
   return (
     entry && (

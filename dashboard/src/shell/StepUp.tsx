@@ -64,13 +64,13 @@ function AtProvider({ wanted, user }: QuestionProps) {
               <a
                 className="btn btn--main"
                 target="_blank"
-                href={urlOf(get("/session/oidc", { query: { fresh: true, return_to } })).href}
+                href={urlOf(get("/session/oidc", { query: { fresh: "true", return_to } })).href}
               >
                 {t("Continue with {provider}", { provider: oidc.name })}
               </a>
             </p>
             <p className="hint">{t("It opens in a new tab. This one continues by itself.")}</p>
-            <DeviceCode provider={oidc.name} fresh onDone={() => goOn()} />
+            <DeviceCode provider={oidc.name} isFresh onDone={() => goOn()} />
           </>
         )
       }

@@ -1,8 +1,9 @@
 // Second factors, and the fresh proof in the middle of a change.
 
 import type { Page } from "@playwright/test";
-import { oneTimeCode, plugInAuthenticator, STEP_MILLISECONDS } from "../support/factors";
+import { oneTimeCode, plugInAuthenticator, scan, STEP_MILLISECONDS } from "../support/factors";
 import { PASSWORD } from "../support/installation";
+import { built } from "../support/programs";
 import { enterLogin, signInAtProvider } from "../support/provider";
 import { expect, HOME, test } from "../support/test";
 import type { User } from "../support/user";
@@ -68,6 +69,7 @@ test("a passkey is added, signs in, and steps up in the middle of a filled form"
   await ada.press("Save");
   await takeRecoveryCodes(ada, "recovery-codes");
   await expect(ada.section("Second factor").getByRole("rowheader")).toHaveText([/Laptop/, /10 are left/]);
+  await expect(ada.notice).toContainText("Ada added a passkey");
   await ada.inspect("factors");
 
   await ada.press("Sign out");
@@ -97,6 +99,19 @@ test("a passkey is added, signs in, and steps up in the middle of a filled form"
     items: [{ type: "credential.token_issued", reason: REASON }],
   });
 
+  // The preview of an installation runs the program, so the proof comes before it.
+  await site.restartLater(STALE_MINUTES);
+  await ada.page.unrouteAll();
+  await ada.go("Modules");
+  await ada.press("Install");
+  await ada.settled();
+  await ada.select("Module", "Another program");
+  await ada.type("Program on the server's host", built("charter-module-notes"));
+  await ada.press("Install", ada.dialog);
+  await ada.press("Use a passkey");
+  await ada.seesPreview({ gains: "Ada" });
+  await ada.press("Cancel");
+
   await ada.go("Settings");
   await ada.change("Remove: Laptop");
   await expect(ada.section("Second factor")).toContainText("You have none.");
@@ -116,7 +131,7 @@ test("a required factor is added first, its codes sign in, and an administrator 
   await hugo.type("Password", PASSWORD, question(hugo));
   await hugo.press("Continue");
   const secret = await hugo.page.getByRole("textbox", { name: "Secret", exact: true }).inputValue();
-  await expect(hugo.page.getByRole("img", { name: "QR code" })).toBeVisible();
+  expect(await scan(hugo.page.getByRole("img", { name: "QR code" }))).toMatch(RegExp(`^otpauth://totp/.*=${secret}`));
   await hugo.inspect("authenticator-app");
   const spent = oneTimeCode(secret, site.now);
   await hugo.type("One-time code", spent);
@@ -176,7 +191,7 @@ test.describe("with an identity provider", () => {
     return tab;
   }
 
-  test("its users step up in another tab, and only the same user's proof sends the form", async ({ site, browse }) => {
+  test("only the same user's proof, in another tab or on another device, sends the form", async ({ site, browse }) => {
     await site.setUp();
     await site.api("POST", "/users", { username: "deploys", kind: "service" });
     for (const username of ["grace", "noor"]) {
@@ -210,5 +225,17 @@ test.describe("with an identity provider", () => {
     await enterLogin(await openProvider(user), "grace");
     await expect(user.dialog.getByRole("textbox", { name: "Token" })).toBeVisible();
     expect(await tokens()).toMatchObject([{ name: "pipeline" }]);
+    await user.confirm("I have copied it");
+    await user.change("Revoke: pipeline");
+
+    await signIn();
+    await fillAndSave(user);
+    await user.press("Use Example on another device");
+    const words = question(user).getByRole("alert").locator("strong");
+    const phone = await browse();
+    await phone.page.goto(`${await words.first().innerText()}?user_code=${await words.last().innerText()}`);
+    await phone.page.getByRole("button", { name: "Continue" }).click();
+    await signInAtProvider(phone, "grace");
+    await expect(user.dialog.getByRole("textbox", { name: "Token" })).toBeVisible();
   });
 });

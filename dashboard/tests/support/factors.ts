@@ -1,7 +1,8 @@
 // What a user proves themselves with: Chromium's virtual authenticator, and an authenticator app.
 
 import { createHmac } from "node:crypto";
-import type { Page } from "@playwright/test";
+import type { Locator, Page } from "@playwright/test";
+import jsQR from "jsqr";
 
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 export const STEP_MILLISECONDS = 30_000;
@@ -20,6 +21,21 @@ export async function plugInAuthenticator(page: Page) {
     },
   });
   return (isUserVerified: boolean) => session.send("WebAuthn.setUserVerified", { authenticatorId, isUserVerified });
+}
+
+/** Reads a QR code from its picture on the screen, as a camera would. */
+export async function scan(code: Locator): Promise<string | undefined> {
+  const { pixels, width, height } = await code.page().evaluate(
+    async (base64) => {
+      const picture = await createImageBitmap(new Blob([Uint8Array.from(atob(base64), (it) => it.charCodeAt(0))]));
+      const { width, height } = picture;
+      const canvas = new OffscreenCanvas(width, height).getContext("2d");
+      canvas?.drawImage(picture, 0, 0);
+      return { pixels: canvas?.getImageData(0, 0, width, height).data, width, height };
+    },
+    (await code.screenshot()).toString("base64"),
+  );
+  return pixels && jsQR(pixels, width, height)?.data;
 }
 
 /** Returns the code that an app shows at a time, by RFC 6238. */

@@ -201,9 +201,11 @@ export class User {
     return (await (await download.createReadStream()).toArray()).join("");
   }
 
-  /** Waits until nothing loads, and no preview is being made. */
+  /** Waits until nothing loads, and no preview is being made. What is below the question for a proof waits for it. */
   async settled() {
-    await expect(this.page.locator("[aria-busy=true]")).toHaveCount(0);
+    await expect(this.page.locator(":is(body:not(:has(.overlay--top)), .overlay--top) [aria-busy=true]")).toHaveCount(
+      0,
+    );
   }
 
   /** Reads the preview of the open dialog, and saves. */

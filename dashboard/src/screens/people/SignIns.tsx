@@ -24,7 +24,6 @@ export const OUTCOMES: Record<SignIn["outcome"], string> = {
 /** Others are shown by their code. */
 const REASONS: Partial<Record<string, string>> = {
   sign_in_refused: t("Wrong username or password"),
-  second_factor_required: t("Right password, second factor asked for"),
   wrong_proof: t("Wrong proof"),
   identity_unknown: t("No account for this identity"),
 };

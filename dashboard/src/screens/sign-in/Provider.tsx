@@ -12,12 +12,12 @@ const SLOW_DOWN_SECONDS = 5;
 interface DeviceCodeProps {
   provider: string;
   /** Whether the provider has to ask for the user's credentials again. */
-  fresh?: true;
+  isFresh?: boolean;
   onDone: () => unknown;
 }
 
 /** Shows a code, and waits until the user has entered it at the provider. */
-export function DeviceCode({ provider, fresh, onDone }: DeviceCodeProps) {
+export function DeviceCode({ provider, isFresh, onDone }: DeviceCodeProps) {
   const isShown = useRef(false);
   useEffect(() => {
     isShown.current = true;
@@ -44,7 +44,7 @@ export function DeviceCode({ provider, fresh, onDone }: DeviceCodeProps) {
     },
   });
   const begin = useMutation({
-    mutationFn: () => send(post("/session/device", { query: { fresh } })),
+    mutationFn: () => send(post("/session/device", { query: { fresh: isFresh ? "true" : undefined } })),
     onSuccess: ({ response }) => poll.mutate(response),
   });
   const started = begin.data?.response;
