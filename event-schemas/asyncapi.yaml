@@ -672,6 +672,30 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/escalation.revoked.v1'
+  factor.added:
+    address: charter.{log}.factor.added
+    title: factor.added
+    description: "A user added a second factor to their account."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/factor.added.v1'
+  factor.removed:
+    address: charter.{log}.factor.removed
+    title: factor.removed
+    description: "A second factor was removed."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/factor.removed.v1'
   grant.ended:
     address: charter.{log}.grant.ended
     title: grant.ended
@@ -1176,6 +1200,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/operations.clock_corrected.v1'
+  operations.key_rotated:
+    address: charter.{log}.operations.key_rotated
+    title: operations.key_rotated
+    description: "A key of the installation was replaced by a new one."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/operations.key_rotated.v1'
   operations.projection_rebuilt:
     address: charter.{log}.operations.projection_rebuilt
     title: operations.projection_rebuilt
@@ -1761,6 +1797,22 @@ operations:
       $ref: '#/channels/escalation.revoked'
     messages:
       - $ref: '#/channels/escalation.revoked/messages/v1'
+  factor.added:
+    action: send
+    summary: Charter publishes each `factor.added`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/factor.added'
+    messages:
+      - $ref: '#/channels/factor.added/messages/v1'
+  factor.removed:
+    action: send
+    summary: Charter publishes each `factor.removed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/factor.removed'
+    messages:
+      - $ref: '#/channels/factor.removed/messages/v1'
   grant.ended:
     action: send
     summary: Charter publishes each `grant.ended`.
@@ -2097,6 +2149,14 @@ operations:
       $ref: '#/channels/operations.clock_corrected'
     messages:
       - $ref: '#/channels/operations.clock_corrected/messages/v1'
+  operations.key_rotated:
+    action: send
+    summary: Charter publishes each `operations.key_rotated`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/operations.key_rotated'
+    messages:
+      - $ref: '#/channels/operations.key_rotated/messages/v1'
   operations.projection_rebuilt:
     action: send
     summary: Charter publishes each `operations.projection_rebuilt`.
@@ -4239,6 +4299,84 @@ components:
             charter-hash: "fda4075b5b2de81d0ddcdd90a97c4f247db9db4c0aeb2ecc4ceb3853f3ab26ac"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"escalation.revoked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"escalation":"019b0000-0000-7000-8000-0000000000e1","by":"019b0000-0000-7000-8000-0000000000e3","reason":"confirmed by phone"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"fda4075b5b2de81d0ddcdd90a97c4f247db9db4c0aeb2ecc4ceb3853f3ab26ac"}
+    factor.added.v1:
+      name: factor.added.v1
+      title: factor.added, version 1
+      summary: "A user added a second factor to their account."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.factor.added.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: factor.added
+              schema:
+                const: 1
+              payload:
+                $ref: './factor.added.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.factor.added.v1"
+            charter-hash: "087904e96623cd457cb635ee9bdb9ed42637d99989175b7fa69da8f9312e8958"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"factor.added","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"factor":"019b0000-0000-7000-8000-0000000000f2","user":"019b0000-0000-7000-8000-000000000001","kind":"passkey","creators":["019b0000-0000-7000-8000-000000000002"]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"087904e96623cd457cb635ee9bdb9ed42637d99989175b7fa69da8f9312e8958"}
+    factor.removed.v1:
+      name: factor.removed.v1
+      title: factor.removed, version 1
+      summary: "A second factor was removed."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.factor.removed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: factor.removed
+              schema:
+                const: 1
+              payload:
+                $ref: './factor.removed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.factor.removed.v1"
+            charter-hash: "fc9360a4688ea16b918cfded02053635fbcc536203bdc07cb49eac4ec2e22d95"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"factor.removed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"factor":"019b0000-0000-7000-8000-0000000000f2","user":"019b0000-0000-7000-8000-000000000001"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"fc9360a4688ea16b918cfded02053635fbcc536203bdc07cb49eac4ec2e22d95"}
     grant.ended.v1:
       name: grant.ended.v1
       title: grant.ended, version 1
@@ -5877,6 +6015,45 @@ components:
             charter-hash: "28819e8f37ecc0ddbc3c23b9cde583ce8d19838c003bffba989045ec11bf4a5b"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"operations.clock_corrected","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"from":"2026-04-10T12:00:13Z","to":"2026-03-01T12:20:00Z"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"28819e8f37ecc0ddbc3c23b9cde583ce8d19838c003bffba989045ec11bf4a5b"}
+    operations.key_rotated.v1:
+      name: operations.key_rotated.v1
+      title: operations.key_rotated, version 1
+      summary: "A key of the installation was replaced by a new one."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.operations.key_rotated.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: operations.key_rotated
+              schema:
+                const: 1
+              payload:
+                $ref: './operations.key_rotated.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.operations.key_rotated.v1"
+            charter-hash: "5a8cd9266ab13fcd8767bfe886da4c6a987cb5be2199089da52ec728776950bf"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"operations.key_rotated","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"key":"log_signing","generation":1,"overlap_until":"2027-03-01T09:00:00Z","verifier_key":"charter/019b0000-0000-7000-8000-000000000001+2b3d0cc5+AfX2lf14QXZ2buCCfW37Y96VjSbNbTtetYRTI1k2OpSh","replaced_verifier_key":"charter/019b0000-0000-7000-8000-000000000001+fcf8616a+AQXjrPlKqpR5CLw/l4UoRSLnArhYKlJHmP6Y5sQ7v2Ds"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"5a8cd9266ab13fcd8767bfe886da4c6a987cb5be2199089da52ec728776950bf"}
     operations.projection_rebuilt.v1:
       name: operations.projection_rebuilt.v1
       title: operations.projection_rebuilt, version 1
