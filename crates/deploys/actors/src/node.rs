@@ -128,8 +128,11 @@ impl Node {
             tracing::warn!("the node stops before all requests have finished");
         }
         drop(self.stop_actors);
+        let lease = &self.router.node_state.lease;
+        // A bucket that hangs must not keep the node from stopping.
+        let _paused = timeout(DRAIN_TIME_MAX, lease.pause()).await;
         self.periodic.shutdown().await;
-        if let Err(error) = self.router.node_state.lease.end().await {
+        if let Err(error) = lease.end().await {
             tracing::warn!("other nodes take the actors only when the lease is over: {error}");
         }
     }

@@ -19,6 +19,8 @@ pub(crate) struct Lease {
     peer: Peer,
     duration: Duration,
     held: Mutex<Option<Held>>,
+    /// Is locked while a heartbeat is written.
+    writing: tokio::sync::Mutex<()>,
 }
 
 #[derive(Clone)]
@@ -30,7 +32,7 @@ struct Held {
 
 impl Lease {
     pub(crate) fn new(app: App, name: String, peer: Peer, duration: Duration) -> Self {
-        Self { app, name, peer, duration, held: Mutex::default() }
+        Self { app, name, peer, duration, held: Mutex::default(), writing: tokio::sync::Mutex::default() }
     }
 
     /// Returns the id of the lease, while it lasts.
@@ -44,6 +46,7 @@ impl Lease {
 
     /// Writes a heartbeat. Only one task may call this.
     pub(crate) async fn renew(&self, status: &Status) -> Result<(), Error> {
+        let _writing = self.writing.lock().await;
         let before = self.lasting();
         let began = Instant::now();
         let (id, beat) = match &before {
@@ -72,6 +75,12 @@ impl Lease {
             *held = Some(Held { id, beat, until: began + self.duration * 9 / 10 });
         }
         Ok(())
+    }
+
+    /// Waits for the heartbeat that is being written, and lets no other begin while the result is kept. A write that is
+    /// cancelled may still land, and after [`Lease::end`] it would bring the lease back.
+    pub(crate) async fn pause(&self) -> tokio::sync::MutexGuard<'_, ()> {
+        self.writing.lock().await
     }
 
     /// Hands all actors to the other nodes at once.

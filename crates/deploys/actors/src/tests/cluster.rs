@@ -2,7 +2,7 @@
 
 use super::world::{Answer, World, until};
 use crate::faults::Point;
-use futures_util::future::join_all;
+use futures_util::{FutureExt, future::join_all};
 use std::collections::BTreeSet;
 
 /// "two nodes started on a version with rules and no flags: an unknown name of an existing class answers 404 through
@@ -119,4 +119,21 @@ async fn what_the_bucket_shows_of_a_node_is_not_enough_to_pose_as_one() {
             client.post(format!("https://{}/v1/messages", heartbeat.peer.address)).bearer_auth(token);
         assert_eq!(Answer::of(request).await.status, 401);
     }
+}
+
+/// Otherwise its actors would be unreachable until its lease is over.
+#[tokio::test(flavor = "multi_thread")]
+async fn node_that_stops_while_it_writes_a_heartbeat_leaves_none() {
+    let world = World::on_folder();
+    for _ in 0..10 {
+        let node = world.try_start(&[]).await.unwrap();
+        let node_state = std::sync::Arc::clone(&node.router.node_state);
+        while node_state.lease.pause().now_or_never().is_some() {
+            node_state.version_watcher.hurry.notify_one();
+            tokio::task::yield_now().await;
+        }
+        node.stop().await;
+    }
+
+    assert_eq!(world.app.heartbeats().await.unwrap().len(), 0);
 }
