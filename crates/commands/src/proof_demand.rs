@@ -47,7 +47,9 @@ impl ProofDemand {
             Self::Node => "to enroll a node, or to let another user do it",
             Self::Backup => "to take a backup, or to let another user do it",
             Self::Keys => "to rotate a key",
-            Self::Weakening => "to remove a user's factors, or an eligibility's demand for a proof",
+            Self::Weakening => {
+                "to remove a user's factors or an eligibility's demand, or to let another user do it"
+            }
         })
     }
 
@@ -56,7 +58,8 @@ impl ProofDemand {
         match self {
             Self::Node => Some("core.agent.enroll"),
             Self::Backup => Some("core.backup.create"),
-            Self::Administrator | Self::Module | Self::Keys | Self::Weakening => None,
+            Self::Weakening => Some("core.user.vouch"),
+            Self::Administrator | Self::Module | Self::Keys => None,
         }
     }
 }

@@ -102,6 +102,7 @@ cases! {
         needs_no_proof(&mut w, "root", remove_all("a"));
         w.limits.proof_demands = [ProofDemand::Weakening].into();
         needs_proof(&mut w, "root", remove_all("a"));
+        needs_proof(&mut w, "root", issue("b", &["core.user.vouch"], Scope::Global));
         needs_no_proof(&mut w, "system", remove_all("a"));
     }
 
