@@ -50,7 +50,7 @@ impl<'a> Attempt<'a> {
         result.map_err(|problem| self.failed(problem))
     }
 
-    /// Records a failure, and returns it. A step that checks a secret and signs nobody in calls only this.
+    /// Records a failure, and returns it. A step that checks a secret and signs no user in calls only this.
     pub(crate) fn failed(&self, problem: impl Into<Problem>) -> Problem {
         let problem: Problem = problem.into();
         let outcome = match problem.status() {

@@ -43,12 +43,12 @@ pub use charter_accounts::{
     SignInError, SignInLimits, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder, UserQuery, WantedUser, is_id,
     is_in_directory, is_invitation_secret, name_tag,
 };
-pub use charter_accounts::{SignInEntry, SignInOutcome, SignInPage, SignInQuery};
 pub use charter_accounts::{
     AddedFactor, CodeEnrolment, Enrolment, EnrolmentAnswer, EnrolmentOptions, FactorInfo, FactorProof,
     FactorRequirement, NewPasskey, PasskeyChallenge, PasskeyEnrolment, PasskeyProof, Proof, ProofOptions,
     ReplacedCodes,
 };
+pub use charter_accounts::{SignInEntry, SignInOutcome, SignInPage, SignInQuery};
 pub use charter_commands::{CLOCK_TOLERANCE_MICROS, ProofDemand};
 #[cfg(any(test, feature = "failpoints"))]
 pub use charter_engine::failpoints;
