@@ -223,12 +223,7 @@ impl RouteFixture {
                 self.invite(prepared.n).await;
                 prepared.set("{id}", format!("u{}", prepared.n));
             }
-            "roles" if path.contains("{id}") => {
-                let role = json!({"slug": format!("r{}", prepared.n), "scope": "both",
-                                  "permissions": ["minecraft.server.read"]});
-                self.api.admin("POST", "/roles", role).await.ok(201);
-                prepared.set("{id}", format!("r{}", prepared.n));
-            }
+            "roles" if path.contains("{id}") => self.prepare_role(&mut prepared).await,
             "groups" if path.contains("{id}") => {
                 self.create_group(prepared.n).await;
                 prepared.set("{id}", format!("g{}", prepared.n));
@@ -267,6 +262,13 @@ impl RouteFixture {
         };
         prepared.body = self.body(row, prepared.n).await;
         prepared
+    }
+
+    async fn prepare_role(&self, prepared: &mut PreparedRequest) {
+        let slug = format!("r{}", prepared.n);
+        let role = json!({"slug": slug, "scope": "both", "permissions": ["minecraft.server.read"]});
+        self.api.admin("POST", "/roles", role).await.ok(201);
+        prepared.set("{id}", slug);
     }
 
     async fn prepare_spare_namespace(&self, prepared: &mut PreparedRequest) {
