@@ -107,6 +107,7 @@ async fn dangerous_steps(site: &Site) -> Vec<Step> {
         Step::new(Method::DELETE, "/users/fay/factors"),
         Step::post("/agents", json!({"name": "node-1"})),
         Step::post("/backups", json!({})),
+        Step::post("/keys/rotate", json!({"keys": ["clients"]})),
         Step::post("/modules", json!({"path": companion("charter-module-acl").unwrap()})),
     ]);
     steps
