@@ -57,7 +57,7 @@ export function Session({ children }: { children: ReactNode }) {
     };
   }, [user]);
 
-  // A request that waits for a proof must not be sent in the session of whoever signs in next.
+  // A request that waits for a proof must not be sent in the session of the next user.
   useEffect(() => {
     if (isSignedOut) cancelProof();
   }, [isSignedOut]);
