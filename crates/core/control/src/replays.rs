@@ -6,10 +6,10 @@ use crate::{
     state_cache::{ENTRIES_MAX, StateCache},
 };
 use charter_engine::{
-    BlockingPermit, BlockingPool, ClientKey, Engine, Folding, LoadError, QueueFull, State, fold_to, state_at,
+    BlockingPermit, BlockingPool, ClientKey, Engine, Folding, LoadError, QueueFull, Replayed, State, fold_to,
 };
 use charter_events::{Head, Offset};
-use charter_store::{AsOf, StoreError, as_of, causes};
+use charter_store::{AsOf, StoreError, as_of, background::discard, causes};
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -168,9 +168,9 @@ async fn run(
         return;
     };
     match &outcome {
-        Ok(state) => {
+        Ok(replayed) => {
             let mut replays = policies.replays();
-            replays.cache.insert(Arc::clone(state), Instant::now());
+            discard(replays.cache.insert(replayed.clone(), Instant::now()));
             replays.record_metrics();
         }
         Err(error) => {
@@ -181,21 +181,22 @@ async fn run(
     metrics::counter!("charter_past_replays_total").increment(1);
     // Cached before it is removed from the running replays, so that every lookup finds one of the two.
     drop(entry);
-    sender.send_replace(Some(outcome));
+    sender.send_replace(Some(outcome.map(|replayed| replayed.state)));
 }
 
-async fn replay(policies: &HistoricalPolicies, head: Head) -> Result<Arc<State>, LoadError> {
+async fn replay(policies: &HistoricalPolicies, head: Head) -> Result<Replayed, LoadError> {
     #[cfg(test)]
     policies.started.fetch_add(1, std::sync::atomic::Ordering::SeqCst);
-    let store = policies.engine.store();
-    let store = store.as_ref();
-    let nearest = policies.replays().cache.latest_before(head.offset);
-    if let Some(nearest) = nearest
-        && head.offset.get().saturating_sub(nearest.head.offset.get()) <= NEARBY_EVENTS_MAX
-    {
-        return fold_to(store, Folding::new((*nearest.policy).clone(), nearest.head), head).await;
-    }
-    state_at(store, head).await
+    let is_nearby =
+        |state: &State| head.offset.get().saturating_sub(state.head.offset.get()) <= NEARBY_EVENTS_MAX;
+    let nearest = policies.replays().cache.latest_until(head.offset);
+    let Some(nearest) = nearest.filter(|nearest| is_nearby(&nearest.state)) else {
+        return policies.engine.replay_from_snapshot(head).await;
+    };
+    let folding = Folding::new((*nearest.state.policy).clone(), nearest.state.head);
+    let state = fold_to(policies.engine.store().as_ref(), folding, head).await?;
+    let base = if is_nearby(&nearest.base) { nearest.base } else { nearest.state };
+    Ok(Replayed { state, base })
 }
 
 /// Why a historical policy is not available.

@@ -1,6 +1,6 @@
 //! A cache of a few historical states: those that were used last, and fewer if they are large.
 
-use charter_engine::State;
+use charter_engine::{Replayed, State};
 use charter_events::{Head, Offset};
 use std::{
     collections::VecDeque,
@@ -17,7 +17,7 @@ pub(crate) const ENTRIES_MAX: usize = 400_000;
 
 /// Historical states, the last used first.
 pub(crate) struct StateCache {
-    states: VecDeque<(Arc<State>, Instant)>,
+    states: VecDeque<(Replayed, Instant)>,
     states_max: usize,
     entries_max: usize,
 }
@@ -34,30 +34,34 @@ impl StateCache {
 
     /// Returns the state at a head, if it is cached.
     pub(crate) fn get(&mut self, head: &Head, now: Instant) -> Option<Arc<State>> {
-        let index = self.states.iter().position(|(state, _)| state.head == *head)?;
-        let (state, _) = self.states.remove(index)?;
-        self.states.push_front((Arc::clone(&state), now));
+        let index = self.states.iter().position(|(known, _)| known.state.head == *head)?;
+        let (known, _) = self.states.remove(index)?;
+        let state = Arc::clone(&known.state);
+        self.states.push_front((known, now));
         Some(state)
     }
 
-    /// Returns the latest state before an offset, for a replay to start from.
-    pub(crate) fn latest_before(&self, offset: Offset) -> Option<Arc<State>> {
-        let earlier = self.states.iter().map(|(state, _)| state).filter(|state| state.head.offset < offset);
-        earlier.max_by_key(|state| state.head.offset).cloned()
+    /// Returns the latest state or base up to an offset, for a replay to start from.
+    pub(crate) fn latest_until(&self, offset: Offset) -> Option<Replayed> {
+        let starts = self.states.iter().filter_map(|(known, _)| {
+            let state = [&known.state, &known.base].into_iter().find(|state| state.head.offset <= offset)?;
+            Some(Replayed { state: Arc::clone(state), base: Arc::clone(&known.base) })
+        });
+        starts.max_by_key(|start| start.state.head.offset)
     }
 
-    /// Adds a state. Removes those that were unused for the longest time until the limits are met.
-    pub(crate) fn insert(&mut self, state: Arc<State>, now: Instant) {
-        self.states.retain(|(known, _)| known.head.offset != state.head.offset);
-        self.states.push_front((state, now));
-        self.states.truncate(self.states_max);
+    /// Adds a state. Removes those that were unused for the longest time until the limits are met, and returns them,
+    /// because freeing them takes long.
+    pub(crate) fn insert(&mut self, replayed: Replayed, now: Instant) -> Vec<Replayed> {
+        self.states.retain(|(known, _)| known.state.head.offset != replayed.state.head.offset);
+        self.states.push_front((replayed, now));
         let mut total = 0_usize;
-        let fits = |(state, _): &&(Arc<State>, Instant)| {
-            total = total.saturating_add(entry_count(state));
+        let fits = |(known, _): &&(Replayed, Instant)| {
+            total = total.saturating_add(entry_count(&known.state));
             total <= self.entries_max
         };
         let count = self.states.iter().take_while(fits).count();
-        self.states.truncate(count.max(1));
+        self.states.drain(count.max(1).min(self.states_max)..).map(|(removed, _)| removed).collect()
     }
 
     /// Removes states that were not used lately.
@@ -83,21 +87,22 @@ mod tests {
     }
 
     /// Returns a state with this many users.
-    fn of_users(offset: u64, users: usize) -> Arc<State> {
+    fn of_users(offset: u64, users: usize) -> Replayed {
         let history = (0..users).fold(History::empty(), |history, n| history.user(&format!("u{n}")));
         let mut policy = Policy::new();
         for (meta, event) in history.into_events() {
             policy.apply(&meta, &event).unwrap();
         }
-        Arc::new(State { policy: Arc::new(policy), head: head(offset) })
+        let base = Arc::new(State { policy: Arc::new(Policy::new()), head: head(offset - 2) });
+        Replayed { state: Arc::new(State { policy: Arc::new(policy), head: head(offset) }), base }
     }
 
-    fn state(offset: u64) -> Arc<State> {
-        Arc::new(State { policy: Arc::new(Policy::new()), head: head(offset) })
+    fn state(offset: u64) -> Replayed {
+        of_users(offset, 0)
     }
 
     fn cached_offsets(cache: &StateCache) -> Vec<u64> {
-        cache.states.iter().map(|(state, _)| state.head.offset.get()).collect()
+        cache.states.iter().map(|(known, _)| known.state.head.offset.get()).collect()
     }
 
     #[test]
@@ -110,10 +115,13 @@ mod tests {
         assert!(cache.get(&head(10), now).is_some() && cache.get(&head(11), now).is_none());
         cache.insert(state(40), now);
         assert_eq!(cached_offsets(&cache), [40, 10, 30]);
-        let before = |offset: u64| {
-            cache.latest_before(Offset::new(offset).unwrap()).map(|state| state.head.offset.get())
+        let start = |offset: u64| {
+            cache.latest_until(Offset::new(offset).unwrap()).map(|start| start.state.head.offset.get())
         };
-        assert_eq!((before(10), before(11), before(35), before(99)), (None, Some(10), Some(30), Some(40)));
+        assert_eq!(
+            [7, 9, 11, 35, 38, 99].map(start),
+            [None, Some(8), Some(10), Some(30), Some(38), Some(40)]
+        );
     }
 
     #[test]

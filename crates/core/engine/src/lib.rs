@@ -24,6 +24,7 @@ mod load;
 mod log_follower;
 mod lost_events;
 mod operations;
+mod past;
 mod periodic;
 mod preview;
 mod published_policy;
@@ -48,6 +49,7 @@ pub use load::{Folded, Folding, LoadError, fold_log, fold_to, page_limit, state_
 pub use operations::{
     OperationCancelled, OperationError, OperationHandle, Operations, operation_state, truncated,
 };
+pub use past::Replayed;
 pub use periodic::PeriodicWork;
 pub use preview::{Preview, PreviewSlot};
 pub use published_policy::{State, VersionNotReached};

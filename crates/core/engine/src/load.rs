@@ -153,7 +153,7 @@ pub async fn fold_log(store: &dyn Store, progress: Option<&StartProgressFn>) -> 
 ///
 /// Three stages work on consecutive pages at the same time: reading, verifying and decoding, and applying. A stage that
 /// fails passes on the events before the fault. A stage ends when a neighbour does, so dropping this future ends all.
-async fn fold_until(
+pub(crate) async fn fold_until(
     store: &dyn Store,
     folding: Folding,
     head: &Head,

@@ -1,7 +1,7 @@
 //! Writes snapshots of the policy, regularly and at shutdown. Without a snapshot, the next start is slower, and nothing
 //! else.
 
-use crate::engine_state::EngineState;
+use crate::{engine_state::EngineState, published_policy::State};
 use charter_policy::{CODE_VERSION, Policy};
 use charter_store::{Snapshot, SnapshotHeader, background::Priority, causes};
 use std::{
@@ -31,26 +31,45 @@ pub(crate) async fn write_if_newer(inner: &Arc<EngineState>) {
         return;
     }
     let started_at = Instant::now();
-    let policy = Arc::clone(&state.policy);
     // Encoding a large policy takes seconds of processor time, so it yields to requests.
-    let body = match Priority::Low.spawn(move || policy.to_snapshot()).await {
-        Ok(Ok(body)) => body,
-        Ok(Err(error)) => return tracing::error!(error = %causes(&error), "a snapshot can't be created"),
-        Err(error) => return tracing::error!(error = %causes(&error), "a snapshot can't be created"),
-    };
+    let Some(body) = encode(&state, Priority::Low).await else { return };
     let bytes = body.len();
-    let header = SnapshotHeader {
-        format: Policy::SNAPSHOT_FORMAT,
-        code_version: CODE_VERSION.to_owned(),
-        log_id: state.head.log_id,
-        offset: version,
-        hash: state.head.hash,
-    };
-    match inner.store.save(Snapshot { header, body: body.into() }).await {
+    match inner.store.save(snapshot_of(&state, body)).await {
         Ok(()) => {
             inner.last_snapshot.fetch_max(version.get(), Ordering::Relaxed);
             tracing::info!(%version, bytes, took = ?started_at.elapsed(), "snapshot written");
         }
         Err(error) => tracing::error!(error = %causes(&error), "a snapshot can't be stored"),
     }
+}
+
+/// Writes a snapshot of an earlier state, for historical questions.
+pub(crate) async fn write_earlier(inner: &EngineState, state: &State, priority: Priority) {
+    let Some(body) = encode(state, priority).await else { return };
+    match inner.store.save_earlier(snapshot_of(state, body)).await {
+        Ok(()) => tracing::info!(version = %state.head.offset, "snapshot of an earlier version written"),
+        Err(error) => tracing::error!(error = %causes(&error), "a snapshot can't be stored"),
+    }
+}
+
+fn snapshot_of(state: &State, body: Vec<u8>) -> Snapshot {
+    let header = SnapshotHeader {
+        format: Policy::SNAPSHOT_FORMAT,
+        code_version: CODE_VERSION.to_owned(),
+        log_id: state.head.log_id,
+        offset: state.head.offset,
+        hash: state.head.hash,
+    };
+    Snapshot { header, body: body.into() }
+}
+
+/// Logs why, if it returns nothing.
+async fn encode(state: &State, priority: Priority) -> Option<Vec<u8>> {
+    let policy = Arc::clone(&state.policy);
+    match priority.spawn(move || policy.to_snapshot()).await {
+        Ok(Ok(body)) => return Some(body),
+        Ok(Err(error)) => tracing::error!(error = %causes(&error), "a snapshot can't be created"),
+        Err(error) => tracing::error!(error = %causes(&error), "a snapshot can't be created"),
+    }
+    None
 }

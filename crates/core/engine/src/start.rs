@@ -14,15 +14,16 @@ use crate::{
     health::Health,
     leases::Servers,
     listener::Listeners,
-    load::{Folded, fold_log},
+    load::Folded,
     log_follower,
+    past::{ReadLog, read_log},
     published_policy::Published,
     snapshots,
     store_connectivity::StoreConnectivity,
     verify, writer,
 };
 use charter_events::Offset;
-use charter_store::{Store, causes};
+use charter_store::{Store, background::Priority, causes};
 use std::sync::{Arc, atomic::AtomicU64};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -52,13 +53,14 @@ impl Engine {
             None => clock.read_host(log),
         }
         let servers = Servers::new(&config, clock.time());
-        let read = match read_with_lease(store.as_ref(), &config, &clock, &servers).await {
-            Ok(read) => read,
-            Err(error) => {
-                servers.end(store.as_ref(), &config).await;
-                return Err(error);
-            }
-        };
+        let ReadLog { folded: read, earlier } =
+            match read_with_lease(store.as_ref(), &config, &clock, &servers).await {
+                Ok(read) => read,
+                Err(error) => {
+                    servers.end(store.as_ref(), &config).await;
+                    return Err(error);
+                }
+            };
         let from_snapshot = read.from_snapshot;
         for correction in read.policy.clock_corrections().iter().filter(|it| it.offset <= polled.head.offset)
         {
@@ -71,6 +73,10 @@ impl Engine {
         inner.tasks.spawn(log_follower::announce(Arc::clone(&inner)));
         inner.tasks.spawn(clock_watch::run(Arc::clone(&inner)));
         inner.tasks.spawn(renew_lease(Arc::clone(&inner)));
+        if let Some(state) = earlier {
+            let engine = Arc::clone(&inner);
+            inner.tasks.spawn(async move { snapshots::write_earlier(&engine, &state, Priority::Low).await });
+        }
         Ok((Self { inner }, from_snapshot))
     }
 
@@ -88,7 +94,7 @@ async fn read_with_lease(
     config: &EngineConfig,
     clock: &SteeredClock,
     servers: &Servers,
-) -> Result<Folded, StartError> {
+) -> Result<ReadLog, StartError> {
     servers.renew(store, config, clock.time(), Offset::ZERO).await?;
     let renew_lease = async {
         loop {
@@ -100,7 +106,7 @@ async fn read_with_lease(
     };
 
     tokio::select! {
-        folded = fold_log(store, config.progress.as_ref()) => Ok(folded?),
+        read = read_log(store, config) => Ok(read?),
         never = renew_lease => never,
     }
 }

@@ -43,6 +43,9 @@ pub(super) async fn newest(store: Arc<dyn Store>) {
     store.save(at(&events[6], log_id)).await.unwrap();
     let search = store.latest(&filter()).await.unwrap();
     assert_eq!(search.snapshot, Some(at(&events[6], log_id)), "snapshots beyond it were deleted");
+    store.save_earlier(at(&events[3], log_id)).await.unwrap();
+    assert_eq!(store.latest(&early).await.unwrap().snapshot, Some(at(&events[3], log_id)));
+    assert_eq!(store.latest(&filter()).await.unwrap(), search, "an earlier one deletes none");
 }
 
 pub(super) async fn skipped(store: Arc<dyn Store>) {

@@ -188,6 +188,11 @@ impl SnapshotStore for PostgresStore {
         self.snapshots.save(snapshot).await
     }
 
+    async fn save_earlier(&self, snapshot: Snapshot) -> Result<(), StoreError> {
+        self.writer()?;
+        self.snapshots.save_earlier(snapshot).await
+    }
+
     async fn latest(&self, filter: &SnapshotFilter) -> Result<SnapshotSearch, StoreError> {
         self.snapshots.latest(self, filter).await
     }

@@ -160,7 +160,10 @@ async fn last_event_until(
 }
 
 /// The head after the last command that was complete at an offset; `None` if there is none.
-async fn last_complete_command(
+///
+/// # Errors
+/// If the log can't be read.
+pub async fn last_complete_command(
     log: &dyn LogStore,
     end: &Head,
     at: Offset,

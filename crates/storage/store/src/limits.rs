@@ -32,6 +32,8 @@ pub const RECORDS_LISTED_MAX: usize = 1_000;
 pub const RECORD_VALUE_BYTES_MAX: usize = 64 * 1024;
 /// How many of the newest snapshots are always retained. A store also retains older ones, at growing distances.
 pub const SNAPSHOTS_KEPT: usize = 2;
+/// A store drops no snapshot that leaves a longer gap than one of this many equal parts of a long log.
+pub const SNAPSHOT_LOG_PARTS: u64 = 6;
 /// The largest body of a snapshot, in bytes.
 pub const SNAPSHOT_BYTES_MAX: u64 = 8 * 1024 * 1024 * 1024;
 /// How many of the last events a store checks when it is opened.

@@ -66,6 +66,13 @@ pub trait SnapshotStore: Send + Sync {
     /// [`StoreError::ReadOnly`], [`StoreError::Full`], [`StoreError::Unavailable`]. None of them affects the log.
     async fn save(&self, snapshot: Snapshot) -> Result<(), StoreError>;
 
+    /// Saves a snapshot of an earlier version than the log's head, and deletes no other. The next
+    /// [`save`](Self::save) decides whether it is retained.
+    ///
+    /// # Errors
+    /// Those of [`save`](Self::save).
+    async fn save_earlier(&self, snapshot: Snapshot) -> Result<(), StoreError>;
+
     /// Returns the newest complete snapshot of this log that matches the filter and whose event is in the log with the
     /// same hash.
     ///

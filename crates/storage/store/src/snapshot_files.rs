@@ -30,7 +30,7 @@ use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufReader, Read, Write},
     path::{Path, PathBuf},
-    sync::mpsc,
+    sync::{Arc, Mutex, PoisonError, mpsc},
     thread,
 };
 use uuid::Uuid;
@@ -49,12 +49,14 @@ pub struct SnapshotFiles {
     dir: PathBuf,
     /// The most snapshots that are retained.
     retained_max: usize,
+    /// One snapshot is written at a time, because unfinished files are deleted afterwards.
+    writing: Arc<Mutex<()>>,
 }
 
 impl SnapshotFiles {
     /// Uses this folder, which is created when it is first needed.
     pub fn new(dir: impl Into<PathBuf>) -> Self {
-        Self { dir: dir.into(), retained_max: usize::MAX }
+        Self { dir: dir.into(), retained_max: usize::MAX, writing: Arc::default() }
     }
 
     /// Retains no older snapshots, for a program that answers no historical questions.
@@ -94,13 +96,34 @@ impl SnapshotFiles {
     /// [`StoreError::Refused`] for a header that could not be loaded again, [`StoreError::Full`],
     /// [`StoreError::Snapshots`].
     pub async fn save(&self, snapshot: Snapshot) -> Result<(), StoreError> {
+        let offset = snapshot.header.offset;
+        self.save_then(snapshot, move |files| files.delete_old(offset)).await
+    }
+
+    /// Saves a snapshot as described in [`SnapshotStore::save_earlier`](crate::SnapshotStore::save_earlier).
+    ///
+    /// # Errors
+    /// Those of [`save`](Self::save).
+    pub async fn save_earlier(&self, snapshot: Snapshot) -> Result<(), StoreError> {
+        self.save_then(snapshot, |_| ()).await
+    }
+
+    async fn save_then(
+        &self,
+        snapshot: Snapshot,
+        clean_up: impl FnOnce(&Self) + Send + 'static,
+    ) -> Result<(), StoreError> {
         if snapshot.header.code_version.len() > CODE_VERSION_BYTES_MAX
             || snapshot.header.offset == Offset::ZERO
         {
             return Err(StoreError::Refused("a snapshot of nothing, or with too long a code version".into()));
         }
         let files = self.clone();
-        blocking(move || files.write(&snapshot)).await?.map_err(|source| match source.kind() {
+        let write = move || {
+            let _turn = files.writing.lock().unwrap_or_else(PoisonError::into_inner);
+            files.write(&snapshot).map(|()| clean_up(&files))
+        };
+        blocking(write).await?.map_err(|source| match source.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => StoreError::Full,
             _ => self.unwritable(source),
         })
@@ -167,13 +190,11 @@ impl SnapshotFiles {
         }
         drop(file);
         fs::rename(&unfinished, self.dir.join(format!("{number:020}{ENDING}")))?;
-        File::open(&self.dir)?.sync_all()?;
-        self.delete_old(snapshot.header.offset, &unfinished);
-        Ok(())
+        File::open(&self.dir)?.sync_all()
     }
 
     /// Deletes old and unfinished snapshots. A file that can't be deleted now is deleted next time.
-    fn delete_old(&self, saved: Offset, own: &Path) {
+    fn delete_old(&self, saved: Offset) {
         let (beyond, others): (Vec<_>, Vec<_>) =
             self.newest_first().into_iter().partition(|(offset, _)| *offset > saved);
         for (_, path) in beyond {
@@ -188,7 +209,7 @@ impl SnapshotFiles {
         }
         for entry in fs::read_dir(&self.dir).into_iter().flatten().flatten() {
             let is_unfinished = entry.file_name().to_str().is_some_and(|name| name.ends_with(UNFINISHED));
-            if is_unfinished && entry.path() != own {
+            if is_unfinished {
                 let _ = fs::remove_file(entry.path());
             }
         }

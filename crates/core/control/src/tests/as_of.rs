@@ -5,12 +5,16 @@ use super::{
     fixture::{Fixture, ManualClock, group, meta, quiet_config, start},
     identity::{create_user, set_up},
 };
-use crate::{AsOfError, ClientKey, Config, ControlPlane, ProfilePatch};
+use crate::{
+    AsOfError, ClientKey, Config, ControlPlane, Engine, ProfilePatch,
+    replays::{self, HistoricalPolicies},
+};
 use charter_commands::ScheduleDeletion;
 use charter_events::{Actor, CommandId, CommandMeta, Event, EventMeta, Offset, Timestamp, Via};
 use charter_policy::{CODE_VERSION, Caller, Policy};
 use charter_store::{
-    AsOf, Batch, LogStore, MemoryStore, Snapshot, SnapshotHeader, SnapshotStore, Store, chain::Chain,
+    AsOf, Batch, LogStore, MemoryStore, Snapshot, SnapshotHeader, SnapshotStore, Store,
+    as_of::last_complete_command, chain::Chain,
 };
 use charter_testkit::{
     Rng, at,
@@ -215,6 +219,56 @@ async fn as_of_finds_version_another_server_just_committed() {
 async fn start_on(faulty: &FaultyStore, config: Config) -> ControlPlane {
     let store: Arc<dyn Store> = Arc::new(faulty.clone());
     ControlPlane::start(store, config).await.unwrap().control
+}
+
+#[tokio::test]
+async fn log_without_snapshots_is_replayed_only_once_for_the_past() {
+    let history = History::long(3, 6_000);
+    let events = history.events();
+    let store = MemoryStore::default();
+    append(&store, &history.steps, None).await;
+    let faulty = FaultyStore::on(&store);
+    let config = quiet_config(ManualClock::new()).with(|config| config.engine.snapshot_every_events = 500);
+    // Without the other tasks of a server, every event that is read is read for the replay.
+    let (engine, _) = Engine::start(Arc::new(faulty.clone()), config.engine).await.unwrap();
+    engine.stop_tasks().await;
+    let end = store.head().await.unwrap();
+    let events_read_for = async |version: usize| {
+        let head = last_complete_command(&store, &end, offset(version as u64)).await.unwrap().unwrap();
+        faulty.take_events_read();
+        let replayed = engine.replay_from_snapshot(head).await.unwrap();
+        assert_eq!(replayed.state.head, head);
+        for state in [replayed.base, replayed.state] {
+            assert_eq!(state.policy.digest(), fold_all(&events[..state.head.offset.get() as usize]).digest());
+        }
+        faulty.take_events_read()
+    };
+    assert!(events_read_for(events.len() - 50).await < 150, "the start has left a snapshot");
+    assert!(events_read_for(events.len() - 200).await > events.len() / 2);
+    for version in (100..events.len()).step_by(450) {
+        let read = events_read_for(version).await;
+        assert!(read <= events.len() / 5, "{read} events for version {version}");
+    }
+}
+
+#[tokio::test]
+async fn version_shortly_before_a_cached_one_is_replayed_from_its_base() {
+    let history = History::long(4, 5_000);
+    let store = MemoryStore::default();
+    append(&store, &history.steps, None).await;
+    let faulty = FaultyStore::without_snapshots(&store);
+    let config = Config { historical_policies_max: 1, ..quiet_config(ManualClock::new()) };
+    let (engine, _) = Engine::start(Arc::new(faulty.clone()), config.engine.clone()).await.unwrap();
+    let policies = Arc::new(HistoricalPolicies::new(&engine, &config));
+    let end = store.head().await.unwrap();
+    for (version, first_read_min) in [(4_500, 0), (4_900, 4_400), (4_400, 2_400), (2_600, 2_400)] {
+        let head = last_complete_command(&store, &end, offset(version)).await.unwrap().unwrap();
+        faulty.take_page_offsets();
+        let state = replays::state(&policies, ClientKey::Unidentified, head).await.unwrap();
+        assert_eq!(state.policy.digest(), fold_all(&history.events()[..head.offset.get() as usize]).digest());
+        let pages = faulty.take_page_offsets();
+        assert!(pages.iter().all(|after| after.get() >= first_read_min), "{version}: {pages:?}");
+    }
 }
 
 #[tokio::test]

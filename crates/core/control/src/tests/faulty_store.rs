@@ -39,6 +39,7 @@ pub(super) struct FaultyStore {
     failing_rounds: Option<Arc<AtomicUsize>>,
     holds_pages: Arc<AtomicBool>,
     pages: Arc<Mutex<Vec<Offset>>>,
+    events_read: Arc<AtomicUsize>,
     /// Whether every server that requests a leadership gets it.
     all_lead: bool,
     /// By the name of a call on tables, the error that it returns.
@@ -65,6 +66,7 @@ impl FaultyStore {
             failing_rounds: None,
             all_lead: false,
             holds_pages: Arc::default(),
+            events_read: Arc::default(),
             pages: Arc::default(),
             table_faults: Arc::default(),
             operations_once: Arc::default(),
@@ -108,6 +110,11 @@ impl FaultyStore {
     /// Returns the offsets after which pages of events were read since the last call.
     pub(super) fn take_page_offsets(&self) -> Vec<Offset> {
         std::mem::take(&mut *self.pages.lock().unwrap())
+    }
+
+    /// Returns how many events were read since the last call.
+    pub(super) fn take_events_read(&self) -> usize {
+        self.events_read.swap(0, Ordering::SeqCst)
     }
 
     /// Returns how often a credential was looked up since the last call.
@@ -168,6 +175,7 @@ impl LogStore for FaultyStore {
             }
         }
         let mut events = self.log().read(after, limit).await?;
+        self.events_read.fetch_add(events.len(), Ordering::SeqCst);
         if let Some(offset) = self.tampered {
             tamper(&mut events, offset);
         }
@@ -406,6 +414,10 @@ impl TableStore for FaultyStore {
 impl SnapshotStore for FaultyStore {
     async fn save(&self, snapshot: Snapshot) -> Result<(), StoreError> {
         self.log().save(snapshot).await
+    }
+
+    async fn save_earlier(&self, snapshot: Snapshot) -> Result<(), StoreError> {
+        self.log().save_earlier(snapshot).await
     }
 
     async fn latest(&self, filter: &SnapshotFilter) -> Result<SnapshotSearch, StoreError> {

@@ -332,6 +332,14 @@ impl SnapshotStore for MemoryStore {
         Ok(())
     }
 
+    async fn save_earlier(&self, snapshot: Snapshot) -> Result<(), StoreError> {
+        let mut contents = self.write_contents();
+        contents.snapshots.retain(|s| s.header.offset != snapshot.header.offset);
+        contents.snapshots.push(snapshot);
+        contents.snapshots.sort_by_key(|s| std::cmp::Reverse(s.header.offset));
+        Ok(())
+    }
+
     async fn latest(&self, filter: &SnapshotFilter) -> Result<SnapshotSearch, StoreError> {
         let contents = self.read_contents();
         let mut search = SnapshotSearch::default();
