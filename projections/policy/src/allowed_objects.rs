@@ -1,6 +1,8 @@
 //! The objects of a type on which a user has a permission. Candidates come from the grants to the user and their
-//! groups, and from what these reach. Each is then evaluated. Never looks at all objects, unless a global grant reaches
-//! them all.
+//! groups, and from what these reach. Each is then evaluated.
+//!
+//! Collecting the candidates costs the same for every page. So where they are many, a scan of the type's objects from
+//! the start of the page takes turns with it, and the one that ends first gives the page.
 
 use crate::{
     AllowedObjects, Page, Policy,
@@ -12,13 +14,36 @@ use crate::{
     who_can::{first_index_after, object_position},
 };
 use charter_events::{Affects, ObjectId, PermissionKey, Timestamp, UserId};
+use std::ops::ControlFlow;
 
-/// The objects of one type that the grants to a principal reach.
-enum ReachedObjects {
-    /// All objects: one of the grants is global.
-    All,
-    /// These objects, in no particular order; an object may occur twice.
-    Some(Vec<ObjectIx>),
+/// A collection of at most this many grants and objects ends before the scan begins.
+const STEPS_BEFORE_SCAN: u64 = 512;
+/// The steps of a collection that take about as long as one evaluation.
+const STEPS_PER_EVALUATION: u64 = 8;
+
+/// Evaluates objects in order, until it has a page.
+struct Scan<I> {
+    /// For each further object: itself, if it is allowed.
+    evaluations: I,
+    allowed: Vec<ObjectIx>,
+    limit: usize,
+    /// A page with room for all objects would take a scan to their end.
+    takes_turns: bool,
+    collection_steps: u64,
+}
+
+impl<I: Iterator<Item = Option<ObjectIx>>> Scan<I> {
+    /// Counts a step of the collection. Breaks once the scan knows the page, and whether another follows.
+    fn take_turn(&mut self) -> ControlFlow<()> {
+        self.collection_steps += 1;
+        let steps = self.collection_steps;
+        if !self.takes_turns || steps <= STEPS_BEFORE_SCAN || !steps.is_multiple_of(STEPS_PER_EVALUATION) {
+            return ControlFlow::Continue(());
+        }
+        let Some(evaluated) = self.evaluations.next() else { return ControlFlow::Break(()) };
+        self.allowed.extend(evaluated);
+        if self.allowed.len() > self.limit { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
 }
 
 impl Policy {
@@ -57,36 +82,34 @@ impl Policy {
             return (AllowedObjects::default(), evaluator.visited);
         };
         let from = ObjectIx(first_index_after(page.after));
-        let result = match self.reached_objects(&mut evaluator, principal, requested, type_ix) {
-            ReachedObjects::All => {
-                let objects = self.objects.of_type(type_ix).into_iter();
-                let candidates = objects.flat_map(|objects| objects.range_from(&from));
-                self.filter_allowed(&mut evaluator, principal, requested, candidates, page.limit)
-            }
-            ReachedObjects::Some(mut objects) => {
-                objects.retain(|object| *object >= from);
-                objects.sort_unstable();
-                objects.dedup();
-                self.filter_allowed(&mut evaluator, principal, requested, objects.into_iter(), page.limit)
-            }
-        };
-        (result, evaluator.visited)
-    }
-
-    fn filter_allowed<'p>(
-        &'p self,
-        evaluator: &mut Evaluator<'p>,
-        principal: Principal<'p>,
-        requested: RequestedPermission<'p>,
-        candidates: impl Iterator<Item = ObjectIx>,
-        limit: usize,
-    ) -> AllowedObjects {
-        let allowed = candidates.filter(|object| {
+        let of_type = self.objects.of_type(type_ix);
+        let mut is_allowed = |object: &ObjectIx| {
             evaluator.visited += 1;
             self.target_of_object(*object)
                 .is_some_and(|target| evaluator.evaluate(principal, requested, target).allowed())
-        });
-        self.page_of_objects(allowed, limit)
+        };
+        let in_order = of_type.into_iter().flat_map(|objects| objects.range_from(&from));
+        let mut scan = Scan {
+            evaluations: in_order.map(|object| is_allowed(&object).then_some(object)),
+            allowed: Vec::new(),
+            limit: page.limit,
+            takes_turns: page.limit < of_type.map_or(0, PersistentSet::len),
+            collection_steps: 0,
+        };
+        let reached = self.reached_objects(principal, requested, type_ix, now, &mut || scan.take_turn());
+        let collection_steps = scan.collection_steps;
+        let result = match reached {
+            ControlFlow::Break(()) => {
+                self.page_of_objects(scan.allowed.into_iter().chain(scan.evaluations.flatten()), page.limit)
+            }
+            ControlFlow::Continue(mut objects) => {
+                objects.retain(|object| *object >= from);
+                objects.sort_unstable();
+                objects.dedup();
+                self.page_of_objects(objects.into_iter().filter(is_allowed), page.limit)
+            }
+        };
+        (result, evaluator.visited + collection_steps)
     }
 
     /// Returns the first objects of a list, and where to continue if there are more.
@@ -100,19 +123,22 @@ impl Policy {
         }
     }
 
-    /// Returns what the active allow grants of the key, to the user and their groups, reach.
+    /// Returns what the active allow grants of the key, to the user and their groups, reach: in no particular order,
+    /// and maybe twice. Breaks if `step` does, and at a global grant, which reaches all objects.
     fn reached_objects(
         &self,
-        evaluator: &mut Evaluator<'_>,
         principal: Principal<'_>,
         requested: RequestedPermission<'_>,
         type_ix: TypeIx,
-    ) -> ReachedObjects {
+        now: Timestamp,
+        step: &mut impl FnMut() -> ControlFlow<()>,
+    ) -> ControlFlow<(), Vec<ObjectIx>> {
+        let evaluator = Evaluator::new(self, now);
         let mut scopes = Vec::new();
         for (subject, grant) in self.grants_of_principal(principal) {
-            evaluator.visited += 1;
+            step()?;
             if evaluator.might_allow(grant.entry(subject), requested) {
-                let Some(scope) = grant.scope.to_option() else { return ReachedObjects::All };
+                let Some(scope) = grant.scope.to_option() else { return ControlFlow::Break(()) };
                 scopes.push((scope, grant.flags));
             }
         }
@@ -124,30 +150,30 @@ impl Policy {
                 objects.push(scope);
             }
             if node.is_folder() {
-                self.collect_below(evaluator, scope, flags, type_ix, &mut objects);
+                self.collect_below(scope, flags, type_ix, &mut objects, step)?;
             }
         }
-        ReachedObjects::Some(objects)
+        ControlFlow::Continue(objects)
     }
 
     /// Collects the objects of a type below a folder that a grant on it can reach. It can't reach an object that does
     /// not inherit, nor what lies in that object.
     fn collect_below(
         &self,
-        evaluator: &mut Evaluator<'_>,
         folder: ObjectIx,
         flags: GrantFlags,
         type_ix: TypeIx,
         objects: &mut Vec<ObjectIx>,
-    ) {
+        step: &mut impl FnMut() -> ControlFlow<()>,
+    ) -> ControlFlow<()> {
         let is_recursive = matches!(flags.reach().affects, Affects::All | Affects::ChildrenOnly);
         if flags.reach().affects == Affects::SelfOnly {
-            return;
+            return ControlFlow::Continue(());
         }
         let mut pending = vec![folder];
         while let Some(folder) = pending.pop() {
             for child in self.objects.contents(folder) {
-                evaluator.visited += 1;
+                step()?;
                 let Some(node) = self.objects.node(child).filter(|node| node.inherits) else { continue };
                 if node.object_type() == type_ix {
                     objects.push(child);
@@ -157,6 +183,7 @@ impl Policy {
                 }
             }
         }
+        ControlFlow::Continue(())
     }
 
     /// Returns the first objects of a list that is in the order of creation.
