@@ -12,6 +12,7 @@
 mod access_control;
 mod access_map;
 mod access_request_parties;
+mod access_review_items;
 mod administrators;
 mod allowed_objects;
 mod ancestry;
@@ -57,6 +58,7 @@ pub use error::{FoldError, SnapshotError};
 pub use features::access_requests::{
     AccessRequest, AccessRequestAnswer, AccessRequestEnd, AccessRequestState,
 };
+pub use features::access_reviews::{AccessReview, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome};
 pub use features::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
 pub use features::apps::{AppDeploys, LastSwitch, StartedDeploy};
 pub use features::factors::Factor;
@@ -70,6 +72,7 @@ pub use query_types::{
 };
 pub use state::escalations::{DirectUse, Escalation, EscalationNote, EscalationState};
 pub use state::makers::MakerLimit;
+pub use state::name_index::INDEXED_TEXT_BYTES_MIN;
 pub use state::users::UserStatus;
 pub use summary::{
     Cause, CauseKind, Completeness, ExceptionView, Extent, GroupOfLine, LineKind, LineView, PlaceView,

@@ -96,3 +96,36 @@ async fn folders_come_first_and_then_names() {
     assert_eq!(found(&api, &api.admin, "sort=folders_first&parent=folder:eu-l").await, ["eu-1", "eu-2"]);
     assert_eq!(found(&api, &api.admin, "sort=folders_first&parent=none").await, ["eu", "na"]);
 }
+
+#[tokio::test]
+async fn searches_find_the_same_once_the_names_are_indexed() {
+    let api = two_regions().await;
+    let queries = [
+        "words=lobby",
+        "words=europe%20lobby%201",
+        "words=america%20production",
+        "words=lobb%20europe",
+        "words=eur&parent=none",
+        "words=na-2",
+        "q=OBBY%202",
+        "q=eu-&type=folder",
+    ];
+    let search = async |query: &str| {
+        api.admin("GET", &format!("/objects?{query}"), Value::Null)
+            .await
+            .ok(200)
+            .texts("items", "external_id")
+    };
+    let mut before = Vec::new();
+    for query in queries {
+        before.push(search(query).await);
+    }
+    // The index begins with the first full block of objects.
+    let filler = |number| json!({"object": {"type": "server", "external_id": format!("x{number}")}});
+    api.admin("POST", "/changes", json!({"changes": (0..512).map(filler).collect::<Vec<_>>()})).await.ok(200);
+    for (query, expected) in queries.into_iter().zip(before) {
+        assert!(!expected.is_empty(), "{query}");
+        assert_eq!(search(query).await, expected, "{query}");
+    }
+    assert!(search("words=lobby&parent=none").await.is_empty());
+}

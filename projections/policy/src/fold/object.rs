@@ -58,6 +58,7 @@ impl Fold<'_> {
         self.external_id_is_free(object_type, Some(ix), e.external_id.as_ref(), e.object)?;
         let objects = &mut self.policy.objects;
         objects.set_external_id(ix, object_type, e.external_id.clone());
+        objects.names.forget(ix);
         if let Some(facts) = objects.get_mut(ix) {
             facts.name = e.name.clone();
             facts.changed_at = self.meta.offset;

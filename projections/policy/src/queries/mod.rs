@@ -6,4 +6,5 @@ mod clusters;
 pub(crate) mod escalations;
 mod grants;
 mod objects;
+mod objects_by_name;
 mod users;

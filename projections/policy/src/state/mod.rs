@@ -7,6 +7,7 @@ pub(crate) mod escalations;
 pub(crate) mod grants;
 pub(crate) mod keys;
 pub(crate) mod makers;
+pub(crate) mod name_index;
 pub(crate) mod objects;
 pub(crate) mod roles;
 pub(crate) mod users;

@@ -1,6 +1,6 @@
 //! Objects and the folder tree.
 
-use super::keys::IndexHasher;
+use super::{keys::IndexHasher, name_index::NameIndex};
 use crate::{
     ancestry::Ancestry,
     entries::Entries,
@@ -92,6 +92,7 @@ pub(crate) struct Objects {
     pub(crate) ids: Interner,
     pub(crate) nodes: NodeList,
     pub(crate) facts: ObjectFactsList,
+    pub(crate) names: NameIndex,
     /// The direct children of each folder that has any; top-level objects are under [`ObjectIx::NONE`].
     children: Children,
     of_type: Arc<Vec<PersistentSet<ObjectIx>>>,
@@ -147,8 +148,11 @@ impl Objects {
             }
         }
         let children = children.into_iter().map(|(folder, list)| (folder, PersistentSet::from_sorted(list)));
+        let mut names = NameIndex::default();
+        names.grow_to(facts.len());
         Self {
             ids,
+            names,
             nodes,
             facts,
             children: children.collect(),
@@ -166,6 +170,7 @@ impl Objects {
         self.nodes.push(node);
         let external = facts.as_ref().and_then(|facts| facts.external_id.clone());
         self.facts.push(facts);
+        self.names.grow_to(self.facts.len());
         if exists {
             self.add_child(ix, parent);
             self.update_type_index(ix, object_type, true);
@@ -184,6 +189,7 @@ impl Objects {
         self.remove_child(ix, parent);
         self.update_type_index(ix, object_type, false);
         self.set_external_id(ix, object_type, None);
+        self.names.forget(ix);
         if let Some(facts) = self.facts.get_mut(ix.as_usize()) {
             *facts = None;
         }

@@ -4,6 +4,8 @@ mod agreement;
 mod cost;
 mod held_permissions;
 mod list_filter;
+mod name_index;
+mod pages;
 mod rules;
 mod snapshot;
 mod state;

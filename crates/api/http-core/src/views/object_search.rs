@@ -4,7 +4,7 @@
 use super::lists::scan;
 use crate::request_context::{AuthenticatedRequest, PageRequest};
 use charter_events::{ObjectId, ObjectType, Scope, UserId, unicode::search_key};
-use charter_policy::{ObjectView, Position};
+use charter_policy::{INDEXED_TEXT_BYTES_MIN, ObjectView, Position};
 use std::collections::{BTreeMap, HashMap};
 
 /// The most objects that are sorted without words. Each page sorts all of them again.
@@ -39,7 +39,7 @@ pub struct FoundObjects {
 type FolderKeys = HashMap<ObjectId, String>;
 
 impl ObjectSearch {
-    /// Returns one page. Without `parent` this looks at every object, so call it on a blocking thread.
+    /// Returns one page. This may look at every object, so call it on a blocking thread.
     pub fn page(&self, request: &AuthenticatedRequest, page: &PageRequest) -> FoundObjects {
         if self.words.is_empty() && self.candidates(request, None).nth(SORTED_OBJECTS_MAX).is_some() {
             let fits = |view: &ObjectView<'_>| self.selects(view) && may_read(request, view);
@@ -50,7 +50,7 @@ impl ObjectSearch {
         let mut folders = FolderKeys::new();
         let mut first = BTreeMap::new();
         let mut total = 0;
-        for view in self.candidates(request, None).filter(|view| self.selects(view)) {
+        for view in self.candidates_by_words(request).filter(|view| self.selects(view)) {
             let name = search_key(view.name.as_str());
             if !self.has_words(request, &view, &name, &mut folders) || !may_read(request, &view) {
                 continue;
@@ -69,6 +69,26 @@ impl ObjectSearch {
         FoundObjects { ids: rows.into_iter().map(|(_, id)| id).collect(), next, total: Some(total) }
     }
 
+    fn candidates_by_words<'a>(
+        &self,
+        request: &'a AuthenticatedRequest,
+    ) -> Box<dyn Iterator<Item = ObjectView<'a>> + 'a> {
+        let policy = &request.policy;
+        let is_small = |folder| policy.child_count(folder) <= SORTED_OBJECTS_MAX;
+        let is_in_small_folder = matches!(self.parent, Some(Scope::Object(folder)) if is_small(folder));
+        let mut own_words = self.words.clone();
+        own_words.retain(|word| word.len() >= INDEXED_TEXT_BYTES_MIN);
+        if own_words.is_empty() || is_in_small_folder {
+            return self.candidates(request, None);
+        }
+        own_words.retain(|word| self.words.len() == 1 || !is_in_a_visible_folder_name(request, word));
+        if own_words.is_empty() {
+            Box::new(policy.candidates_with_any(self.words.clone()))
+        } else {
+            Box::new(policy.candidates_with_all(own_words))
+        }
+    }
+
     fn candidates<'a>(
         &self,
         request: &'a AuthenticatedRequest,
@@ -84,6 +104,7 @@ impl ObjectSearch {
     fn selects(&self, view: &ObjectView<'_>) -> bool {
         self.object_type.as_ref().is_none_or(|object_type| object_type == view.object_type)
             && self.owner.is_none_or(|owner| view.owner == Some(owner))
+            && self.parent.is_none_or(|parent| parent == view.parent.map_or(Scope::Global, Scope::Object))
     }
 
     fn has_words(
@@ -121,6 +142,11 @@ impl ObjectSearch {
         };
         format!("{fit}{}{name}\n{}", u8::from(!view.is_folder), view.id)
     }
+}
+
+fn is_in_a_visible_folder_name(request: &AuthenticatedRequest, word: &str) -> bool {
+    let mut folders = request.policy.candidate_folders_with(word.to_owned());
+    folders.any(|folder| search_key(folder.name.as_str()).contains(word) && request.can_see(&folder))
 }
 
 fn may_read(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> bool {

@@ -17,6 +17,8 @@ use uuid::Uuid;
 pub(crate) const SEARCH_CHARS_MAX: usize = 200;
 /// The most readable objects that a search is filtered by, if the caller may not read all objects.
 const OBJECTS_MAX: usize = 1_000_000;
+/// The most candidates for a text that the table looks up by id. With more, it reads its rows in order.
+const CANDIDATES_MAX: usize = 5_000;
 
 /// The sort orders of a list, each with its column.
 type Orders = &'static [(&'static str, &'static str)];
@@ -153,12 +155,32 @@ pub(crate) async fn objects<'a>(
         let Some(owner) = filters::user(request, "owner", owner)? else { return Ok((Vec::new(), None)) };
         filters.push(Filter::Is("owner_id", Value::Uuid(owner.as_uuid())));
     }
+    if let Some(ids) = candidates(request).await? {
+        filters.push(Filter::OneOf(OBJECTS.id, ids));
+    }
     if let Some(ids) = readable(request, type_name).await? {
         filters.push(Filter::OneOf(OBJECTS.id, ids));
     }
     let (ids, next) = find(request, page, &OBJECTS, filters).await?;
     let views = ids.into_iter().filter_map(|id| request.policy.object(ObjectId::new(id))).collect();
     Ok((views, next))
+}
+
+/// Returns the objects that may contain the search text, if they are few. The table alone would read every row.
+async fn candidates(request: &AuthenticatedRequest) -> Result<Option<Vec<Uuid>>, Problem> {
+    require_current(request)?;
+    // In the table, a line break joins the name and the external id.
+    let Some(key) = text(request)?.filter(|key| !key.contains('\n')) else { return Ok(None) };
+    let policy = request.policy.clone();
+    let work = move || {
+        let found = policy.candidates_with_all(vec![key]).map(|view| view.id.as_uuid());
+        found.take(CANDIDATES_MAX + 1).collect::<Vec<_>>()
+    };
+    let ids = tokio::task::spawn_blocking(work).await.map_err(|error| {
+        tracing::error!(%error, "the search for objects by name failed");
+        Problem::internal()
+    })?;
+    Ok((ids.len() <= CANDIDATES_MAX).then_some(ids))
 }
 
 /// Returns the objects the caller may read, of one type or of all. `None` means that they may read all of them.
