@@ -105,21 +105,15 @@ impl CommandBatch {
     }
 
     /// Refuses a batch that would block the writer for too long.
-    fn require_bounded_work(&self, policy: &Policy) -> Result<(), Refusal> {
+    pub(crate) fn require_bounded_work(&self, policy: &Policy) -> Result<(), Refusal> {
         let groups = self.steps.iter().filter_map(|step| match step.to_command(None).ok()? {
             Command::AddMember(add) => Some(add.group),
             Command::RemoveMember(remove) => Some(remove.group),
             _ => None,
         });
         let mut checked_grants = 0_usize;
-        let mut last = None;
         for group in groups {
-            let grants = match last {
-                Some((known, grants)) if known == group => grants,
-                _ => policy.grants_of(Subject::Group(group)).count(),
-            };
-            last = Some((group, grants));
-            checked_grants = checked_grants.saturating_add(grants);
+            checked_grants = checked_grants.saturating_add(policy.grant_count_of(Subject::Group(group)));
             if checked_grants > CHECKED_GRANTS_MAX {
                 let detail =
                     "the group has too many grants to change this many members at once: change fewer";

@@ -6,7 +6,9 @@ use crate::{
     authorize::core_key,
     refusal::{Code, Refusal},
 };
-use charter_events::{Effect, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId};
+use charter_events::{
+    Effect, GroupId, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId,
+};
 use charter_policy::{
     ContentView, GrantView, Integration, MissingPermissions, Policy, RequiredDuration, potential_grants,
 };
@@ -49,10 +51,25 @@ pub(crate) fn require_content_held(
 pub(crate) fn require_group_content_held(
     policy: &Policy,
     ctx: &Context<'_>,
-    group: charter_events::GroupId,
+    group: GroupId,
     allows: RequiredDuration,
 ) -> Result<(), Refusal> {
-    require_group_grants_held(policy, ctx, grants_and_eligibilities(policy, Subject::Group(group)), allows)
+    let potential = policy.potential_grants_of(Subject::Group(group));
+    require_group_grants_held(policy, ctx, group_grants_to_check(policy, ctx, group).chain(potential), allows)
+}
+
+/// Returns the grants of a group, without those on objects if the caller holds whatever these may give.
+pub(crate) fn group_grants_to_check<'p>(
+    policy: &'p Policy,
+    ctx: &Context<'_>,
+    group: GroupId,
+) -> Box<dyn Iterator<Item = GrantView<'p>> + 'p> {
+    let subject = Subject::Group(group);
+    if policy.holds_any_content(ctx.caller, ctx.now) || policy.holds_folder_of_group(ctx.caller, group) {
+        Box::new(policy.grants_at_for(Scope::Global, subject))
+    } else {
+        Box::new(policy.grants_of(subject))
+    }
 }
 
 /// Requires the caller to hold the content of some grants of a group. Allows must be held for the given duration,
@@ -143,14 +160,6 @@ pub(crate) fn effective_grants(policy: &Policy, user: UserId) -> impl Iterator<I
     own.chain(policy.joined_groups_of(user).flat_map(|group| policy.grants_of(Subject::Group(group))))
 }
 
-/// Returns the grants of a subject, and those that it can get or approve by escalation.
-pub(crate) fn grants_and_eligibilities(
-    policy: &Policy,
-    subject: Subject,
-) -> impl Iterator<Item = GrantView<'_>> {
-    policy.grants_of(subject).chain(policy.potential_grants_of(subject))
-}
-
 /// Returns all that a credential of a user leads to.
 pub(crate) fn reachable_grants(policy: &Policy, user: UserId) -> impl Iterator<Item = GrantView<'_>> {
     effective_grants(policy, user)
@@ -169,6 +178,8 @@ pub(crate) fn uses_of_scope(policy: &Policy, scope: Scope) -> impl Iterator<Item
 
 /// Returns what a grant allows or denies, as patterns.
 pub(crate) fn content(policy: &Policy, grant: &GrantView<'_>) -> Vec<Pattern> {
+    #[cfg(feature = "mutants")]
+    crate::guard::EXAMINED_GRANTS.set(crate::guard::EXAMINED_GRANTS.get() + 1);
     match &grant.content {
         ContentView::Role(role) => {
             policy.role(*role).map(|role| role.permissions.to_vec()).unwrap_or_default()

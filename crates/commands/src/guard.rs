@@ -189,6 +189,14 @@ guards! {
     InheritedFactorEnds,
     /// The caller has a fresh proof if the effect of the command demands one.
     FreshProof,
+    /// Only an administrator starts an access review, or closes one early.
+    AdministratorForReview,
+    /// An item of a review is answered by a person whose access it is not.
+    IndependentReviewer,
+    /// To keep an item of a review, the caller could revoke it.
+    HoldToReview,
+    /// What a review revokes at its date lifts no deny.
+    SilenceLiftsNoDeny,
 }
 
 #[cfg(feature = "mutants")]
@@ -196,6 +204,8 @@ thread_local! {
     /// How many events this thread has applied to copies of a policy. Tests bound a command's work by it, without a
     /// clock.
     pub static STAGED_EVENTS: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
+    /// How often this thread has read the content of a grant, for the same purpose.
+    pub static EXAMINED_GRANTS: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
 }
 
 /// A set of disabled guards.

@@ -10,6 +10,7 @@
 
 mod access_request_lapses;
 pub mod access_requests;
+pub mod access_reviews;
 pub mod agents;
 mod applicability;
 pub mod apps;
@@ -60,7 +61,7 @@ pub use escalations::{EscalationAction, EscalationPlan, EscalationTarget, effect
 pub use factors::{FACTORS_PER_USER_MAX, FactorChoice};
 pub use guard::Guard;
 #[cfg(feature = "mutants")]
-pub use guard::{Guards, STAGED_EVENTS};
+pub use guard::{EXAMINED_GRANTS, Guards, STAGED_EVENTS};
 pub use history::{NotUndoable, NotUndoableReason, REASONS_LISTED_MAX, UNDO_EVENTS_MAX, UndoBlocker};
 pub use integrations::{ACTS_FOR_GROUPS_MAX, DEFAULT_QUOTA, INTEGRATIONS_MAX};
 pub use issuer_limit::link_exceeds_issuer;
@@ -119,6 +120,11 @@ commands! {
     "access_request.decline" access_requests::DeclineAccessRequest;
     "access_request.withdraw" access_requests::WithdrawAccessRequest;
     "access_request.lapse" access_request_lapses::LapseAccessRequests;
+    "access_review.start" access_reviews::StartAccessReview;
+    "access_review.answer" access_reviews::AnswerAccessReview;
+    "access_review.remind" access_reviews::RemindReviewers;
+    "access_review.close" access_reviews::CloseAccessReview;
+    "access_review.settle" access_reviews::SettleAccessReview;
     "role.create" roles::CreateRole;
     "role.change" roles::ChangeRole;
     "role.delete" roles::DeleteRole;

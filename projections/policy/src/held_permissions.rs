@@ -11,7 +11,7 @@ use crate::{
     integration_callers::Standing,
     query_types::MISSING_ITEMS_MAX,
 };
-use charter_events::{Pattern, Reach, Scope, Timestamp, UserId};
+use charter_events::{GroupId, Pattern, Reach, Scope, Timestamp, UserId};
 use smallvec::{SmallVec, smallvec};
 use std::collections::BTreeSet;
 
@@ -48,6 +48,21 @@ impl Policy {
             Standing::Outside => content.iter().collect(),
         };
         if missing.is_empty() { Ok(()) } else { Err(missing_permissions(false, &missing)) }
+    }
+
+    /// Whether [`Policy::require_held`] accepts any content, on any scope and for any duration.
+    pub fn holds_any_content(&self, caller: &Caller, now: Timestamp) -> bool {
+        matches!(self.standing(caller, Scope::Global), Standing::ByGrants)
+            && is_unlimited(caller)
+            && caller.user().is_none_or(|user| self.holds_everything(user, now))
+    }
+
+    /// Whether the caller is the service of the integration that a group belongs to, and holds any content in its
+    /// folder. No command gives such a group a grant elsewhere, or moves an object with one out of the folder.
+    pub fn holds_folder_of_group(&self, caller: &Caller, group: GroupId) -> bool {
+        let Some(owner) = self.integration_of_group(group) else { return false };
+        matches!(self.standing(caller, Scope::Object(owner.folder)), Standing::Service)
+            && is_unlimited(caller)
     }
 
     fn require_held_by_grants(
@@ -186,6 +201,10 @@ impl Policy {
             facts.permissions.iter().any(|pattern| pattern.is_wildcard() && pattern.covers(wildcard))
         })
     }
+}
+
+fn is_unlimited(caller: &Caller) -> bool {
+    caller.token_permissions().is_none_or(|patterns| patterns.contains(&Pattern::all()))
 }
 
 /// Returns the items of content that the token permissions do not cover.

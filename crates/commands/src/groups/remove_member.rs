@@ -9,7 +9,7 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::{core_key, require_global, require_token_permission, require_unchanged},
     command::Decide,
-    delegation::require_group_grants_held,
+    delegation::{group_grants_to_check, require_group_grants_held},
     refusal::Refusal,
 };
 use charter_events::{Effect, GroupId, GroupMemberRemoved, Scope, Subject, UserId};
@@ -48,7 +48,7 @@ impl Decide for RemoveMember {
             let subject = Subject::Group(group.id);
             let platform_wide =
                 policy.potential_grants_of(subject).filter(|grant| grant.scope == Scope::Global);
-            let grants = policy.grants_of(subject).chain(platform_wide);
+            let grants = group_grants_to_check(policy, ctx, group.id).chain(platform_wide);
             ctx.guard(Guard::HoldToRemoveMember, || {
                 require_group_grants_held(policy, ctx, grants, RequiredDuration::Now)
             })?;

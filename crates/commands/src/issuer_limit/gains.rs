@@ -2,7 +2,7 @@
 //! an object that inherits other grants.
 
 use crate::{
-    delegation::{content, grants_and_eligibilities, items, uses_of_role},
+    delegation::{content, items, uses_of_role},
     groups::built_in::built_in_subject,
     objects::{InheritedGrants, widening_grants},
 };
@@ -106,12 +106,14 @@ pub(crate) const fn may_widen_access(event: &Event) -> bool {
 }
 
 /// Returns the permissions that users may gain from the events of one command, based on the policy before it.
+/// What a member gains on objects is left out if it can end none of their credentials.
 pub(super) fn gains(policy: &Policy, events: &[Event], now: Timestamp) -> Vec<Gain> {
     let activated_grant = |event: &Event| match event {
         Event::EscalationActivated(e) => Some(e.grant),
         _ => None,
     };
     let activated: Vec<GrantId> = events.iter().filter_map(activated_grant).collect();
+    let only_adds_members = events.iter().all(|event| matches!(event, Event::GroupMemberAdded(_)));
     let mut gains = Vec::new();
     for event in events {
         match event {
@@ -126,10 +128,12 @@ pub(super) fn gains(policy: &Policy, events: &[Event], now: Timestamp) -> Vec<Ga
             Event::GrantExpired(e) => gains.extend(lifted_deny(policy, e.grant)),
             Event::GrantKeysRemoved(e) => gains.extend(lifted_deny(policy, e.grant)),
             Event::GroupMemberAdded(e) => {
-                gains.extend(group_gains(policy, e.group, e.user, Effect::Allow, now));
+                let grants = grants_to_weigh(policy, e.group, e.user, only_adds_members, now);
+                gains.extend(member_gains(policy, grants, e.user, Effect::Allow, now));
             }
             Event::GroupMemberRemoved(e) => {
-                gains.extend(group_gains(policy, e.group, e.user, Effect::Deny, now));
+                let grants = grants_to_weigh(policy, e.group, e.user, only_adds_members, now);
+                gains.extend(member_gains(policy, grants, e.user, Effect::Deny, now));
             }
             Event::RolePermissionsChanged(e) if !e.added.is_empty() => {
                 let grants = uses_of_role(policy, e.role).filter(|grant| !grant.has_ended(now));
@@ -203,15 +207,34 @@ fn lifted_deny(policy: &Policy, grant: GrantId) -> Option<Gain> {
     Some(Gain { until: None, ..gain(policy, &grant) })
 }
 
-/// Returns what a new member gains from the allows of a group, or a former member from its denies.
-fn group_gains(
+/// Returns the grants and eligibilities of a group that may end a credential of a member. A grant on an object ends
+/// only what a user has seen who lacks it. A permanent administrator lacks nothing, and remains one if the command only
+/// adds members.
+fn grants_to_weigh(
     policy: &Policy,
     group: GroupId,
+    member: UserId,
+    only_adds_members: bool,
+    now: Timestamp,
+) -> Box<dyn Iterator<Item = GrantView<'_>> + '_> {
+    let subject = Subject::Group(group);
+    let potential = policy.potential_grants_of(subject);
+    let lacks_nothing = |maker| only_adds_members && policy.holds_any_content(&Caller::of(maker), now);
+    if policy.credentials_made_by_others(member).all(|(_, maker)| lacks_nothing(maker)) {
+        Box::new(policy.grants_at_for(Scope::Global, subject).chain(potential))
+    } else {
+        Box::new(policy.grants_of(subject).chain(potential))
+    }
+}
+
+/// Returns what a new member gains from the allows of a group, or a former member from its denies.
+fn member_gains<'p>(
+    policy: &'p Policy,
+    grants: impl Iterator<Item = GrantView<'p>>,
     user: UserId,
     effect: Effect,
     now: Timestamp,
 ) -> impl Iterator<Item = Gain> {
-    let grants = grants_and_eligibilities(policy, Subject::Group(group));
     grants.filter(move |grant| grant.effect == effect && !grant.has_ended(now)).map(move |grant| {
         let until = if effect == Effect::Allow { grant.expires_at } else { None };
         Gain { to: Subject::User(user), until, ..gain(policy, &grant) }

@@ -8,6 +8,7 @@
 mod cases;
 
 mod access_requests;
+mod access_reviews;
 mod accounts;
 mod agents;
 mod all_people;
@@ -34,6 +35,8 @@ mod integration_groups;
 mod integration_lifecycle;
 mod integrations;
 mod issuer_limit;
+#[cfg(feature = "mutants")]
+mod large_groups;
 mod last_administrator;
 mod modules;
 mod no_escalation;
@@ -58,6 +61,7 @@ mod visibility;
 fn all_cases() -> Vec<(&'static str, fn())> {
     [
         access_requests::CASES,
+        access_reviews::CASES,
         accounts::CASES,
         all_people::CASES,
         catalog::CASES,
