@@ -108,6 +108,78 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/access_request.withdrawn.v1'
+  access_review.answered:
+    address: charter.{log}.access_review.answered
+    title: access_review.answered
+    description: "A reviewer kept or revoked items. The same command has the revocations."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_review.answered.v1'
+  access_review.closed:
+    address: charter.{log}.access_review.closed
+    title: access_review.closed
+    description: "A review ended. Each item is answered or settled, and no event of it follows."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_review.closed.v1'
+  access_review.items_listed:
+    address: charter.{log}.access_review.items_listed
+    title: access_review.items_listed
+    description: "The next items of a review that is being started. Memberships come last, sorted by group and user."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_review.items_listed.v1'
+  access_review.reminded:
+    address: charter.{log}.access_review.reminded
+    title: access_review.reminded
+    description: "The server began to remind the reviewers of open items. It does not say that an e-mail arrived."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_review.reminded.v1'
+  access_review.settled:
+    address: charter.{log}.access_review.settled
+    title: access_review.settled
+    description: "What became of items without an answer when a review ended. The same command has the revocations."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_review.settled.v1'
+  access_review.started:
+    address: charter.{log}.access_review.started
+    title: access_review.started
+    description: "An administrator started a review. The same command lists its items."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_review.started.v1'
   agent.bootstrap_issued:
     address: charter.{log}.agent.bootstrap_issued
     title: agent.bootstrap_issued
@@ -1421,6 +1493,54 @@ operations:
       $ref: '#/channels/access_request.withdrawn'
     messages:
       - $ref: '#/channels/access_request.withdrawn/messages/v1'
+  access_review.answered:
+    action: send
+    summary: Charter publishes each `access_review.answered`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_review.answered'
+    messages:
+      - $ref: '#/channels/access_review.answered/messages/v1'
+  access_review.closed:
+    action: send
+    summary: Charter publishes each `access_review.closed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_review.closed'
+    messages:
+      - $ref: '#/channels/access_review.closed/messages/v1'
+  access_review.items_listed:
+    action: send
+    summary: Charter publishes each `access_review.items_listed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_review.items_listed'
+    messages:
+      - $ref: '#/channels/access_review.items_listed/messages/v1'
+  access_review.reminded:
+    action: send
+    summary: Charter publishes each `access_review.reminded`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_review.reminded'
+    messages:
+      - $ref: '#/channels/access_review.reminded/messages/v1'
+  access_review.settled:
+    action: send
+    summary: Charter publishes each `access_review.settled`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_review.settled'
+    messages:
+      - $ref: '#/channels/access_review.settled/messages/v1'
+  access_review.started:
+    action: send
+    summary: Charter publishes each `access_review.started`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_review.started'
+    messages:
+      - $ref: '#/channels/access_review.started/messages/v1'
   agent.bootstrap_issued:
     action: send
     summary: Charter publishes each `agent.bootstrap_issued`.
@@ -2466,6 +2586,240 @@ components:
             charter-hash: "2712ad66c2555a8425c78664832cc7e8dc46d63d34b9f415fb3f1f296fa525c7"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_request.withdrawn","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"request":"019b0000-0000-7000-8000-0000000000f1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"2712ad66c2555a8425c78664832cc7e8dc46d63d34b9f415fb3f1f296fa525c7"}
+    access_review.answered.v1:
+      name: access_review.answered.v1
+      title: access_review.answered, version 1
+      summary: "A reviewer kept or revoked items. The same command has the revocations."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_review.answered.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_review.answered
+              schema:
+                const: 1
+              payload:
+                $ref: './access_review.answered.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_review.answered.v1"
+            charter-hash: "81eb5f41801078e885fb04d71391b299f707a4ec0e9a7e1f44f639e601b102a1"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.answered","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":2,"by":"019b0000-0000-7000-8000-0000000000a2","kept":[1],"revoked":[],"note":"The team still runs this server."},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"81eb5f41801078e885fb04d71391b299f707a4ec0e9a7e1f44f639e601b102a1"}
+    access_review.closed.v1:
+      name: access_review.closed.v1
+      title: access_review.closed, version 1
+      summary: "A review ended. Each item is answered or settled, and no event of it follows."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_review.closed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_review.closed
+              schema:
+                const: 1
+              payload:
+                $ref: './access_review.closed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_review.closed.v1"
+            charter-hash: "d6635bf42f04b319599bc61411da8e41adea7ceeacab33cfdfab2502a9e4b654"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.closed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":5,"by":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"d6635bf42f04b319599bc61411da8e41adea7ceeacab33cfdfab2502a9e4b654"}
+    access_review.items_listed.v1:
+      name: access_review.items_listed.v1
+      title: access_review.items_listed, version 1
+      summary: "The next items of a review that is being started. Memberships come last, sorted by group and user."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_review.items_listed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_review.items_listed
+              schema:
+                const: 1
+              payload:
+                $ref: './access_review.items_listed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_review.items_listed.v1"
+            charter-hash: "c10a14989f83b1ce40bba59d929b5727943b011e02beaeff2c6675eb989d6b21"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.items_listed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":1,"items":[{"number":1,"access":{"grant":{"grant":"019b0000-0000-7000-8000-0000000000d1","subject":{"kind":"group","id":"019b0000-0000-7000-8000-0000000000c1"},"content":{"keys":["minecraft.server.restart"]},"scope":{"kind":"object","id":"019b0000-0000-7000-8000-0000000000b1"},"effect":"allow","affects":"all","child_types":"all","not_before":null,"expires_at":null}},"fingerprint":"6e340b9cffb37a989ca544e6bb780a2c78901d3fb33738768511a30617afa01d","since_last":"new"},{"number":2,"access":{"eligibility":{"eligibility":"019b0000-0000-7000-8000-0000000000e1","subject":{"kind":"group","id":"019b0000-0000-7000-8000-0000000000c1"},"role":"019b0000-0000-7000-8000-000000000091","scope":{"kind":"object","id":"019b0000-0000-7000-8000-0000000000b1"}}},"fingerprint":"4bf5122f344554c53bde2ebb8cd2b7e3d1600ad631c385a5d7cce23c7785459a","since_last":"changed"},{"number":3,"access":{"membership":{"group":"019b0000-0000-7000-8000-0000000000c1","user":"019b0000-0000-7000-8000-0000000000a3"}},"fingerprint":"dbc1b4c900ffe48d575b5da5c638040125f65db0fe3e24494b76ea986457d986","since_last":"unchanged"}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c10a14989f83b1ce40bba59d929b5727943b011e02beaeff2c6675eb989d6b21"}
+    access_review.reminded.v1:
+      name: access_review.reminded.v1
+      title: access_review.reminded, version 1
+      summary: "The server began to remind the reviewers of open items. It does not say that an e-mail arrived."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_review.reminded.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_review.reminded
+              schema:
+                const: 1
+              payload:
+                $ref: './access_review.reminded.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_review.reminded.v1"
+            charter-hash: "1d7a5182cb13efe3dcc42345611a3ba99e7762698203e2261e797799a040037d"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.reminded","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":3},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"1d7a5182cb13efe3dcc42345611a3ba99e7762698203e2261e797799a040037d"}
+    access_review.settled.v1:
+      name: access_review.settled.v1
+      title: access_review.settled, version 1
+      summary: "What became of items without an answer when a review ended. The same command has the revocations."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_review.settled.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_review.settled
+              schema:
+                const: 1
+              payload:
+                $ref: './access_review.settled.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_review.settled.v1"
+            charter-hash: "b8489a708fb9c61016352332d6ca3f873829f4a9bfcddb5a329fcd700c7277ff"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.settled","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":4,"ended":[],"revoked":[2],"unanswered":[{"item":3,"cause":"lifts_deny"}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"b8489a708fb9c61016352332d6ca3f873829f4a9bfcddb5a329fcd700c7277ff"}
+    access_review.started.v1:
+      name: access_review.started.v1
+      title: access_review.started, version 1
+      summary: "An administrator started a review. The same command lists its items."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_review.started.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_review.started
+              schema:
+                const: 1
+              payload:
+                $ref: './access_review.started.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_review.started.v1"
+            charter-hash: "2d591177a22d9d59d5663a6d87bee99d2f0f4321372ddc05c49e21d1dbb0c878"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.started","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","name":"Spring review","by":"019b0000-0000-7000-8000-0000000000a1","scope":{"kind":"object","id":"019b0000-0000-7000-8000-0000000000b1"},"due_at":"2026-03-15T12:00:00Z","only_scope":false,"only_changed":false,"revoke_unanswered":true,"items":3,"left_out":0},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"2d591177a22d9d59d5663a6d87bee99d2f0f4321372ddc05c49e21d1dbb0c878"}
     agent.bootstrap_issued.v1:
       name: agent.bootstrap_issued.v1
       title: agent.bootstrap_issued, version 1

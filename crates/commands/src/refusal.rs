@@ -80,7 +80,7 @@ codes! {
     ForeignNamespace "foreign_namespace" Forbidden;
     /// The caller has no eligibility for the role on this scope.
     NotEligible "not_eligible" Forbidden;
-    /// The caller is the requester, or is not independent of them or of another approver.
+    /// The caller is not independent of the requester, of another approver, or of the access under review.
     SeparationOfDuties "separation_of_duties" Forbidden;
     /// An integration can't do this, or the change would cross the boundary of an integration.
     IntegrationBoundary "integration_boundary" Forbidden;

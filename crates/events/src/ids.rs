@@ -90,6 +90,8 @@ ids! {
     EscalationId,
     /// An access request.
     AccessRequestId,
+    /// An access review.
+    AccessReviewId,
     /// A second factor (not its secret).
     FactorId,
 }

@@ -6,7 +6,7 @@ use crate::{
     index::{GroupIx, UserIx},
     state::makers::{AccountMakers, MakerLimit, Makers},
 };
-use charter_events::{Subject, TokenId, UserId};
+use charter_events::{Subject, Timestamp, TokenId, UserId};
 
 /// A way to act as a user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -67,6 +67,19 @@ impl Policy {
                 limit: known.limit,
             })
         })
+    }
+
+    /// Returns the other users who may know a credential of a user that works now.
+    pub fn makers_in_force(&self, user: UserId, now: Timestamp) -> impl Iterator<Item = UserId> {
+        let is_in_force = move |known: &CredentialMaker| match known.credential {
+            // Its maker counts once the link is used.
+            AccountCredential::Link => false,
+            AccountCredential::Token(id) => {
+                self.token(id).is_some_and(|token| token.expires_at.is_none_or(|end| now < end))
+            }
+            AccountCredential::Password | AccountCredential::Identity | AccountCredential::Address => true,
+        };
+        self.credential_makers(user).filter(is_in_force).map(|known| known.maker)
     }
 
     fn makers_by_credential(&self, user: UserIx) -> impl Iterator<Item = (AccountCredential, &Makers)> {

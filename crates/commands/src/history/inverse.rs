@@ -250,10 +250,12 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         | Area::Feature(FeatureEvent::Integration(
             IntegrationEvent::Acted(_) | IntegrationEvent::ResourceAdded(_),
         )) => Undoability::WithAnother,
-        // A lapse must not keep the change of a role from being undone, nor an answer its grant.
-        Area::Feature(event @ FeatureEvent::AccessRequest(_)) => Undoability::NotUndone(
-            undo_advice(event).map_or(NotUndoableReason::Record, NotUndoableReason::Feature),
-        ),
+        // A lapse must not keep the change of a role from being undone, nor an answer its grant or revocation.
+        Area::Feature(event @ (FeatureEvent::AccessRequest(_) | FeatureEvent::AccessReview(_))) => {
+            Undoability::NotUndone(
+                undo_advice(event).map_or(NotUndoableReason::Record, NotUndoableReason::Feature),
+            )
+        }
         Area::Feature(event) => Undoability::Impossible(
             undo_advice(event).map_or(NotUndoableReason::Record, NotUndoableReason::Feature),
         ),

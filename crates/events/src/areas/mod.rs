@@ -9,6 +9,7 @@
 //! old struct stays, with a `From` to the current one, and `upcast` names it here. It is converted when it is read.
 
 mod access_request;
+mod access_review;
 mod agent;
 mod app;
 mod catalog;
@@ -27,6 +28,10 @@ mod role;
 mod user;
 
 pub use access_request::LapseCause;
+pub use access_review::{
+    ReviewItem, ReviewedAccess, ReviewedEligibility, ReviewedGrant, ReviewedMembership, SinceLastReview,
+    UnansweredItem,
+};
 pub use agent::{AgentCertificate, AgentConnection, AgentRuntime, BootstrapToken, JobOrder, JobOutcome};
 pub use app::{AppClass, AppSwitch};
 pub use catalog::{AliasDefinition, ObjectTypeDefinition, PermissionDefinition};
@@ -188,6 +193,14 @@ areas! {
         Factor(FactorEvent) in factor {
             Added = "factor.added" v 1 FactorAdded;
             Removed = "factor.removed" v 1 FactorRemoved;
+        }
+        AccessReview(AccessReviewEvent) in access_review {
+            Started = "access_review.started" v 1 AccessReviewStarted;
+            ItemsListed = "access_review.items_listed" v 1 AccessReviewItemsListed;
+            Answered = "access_review.answered" v 1 AccessReviewAnswered;
+            Reminded = "access_review.reminded" v 1 AccessReviewReminded;
+            Settled = "access_review.settled" v 1 AccessReviewSettled;
+            Closed = "access_review.closed" v 1 AccessReviewClosed;
         }
     }
 }

@@ -5,6 +5,7 @@
 //! To add one, implement `Feature` in a new module, and list it at the end of `features!`.
 
 pub mod access_requests;
+pub mod access_reviews;
 pub mod agents;
 pub mod apps;
 mod description;
@@ -28,4 +29,5 @@ features! {
     Integration => integrations::Integrations;
     AccessRequest => access_requests::AccessRequests;
     Factor => factors::Factors;
+    AccessReview => access_reviews::AccessReviews;
 }

@@ -1,8 +1,8 @@
 //! Queries for eligibilities and escalations.
 
 use crate::{
-    AccessControl, AccountCredential, Caller, ContentView, CredentialMaker, Escalation, EscalationState,
-    GrantView, Policy, Position, RequiredDuration,
+    AccessControl, Caller, ContentView, Escalation, EscalationState, GrantView, Policy, Position,
+    RequiredDuration,
     state::escalations::{scope_uuid, subject_uuid},
 };
 use charter_events::{
@@ -263,18 +263,7 @@ impl Policy {
     ) -> bool {
         let has_role = |maker| self.holds_role_permanently(maker, request.role, request.scope, now);
         let controls = |maker: UserId, account: UserId| {
-            let is_in_force = |known: &CredentialMaker| match known.credential {
-                // Its maker counts once the link is used.
-                AccountCredential::Link => false,
-                AccountCredential::Token(id) => {
-                    self.token(id).is_some_and(|token| token.expires_at.is_none_or(|end| now < end))
-                }
-                AccountCredential::Password | AccountCredential::Identity | AccountCredential::Address => {
-                    true
-                }
-            };
-            let is_maker =
-                self.credential_makers(account).filter(is_in_force).any(|known| known.maker == maker);
+            let is_maker = self.makers_in_force(account, now).any(|known| known == maker);
             is_maker && !self.holds_everything(maker, now) && !has_role(maker)
         };
         self.user(user).is_some_and(|user| user.is_active() && user.kind == UserKind::Person)

@@ -255,8 +255,11 @@ impl WorldRun {
 }
 
 /// The administrator and the server hold everything. An escalation begins on the word of its eligibility's giver,
-/// and its early end takes back the denies that rest on it.
+/// and its early end takes back the denies that rest on it. At the date of a review the server holds nothing.
 fn gives_only_what_caller_holds(caller: &Caller, events: &[Event]) -> bool {
+    if matches!(events.first(), Some(Event::AccessReviewSettled(_))) {
+        return true;
+    }
     let is_escalation =
         |event: &Event| matches!(event, Event::EscalationActivated(_) | Event::EscalationRevoked(_));
     *caller != Caller::System && caller.user() != Some(user("root")) && !events.iter().any(is_escalation)

@@ -84,7 +84,8 @@ impl CommandGenerator {
         }
         let (actor, usual) = self.next();
         let command = match self.rng.below(100) {
-            0..32 => self.sometimes_to_all_people(usual),
+            0..3 => return self.access_review_turn(actor),
+            3..32 => self.sometimes_to_all_people(usual),
             32..40 => self.undo(log).unwrap_or(usual),
             40..47 => return Turn::of(Caller::of(user("root")), self.administrator_command(log)),
             47..54 => self.help_desk_command(),

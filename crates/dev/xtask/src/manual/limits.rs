@@ -3,6 +3,7 @@
 use charter_commands::{
     ACTS_FOR_GROUPS_MAX, AGENTS_MAX, BATCH_COMMANDS_MAX, INTEGRATIONS_MAX, Limits, MODULES_MAX,
     UNDO_EVENTS_MAX,
+    access_reviews::{OPEN_REVIEWS_MAX, REVIEW_ANSWERS_MAX, REVIEW_ITEMS_MAX},
 };
 use charter_events::{
     envelope::{REASON_BYTES_MAX, REQUEST_ID_BYTES_MAX},
@@ -54,6 +55,9 @@ pub(super) fn table() -> String {
             "objects, grants, groups and tokens of one offboarding",
             charter_commands::offboarding::OFFBOARDING_STEPS_MAX,
         ),
+        ("items in the scope of an access review", REVIEW_ITEMS_MAX),
+        ("items that one request answers", REVIEW_ANSWERS_MAX),
+        ("open access reviews", OPEN_REVIEWS_MAX),
         ("modules", MODULES_MAX),
         ("agents", AGENTS_MAX),
         ("integrations", INTEGRATIONS_MAX),

@@ -2,6 +2,7 @@
 //! so that many are accepted. A new feature does not compile until [`may_cause`] names it.
 
 mod access_requests;
+mod access_reviews;
 mod agents;
 mod apps;
 mod factors;
@@ -14,8 +15,13 @@ use charter_commands::Command;
 use charter_events::{FeatureEvent, UserId};
 
 /// For each feature, the commands that only the server sends.
-pub(super) const SENT_BY_SYSTEM: &[&[&str]] =
-    &[modules::SENT_BY_SYSTEM, agents::SENT_BY_SYSTEM, apps::SENT_BY_SYSTEM, access_requests::SENT_BY_SYSTEM];
+pub(super) const SENT_BY_SYSTEM: &[&[&str]] = &[
+    modules::SENT_BY_SYSTEM,
+    agents::SENT_BY_SYSTEM,
+    apps::SENT_BY_SYSTEM,
+    access_requests::SENT_BY_SYSTEM,
+    access_reviews::SENT_BY_SYSTEM,
+];
 
 pub(super) fn command(generator: &mut CommandGenerator, area: &str, name: &str) -> Option<Command> {
     match area {
@@ -24,6 +30,7 @@ pub(super) fn command(generator: &mut CommandGenerator, area: &str, name: &str) 
         "app" => generator.app_command(name),
         "integration" => generator.integration_command(name),
         "access_request" => generator.access_request_command(name),
+        "access_review" => generator.access_review_command(name),
         "factor" => generator.factor_command(name),
         _ => None,
     }
@@ -36,6 +43,7 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Featur
         FeatureEvent::Agent(event) => agents::may_cause(act, caller, event),
         FeatureEvent::App(event) => apps::may_cause(act, caller, event),
         FeatureEvent::AccessRequest(event) => access_requests::may_cause(act, caller, event),
+        FeatureEvent::AccessReview(event) => access_reviews::may_cause(act, caller, event),
         FeatureEvent::Factor(event) => factors::may_cause(act, caller, event),
         // This search has no caller of an integration: `integrations` is the search for those.
         FeatureEvent::Integration(_) => act.has_permanently(caller, "*"),

@@ -1,0 +1,157 @@
+//! Ends a review: early by an administrator, which revokes nothing, or at its date by the server.
+//!
+//! Refusals: `not_held` for a caller who is no administrator, or `system_only`; `not_found`; `invalid_state` for
+//! closing a review that has ended.
+
+use super::{DAY_SECONDS, calling_administrator, find, require_open, reviewers::Assignment, revocation};
+use crate::{
+    CommandEvents, Context, Guard, Refusal, authorize::require_system, batch::StagedPolicy, command::Decide,
+};
+use charter_events::{
+    AccessReviewClosed, AccessReviewId, AccessReviewSettled, Effect, Event, ReviewItem, Subject, Timestamp,
+    UnansweredItem,
+};
+use charter_policy::{AccessReview, Caller, GrantView, Policy};
+
+/// The most items in one event. It also limits how long the revocations of one command hold the writer.
+const SETTLED_ITEMS_MAX: usize = 200;
+
+/// Closes an access review before its date.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CloseAccessReview {
+    /// The review.
+    pub review: AccessReviewId,
+}
+
+/// Settles the next unanswered items of a review whose date has passed, and closes it with the last.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SettleAccessReview {
+    /// The review.
+    pub review: AccessReviewId,
+}
+
+impl Decide for CloseAccessReview {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let by = calling_administrator(policy, ctx)?;
+        let review = find(policy, self.review)?;
+        require_open(review, ctx)?;
+        let cause = review.started.revoke_unanswered.then_some("closed_early");
+        let fate = |item: &ReviewItem| match policy.still_has(&item.access, ctx.now) {
+            true => Fate::Stays(cause),
+            false => Fate::Ended,
+        };
+        let unanswered: Vec<&ReviewItem> = review.unanswered().collect();
+        let mut events = Vec::new();
+        let mut step = review.next_step();
+        for items in unanswered.chunks(SETTLED_ITEMS_MAX) {
+            events.push(settled(review, step, items, fate));
+            step += 1;
+        }
+        events.push(AccessReviewClosed { review: self.review, step, by: Some(by) }.into());
+        Ok(CommandEvents::new(events))
+    }
+}
+
+impl Decide for SettleAccessReview {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        require_system(ctx)?;
+        let review = find(policy, self.review)?;
+        if !review.is_due(ctx.now) {
+            return Ok(CommandEvents::unchanged());
+        }
+        // The starter's own access comes last, because the other revocations need it.
+        let own: Vec<Subject> = policy.subjects_of(review.started.by).collect();
+        let mut unanswered: Vec<&ReviewItem> = review.unanswered().collect();
+        unanswered.sort_by_key(|item| own.contains(&item.access.subject()));
+
+        let mut events = Vec::new();
+        let mut step = review.next_step();
+        if let Some(items) = unanswered.chunks(SETTLED_ITEMS_MAX).next() {
+            let starter = Caller::of(review.started.by);
+            let mut as_starter = ctx.for_next_command().fresh_proof(false);
+            as_starter.caller = &starter;
+            let mut staged = StagedPolicy::new(policy);
+            events.push(settled(review, step, items, |item| {
+                at_date(review, item, &mut staged, &mut as_starter)
+            }));
+            events.extend(staged.events);
+            step += 1;
+        }
+        if unanswered.len() <= SETTLED_ITEMS_MAX {
+            events.push(AccessReviewClosed { review: self.review, step, by: None }.into());
+        }
+        Ok(CommandEvents::new(events))
+    }
+}
+
+/// What becomes of an item without an answer.
+enum Fate {
+    Ended,
+    Revoked,
+    Stays(Option<&'static str>),
+}
+
+fn settled(
+    review: &AccessReview,
+    step: u32,
+    items: &[&ReviewItem],
+    mut fate: impl FnMut(&ReviewItem) -> Fate,
+) -> Event {
+    let mut ended = Vec::new();
+    let mut revoked = Vec::new();
+    let mut unanswered = Vec::new();
+    for item in items {
+        match fate(item) {
+            Fate::Ended => ended.push(item.number),
+            Fate::Revoked => revoked.push(item.number),
+            Fate::Stays(cause) => {
+                unanswered.push(UnansweredItem { item: item.number, cause: cause.map(str::to_owned) })
+            }
+        }
+    }
+    AccessReviewSettled { review: review.id(), step, ended, revoked, unanswered }.into()
+}
+
+/// Revokes an item as the starter, if the review says so and nothing speaks against it.
+fn at_date(
+    review: &AccessReview,
+    item: &ReviewItem,
+    staged: &mut StagedPolicy,
+    ctx: &mut Context<'_>,
+) -> Fate {
+    let policy = staged.policy();
+    if !policy.still_has(&item.access, ctx.now) {
+        return Fate::Ended;
+    }
+    if !review.started.revoke_unanswered {
+        return Fate::Stays(None);
+    }
+    // After an outage or a jump of the clock, the reviewers may not have had their time.
+    if ctx.now > review.started.due_at.plus_seconds(DAY_SECONDS) {
+        return Fate::Stays(Some("closed_late"));
+    }
+    if Assignment::new(policy, review, ctx.now).reviewer_of(item).is_none() {
+        return Fate::Stays(Some("no_reviewer"));
+    }
+    let command = revocation(&item.access);
+    let tried = crate::decide(policy, &command, ctx);
+    let is_gain =
+        tried.is_ok_and(|tried| tried.events.iter().any(|event| lifts_deny(policy, event, ctx.now)));
+    if is_gain && ctx.is_guard_enabled(Guard::SilenceLiftsNoDeny) {
+        return Fate::Stays(Some("lifts_deny"));
+    }
+    match staged.decide_next(&command, ctx) {
+        Ok(_) => Fate::Revoked,
+        Err(refusal) => Fate::Stays(Some(refusal.code.as_str())),
+    }
+}
+
+/// Judges events and not items, because the end of an eligibility also ends the denies that rest on its escalations.
+fn lifts_deny(before: &Policy, event: &Event, now: Timestamp) -> bool {
+    let denies = |grant: GrantView<'_>| grant.effect == Effect::Deny && !grant.has_ended(now);
+    match event {
+        Event::GrantRevoked(e) => before.grant(e.grant).is_some_and(denies),
+        Event::GroupMemberRemoved(e) => before.grants_of(Subject::Group(e.group)).any(denies),
+        _ => false,
+    }
+}

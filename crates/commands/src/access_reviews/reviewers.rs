@@ -1,0 +1,190 @@
+//! Who sees an item, who can answer, and whom it waits for. None of this is stored, so an item moves on by itself when
+//! its reviewer loses their right.
+
+use super::revocation;
+use crate::{Code, Context, Limits, Refusal};
+use charter_events::{
+    GroupId, ReviewItem, ReviewedAccess, ReviewedMembership, Scope, Subject, Timestamp, UserId, UserKind,
+};
+use charter_policy::{AccessControl, AccessReview, Caller, Policy, ReviewOutcome};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// One caller before one review. It remembers what many items have in common.
+pub struct Reviewer<'a> {
+    policy: &'a Policy,
+    review: &'a AccessReview,
+    caller: Caller,
+    now: Timestamp,
+    sees_all: bool,
+    /// The caller, and the users who may be acting with the caller's credentials.
+    users_behind: BTreeSet<UserId>,
+    is_own: BTreeMap<Subject, bool>,
+    may_remove_from: BTreeMap<GroupId, Result<(), Refusal>>,
+}
+
+impl<'a> Reviewer<'a> {
+    pub fn new(policy: &'a Policy, review: &'a AccessReview, caller: Caller, now: Timestamp) -> Self {
+        // As for approvals, a permanent administrator does not count: they set up most accounts.
+        let makers = caller.user().into_iter().flat_map(|user| policy.makers_in_force(user, now));
+        let makers = makers.filter(|maker| !policy.holds_everything(*maker, now));
+        Self {
+            policy,
+            review,
+            now,
+            sees_all: has(policy, &caller, "core.audit.read", Scope::Global, now),
+            users_behind: makers.chain(caller.user()).collect(),
+            caller,
+            is_own: BTreeMap::new(),
+            may_remove_from: BTreeMap::new(),
+        }
+    }
+
+    /// Whether the caller reads the log, which has the whole review.
+    pub const fn sees_all(&self) -> bool {
+        self.sees_all
+    }
+
+    /// Whether the caller may know that the review exists.
+    pub fn sees_review(&self) -> bool {
+        self.sees_all || self.review.items().iter().any(|item| self.sees(item))
+    }
+
+    /// Whether the caller reads and manages what an item is about. A closed review is history, so it shows them only
+    /// their own answers.
+    pub fn sees(&self, item: &ReviewItem) -> bool {
+        let needed: &[&str] = match item.access {
+            ReviewedAccess::Grant(_) => &["core.grant.manage", "core.grant.read"],
+            ReviewedAccess::Eligibility(_) => &["core.escalation.configure"],
+            ReviewedAccess::Membership(_) => &["core.group.manage", "core.group.read"],
+        };
+        let manages =
+            || needed.iter().all(|key| has(self.policy, &self.caller, key, item.access.scope(), self.now));
+        self.sees_all || ((self.review.closed.is_none() || self.has_answered(item)) && manages())
+    }
+
+    /// Whether an item has an answer of the caller.
+    pub fn has_answered(&self, item: &ReviewItem) -> bool {
+        let answer = self.review.outcome(item.number).and_then(ReviewOutcome::answer);
+        answer.is_some_and(|answer| self.caller.user() == Some(answer.by))
+    }
+
+    /// Whether the caller could keep or revoke an item while the review is open.
+    pub fn can_answer(&mut self, item: &ReviewItem) -> bool {
+        self.policy.still_has(&item.access, self.now)
+            && self.sees(item)
+            && self.require_independent(item).is_ok()
+            && self.require_could_revoke(item).is_ok()
+    }
+
+    /// Whether an item is the caller's own access, as far as the log can tell.
+    pub fn is_own(&mut self, item: &ReviewItem) -> bool {
+        let subject = item.access.subject();
+        if let Some(known) = self.is_own.get(&subject) {
+            return *known;
+        }
+        // No user could review what is shared with all people, if that were their own.
+        let is_everyone =
+            matches!(subject, Subject::Group(group) if self.policy.built_in_group(group).is_some());
+        let is_own = !is_everyone && (self.is_among(subject) || self.knows_a_secret_of(subject));
+        self.is_own.insert(subject, is_own);
+        is_own
+    }
+
+    /// A membership that the review lists counts too, so that leaving a group for a moment does not help.
+    fn is_among(&self, subject: Subject) -> bool {
+        self.users_behind.iter().any(|&user| match subject {
+            Subject::User(holder) => holder == user,
+            Subject::Group(group) => {
+                self.policy.is_member(group, user)
+                    || self.review.lists_membership(ReviewedMembership { group, user })
+            }
+        })
+    }
+
+    fn knows_a_secret_of(&self, subject: Subject) -> bool {
+        let policy = self.policy;
+        let Some(user) = self.caller.user().filter(|user| !policy.holds_everything(*user, self.now)) else {
+            return false;
+        };
+        let mut accounts = policy.users_with_credentials_made_by_others(subject).into_iter();
+        accounts.any(|account| policy.credentials_made_by_others(account).any(|(_, maker)| maker == user))
+    }
+
+    pub(super) fn require_independent(&mut self, item: &ReviewItem) -> Result<(), Refusal> {
+        let user = self.caller.user().and_then(|user| self.policy.user(user));
+        if !user
+            .is_some_and(|it| it.kind == UserKind::Person && self.policy.integration_of_user(it.id).is_none())
+        {
+            return Err(Refusal::new(Code::SeparationOfDuties, "only a person can review access"));
+        }
+        if self.is_own(item) {
+            let detail = "you can't review access of your own, of a group of yours, or of a user with whom you share \
+                          a credential";
+            return Err(Refusal::new(Code::SeparationOfDuties, detail));
+        }
+        Ok(())
+    }
+
+    /// Asks the guards of the ordinary command. The rules for all commands don't count: what the last administrator
+    /// has can be kept.
+    pub(super) fn require_could_revoke(&mut self, item: &ReviewItem) -> Result<(), Refusal> {
+        let decide = || {
+            let limits = Limits::default();
+            let mut no_ids = Uuid::nil;
+            let mut ctx = Context::new(&self.caller, self.now, &mut no_ids, &limits);
+            revocation(&item.access).decide(self.policy, &mut ctx).map(drop)
+        };
+        match item.access {
+            ReviewedAccess::Membership(it) => {
+                self.may_remove_from.entry(it.group).or_insert_with(decide).clone()
+            }
+            ReviewedAccess::Grant(_) | ReviewedAccess::Eligibility(_) => decide(),
+        }
+    }
+}
+
+fn has(policy: &Policy, caller: &Caller, key: &str, scope: Scope, now: Timestamp) -> bool {
+    key.parse().is_ok_and(|key| policy.at(now).require(caller, &key, scope).is_ok())
+}
+
+/// Finds the user whom each item of a review waits for.
+pub struct Assignment<'a> {
+    policy: &'a Policy,
+    review: &'a AccessReview,
+    now: Timestamp,
+    administrators: Vec<UserId>,
+    reviewers: BTreeMap<UserId, Reviewer<'a>>,
+}
+
+impl<'a> Assignment<'a> {
+    pub fn new(policy: &'a Policy, review: &'a AccessReview, now: Timestamp) -> Self {
+        let mut administrators = policy.administrators(now);
+        administrators.sort_by_key(|user| (*user != review.started.by, *user));
+        Self { policy, review, now, administrators, reviewers: BTreeMap::new() }
+    }
+
+    /// Returns the first who can answer: the object's owner, the owners of the folders above it, the starter, or
+    /// another administrator.
+    pub fn reviewer_of(&mut self, item: &ReviewItem) -> Option<UserId> {
+        let Self { policy, review, now, .. } = *self;
+        let object = item.access.scope().object();
+        let upwards =
+            object.into_iter().flat_map(|object| std::iter::once(object).chain(policy.ancestors(object)));
+        let owners = upwards.filter_map(|object| policy.object(object)?.owner);
+        owners.chain(self.administrators.iter().copied()).find(|user| {
+            let new = || Reviewer::new(policy, review, Caller::of(*user), now);
+            self.reviewers.entry(*user).or_insert_with(new).can_answer(item)
+        })
+    }
+
+    /// Counts the open items of each reviewer. Those without one are under `None`.
+    pub fn open_items(mut self) -> BTreeMap<Option<UserId>, usize> {
+        let Self { policy, review, now, .. } = self;
+        let mut counts = BTreeMap::new();
+        for item in review.unanswered().filter(|item| policy.still_has(&item.access, now)) {
+            *counts.entry(self.reviewer_of(item)).or_default() += 1;
+        }
+        counts
+    }
+}

@@ -1,0 +1,119 @@
+//! Starts a review of the access that a scope has now.
+//!
+//! Refusals: `not_held` for a caller who is no administrator; `not_found`; `empty` without a name; `invalid_time`;
+//! `limit_exceeded`.
+
+use super::{DAY_SECONDS, calling_administrator};
+use crate::{Code, CommandEvents, Context, Refusal, command::Decide, free_text::single_line};
+use charter_events::{
+    AccessReviewId, AccessReviewItemsListed, AccessReviewStarted, Content, Event, ReviewItem, ReviewedAccess,
+    ReviewedGrant, Scope, Timestamp,
+};
+use charter_policy::Policy;
+
+/// The most items in the scope of a review, with those that it leaves out as unchanged.
+pub const REVIEW_ITEMS_MAX: usize = 20_000;
+/// The most reviews that are not closed.
+pub const OPEN_REVIEWS_MAX: usize = 100;
+const NAME_CHARS_MAX: usize = 200;
+const DEFAULT_DAYS: u32 = 14;
+const DAYS_MAX: u32 = 366;
+/// More than an item has as JSON, without its permission keys.
+const ITEM_BYTES: usize = 700;
+
+/// Starts an access review.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StartAccessReview {
+    /// What its reviewers know it by.
+    pub name: String,
+    /// What it covers.
+    pub scope: Scope,
+    /// When it closes. The default is in 14 days.
+    pub due_at: Option<Timestamp>,
+    /// Leaves out what is granted below the scope.
+    pub only_scope: bool,
+    /// Leaves out what its last review kept, if it has not changed since.
+    pub only_changed: bool,
+    /// Revokes the allows that have no answer at the date.
+    pub revoke_unanswered: bool,
+}
+
+impl Decide for StartAccessReview {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let by = calling_administrator(policy, ctx)?;
+        let name = single_line("name", &self.name, NAME_CHARS_MAX)?;
+        if name.is_empty() {
+            return Err(Refusal::for_field(Code::Empty, "name", "give the review a name"));
+        }
+        let due_at = self.valid_date(ctx.now)?;
+        if self.scope.object().is_some_and(|object| policy.object(object).is_none()) {
+            return Err(Refusal::not_found("scope"));
+        }
+        if policy.access_reviews().filter(|it| it.closed.is_none()).count() >= OPEN_REVIEWS_MAX {
+            let detail = format!("at most {OPEN_REVIEWS_MAX} reviews can be open: close one first");
+            return Err(Refusal::new(Code::LimitExceeded, detail));
+        }
+        let too_many = || {
+            Refusal::limit("scope", "items in one review: review its folders one by one", REVIEW_ITEMS_MAX)
+        };
+        let all = policy
+            .access_to_review(self.scope, self.only_scope, ctx.now, REVIEW_ITEMS_MAX)
+            .ok_or_else(too_many)?;
+        let in_scope = u32::try_from(all.len()).map_err(|_| too_many())?;
+        let items = policy.review_items(all, self.only_changed);
+        let listed = items.last().map_or(0, |last| last.number);
+
+        let review = AccessReviewId::new(ctx.ids.next());
+        let started = AccessReviewStarted {
+            review,
+            name,
+            by,
+            scope: self.scope,
+            due_at,
+            only_scope: self.only_scope,
+            only_changed: self.only_changed,
+            revoke_unanswered: self.revoke_unanswered,
+            items: listed,
+            left_out: in_scope - listed,
+        };
+        let mut events: Vec<Event> = vec![started.into()];
+        for (step, items) in (1..).zip(split(items, ctx.limits.payload_bytes / 2)) {
+            events.push(AccessReviewItemsListed { review, step, items }.into());
+        }
+        Ok(CommandEvents::created(review.as_uuid(), events))
+    }
+}
+
+impl StartAccessReview {
+    fn valid_date(&self, now: Timestamp) -> Result<Timestamp, Refusal> {
+        let due_at = self.due_at.unwrap_or(now.plus_seconds(DEFAULT_DAYS * DAY_SECONDS));
+        if now < due_at && due_at <= now.plus_seconds(DAYS_MAX * DAY_SECONDS) {
+            return Ok(due_at);
+        }
+        let detail = format!("a review is due in the future, within {DAYS_MAX} days");
+        Err(Refusal::for_field(Code::InvalidTime, "due_at", detail))
+    }
+}
+
+/// Divides items into lists that each fit an event.
+fn split(items: Vec<ReviewItem>, bytes_max: usize) -> Vec<Vec<ReviewItem>> {
+    let mut lists: Vec<Vec<ReviewItem>> = Vec::new();
+    let mut bytes = 0;
+    for item in items {
+        let size = ITEM_BYTES + key_bytes(&item.access);
+        bytes += size;
+        match lists.last_mut() {
+            Some(list) if bytes <= bytes_max => list.push(item),
+            _ => {
+                lists.push(vec![item]);
+                bytes = size;
+            }
+        }
+    }
+    lists
+}
+
+fn key_bytes(access: &ReviewedAccess) -> usize {
+    let ReviewedAccess::Grant(ReviewedGrant { content: Content::Keys(keys), .. }) = access else { return 0 };
+    keys.iter().map(|key| key.as_str().len() + r#""","#.len()).sum()
+}

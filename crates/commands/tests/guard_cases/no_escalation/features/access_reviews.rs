@@ -1,0 +1,106 @@
+//! Access reviews in the search. What an answer revokes is judged like any other change, and what the server revokes at
+//! the date must give no user anything.
+
+use crate::{
+    fixture::user,
+    no_escalation::{gain_oracle::AcceptedCommand, turns::Turn},
+    random_commands::{ACTORS, CommandGenerator},
+};
+use charter_commands::{
+    AnswerAccessReview, CloseAccessReview, Command, RemindReviewers, SettleAccessReview, StartAccessReview,
+    access_reviews::Reviewer,
+};
+use charter_events::{AccessReviewEvent, AccessReviewId, Scope, UserId};
+use charter_policy::{AccessReview, Caller};
+use charter_testkit::model::{Coverage, Missing};
+
+const DAY_SECONDS: u32 = 86_400;
+
+pub(super) const SENT_BY_SYSTEM: &[&str] = &["access_review.remind", "access_review.settle"];
+
+pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: AccessReviewEvent<'_>) -> bool {
+    let is_administrator = || {
+        let all = [charter_events::Pattern::all()];
+        let end = Some(act.now.saturating_add_micros(1));
+        act.before.missing_until(caller, &all, Coverage::whole(Scope::Global), end, act.now)
+            == Missing::Nothing
+    };
+    match event {
+        AccessReviewEvent::Started(e) => e.by == caller && is_administrator(),
+        AccessReviewEvent::ItemsListed(_) => is_administrator(),
+        AccessReviewEvent::Answered(e) => e.by == caller,
+        AccessReviewEvent::Reminded(_) => false,
+        AccessReviewEvent::Settled(e) => e.revoked.is_empty() && is_administrator(),
+        AccessReviewEvent::Closed(e) => e.by == Some(caller) && is_administrator(),
+    }
+}
+
+impl CommandGenerator {
+    /// Takes a review one step further. An item is answered by somebody who sees it, whatever else they hold.
+    pub(in crate::no_escalation) fn access_review_turn(&mut self, actor: UserId) -> Turn {
+        let root = Caller::of(user("root"));
+        let Some(review) = self.unclosed_review() else { return Turn::of(root, self.start_review()) };
+        let id = review.id();
+        match self.rng.below(10) {
+            0 => Turn::of(root, CloseAccessReview { review: id }.into()),
+            1..4 => {
+                self.world.wait(60);
+                let command = match review.is_due(self.world.now) {
+                    true => SettleAccessReview { review: id }.into(),
+                    false => RemindReviewers { review: id }.into(),
+                };
+                Turn::of(Caller::System, command)
+            }
+            _ => {
+                let mut choices = Vec::new();
+                for who in ACTORS.map(user) {
+                    let reviewer =
+                        Reviewer::new(&self.world.policy, &review, Caller::of(who), self.world.now);
+                    choices.extend(
+                        review.unanswered().filter(|item| reviewer.sees(item)).map(|item| (who, item.number)),
+                    );
+                }
+                let (who, number) = self.rng.any(&choices).unwrap_or((actor, 1));
+                Turn::of(Caller::of(who), self.answer_review(id, number))
+            }
+        }
+    }
+
+    pub(super) fn access_review_command(&mut self, name: &str) -> Option<Command> {
+        let review = self.unclosed_review().map_or(AccessReviewId::UNKNOWN, |review| review.id());
+        let number = *self.rng.pick(&[1, 2, 3, 5, 8]);
+        Some(match name {
+            "access_review.start" => self.start_review(),
+            "access_review.answer" => self.answer_review(review, number),
+            "access_review.remind" => RemindReviewers { review }.into(),
+            "access_review.close" => CloseAccessReview { review }.into(),
+            "access_review.settle" => SettleAccessReview { review }.into(),
+            _ => return None,
+        })
+    }
+
+    fn unclosed_review(&self) -> Option<AccessReview> {
+        self.world.policy.access_reviews().find(|review| review.closed.is_none()).cloned()
+    }
+
+    /// Few reviews revoke by themselves, because they leave little for the rest of the search.
+    fn start_review(&mut self) -> Command {
+        let start = StartAccessReview {
+            name: "for the search".to_owned(),
+            scope: if self.rng.percent(60) { Scope::Global } else { Scope::Object(self.object()) },
+            due_at: Some(self.world.now.plus_seconds(*self.rng.pick(&[60, DAY_SECONDS + 60]))),
+            only_scope: self.rng.percent(20),
+            only_changed: self.rng.percent(20),
+            revoke_unanswered: self.rng.percent(30),
+        };
+        start.into()
+    }
+
+    fn answer_review(&mut self, review: AccessReviewId, number: u32) -> Command {
+        let mut answer =
+            AnswerAccessReview { review, keep: Vec::new(), revoke: Vec::new(), note: String::new() };
+        let list = if self.rng.percent(25) { &mut answer.keep } else { &mut answer.revoke };
+        list.push(number);
+        answer.into()
+    }
+}

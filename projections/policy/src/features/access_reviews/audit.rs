@@ -1,0 +1,66 @@
+//! What the audit history and exports say about the events of access reviews.
+//!
+//! The entries name no object: those who read only the history of the scope may not see all that a review covers.
+
+use crate::{
+    Policy,
+    features::description::{Activity, AuditDetails, Operation, Target},
+};
+use charter_events::{AccessReviewEvent, AccessReviewStarted};
+
+fn start_of<'a>(before: &'a Policy, event: AccessReviewEvent<'a>) -> Option<&'a AccessReviewStarted> {
+    match event {
+        AccessReviewEvent::Started(started) => Some(started),
+        _ => before.access_review(event.review()).map(|review| &review.started),
+    }
+}
+
+pub(super) fn details(before: &Policy, event: AccessReviewEvent<'_>) -> AuditDetails {
+    let Some(started) = start_of(before, event) else { return AuditDetails::default() };
+    let review = format!("the access review \"{}\"", started.name);
+    let details = match event {
+        AccessReviewEvent::Started(e) => AuditDetails::of(format!("started {review}"))
+            .new_value("covers", before.scope_name(e.scope))
+            .new_value("due_at", e.due_at.to_string())
+            .new_value("revoke_unanswered", e.revoke_unanswered),
+        AccessReviewEvent::ItemsListed(e) => {
+            AuditDetails::of(format!("listed {} for {review}", items(e.items.len())))
+        }
+        AccessReviewEvent::Answered(e) => {
+            let kept = items(e.kept.len());
+            AuditDetails::of(format!("kept {kept} and revoked {} in {review}", e.revoked.len()))
+                .new_value("note", e.note.as_str())
+        }
+        AccessReviewEvent::Reminded(_) => AuditDetails::of(format!("reminded the reviewers of {review}")),
+        AccessReviewEvent::Settled(e) => {
+            let left = items(e.unanswered.len());
+            let summary =
+                format!("left {left} without an answer and revoked {} in {review}", e.revoked.len());
+            let asked_by = (!e.revoked.is_empty()).then_some(started.by);
+            AuditDetails { asked_by, ..AuditDetails::of(summary) }.new_value("ended", e.ended.len())
+        }
+        AccessReviewEvent::Closed(_) => AuditDetails::of(format!("closed {review}")),
+    };
+    let id = started.review.to_string();
+    details.search_term(&id).new_value("review", id)
+}
+
+fn items(count: usize) -> String {
+    if count == 1 { "1 item".to_owned() } else { format!("{count} items") }
+}
+
+pub(super) fn operation(before: &Policy, event: AccessReviewEvent<'_>) -> Operation {
+    let activity = match event {
+        AccessReviewEvent::Started(_) => Activity::Create,
+        AccessReviewEvent::ItemsListed(_) => Activity::Update,
+        AccessReviewEvent::Answered(_) => Activity::Other("Answer"),
+        AccessReviewEvent::Reminded(_) => Activity::Other("Remind"),
+        AccessReviewEvent::Settled(_) => Activity::Other("Settle"),
+        AccessReviewEvent::Closed(_) => Activity::Other("Close"),
+    };
+    let name = start_of(before, event).map(|started| started.name.clone());
+    Operation {
+        activity,
+        target: Target::Entity { kind: "access review", id: event.review().to_string(), name },
+    }
+}

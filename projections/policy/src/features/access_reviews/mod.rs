@@ -1,0 +1,85 @@
+//! Access reviews. No decision depends on them: what one revokes ends by the ordinary events.
+
+mod audit;
+mod review;
+
+pub use review::{AccessReview, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome};
+
+use super::{
+    AuditDetails, Operation, UndoAdvice,
+    feature::{Feature, FoldContext, as_entries},
+};
+use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use charter_events::{AccessReviewEvent, AccessReviewId};
+use imbl::OrdMap;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// All reviews, also the closed ones.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(super) struct AccessReviews {
+    #[serde(with = "as_entries")]
+    all: OrdMap<AccessReviewId, Arc<AccessReview>>,
+}
+
+impl Policy {
+    /// Returns an access review.
+    pub fn access_review(&self, id: AccessReviewId) -> Option<&AccessReview> {
+        self.features.access_reviews.all.get(&id).map(Arc::as_ref)
+    }
+
+    /// Returns all access reviews, the oldest first.
+    pub fn access_reviews(&self) -> impl DoubleEndedIterator<Item = &AccessReview> {
+        self.features.access_reviews.all.values().map(Arc::as_ref)
+    }
+}
+
+impl Feature for AccessReviews {
+    type Event<'a> = AccessReviewEvent<'a>;
+
+    fn apply(&mut self, event: AccessReviewEvent<'_>, context: FoldContext<'_>) -> Result<(), FoldError> {
+        let id = event.review();
+        if let AccessReviewEvent::Started(started) = event {
+            if self.all.contains_key(&id) {
+                return Err(context.already_exists("access review", &id));
+            }
+            self.all.insert(id, Arc::new(AccessReview::new(started.clone(), context.meta)));
+            return Ok(());
+        }
+        let review = self.all.get_mut(&id).ok_or_else(|| context.missing("access review", &id))?;
+        Arc::make_mut(review)
+            .apply(event, context.meta)
+            .map_err(|fault| context.missing("step of an access review", &format!("{id} ({fault})")))
+    }
+
+    fn digest(&self, digest: &mut DigestWriter) {
+        for review in self.all.values() {
+            digest.tagged("access review", review.id().as_uuid());
+            digest.debug(&review.started);
+            digest.number(review.next_step().into());
+            digest.optional(review.closed, |digest, closed| digest.debug(&closed.by));
+            for item in review.items() {
+                digest.debug(item);
+                digest.optional(review.outcome(item.number), |digest, outcome| {
+                    digest.text(outcome.as_str());
+                    digest.debug(&outcome.answer().map(|answer| answer.by));
+                });
+            }
+        }
+    }
+
+    fn audit_details(before: &Policy, event: AccessReviewEvent<'_>) -> AuditDetails {
+        audit::details(before, event)
+    }
+
+    fn operation(before: &Policy, event: AccessReviewEvent<'_>) -> Operation {
+        audit::operation(before, event)
+    }
+
+    fn undo_advice(_: AccessReviewEvent<'_>) -> Option<UndoAdvice> {
+        Some(UndoAdvice {
+            code: "access_review",
+            text: "the steps of an access review stay as they are: close it, and start another",
+        })
+    }
+}

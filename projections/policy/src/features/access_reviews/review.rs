@@ -1,0 +1,275 @@
+//! One access review. It follows from its own events alone, so its evidence is read with the same code.
+
+use crate::features::feature::as_entries;
+use charter_events::{
+    AccessReviewAnswered, AccessReviewEvent, AccessReviewId, AccessReviewSettled, AccessReviewStarted,
+    EventMeta, Offset, ReviewItem, ReviewedAccess, ReviewedMembership, Timestamp, UserId,
+};
+use imbl::OrdMap;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// A review, with its items and what has become of them.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct AccessReview {
+    /// What it covers, and its rules.
+    #[serde(with = "as_json")]
+    pub started: AccessReviewStarted,
+    /// When it was started.
+    pub started_at: Timestamp,
+    /// When its reviewers were last reminded.
+    pub reminded_at: Option<Timestamp>,
+    /// Its end.
+    pub closed: Option<ReviewClose>,
+    #[serde(with = "as_json")]
+    items: Arc<Vec<ReviewItem>>,
+    #[serde(with = "as_entries")]
+    outcomes: OrdMap<u32, ReviewOutcome>,
+    #[serde(with = "as_entries")]
+    steps: OrdMap<u32, Offset>,
+}
+
+/// The end of a review.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReviewClose {
+    /// When it was recorded.
+    pub at: Timestamp,
+    /// The administrator who closed it early.
+    pub by: Option<UserId>,
+}
+
+/// A reviewer's answer to one or more items.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReviewAnswer {
+    /// The reviewer.
+    pub by: UserId,
+    /// When they answered.
+    pub at: Timestamp,
+    /// What they wrote.
+    pub note: String,
+}
+
+/// What has become of an item.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ReviewOutcome {
+    /// A reviewer kept it.
+    Kept(Arc<ReviewAnswer>),
+    /// A reviewer revoked it.
+    Revoked(Arc<ReviewAnswer>),
+    /// It ended in another way before it had an answer.
+    Ended,
+    /// It had no answer and stayed, with the cause if the review would have revoked it.
+    Unanswered(Option<String>),
+    /// It had no answer at the date, and was revoked.
+    RevokedUnanswered,
+}
+
+impl ReviewOutcome {
+    /// Returns the outcome as the API names it.
+    pub const fn as_str(&self) -> &'static str {
+        match self {
+            Self::Kept(_) => "kept",
+            Self::Revoked(_) => "revoked",
+            Self::Ended => "ended",
+            Self::Unanswered(_) => "unanswered",
+            Self::RevokedUnanswered => "revoked_unanswered",
+        }
+    }
+
+    /// Returns the answer, if a reviewer gave one.
+    pub fn answer(&self) -> Option<&ReviewAnswer> {
+        match self {
+            Self::Kept(answer) | Self::Revoked(answer) => Some(answer),
+            Self::Ended | Self::Unanswered(_) | Self::RevokedUnanswered => None,
+        }
+    }
+
+    /// Returns why the item was not revoked although it had no answer.
+    pub fn stayed_because(&self) -> Option<&str> {
+        match self {
+            Self::Unanswered(cause) => cause.as_deref(),
+            Self::Kept(_) | Self::Revoked(_) | Self::Ended | Self::RevokedUnanswered => None,
+        }
+    }
+}
+
+/// Why an event is not the next one of a review.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum ReviewFault {
+    /// It has another id.
+    #[error("it belongs to another review")]
+    OtherReview,
+    /// The review has ended.
+    #[error("it follows the close of the review")]
+    Closed,
+    /// An event is missing or repeated.
+    #[error("it is step {found} of the review, where step {expected} has to be")]
+    WrongStep {
+        /// The number of the next step.
+        expected: u32,
+        /// The number that the event has.
+        found: u32,
+    },
+    /// An item is out of order, or was not listed.
+    #[error("the review has no item {0} there")]
+    WrongItem(u32),
+    /// It closes a review whose items are not all listed, or have no outcome.
+    #[error("it closes the review before each item has an outcome")]
+    Incomplete,
+}
+
+impl AccessReview {
+    /// Returns the review after its first event.
+    pub fn new(started: AccessReviewStarted, meta: &EventMeta) -> Self {
+        Self {
+            started,
+            started_at: meta.recorded_at,
+            reminded_at: None,
+            closed: None,
+            items: Arc::default(),
+            outcomes: OrdMap::new(),
+            steps: OrdMap::unit(0, meta.offset),
+        }
+    }
+
+    /// Applies its next event.
+    ///
+    /// # Errors
+    /// [`ReviewFault`], if the event is not that.
+    pub fn apply(&mut self, event: AccessReviewEvent<'_>, meta: &EventMeta) -> Result<(), ReviewFault> {
+        let wrong_step = ReviewFault::WrongStep { expected: self.next_step(), found: event.step() };
+        if event.review() != self.id() {
+            return Err(ReviewFault::OtherReview);
+        }
+        if self.closed.is_some() {
+            return Err(ReviewFault::Closed);
+        }
+        if event.step() != self.next_step() {
+            return Err(wrong_step);
+        }
+        let at = meta.recorded_at;
+        match event {
+            AccessReviewEvent::Started(_) => return Err(wrong_step),
+            AccessReviewEvent::ItemsListed(e) => self.list(&e.items)?,
+            AccessReviewEvent::Answered(e) => self.answer(e, at)?,
+            AccessReviewEvent::Reminded(_) => self.reminded_at = Some(at),
+            AccessReviewEvent::Settled(e) => self.settle(e)?,
+            AccessReviewEvent::Closed(e) => self.close(ReviewClose { at, by: e.by })?,
+        }
+        self.steps.insert(event.step(), meta.offset);
+        Ok(())
+    }
+
+    fn list(&mut self, listed: &[ReviewItem]) -> Result<(), ReviewFault> {
+        let items = Arc::make_mut(&mut self.items);
+        for item in listed {
+            if item.number as usize != items.len() + 1 || item.number > self.started.items {
+                return Err(ReviewFault::WrongItem(item.number));
+            }
+            items.push(item.clone());
+        }
+        Ok(())
+    }
+
+    fn answer(&mut self, e: &AccessReviewAnswered, at: Timestamp) -> Result<(), ReviewFault> {
+        let answer = Arc::new(ReviewAnswer { by: e.by, at, note: e.note.clone() });
+        self.record(&e.kept, &ReviewOutcome::Kept(Arc::clone(&answer)))?;
+        self.record(&e.revoked, &ReviewOutcome::Revoked(answer))
+    }
+
+    fn settle(&mut self, e: &AccessReviewSettled) -> Result<(), ReviewFault> {
+        self.record(&e.ended, &ReviewOutcome::Ended)?;
+        self.record(&e.revoked, &ReviewOutcome::RevokedUnanswered)?;
+        e.unanswered
+            .iter()
+            .try_for_each(|it| self.record(&[it.item], &ReviewOutcome::Unanswered(it.cause.clone())))
+    }
+
+    fn record(&mut self, numbers: &[u32], outcome: &ReviewOutcome) -> Result<(), ReviewFault> {
+        for number in numbers {
+            self.item(*number).ok_or(ReviewFault::WrongItem(*number))?;
+            self.outcomes.insert(*number, outcome.clone());
+        }
+        Ok(())
+    }
+
+    fn close(&mut self, close: ReviewClose) -> Result<(), ReviewFault> {
+        if self.outcomes.len() != self.started.items as usize {
+            return Err(ReviewFault::Incomplete);
+        }
+        self.closed = Some(close);
+        Ok(())
+    }
+
+    /// Returns its id.
+    pub const fn id(&self) -> AccessReviewId {
+        self.started.review
+    }
+
+    /// Whether it takes answers.
+    pub fn is_open(&self, now: Timestamp) -> bool {
+        self.closed.is_none() && now < self.started.due_at
+    }
+
+    /// Whether its date has passed, and it still has to be closed.
+    pub fn is_due(&self, now: Timestamp) -> bool {
+        self.closed.is_none() && self.started.due_at <= now
+    }
+
+    /// Returns its items, in the order of their numbers.
+    pub fn items(&self) -> &[ReviewItem] {
+        &self.items
+    }
+
+    /// Returns the item with a number.
+    pub fn item(&self, number: u32) -> Option<&ReviewItem> {
+        self.items.get(number.checked_sub(1)? as usize)
+    }
+
+    /// Returns what its events say has become of an item.
+    pub fn outcome(&self, number: u32) -> Option<&ReviewOutcome> {
+        self.outcomes.get(&number)
+    }
+
+    /// Returns the items without an outcome. Their access may have ended meanwhile.
+    pub fn unanswered(&self) -> impl Iterator<Item = &ReviewItem> {
+        self.items.iter().filter(|item| !self.outcomes.contains_key(&item.number))
+    }
+
+    /// Whether a membership is one of its items.
+    pub fn lists_membership(&self, membership: ReviewedMembership) -> bool {
+        let order = |item: &ReviewItem| match item.access {
+            ReviewedAccess::Membership(listed) => Some(listed),
+            ReviewedAccess::Grant(_) | ReviewedAccess::Eligibility(_) => None,
+        };
+        self.items.binary_search_by_key(&Some(membership), order).is_ok()
+    }
+
+    /// Returns the `step` of its next event.
+    pub fn next_step(&self) -> u32 {
+        self.steps.get_max().map_or(0, |(step, _)| step.saturating_add(1))
+    }
+
+    /// Returns the offsets of its events, in order.
+    pub fn offsets(&self) -> impl Iterator<Item = Offset> {
+        self.steps.values().copied()
+    }
+}
+
+/// Subjects and scopes are tagged enums, which the format of snapshots can't read.
+mod as_json {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
+
+    pub(super) fn serialize<T: Serialize, S: Serializer>(
+        value: &T,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        serde_json::to_string(value).map_err(serde::ser::Error::custom)?.serialize(serializer)
+    }
+
+    pub(super) fn deserialize<'de, T: DeserializeOwned, D: Deserializer<'de>>(
+        from: D,
+    ) -> Result<T, D::Error> {
+        serde_json::from_str(&String::deserialize(from)?).map_err(serde::de::Error::custom)
+    }
+}
