@@ -5,6 +5,7 @@
 //! Secrets are stored as hashes outside the log, in the transaction of the command. Must not know HTTP or SMTP.
 
 mod access_request_notices;
+mod access_review_notices;
 mod accounts;
 mod admin_reset_link;
 mod attempt_limiter;

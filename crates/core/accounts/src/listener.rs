@@ -2,6 +2,7 @@
 
 use crate::{
     access_request_notices::as_request_event,
+    access_review_notices::ReviewOccasion,
     accounts::Accounts,
     email_templates,
     mail_port::Email,
@@ -34,6 +35,7 @@ impl Listener for Accounts {
             events.iter().filter(|event| matches!(event.area(), Area::Escalation(_))).cloned().collect();
         let request_events: Vec<_> =
             events.iter().filter(|event| as_request_event(event).is_some()).cloned().collect();
+        let review_occasions: Vec<_> = events.iter().filter_map(ReviewOccasion::of).collect();
         let version = before.version().plus(events.len() as u64)?;
         let actor = caller.user();
         Some(Box::new(move || {
@@ -46,6 +48,9 @@ impl Listener for Accounts {
             }
             if !request_events.is_empty() {
                 self.engine.spawn(Arc::clone(&self).send_access_request_notices(request_events, version));
+            }
+            for occasion in review_occasions {
+                self.engine.spawn(Arc::clone(&self).send_review_notices(occasion, version));
             }
             for notice in notices {
                 let accounts = Arc::clone(&self);

@@ -8,7 +8,8 @@ use crate::{
     erasures,
 };
 use charter_commands::{
-    Command, EraseUser, ExpireEscalations, ExpireGrants, LapseAccessRequests, UpsertCoreCatalog,
+    Command, EraseUser, ExpireEscalations, ExpireGrants, LapseAccessRequests, RemindReviewers,
+    SettleAccessReview, UpsertCoreCatalog, access_reviews::is_reminder_due,
 };
 use charter_engine::{CommandError, Request};
 use charter_events::{Timestamp, UserId};
@@ -63,6 +64,7 @@ impl ControlPlane {
             if self.policy().unfinished_access_requests().any(|it| it.asked.lapses_at <= self.now()) {
                 drop(self.submit_as_system(LapseAccessRequests {}.into(), Vec::new()).await);
             }
+            self.advance_reviews().await;
         }
         // A server whose erasures wait looks in each round, because the clock may be confirmed at another one.
         if delete_old_rows || self.erasures_wait_since().is_some() {
@@ -77,6 +79,12 @@ impl ControlPlane {
                 self.delete_old_rows().await;
             }
         }
+        if is_leader
+            && (delete_old_rows || inner.decision_log.is_recording())
+            && let Err(error) = inner.decision_log.tidy().await
+        {
+            tracing::warn!(error = %causes(&error), "old decisions, and those of erased users, can't be deleted now");
+        }
         // Each server may have its own key file.
         backup::refresh_keys(self).await;
     }
@@ -89,6 +97,26 @@ impl ControlPlane {
             // If a command recorded nothing, the next one would not either.
             if result.is_err() || self.head().offset == before {
                 return;
+            }
+        }
+    }
+
+    /// Reminds reviewers, and closes the reviews whose date has passed, in commands of limited size.
+    async fn advance_reviews(&self) {
+        let policy = self.policy();
+        let unclosed: Vec<_> = policy.access_reviews().filter(|it| it.closed.is_none()).collect();
+        for known in unclosed {
+            let review = known.id();
+            if self.accounts().sends_mail() && is_reminder_due(&policy, known, self.now()) {
+                // A failure is logged, and the next round tries again.
+                drop(self.submit_as_system(RemindReviewers { review }.into(), Vec::new()).await);
+            }
+            while self.policy().access_review(review).is_some_and(|it| it.is_due(self.now())) {
+                let before = self.head().offset;
+                let result = self.submit_as_system(SettleAccessReview { review }.into(), Vec::new()).await;
+                if result.is_err() || self.head().offset == before {
+                    break;
+                }
             }
         }
     }
