@@ -50,6 +50,7 @@ pub use charter_accounts::{
 };
 pub use charter_accounts::{SignInEntry, SignInOutcome, SignInPage, SignInQuery};
 pub use charter_commands::{CLOCK_TOLERANCE_MICROS, ProofDemand};
+pub use charter_decision_log as decision_log;
 #[cfg(any(test, feature = "failpoints"))]
 pub use charter_engine::failpoints;
 pub use charter_engine::{
@@ -75,5 +76,5 @@ pub use keys::{
 };
 pub use leak::EndedAfterLeak;
 pub use replays::AsOfError;
-pub use transparency_log::{SignedCheckpoint, TransparencyLog, TreeError};
+pub use transparency_log::{ProvenEvent, ProvenEvents, SignedCheckpoint, TransparencyLog, TreeError};
 pub use undo::{UndoError, UndoneCommand};

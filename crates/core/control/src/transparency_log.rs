@@ -10,7 +10,7 @@
 
 use crate::keys::Keys;
 use charter_engine::Engine;
-use charter_events::{Head, KeyPurpose, Offset};
+use charter_events::{Hash, Head, KeyPurpose, Offset, StoredEvent};
 use charter_store::{
     Fault, FaultKind, Store, StoreError, causes,
     chain::{self, Verifier, write_record},
@@ -54,6 +54,20 @@ pub enum TreeError {
 pub struct SignedCheckpoint {
     pub checkpoint: Checkpoint,
     pub note: SignedNote,
+}
+
+/// An event, and the hashes from it to the root of a checkpoint.
+#[derive(Debug)]
+pub struct ProvenEvent {
+    pub event: StoredEvent,
+    pub path: Vec<Hash>,
+}
+
+/// Events that are proven against one checkpoint.
+#[derive(Debug)]
+pub struct ProvenEvents {
+    pub signed: Arc<SignedCheckpoint>,
+    pub events: Vec<ProvenEvent>,
 }
 
 /// The tree as far as it is built, and the newest checkpoint.
@@ -201,7 +215,7 @@ impl TransparencyLog {
         Ok(hashes.iter().take(width).flat_map(|hash| *hash.as_bytes()).collect())
     }
 
-    async fn leaves(&self, tree: &Tree, tile: u64) -> Result<Vec<charter_events::Hash>, TreeError> {
+    async fn leaves(&self, tree: &Tree, tile: u64) -> Result<Vec<Hash>, TreeError> {
         match read::leaves(self.store.as_ref(), tree, tile).await {
             Ok(leaves) => Ok(leaves),
             Err(error) => Err(self.to_tree_error(error).await),
@@ -241,24 +255,44 @@ impl TransparencyLog {
     /// [`TreeError`].
     pub async fn prove(&self, offset: Offset) -> Result<InclusionProof, TreeError> {
         let (tree, signed) = self.signed()?;
+        let ProvenEvent { event, path } = self.prove_in(&tree, signed.checkpoint.size, offset).await?;
+        let mut record = Vec::new();
+        write_record(self.engine.log_id(), &event, &mut record);
+        Ok(InclusionProof { record, index: offset.get().saturating_sub(1), path, note: signed.note.clone() })
+    }
+
+    /// Proves that several events are in the newest checkpoint.
+    ///
+    /// # Errors
+    /// [`TreeError`].
+    pub async fn prove_all(&self, offsets: &[Offset]) -> Result<ProvenEvents, TreeError> {
+        let (tree, signed) = self.signed()?;
         let size = signed.checkpoint.size;
+        if offsets.iter().any(|offset| offset.get() > size) {
+            return Err(TreeError::Beyond { size });
+        }
+        let mut events = Vec::with_capacity(offsets.len());
+        for offset in offsets {
+            events.push(self.prove_in(&tree, size, *offset).await?);
+        }
+        Ok(ProvenEvents { signed, events })
+    }
+
+    async fn prove_in(&self, tree: &Tree, size: u64, offset: Offset) -> Result<ProvenEvent, TreeError> {
         let index = offset.get().checked_sub(1).filter(|index| *index < size);
         let index = index.ok_or(TreeError::Beyond { size })?;
         let store = self.store.as_ref();
-        let proven = read::inclusion(store, &tree, index, size).await;
+        let proven = read::inclusion(store, tree, index, size).await;
         let (leaf, path) = match proven {
             Ok(proven) => proven,
             Err(error) => return Err(self.to_tree_error(error).await),
         };
         let before = Offset::new(index).unwrap_or(Offset::MAX);
         let event = store.read(before, 1).await?.into_iter().next();
-        let is_unchanged = |event: &charter_events::StoredEvent| {
-            event.hash == leaf && chain::hash(self.engine.log_id(), event) == leaf
-        };
+        let is_unchanged =
+            |event: &StoredEvent| event.hash == leaf && chain::hash(self.engine.log_id(), event) == leaf;
         let event = event.filter(is_unchanged).ok_or_else(|| self.damaged(offset))?;
-        let mut record = Vec::new();
-        write_record(self.engine.log_id(), &event, &mut record);
-        Ok(InclusionProof { record, index, path, note: signed.note.clone() })
+        Ok(ProvenEvent { event, path })
     }
 
     async fn to_tree_error(&self, error: ReadError) -> TreeError {

@@ -15,6 +15,7 @@ mod json;
 mod log_file;
 mod manifest;
 mod questions;
+mod review_evidence;
 mod scim;
 mod screens;
 mod seeds;
@@ -42,6 +43,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "json", run: json::run, seeds: json::seeds },
     Target { name: "log-file", run: log_file::run, seeds: log_file::seeds },
     Target { name: "manifest", run: manifest::run, seeds: manifest::seeds },
+    Target { name: "review-evidence", run: review_evidence::run, seeds: review_evidence::seeds },
     Target { name: "scim", run: scim::run, seeds: scim::seeds },
     Target { name: "screens", run: screens::run, seeds: screens::seeds },
     Target { name: "snapshot", run: snapshot::run, seeds: snapshot::seeds },

@@ -60,7 +60,7 @@ fn mended(input: &[u8]) -> Option<String> {
 }
 
 /// Makes a line that is an event the next one of a log.
-fn chained(line: &str, head: &mut Head) -> Option<String> {
+pub(crate) fn chained(line: &str, head: &mut Head) -> Option<String> {
     let mut event = serde_json::from_str::<EventJson<'_>>(line).ok()?.into_event();
     event.offset = head.offset.plus(1)?;
     event.prev_hash = head.hash;
