@@ -91,6 +91,9 @@ pub(crate) enum Verb {
     /// Ask for access to an object, and answer such requests
     #[command(subcommand, display_order = MANAGE)]
     Request(cmd::manage::request::Verb),
+    /// Have owners confirm or revoke access, and verify the evidence
+    #[command(subcommand, display_order = MANAGE)]
+    Review(cmd::manage::review::Verb),
     /// Take a role for a time; approve, end and review escalations
     #[command(display_order = MANAGE)]
     Escalate(cmd::manage::escalate::Args),
@@ -110,6 +113,12 @@ pub(crate) enum Verb {
     /// Show who signed in, and who tried
     #[command(subcommand, display_order = HISTORY)]
     SignIn(cmd::history::sign_ins::Verb),
+    /// Show what was asked and answered, and why
+    #[command(display_order = HISTORY)]
+    Decisions(Box<cmd::history::decisions::Args>),
+    /// Find access that is probably not needed, and remove it
+    #[command(display_order = HISTORY)]
+    Findings(cmd::history::findings::Args),
     /// Show who gained or lost which permission between two versions
     #[command(display_order = HISTORY)]
     Diff(cmd::history::diff::Args),

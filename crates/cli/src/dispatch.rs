@@ -24,6 +24,7 @@ impl Verb {
                 | Self::Integration(_)
                 | Self::Module(_)
                 | Self::Request(_)
+                | Self::Review(_)
                 | Self::Escalate(_)
                 | Self::Eligibility(_)
                 | Self::Agent(_)
@@ -32,6 +33,7 @@ impl Verb {
                 | Self::Token(_)
                 | Self::Session(_)
                 | Self::Undo(_)
+                | Self::Findings(_)
                 | Self::Password(_)
                 | Self::Invitation(_)
         )
@@ -51,6 +53,7 @@ pub(crate) async fn run(cli: Cli) -> Outcome {
     }
 }
 
+#[expect(clippy::too_many_lines, reason = "a table with one line for each verb")]
 async fn dispatch(app: &App, verb: Verb) -> Outcome {
     match verb {
         Verb::Serve(args) => host::serve::run(app, *args).await,
@@ -91,6 +94,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Integration(verb) => manage::integration::run(app, verb).await,
         Verb::Module(verb) => manage::module::run(app, verb).await,
         Verb::Request(verb) => manage::request::run(app, verb).await,
+        Verb::Review(verb) => manage::review::run(app, verb).await,
         Verb::Escalate(args) => manage::escalate::run(app, args).await,
         Verb::Eligibility(verb) => manage::eligibility::run(app, verb).await,
         Verb::Agent(verb) => manage::agent::run(app, verb).await,
@@ -103,6 +107,8 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Undo(args) => history::undo::run(app, args).await,
         Verb::Audit(args) => history::audit::run(app, args).await,
         Verb::SignIn(verb) => history::sign_ins::run(app, verb).await,
+        Verb::Decisions(args) => history::decisions::run(app, *args).await,
+        Verb::Findings(args) => history::findings::run(app, args).await,
         Verb::Events(verb) => history::events::run(app, verb).await,
         Verb::Log(verb) => history::log::run(app, verb).await,
         Verb::Follow(args) => history::follow::run(app, args).await,

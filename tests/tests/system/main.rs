@@ -1,11 +1,14 @@
 //! End-to-end tests with real server processes, databases and sockets.
 
+mod access_reviews;
 mod account_security;
 #[cfg(test)]
 mod actors;
 mod authzen;
 mod clocks;
 mod configuration;
+#[cfg(test)]
+mod decision_log;
 #[cfg(test)]
 mod deploy_cli;
 mod durability;

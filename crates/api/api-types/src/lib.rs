@@ -7,6 +7,7 @@
 
 mod access;
 mod access_requests;
+mod access_reviews;
 mod agents;
 mod apps;
 mod audit;
@@ -14,11 +15,13 @@ mod catalog;
 mod changes;
 mod clusters;
 mod common;
+mod decision_log;
 mod demo;
 mod escalation_denies;
 mod escalations;
 mod factors;
 mod filter;
+mod findings;
 mod gateway;
 mod goals;
 mod grants;
@@ -51,6 +54,11 @@ pub use access_requests::{
     AccessRequest, AccessRequestAnswer, AccessRequestCreate, AccessRequestDecline, AccessRequestGrant,
     AccessRequestOptions, AccessRequestState, RequestableRole,
 };
+pub use access_reviews::{
+    AccessReview, AccessReviewAnswers, AccessReviewCounts, AccessReviewCreate, AccessReviewState,
+    ReviewEvidence, ReviewEvidenceStep, ReviewItem, ReviewItemAnswer, ReviewItemChange, ReviewItemKind,
+    ReviewItemList, ReviewItemState,
+};
 pub use agents::{Agent, AgentCertificate, AgentEnrollment, AgentRuntime, AgentStatus, BootstrapTokenIssued};
 pub use apps::{
     ActorCheck, ActorCheckRequest, AppClass, AppDetails, AppDifference, AppDifferenceKind, AppNode,
@@ -74,6 +82,11 @@ pub use common::{
     Change, Done, GroupRef, Health, List, ObjectRef, ProblemBody, RoleRef, ScopeRef, Secret, SubjectKind,
     SubjectRef, UserRef, required,
 };
+pub use decision_log::{
+    DecisionCoverage, DecisionGap, DecisionGapCause, FollowerReach, LastUse, QuestionKind, QuestionSource,
+    RecordedDecision, RecordedDecisionList, RecordedExplanation, RefusedRequest, RefusedRequests,
+    UnknownUseCause, UnseenDecisions, UseState,
+};
 pub use demo::{DemoEscalation, DemoPlan, DemoRequest, DemoStage};
 pub use escalation_denies::{EscalationDenies, EscalationDeny};
 pub use escalations::{
@@ -86,6 +99,7 @@ pub use factors::{
     NewPasskey, PasskeyEnrolment, RecoveryCodes, SignInProtection,
 };
 pub use filter::{FilterRequest, FilterResponse};
+pub use findings::{Finding, FindingCount, FindingKind, FindingList, FixStep};
 pub use gateway::{GatewayRedirect, GatewayRoute, GatewaySignIn};
 pub use goals::{
     ChangeItem, ChangesRequest, ChangesResponse, GroupItem, ItemOutcome, ItemResult, MemberItem, ObjectItem,

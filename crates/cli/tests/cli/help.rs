@@ -4,7 +4,15 @@ use crate::support::{Home, Server, finish};
 use std::process::Command;
 
 /// Examples that need a state which no example creates. They must not be usage errors.
-const WITHOUT_STATE: [&str; 2] = ["charter projections skip", "charter deploy"];
+const WITHOUT_STATE: &[&str] = &[
+    "charter projections skip",
+    "charter deploy",
+    "charter decisions why",
+    "charter findings fix",
+    "charter review keep",
+    "charter review revoke",
+    "charter review verify",
+];
 
 /// Returns the examples of a command and of those below it.
 fn examples(home: &Home, path: &[&str]) -> Vec<String> {

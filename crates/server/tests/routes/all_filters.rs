@@ -4,9 +4,13 @@ use crate::support::{Api, access_table};
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 37] = [
+const MISSPELT: [(&str, &str, &str, u16); 51] = [
     ("/access-requests", "state", "pendng", 400),
     ("/access-requests", "view", "mine", 400),
+    ("/access-reviews", "state", "opn", 400),
+    ("/access-reviews/{id}/items", "view", "own", 400),
+    ("/access-reviews/{id}/items", "state", "keep", 400),
+    ("/access-reviews/{id}/items", "kind", "member", 400),
     ("/objects/{type}/{id}/request-options", "permission", "minecraft.server.restrat", 422),
     ("/eligibilities", "user", "alicia", 404),
     ("/escalations", "user", "alicia", 404),
@@ -35,6 +39,16 @@ const MISSPELT: [(&str, &str, &str, u16); 37] = [
     ("/audit", "object", "server:s11", 404),
     ("/audit", "type", "grnt", 400),
     ("/audit", "inherited", "yes", 400),
+    ("/decisions", "user", "alicia", 404),
+    ("/decisions", "caller", "alicia", 404),
+    ("/decisions", "object", "server:s11", 404),
+    ("/decisions", "permission", "minecraft.server.restrat", 422),
+    ("/decisions", "grant", "7", 400),
+    ("/decisions", "verdict", "denied", 400),
+    ("/findings", "days", "0", 400),
+    ("/findings", "kind", "unused", 400),
+    ("/findings", "id", "unused_grant:7", 400),
+    ("/findings", "approvers", "opps", 404),
     ("/sign-ins", "user", "alicia", 404),
     ("/sign-ins", "outcome", "failed", 400),
     ("/user/me/sign-ins", "outcome", "failed", 400),
@@ -68,10 +82,11 @@ const OTHER_PARAMETERS: &[&str] = &[
 #[tokio::test]
 async fn misspelt_name_in_filter_is_an_error() {
     let api = Api::populated().await;
+    let review = crate::access_reviews::start(&api, "global").await;
     let from = format!("from={}&", api.head());
     for (path, parameter, name, status) in MISSPELT {
         let from = if path == "/history/diff" { from.as_str() } else { "" };
-        let path = path.replace("{type}/{id}", "server/s1");
+        let path = path.replace("{type}/{id}", "server/s1").replace("{id}", &review);
         let reply = api.admin("GET", &format!("{path}?{from}{parameter}={name}"), Value::Null).await;
         assert_eq!(reply.status, status, "{path} {parameter}={name}: {}", reply.text);
         // An earlier client looks this way whether a namespace is registered.

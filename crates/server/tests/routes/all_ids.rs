@@ -32,6 +32,7 @@ struct ExistingIds {
     eligibility: String,
     escalation: String,
     access_request: String,
+    access_review: String,
     token: String,
     session: String,
     operation: String,
@@ -62,6 +63,7 @@ impl ExistingIds {
         Self {
             grant,
             access_request: access_request.body["id"].as_str().unwrap().to_owned(),
+            access_review: crate::access_reviews::start(api, "global").await,
             eligibility: eligibility["id"].as_str().unwrap().to_owned(),
             escalation: escalation.ok(201).body["id"].as_str().unwrap().to_owned(),
             token: issued.body["token"]["id"].as_str().unwrap().to_owned(),
@@ -85,6 +87,7 @@ impl ExistingIds {
             path if path.contains("/groups/") => ("ops", "dana"),
             path if path.contains("/objects/") => ("s1", ""),
             path if path.contains("/access-requests/") => (self.access_request.as_str(), ""),
+            path if path.contains("/access-reviews/") => (self.access_review.as_str(), ""),
             path if path.contains("/grants/") => (self.grant.as_str(), ""),
             path if path.contains("/operations/") => (self.operation.as_str(), ""),
             path if path.contains("/jobs/") => (self.job.as_str(), ""),

@@ -156,6 +156,7 @@ async fn fixture() -> (Api, Vec<(&'static str, String)>) {
 #[tokio::test]
 async fn list_holds_exactly_the_rows_its_caller_may_read() {
     let (api, callers) = fixture().await;
+    crate::access_reviews::start(&api, "global").await;
     let known = pairs();
     for list in ["users", "roles", "groups", "objects", "grants", "operations"] {
         assert!(

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
 mod access_requests;
+mod access_reviews;
 mod agents;
 mod all_access_table;
 mod all_bad_input;
@@ -33,6 +34,7 @@ mod catalog;
 mod changes;
 mod clusters;
 mod cookies;
+mod decision_log;
 mod decisions;
 mod diff;
 mod eligible_access;

@@ -2,6 +2,7 @@
 //! case, and builds the response.
 
 mod access_requests;
+mod access_reviews;
 mod audit;
 mod backups;
 mod changes;
@@ -12,6 +13,7 @@ mod demo;
 mod diff;
 mod factors;
 mod filter;
+mod findings;
 mod grants;
 mod groups;
 mod health;
@@ -32,6 +34,7 @@ mod projections;
 mod proof_input;
 mod proofs;
 mod provider_sign_out;
+mod recorded_decisions;
 mod roles;
 mod running_sessions;
 mod session;
@@ -202,6 +205,16 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/access-requests/{id}/decline", SignedIn, [], access_requests::decline;
     write  POST   "/api/v1/access-requests/{id}/withdraw", SignedIn, [], access_requests::withdraw;
 
+    // Starting and closing also take an administrator. An answer takes what revoking its item takes.
+    read   GET    "/api/v1/access-reviews", SignedIn, ["limit", "cursor", "state"], access_reviews::list;
+    write  POST   "/api/v1/access-reviews", Key("core.audit.read"), [], access_reviews::start;
+    read   GET    "/api/v1/access-reviews/{id}", SignedIn, [], access_reviews::get;
+    read   GET    "/api/v1/access-reviews/{id}/items", SignedIn,
+           ["limit", "cursor", "view", "state", "kind"], access_reviews::items;
+    write  POST   "/api/v1/access-reviews/{id}/answers", SignedIn, [], access_reviews::answer;
+    write  POST   "/api/v1/access-reviews/{id}/close", Key("core.audit.read"), [], access_reviews::close;
+    read   GET    "/api/v1/access-reviews/{id}/evidence", Key("core.audit.read"), [], access_reviews::evidence;
+
     write  POST   "/api/v1/changes", SignedIn, [], changes::apply;
 
     check  POST   "/api/v1/check", SignedIn, ["as_of"], decisions::check;
@@ -224,6 +237,12 @@ pub(crate) const ROUTES: &[Route] = routes! {
            ["limit", "cursor", "actor", "subject", "object", "type", "from", "to", "q", "inherited"], audit::list;
     read   GET    "/api/v1/sign-ins", Key("core.audit.read"),
            ["limit", "cursor", "user", "outcome", "from"], sign_ins::list;
+    read   GET    "/api/v1/decisions", Key("core.audit.read"),
+           ["limit", "cursor", "user", "caller", "object", "permission", "grant", "verdict", "from", "to"],
+           recorded_decisions::list;
+    read   GET    "/api/v1/decisions/{id}", Key("core.audit.read"), [], recorded_decisions::explain;
+    read   GET    "/api/v1/findings", Key("core.audit.read"),
+           ["limit", "cursor", "days", "kind", "id", "approvers"], findings::list;
     read   GET    "/api/v1/events", Key("core.audit.read"), ["after", "limit"], history::events;
     write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
     read   GET    "/api/v1/log", Key("core.audit.read"), ["digest"], history::log;

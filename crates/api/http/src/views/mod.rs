@@ -2,14 +2,18 @@
 
 mod access_changes;
 pub(crate) mod access_requests;
+pub(crate) mod access_reviews;
 mod access_summary;
 mod audit;
 pub(crate) mod audit_rows;
 pub mod eligibilities;
 pub mod eligible_access;
+pub(crate) mod explanation;
 pub mod filters;
+pub(crate) mod findings;
 mod inactive_grants;
 pub(crate) mod inherited_history;
+pub(crate) mod last_use;
 mod later_gains;
 pub(crate) mod map;
 mod object_access;
@@ -19,6 +23,8 @@ pub(crate) mod own_access;
 mod preview_events;
 pub(crate) mod question_details;
 mod reach;
+pub mod recorded_decisions;
+mod refused_requests;
 pub(crate) mod search;
 pub(crate) mod subject_access;
 pub(crate) mod undo_offers;

@@ -19,6 +19,7 @@ pub(crate) mod object;
 mod offboard;
 pub(crate) mod permission;
 pub(crate) mod request;
+pub(crate) mod review;
 pub(crate) mod role;
 mod sharing;
 pub(crate) mod user;

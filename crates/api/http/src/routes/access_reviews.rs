@@ -1,0 +1,186 @@
+//! The routes of access reviews.
+
+use crate::views::access_reviews::{self as views, ItemFilter, ItemView};
+use charter_api_types::{self as dto, ReviewItemKind, ReviewItemState};
+use charter_commands::{AnswerAccessReview, CloseAccessReview, Code, Command, Refusal, StartAccessReview};
+use charter_events::{AccessReviewId, Hash, Scope};
+use charter_http_core::{
+    body::{Body, NoBody},
+    problem::Problem,
+    request_context::{AuthenticatedRequest, RequiredPermission},
+    response::{ApiResponse, ApiResult},
+    rule::READ_HISTORY,
+};
+use uuid::Uuid;
+
+const VIEWS: &[(&str, ItemView)] = &[
+    ("mine", ItemView::Mine),
+    ("answerable", ItemView::Answerable),
+    ("without_reviewer", ItemView::WithoutReviewer),
+];
+const STATES: &[(&str, ReviewItemState)] = &[
+    ("open", ReviewItemState::Open),
+    ("kept", ReviewItemState::Kept),
+    ("revoked", ReviewItemState::Revoked),
+    ("ended", ReviewItemState::Ended),
+    ("unanswered", ReviewItemState::Unanswered),
+    ("revoked_unanswered", ReviewItemState::RevokedUnanswered),
+];
+const KINDS: &[(&str, ReviewItemKind)] = &[
+    ("grant", ReviewItemKind::Grant),
+    ("membership", ReviewItemKind::Membership),
+    ("eligibility", ReviewItemKind::Eligibility),
+];
+
+/// Lists access reviews, newest first.
+///
+/// A caller sees those in which they can see an item, and with `core.audit.read` platform-wide all.
+#[utoipa::path(get, path = "/api/v1/access-reviews", operation_id = "list_access_reviews", tag = "access-reviews",
+    responses((status = 200, description = "One page", body = dto::List<dto::AccessReview>)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AccessReview>> {
+    let page = request.page_from_query()?;
+    let wants_closed = choice(&request, "state", &[("open", false), ("closed", true)])?;
+    let before: AccessReviewId = page.start.key.parse().unwrap_or(Uuid::max().into());
+    let find = move |request: &AuthenticatedRequest| {
+        let found = request.policy.access_reviews().rev().filter(|it| {
+            it.id() < before
+                && wants_closed.is_none_or(|wanted| it.closed.is_some() == wanted)
+                && views::reviewer(request, it).sees_review()
+        });
+        page.take_page_by_key(found.map(|it| it.id()), ToString::to_string)
+    };
+    let (ids, next) = views::on_blocking_thread(&request, find).await?;
+    let items = views::reviews(&request, ids).await?;
+    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
+}
+
+/// Returns an access review.
+#[utoipa::path(get, path = "/api/v1/access-reviews/{id}", operation_id = "get_access_review",
+    tag = "access-reviews", params(("id" = String, Path, description = "Its id")),
+    responses((status = 200, description = "The review", body = dto::AccessReview)))]
+pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AccessReview> {
+    let id = visible_id(&request).await?;
+    Ok(ApiResponse::ok(request.policy.version(), to_response(&request, id).await?))
+}
+
+/// Lists the items of an access review.
+///
+/// A caller sees the grants, memberships and eligibilities that they read and manage, and after the close those of them
+/// that they answered. With `core.audit.read` platform-wide they see all.
+#[utoipa::path(get, path = "/api/v1/access-reviews/{id}/items", operation_id = "list_access_review_items",
+    tag = "access-reviews", params(("id" = String, Path, description = "The review's id")),
+    responses((status = 200, description = "One page", body = dto::ReviewItemList)))]
+pub(crate) async fn items(request: AuthenticatedRequest) -> ApiResult<dto::ReviewItemList> {
+    let filter = ItemFilter {
+        view: choice(&request, "view", VIEWS)?,
+        state: choice(&request, "state", STATES)?,
+        kind: choice(&request, "kind", KINDS)?,
+    };
+    Ok(ApiResponse::ok(request.policy.version(), views::items(&request, path_id(&request)?, filter).await?))
+}
+
+/// Starts a review of the grants, memberships and eligibilities that a scope has now.
+///
+/// Only an administrator can. A scope with more than 20,000 items is refused.
+#[utoipa::path(post, path = "/api/v1/access-reviews", operation_id = "start_access_review", tag = "access-reviews",
+    request_body(content = dto::AccessReviewCreate, example = json!({"name": "Autumn review", "scope": "folder:eu"})),
+    responses((status = 201, description = "The review", body = dto::AccessReview)))]
+pub(crate) async fn start(
+    request: AuthenticatedRequest,
+    body: Body<dto::AccessReviewCreate>,
+) -> ApiResult<dto::AccessReview> {
+    request.require(READ_HISTORY, Scope::Global)?;
+    let dto::AccessReviewCreate { name, scope, due_at, only_scope, only_changed, revoke_unanswered } =
+        body.value;
+    let scope = request.scope_ref(&scope, "scope", &RequiredPermission::None)?;
+    let command = StartAccessReview { name, scope, due_at, only_scope, only_changed, revoke_unanswered };
+    let receipt = request.submit(command, body.hash).await?;
+    let id = receipt.created.ok_or_else(Problem::internal)?.into();
+    let created = to_response(&request.after_version(receipt.last).await?, id).await?;
+    Ok(ApiResponse::created(receipt.last, format!("/api/v1/access-reviews/{id}"), created))
+}
+
+/// Keeps and revokes items of an access review.
+///
+/// For either, the caller needs what revoking the item needs, and it must not be their own access. Revocations take
+/// effect at once.
+#[utoipa::path(post, path = "/api/v1/access-reviews/{id}/answers", operation_id = "answer_access_review",
+    tag = "access-reviews", params(("id" = String, Path, description = "The review's id")),
+    request_body(content = dto::AccessReviewAnswers, example = json!({"keep": [1], "note": "Still on the team."})),
+    responses((status = 200, description = "The review", body = dto::AccessReview)))]
+pub(crate) async fn answer(
+    request: AuthenticatedRequest,
+    body: Body<dto::AccessReviewAnswers>,
+) -> ApiResult<dto::AccessReview> {
+    let dto::AccessReviewAnswers { keep, revoke, note } = body.value;
+    submit(&request, AnswerAccessReview { review: path_id(&request)?, keep, revoke, note }, body.hash).await
+}
+
+/// Closes an access review before its date.
+///
+/// Only an administrator can. What has no answer stays, whatever the review says, and is listed as unanswered.
+#[utoipa::path(post, path = "/api/v1/access-reviews/{id}/close", operation_id = "close_access_review",
+    tag = "access-reviews", params(("id" = String, Path, description = "Its id")),
+    responses((status = 200, description = "The review", body = dto::AccessReview)))]
+pub(crate) async fn close(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::AccessReview> {
+    request.require(READ_HISTORY, Scope::Global)?;
+    submit(&request, CloseAccessReview { review: path_id(&request)? }, body.hash).await
+}
+
+/// Returns the evidence of a closed access review.
+///
+/// It has every event of the review, with a proof that a signed checkpoint covers it, and names users only by id.
+/// `charter review verify` checks it without a server. A review that is not closed is refused with `invalid_state`.
+#[utoipa::path(get, path = "/api/v1/access-reviews/{id}/evidence", operation_id = "get_access_review_evidence",
+    tag = "access-reviews", params(("id" = String, Path, description = "The review's id")),
+    responses((status = 200, description = "The evidence", body = dto::ReviewEvidence),
+        (status = 409, description = "The review is not closed", body = dto::ProblemBody,
+            content_type = "application/problem+json")))]
+pub(crate) async fn evidence(request: AuthenticatedRequest) -> ApiResult<dto::ReviewEvidence> {
+    request.require(READ_HISTORY, Scope::Global)?;
+    let review = request.policy.access_review(path_id(&request)?).ok_or_else(Problem::not_found)?;
+    if review.closed.is_none() {
+        return Err(Refusal::new(Code::InvalidState, "a review has its evidence once it is closed").into());
+    }
+    Ok(ApiResponse::ok(request.policy.version(), views::evidence(&request, review).await?))
+}
+
+async fn submit(
+    request: &AuthenticatedRequest,
+    command: impl Into<Command>,
+    body: Hash,
+) -> ApiResult<dto::AccessReview> {
+    let receipt = request.submit(command, body).await?;
+    let after = request.after_version(receipt.last).await?;
+    Ok(ApiResponse::ok(receipt.last, to_response(&after, path_id(request)?).await?))
+}
+
+async fn to_response(
+    request: &AuthenticatedRequest,
+    id: AccessReviewId,
+) -> Result<dto::AccessReview, Problem> {
+    views::reviews(request, vec![id]).await?.pop().ok_or_else(Problem::internal)
+}
+
+fn path_id(request: &AuthenticatedRequest) -> Result<AccessReviewId, Problem> {
+    request.path_param("id").parse().map_err(|_| Problem::not_found())
+}
+
+async fn visible_id(request: &AuthenticatedRequest) -> Result<AccessReviewId, Problem> {
+    let id = path_id(request)?;
+    let is_visible = move |request: &AuthenticatedRequest| {
+        request.policy.access_review(id).is_some_and(|it| views::reviewer(request, it).sees_review())
+    };
+    if views::on_blocking_thread(request, is_visible).await? { Ok(id) } else { Err(Problem::not_found()) }
+}
+
+/// Reads a query parameter that names one of some values.
+fn choice<T: Copy>(
+    request: &AuthenticatedRequest,
+    parameter: &str,
+    values: &[(&'static str, T)],
+) -> Result<Option<T>, Problem> {
+    let names: Vec<&str> = values.iter().map(|(name, _)| *name).collect();
+    let chosen = request.params.one_of(parameter, &names)?;
+    Ok(values.iter().find(|(name, _)| Some(*name) == chosen).map(|(_, value)| *value))
+}

@@ -1,0 +1,213 @@
+//! A page of the items of a review, with their names and their last use.
+
+use super::standing::{Standing, Standings, on_blocking_thread, reviewer};
+use crate::views::{
+    access_requests::role_ref,
+    last_use::{UseIndex, Used},
+};
+use charter_api_types as dto;
+use charter_events::{
+    AccessReviewId, Affects, ChildTypes, Content, Effect, ReviewItem, ReviewedAccess, Scope, SinceLastReview,
+    Subject, UserId,
+};
+use charter_http_core::{
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    views::{UserNames, as_user, can_see_grant, group_ref, object_ref, subject_ref},
+};
+use charter_policy::{AccessReview, ReviewOutcome};
+
+/// Items by what the caller has to do with them.
+#[derive(Clone, Copy)]
+pub(crate) enum ItemView {
+    Mine,
+    Answerable,
+    WithoutReviewer,
+}
+
+pub(crate) struct ItemFilter {
+    pub(crate) view: Option<ItemView>,
+    pub(crate) state: Option<dto::ReviewItemState>,
+    pub(crate) kind: Option<dto::ReviewItemKind>,
+}
+
+impl ItemFilter {
+    fn accepts(&self, Row { item, standing }: &Row, caller: UserId) -> bool {
+        let is_in_view = |view| match view {
+            ItemView::Mine => standing.waits_for(caller) || standing.has_answered,
+            ItemView::Answerable => standing.is_answerable(),
+            ItemView::WithoutReviewer => standing.is_without_reviewer(),
+        };
+        self.view.is_none_or(is_in_view)
+            && self.state.is_none_or(|state| state == standing.state)
+            && self.kind.is_none_or(|kind| kind == kind_of(&item.access))
+    }
+}
+
+struct Row {
+    item: ReviewItem,
+    standing: Standing,
+}
+
+/// Returns the page that the request names.
+pub(crate) async fn items(
+    request: &AuthenticatedRequest,
+    id: AccessReviewId,
+    filter: ItemFilter,
+) -> Result<dto::ReviewItemList, Problem> {
+    let page = request.page_from_query()?;
+    let after: usize = page.start.key.parse().unwrap_or(0);
+    let find = move |request: &AuthenticatedRequest| {
+        let review = request.policy.access_review(id).filter(|it| reviewer(request, it).sees_review())?;
+        let mut standings = Standings::new(request, review);
+        let rest = review.items().iter().skip(after);
+        let rows = rest.filter_map(|item| Some(Row { standing: standings.of(item)?, item: item.clone() }));
+        let rows = rows.filter(|row| filter.accepts(row, request.user));
+        Some(page.take_page_by_key(rows, |row| row.item.number.to_string()))
+    };
+    let (rows, next) = on_blocking_thread(request, find).await?.ok_or_else(Problem::not_found)?;
+
+    let review = request.policy.access_review(id).ok_or_else(Problem::internal)?;
+    let mut users = Vec::new();
+    for Row { item, standing } in &rows {
+        users.extend(as_user(item.access.subject()));
+        users.extend(standing.reviewer);
+        users.extend(review.outcome(item.number).and_then(ReviewOutcome::answer).map(|answer| answer.by));
+    }
+    let complete = reviewer(request, review).sees_all();
+    let names = UserNames::of(request, users).await;
+    let uses = UseIndex::load(request).await?;
+    let converter = Converter { request, review, complete, names, uses };
+    let items = rows.iter().map(|row| converter.item(row)).collect();
+    Ok(dto::ReviewItemList { complete, coverage: converter.uses.coverage(), items, next })
+}
+
+const fn kind_of(access: &ReviewedAccess) -> dto::ReviewItemKind {
+    match access {
+        ReviewedAccess::Grant(_) => dto::ReviewItemKind::Grant,
+        ReviewedAccess::Eligibility(_) => dto::ReviewItemKind::Eligibility,
+        ReviewedAccess::Membership(_) => dto::ReviewItemKind::Membership,
+    }
+}
+
+struct Converter<'a> {
+    request: &'a AuthenticatedRequest,
+    review: &'a AccessReview,
+    complete: bool,
+    names: UserNames,
+    uses: UseIndex,
+}
+
+impl Converter<'_> {
+    fn item(&self, row: &Row) -> dto::ReviewItem {
+        let policy = &self.request.policy;
+        let mut shown = self.without_access(row);
+        match &row.item.access {
+            ReviewedAccess::Grant(it) => {
+                match &it.content {
+                    Content::Role(role) => shown.role = policy.role(*role).as_ref().map(role_ref),
+                    Content::Keys(keys) => shown.permissions = Some(keys.clone()),
+                }
+                shown.scope = Some(self.scope(it.scope));
+                shown.effect = it.effect;
+                shown.affects = it.affects;
+                shown.child_types = it.child_types;
+                shown.not_before = it.not_before;
+                shown.expires_at = it.expires_at;
+                shown.lifts_deny = it.effect == Effect::Deny;
+            }
+            ReviewedAccess::Eligibility(it) => {
+                shown.role = policy.role(it.role).as_ref().map(role_ref);
+                shown.scope = Some(self.scope(it.scope));
+            }
+            ReviewedAccess::Membership(it) => {
+                shown.group = policy.group(it.group).as_ref().map(group_ref);
+                shown.lifts_deny = policy.grants_of(Subject::Group(it.group)).any(|grant| {
+                    grant.effect == Effect::Deny
+                        && !grant.has_ended(self.request.now)
+                        && (self.complete || can_see_grant(self.request, &grant))
+                });
+            }
+        }
+        shown
+    }
+
+    /// Returns the members that all kinds of items have.
+    fn without_access(&self, Row { item, standing }: &Row) -> dto::ReviewItem {
+        let request = self.request;
+        let outcome = self.review.outcome(item.number);
+        let (id, used) = match &item.access {
+            ReviewedAccess::Grant(it) => (it.grant.as_uuid(), Used::Grant(it.grant)),
+            ReviewedAccess::Eligibility(it) => (it.eligibility.as_uuid(), Used::Eligibility(it.eligibility)),
+            ReviewedAccess::Membership(it) => {
+                (it.group.as_uuid(), Used::Membership { group: it.group, user: it.user })
+            }
+        };
+        let exists = request.policy.still_has(&item.access, request.now);
+        let known_reviewer = standing.reviewer.filter(|user| self.complete || *user == request.user);
+        dto::ReviewItem {
+            number: item.number,
+            kind: kind_of(&item.access),
+            id,
+            subject: subject_ref(request, item.access.subject(), &self.names),
+            subject_inactive: self.is_subject_inactive(&item.access),
+            members: self.members(item.access.subject()),
+            group: None,
+            role: None,
+            permissions: None,
+            scope: None,
+            effect: Effect::Allow,
+            affects: Affects::All,
+            child_types: ChildTypes::All,
+            not_before: None,
+            expires_at: None,
+            lifts_deny: false,
+            since_last: match item.since_last {
+                SinceLastReview::New => dto::ReviewItemChange::New,
+                SinceLastReview::Changed => dto::ReviewItemChange::Changed,
+                SinceLastReview::Unchanged => dto::ReviewItemChange::Unchanged,
+            },
+            // Use is shown to reviewers for their answer, and not for ever after.
+            last_use: (exists && (self.complete || self.review.closed.is_none()))
+                .then(|| self.uses.last_use(used)),
+            state: standing.state,
+            answer: outcome.and_then(ReviewOutcome::answer).map(|answer| dto::ReviewItemAnswer {
+                by: self.names.user(answer.by),
+                at: answer.at,
+                note: answer.note.clone(),
+            }),
+            stayed_because: outcome.and_then(ReviewOutcome::stayed_because).map(str::to_owned),
+            reviewer: known_reviewer.map(|user| self.names.user(user)),
+            without_reviewer: standing.is_without_reviewer(),
+            own: standing.is_own,
+            can_answer: standing.can_answer,
+        }
+    }
+
+    /// Those who see an item know its object, as they do from its grant or eligibility.
+    fn scope(&self, scope: Scope) -> dto::ScopeRef {
+        let Scope::Object(id) = scope else { return dto::ScopeRef::Global };
+        match self.request.policy.object(id) {
+            Some(object) => dto::ScopeRef::Object { object: object_ref(self.request, &object) },
+            None => dto::ScopeRef::Hidden,
+        }
+    }
+
+    /// A grant tells its readers this anyway, by `live`.
+    fn is_subject_inactive(&self, access: &ReviewedAccess) -> Option<bool> {
+        let policy = &self.request.policy;
+        let user = policy.user(as_user(access.subject())?)?;
+        let is_grant = matches!(access, ReviewedAccess::Grant(it) if policy.grant(it.grant).is_some());
+        (is_grant || self.may_read("core.user.read")).then(|| !user.is_active())
+    }
+
+    fn members(&self, subject: Subject) -> Option<u64> {
+        let Subject::Group(group) = subject else { return None };
+        let group = self.request.policy.group(group)?;
+        self.may_read("core.group.read").then_some(group.member_count as u64)
+    }
+
+    fn may_read(&self, key: &str) -> bool {
+        self.complete || self.request.has_core_permission(key, Scope::Global)
+    }
+}

@@ -1,0 +1,84 @@
+//! Access reviews as the API shows them.
+
+mod evidence;
+mod items;
+mod standing;
+
+pub(crate) use evidence::evidence;
+pub(crate) use items::{ItemFilter, ItemView, items};
+pub(crate) use standing::{on_blocking_thread, reviewer};
+
+use super::UserNames;
+use charter_api_types as dto;
+use charter_events::AccessReviewId;
+use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest, views::scope_ref};
+use charter_policy::AccessReview;
+use standing::Standings;
+
+/// Converts reviews that the caller may see.
+pub(crate) async fn reviews(
+    request: &AuthenticatedRequest,
+    ids: Vec<AccessReviewId>,
+) -> Result<Vec<dto::AccessReview>, Problem> {
+    let all = ids.iter().filter_map(|id| request.policy.access_review(*id));
+    let users = all.flat_map(|it| [Some(it.started.by), it.closed.and_then(|closed| closed.by)]);
+    let users: Vec<_> = users.flatten().collect();
+    let names = UserNames::of(request, users).await;
+    on_blocking_thread(request, move |request| {
+        let all = ids.iter().filter_map(|id| request.policy.access_review(*id));
+        all.map(|review| convert(request, review, &names)).collect()
+    })
+    .await
+}
+
+fn convert(request: &AuthenticatedRequest, review: &AccessReview, names: &UserNames) -> dto::AccessReview {
+    let started = &review.started;
+    let complete = reviewer(request, review).sees_all();
+    let is_administrator = request.policy.is_administrator(request.user, request.now)
+        && request.require_unlimited_token().is_ok();
+    dto::AccessReview {
+        id: review.id().as_uuid(),
+        name: started.name.clone(),
+        scope: scope_ref(request, started.scope),
+        state: match review.closed {
+            Some(_) => dto::AccessReviewState::Closed,
+            None if review.is_due(request.now) => dto::AccessReviewState::Closing,
+            None => dto::AccessReviewState::Open,
+        },
+        started_by: names.user(started.by),
+        started_at: review.started_at,
+        due_at: started.due_at,
+        closed_at: review.closed.map(|closed| closed.at),
+        closed_by: review.closed.and_then(|closed| closed.by).map(|user| names.user(user)),
+        reminded_at: review.reminded_at,
+        only_scope: started.only_scope,
+        only_changed: started.only_changed,
+        revoke_unanswered: started.revoke_unanswered,
+        complete,
+        left_out: complete.then_some(started.left_out),
+        counts: counts(request, review),
+        can_close: is_administrator && review.is_open(request.now),
+        sends_reminders: request.app.control.accounts().sends_mail(),
+    }
+}
+
+fn counts(request: &AuthenticatedRequest, review: &AccessReview) -> dto::AccessReviewCounts {
+    let mut standings = Standings::new(request, review);
+    let mut counts = dto::AccessReviewCounts::default();
+    for standing in review.items().iter().filter_map(|item| standings.of(item)) {
+        let of_state = match standing.state {
+            dto::ReviewItemState::Open => &mut counts.open,
+            dto::ReviewItemState::Kept => &mut counts.kept,
+            dto::ReviewItemState::Revoked => &mut counts.revoked,
+            dto::ReviewItemState::Ended => &mut counts.ended,
+            dto::ReviewItemState::Unanswered => &mut counts.unanswered,
+            dto::ReviewItemState::RevokedUnanswered => &mut counts.revoked_unanswered,
+        };
+        *of_state += 1;
+        counts.items += 1;
+        counts.waiting_for_you += u32::from(standing.waits_for(request.user));
+        counts.answerable += u32::from(standing.is_answerable());
+        counts.without_reviewer += u32::from(standing.is_without_reviewer());
+    }
+    counts
+}

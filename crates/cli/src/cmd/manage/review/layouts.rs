@@ -1,0 +1,130 @@
+//! Reviews and their items as rows of tables.
+
+use crate::{
+    cmd::shared::{
+        table_layouts::{grant_in_words, scope_name},
+        values::is_true,
+    },
+    output::{TableLayout, column, text_of},
+};
+use charter_api_types::{AccessReview, LastUse, ReviewItem, ReviewItemKind, UseState, UserRef};
+use serde_json::{Value, json};
+use std::borrow::Cow;
+
+pub(super) const REVIEW: TableLayout = TableLayout {
+    columns: &[
+        column("REVIEW", "/id"),
+        column("NAME", "/name"),
+        column("ON", "/on"),
+        column("STATE", "/state"),
+        column("DUE", "/due"),
+        column("ITEMS", "/items"),
+        column("OPEN", "/counts/open"),
+        column("FOR YOU", "/counts/waiting_for_you"),
+    ],
+    name: "/id",
+    view: review_in_words,
+};
+
+pub(super) const REVIEW_IN_FULL: TableLayout = TableLayout {
+    columns: &[
+        column("REVIEW", "/id"),
+        column("NAME", "/name"),
+        column("ON", "/on"),
+        column("STATE", "/state"),
+        column("STARTED BY", "/started_by"),
+        column("DUE", "/due"),
+        column("REVOKES UNANSWERED", "/revoke_unanswered"),
+        column("ITEMS", "/items"),
+        column("LEFT OUT AS UNCHANGED", "/left_out"),
+        column("OPEN", "/counts/open"),
+        column("FOR YOU", "/counts/waiting_for_you"),
+        column("WITHOUT REVIEWER", "/counts/without_reviewer"),
+        column("KEPT", "/counts/kept"),
+        column("REVOKED", "/counts/revoked"),
+        column("ENDED", "/counts/ended"),
+        column("UNANSWERED", "/counts/unanswered"),
+        column("REVOKED UNANSWERED", "/counts/revoked_unanswered"),
+    ],
+    ..REVIEW
+};
+
+pub(super) const ITEM: TableLayout = TableLayout {
+    columns: &[
+        column("ITEM", "/number"),
+        column("WHO", "/who"),
+        column("HAS", "/has"),
+        column("ON", "/on"),
+        column("LAST USE", "/last_use"),
+        column("CHANGE", "/since_last"),
+        column("STATE", "/state"),
+        column("REVIEWER", "/reviewer"),
+    ],
+    name: "/number",
+    view: item_in_words,
+};
+
+fn review_in_words(row: &Value) -> Cow<'_, Value> {
+    let Ok(it) = serde_json::from_value::<AccessReview>(row.clone()) else { return Cow::Borrowed(row) };
+    let scope = row.get("scope").map(scope_name).unwrap_or_default();
+    Cow::Owned(json!({
+        "id": it.id,
+        "name": it.name,
+        "on": if it.only_scope { format!("{scope}, not below") } else { scope },
+        "state": it.state,
+        "started_by": user_name(&it.started_by),
+        "due": it.due_at,
+        "revoke_unanswered": it.revoke_unanswered,
+        "items": if it.complete { it.counts.items.to_string() } else { format!("{} shown", it.counts.items) },
+        "left_out": it.left_out,
+        "counts": it.counts,
+    }))
+}
+
+fn item_in_words(row: &Value) -> Cow<'_, Value> {
+    let Ok(it) = serde_json::from_value::<ReviewItem>(row.clone()) else { return Cow::Borrowed(row) };
+    let as_grant = grant_in_words(row);
+    let word = |member: &str| as_grant.get(member).and_then(Value::as_str);
+    let who = word("to").unwrap_or("a deleted group");
+    let state = row.get("state").map(text_of).unwrap_or_default();
+    let reviewer = it.answer.as_ref().map(|answer| &answer.by).or(it.reviewer.as_ref()).map(user_name);
+    Cow::Owned(json!({
+        "number": it.number,
+        "who": if is_true(row, "subject_inactive") { format!("{who} (not active)") } else { who.to_owned() },
+        "has": access_in_words(&it, word("what").unwrap_or("a deleted role"), word("reach")),
+        "on": row.get("scope").map(scope_name),
+        "last_use": it.last_use.as_ref().map(use_in_words),
+        "since_last": it.since_last,
+        "state": it.stayed_because.as_ref().map_or(state.clone(), |cause| format!("{state}: {cause}")),
+        "reviewer": if it.without_reviewer { Some("(none)".to_owned()) } else { reviewer },
+    }))
+}
+
+fn access_in_words(item: &ReviewItem, content: &str, reach: Option<&str>) -> String {
+    let group = item.group.as_ref().map_or("a deleted group", |group| group.slug.as_str());
+    let mut parts = vec![match item.kind {
+        ReviewItemKind::Grant if item.lifts_deny => format!("deny of {content}"),
+        ReviewItemKind::Grant => content.to_owned(),
+        ReviewItemKind::Eligibility => format!("eligibility for {content}"),
+        ReviewItemKind::Membership if item.lifts_deny => format!("membership of {group}, with a deny"),
+        ReviewItemKind::Membership => format!("membership of {group}"),
+    }];
+    parts.extend(reach.map(|reach| format!("({reach})")));
+    parts.extend(item.not_before.map(|start| format!("from {start}")));
+    parts.extend(item.expires_at.map(|end| format!("until {end}")));
+    parts.join(" ")
+}
+
+fn use_in_words(last: &LastUse) -> String {
+    match last.state {
+        UseState::Used => last.at.map_or_else(|| "used".to_owned(), |at| at.to_string()),
+        UseState::Unused => {
+            last.since.map_or_else(|| "never".to_owned(), |since| format!("not since {since}"))
+        }
+        UseState::NotKnown => "not known".to_owned(),
+    }
+}
+
+fn user_name(user: &UserRef) -> String {
+    user.username.clone().unwrap_or_else(|| user.id.to_string())
+}

@@ -1,0 +1,212 @@
+//! `charter review`: starts, answers and closes access reviews, and verifies their evidence.
+
+mod layouts;
+mod verify;
+
+use crate::{
+    app::App,
+    client::{Client, route},
+    cmd::shared::{args::LimitArgs, lists::list, object_names, times::parse_end, values::counted},
+    example::example,
+    exit::{Exit, Outcome},
+};
+use charter_api_types::{AccessReview, AccessReviewAnswers, AccessReviewCreate};
+use charter_events::Timestamp;
+use layouts::{ITEM, REVIEW, REVIEW_IN_FULL};
+use reqwest::Method;
+
+const REVIEWS: &str = "/access-reviews";
+const IN_PART: &str = "warning: this has only the items that you manage: all of them take core.audit.read";
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// Start a review of the grants, memberships and eligibilities of a scope
+    #[command(after_help = example(&["charter review start 'Autumn review' --on folder:eu --due 30d"]))]
+    Start(Start),
+    /// List reviews, the newest first
+    Ls {
+        /// Only those in this state
+        #[arg(long, value_parser = ["open", "closed"])]
+        state: Option<String>,
+        #[command(flatten)]
+        limit: LimitArgs,
+    },
+    /// Show how far a review is
+    Show {
+        /// Id of the review
+        id: String,
+    },
+    /// List the items of a review, with their last use
+    Items(Items),
+    /// Confirm that items are still needed. `--reason` says why
+    #[command(after_help = example(&["charter review keep 019b6a3c-51e0-7d42-9a17-3c5e0f000007 1 2 5"]))]
+    Keep(Answers),
+    /// Revoke items at once. `--reason` says why
+    #[command(after_help = example(&["charter review revoke 019b6a3c-51e0-7d42-9a17-3c5e0f000007 3 --preview"]))]
+    Revoke(Answers),
+    /// Close a review before its date. What has no answer stays
+    Close {
+        /// Id of the review
+        id: String,
+        /// Do not ask, even if items are open
+        #[arg(short, long)]
+        yes: bool,
+    },
+    /// Print the evidence of a closed review, to keep in a file
+    Evidence {
+        /// Id of the review
+        id: String,
+    },
+    /// Verify the evidence of a review, without a server
+    #[command(after_help = example(&["charter review verify evidence.json --key \"$KEY\""]))]
+    Verify(verify::Args),
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Start {
+    /// What its reviewers know it by
+    name: String,
+    /// Folder or object as `type:id`, such as folder:eu [default: the whole platform]
+    #[arg(long, value_name = "OBJECT")]
+    on: Option<String>,
+    /// When it closes: a date, a time, or a duration such as 30d [default: in 14 days]
+    #[arg(long, value_name = "TIME", value_parser = parse_end)]
+    due: Option<Timestamp>,
+    /// Leave out what is granted below the scope
+    #[arg(long)]
+    only_scope: bool,
+    /// Leave out what its last review kept, if it has not changed since
+    #[arg(long)]
+    only_changed: bool,
+    /// At the date, revoke the allows that have no answer, as far as you then may
+    #[arg(long)]
+    revoke_unanswered: bool,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Items {
+    /// Id of the review
+    id: String,
+    /// Only those that wait for you, or that you answered
+    #[arg(long, group = "view")]
+    mine: bool,
+    /// Only open ones that you can answer, whomever they wait for
+    #[arg(long, group = "view")]
+    answerable: bool,
+    /// Only open ones that no owner and no administrator can answer
+    #[arg(long, group = "view")]
+    without_reviewer: bool,
+    /// Only those in this state
+    #[arg(long, value_parser = ["open", "kept", "revoked", "ended", "unanswered", "revoked_unanswered"])]
+    state: Option<String>,
+    /// Only those of this kind
+    #[arg(long, value_parser = ["grant", "membership", "eligibility"])]
+    kind: Option<String>,
+    #[command(flatten)]
+    limit: LimitArgs,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Answers {
+    /// Id of the review
+    id: String,
+    /// Numbers of at most 500 items
+    #[arg(required = true, value_name = "ITEM")]
+    items: Vec<u32>,
+}
+
+pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+    let noted =
+        AccessReviewAnswers { note: app.reason().unwrap_or_default(), ..AccessReviewAnswers::default() };
+    match verb {
+        Verb::Start(args) => start(app, args).await?,
+        Verb::Ls { state, limit } => {
+            let query: Vec<_> = state.map(|state| ("state", state)).into_iter().collect();
+            list(app, &app.client()?, REVIEWS, &query, limit, &REVIEW).await?;
+        }
+        Verb::Show { id } => {
+            let response = app.client()?.get(&route(&["access-reviews", &id])?, &[]).await?;
+            warn_if_in_part(app, &response.parse()?);
+            app.out.one(&REVIEW_IN_FULL, &response.body)?;
+        }
+        Verb::Items(args) => items(app, args).await?,
+        Verb::Keep(Answers { id, items }) => {
+            answer(app, &id, AccessReviewAnswers { keep: items, ..noted }).await?
+        }
+        Verb::Revoke(Answers { id, items }) => {
+            answer(app, &id, AccessReviewAnswers { revoke: items, ..noted }).await?
+        }
+        Verb::Close { id, yes } => close(app, &id, yes).await?,
+        Verb::Evidence { id } => {
+            app.out.text(&app.client()?.text(&route(&["access-reviews", &id, "evidence"])?, &[]).await?)?;
+        }
+        Verb::Verify(args) => verify::run(app, &args)?,
+    }
+    Ok(Exit::Done)
+}
+
+async fn start(app: &App, args: Start) -> Outcome<()> {
+    let client = app.client()?;
+    let Start { name, on, due, only_scope, only_changed, revoke_unanswered } = args;
+    let scope = object_names::resolve_optional(&client, on).await?.unwrap_or_else(|| "global".to_owned());
+    let body = AccessReviewCreate { name, scope, due_at: due, only_scope, only_changed, revoke_unanswered };
+    let response = client.post(REVIEWS, &body).await?;
+    let review: AccessReview = response.parse()?;
+    app.report_change("Review", "started", &REVIEW, &response.body)?;
+    app.out.note(&format!(
+        "It has {}, and closes at {}.",
+        counted(review.counts.items, "item"),
+        review.due_at
+    ));
+    if review.counts.without_reviewer > 0 {
+        let items = counted(review.counts.without_reviewer, "item");
+        app.out.warn(&format!(
+            "warning: {items} without a reviewer: it takes an administrator whose access that is not"
+        ));
+    }
+    if !review.sends_reminders {
+        app.out.note("This server sends no e-mail: tell the reviewers yourself.");
+    }
+    Ok(())
+}
+
+async fn items(app: &App, args: Items) -> Outcome<()> {
+    let client = app.client()?;
+    let views =
+        [("mine", args.mine), ("answerable", args.answerable), ("without_reviewer", args.without_reviewer)];
+    let view = views.into_iter().find(|(_, is_chosen)| *is_chosen).map(|(view, _)| view.to_owned());
+    if !args.mine && !args.answerable {
+        warn_if_in_part(app, &read(&client, &args.id).await?);
+    }
+    let filters = [("view", view), ("state", args.state), ("kind", args.kind)];
+    let query: Vec<_> = filters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+    list(app, &client, &route(&["access-reviews", &args.id, "items"])?, &query, args.limit, &ITEM).await
+}
+
+async fn answer(app: &App, id: &str, answers: AccessReviewAnswers) -> Outcome<()> {
+    let response = app.client()?.post(&route(&["access-reviews", id, "answers"])?, &answers).await?;
+    let review: AccessReview = response.parse()?;
+    let text = format!("Answered. You have {} left.", counted(review.counts.waiting_for_you, "item"));
+    app.report(&text, &REVIEW, &response.body)
+}
+
+async fn close(app: &App, id: &str, yes: bool) -> Outcome<()> {
+    let client = app.client()?;
+    let review = read(&client, id).await?;
+    if review.can_close && review.counts.open > 0 {
+        let what = format!("close the review with {}", counted(review.counts.open, "open item"));
+        app.confirm(yes, &what, &review.name)?;
+    }
+    let response = client.send(Method::POST, &route(&["access-reviews", id, "close"])?).await?;
+    app.report_change("Review", "closed", &REVIEW, &response.body)
+}
+
+async fn read(client: &Client, id: &str) -> Outcome<AccessReview> {
+    client.get(&route(&["access-reviews", id])?, &[]).await?.parse()
+}
+
+fn warn_if_in_part(app: &App, review: &AccessReview) {
+    if !review.complete {
+        app.out.warn(IN_PART);
+    }
+}

@@ -1,0 +1,144 @@
+//! `charter review verify`: checks the evidence of a review, and prints what it proves.
+
+use crate::{
+    app::App,
+    cmd::shared::{documents::read_text, values::counted},
+    exit::{Failure, Outcome, error_chain},
+    output::{TableLayout, as_sent, column, text_of},
+};
+use charter_api_types::ReviewEvidence;
+use charter_events::{Content, ReviewItem, ReviewedAccess, Scope, Subject};
+use charter_policy::{AccessReview, ReviewOutcome};
+use charter_replay_tools::review_evidence::{EvidenceStep, VerifiedReview, verify_evidence};
+use charter_transparency::VerifierKey;
+use serde_json::{Value, json};
+use std::{collections::BTreeMap, path::PathBuf};
+
+const FILE_BYTES_MAX: u64 = 512 * 1024 * 1024;
+
+const PROVEN_ITEM: TableLayout = TableLayout {
+    columns: &[
+        column("ITEM", "/number"),
+        column("WHO", "/who"),
+        column("HAS", "/has"),
+        column("ON", "/on"),
+        column("STATE", "/state"),
+        column("CAUSE", "/stayed_because"),
+        column("REVIEWER", "/answer/by"),
+        column("AT", "/answer/at"),
+        column("NOTE", "/answer/note"),
+    ],
+    name: "/number",
+    view: as_sent,
+};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// File with the evidence, from `charter review evidence` or the dashboard
+    file: PathBuf,
+    /// Key of the log, from a source that you trust. `charter log show` prints the current one
+    #[arg(long, value_name = "KEY", value_parser = str::parse::<VerifierKey>)]
+    key: VerifierKey,
+    /// List each item with its outcome
+    #[arg(long)]
+    items: bool,
+}
+
+pub(super) fn run(app: &App, args: &Args) -> Outcome<()> {
+    let verified = verify_file(args)?;
+    let review = &verified.review;
+    let mut outcomes: BTreeMap<&str, usize> = BTreeMap::new();
+    for outcome in review.items().iter().filter_map(|item| review.outcome(item.number)) {
+        *outcomes.entry(outcome.as_str()).or_default() += 1;
+    }
+    let text = summary(&verified, &args.key, &outcomes);
+    if args.items {
+        text.lines().for_each(|line| app.out.note(line));
+        let rows: Vec<Value> = review.items().iter().map(|item| row(review, item)).collect();
+        return app.out.rows(&PROVEN_ITEM, &rows);
+    }
+    let value = json!({
+        "trusted_key": args.key.to_string(),
+        "checkpoint_size": verified.checkpoint.size,
+        "root": verified.checkpoint.root,
+        "started": review.started,
+        "started_at": review.started_at,
+        "closed": review.closed,
+        "outcomes": outcomes,
+    });
+    app.out.value(&value, || text)
+}
+
+fn verify_file(args: &Args) -> Outcome<VerifiedReview> {
+    // A reason may quote the file, whose control characters must not reach the terminal.
+    let invalid = |why: String| {
+        Failure::error(format!("`{}` is not valid evidence: {}", args.file.display(), text_of(&why.into())))
+    };
+    let text = read_text(&args.file, FILE_BYTES_MAX)?;
+    let evidence: ReviewEvidence = serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))?;
+    if evidence.format != ReviewEvidence::FORMAT {
+        return Err(invalid(format!("its format is not `{}`", ReviewEvidence::FORMAT)));
+    }
+    if evidence.key != args.key.to_string() {
+        return Err(invalid("it names another key than the one that you trust".to_owned())
+            .hint("if the log's key was replaced, pass the one that was current when the file was made"));
+    }
+    let steps = evidence.steps.iter().map(|step| EvidenceStep { event: &step.event, proof: &step.proof });
+    verify_evidence(&args.key, &evidence.checkpoint, steps).map_err(|error| invalid(error_chain(&error)))
+}
+
+fn summary(verified: &VerifiedReview, key: &VerifierKey, outcomes: &BTreeMap<&str, usize>) -> String {
+    let review = &verified.review;
+    let started = &review.started;
+    let below = if started.only_scope { "without" } else { "with" };
+    let mut lines = vec![
+        format!("The evidence is complete, and in the signed log of {} events.", verified.checkpoint.size),
+        format!("Trusted key: {key}"),
+        format!("Review: {} ({})", text_of(&started.name.as_str().into()), started.review),
+        format!("Scope: {}, {below} what lies below it", scope_text(started.scope)),
+        format!("Started: {} by user:{}", review.started_at, started.by),
+    ];
+    lines.extend(review.closed.map(|closed| match closed.by {
+        Some(by) => format!("Closed: {} by user:{by}, before its date", closed.at),
+        None => format!("Closed: {}, after its date had come", closed.at),
+    }));
+    if started.only_changed {
+        lines.push(format!("Left out as unchanged: {}", counted(started.left_out, "item")));
+    }
+    lines.push(format!("Items: {}", started.items));
+    lines.extend(outcomes.iter().map(|(outcome, count)| format!("  {}: {count}", outcome.replace('_', " "))));
+    lines.join("\n")
+}
+
+fn row(review: &AccessReview, item: &ReviewItem) -> Value {
+    let outcome = review.outcome(item.number);
+    let has = match &item.access {
+        ReviewedAccess::Grant(it) => format!("{} of {}", it.effect.as_str(), content_text(&it.content)),
+        ReviewedAccess::Eligibility(it) => format!("eligibility for role:{}", it.role),
+        ReviewedAccess::Membership(it) => format!("membership of group:{}", it.group),
+    };
+    json!({
+        "number": item.number,
+        "who": match item.access.subject() {
+            Subject::User(user) => format!("user:{user}"),
+            Subject::Group(group) => format!("group:{group}"),
+        },
+        "has": has,
+        "on": scope_text(item.access.scope()),
+        "access": item.access,
+        "state": outcome.map(ReviewOutcome::as_str),
+        "stayed_because": outcome.and_then(ReviewOutcome::stayed_because),
+        "answer": outcome.and_then(ReviewOutcome::answer),
+    })
+}
+
+fn content_text(content: &Content) -> String {
+    match content {
+        Content::Role(role) => format!("role:{role}"),
+        Content::Keys(keys) => keys.iter().map(|key| key.as_str()).collect::<Vec<_>>().join(", "),
+    }
+}
+
+fn scope_text(scope: Scope) -> String {
+    scope.object().map_or_else(|| "global".to_owned(), |object| format!("object:{object}"))
+}
