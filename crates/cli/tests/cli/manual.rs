@@ -67,6 +67,11 @@ fn access_is_requested_as_printed() {
 }
 
 #[test]
+fn access_is_reviewed_as_printed() {
+    assert!(run_page("audit/access-reviews.md").contains("The evidence is complete"));
+}
+
+#[test]
 fn access_is_managed_as_printed() {
     run_page("administer/access.md");
 }
