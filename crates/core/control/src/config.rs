@@ -2,6 +2,7 @@
 
 use crate::{backup_port::Backups, keys::WrappingKeys};
 use charter_accounts::AccountsConfig;
+use charter_decision_log::DecisionLogConfig;
 use charter_engine::EngineConfig;
 use charter_events::DisplayName;
 use charter_projector::ProjectorConfig;
@@ -15,6 +16,7 @@ pub struct Config {
     /// Sign-in, sessions, one-time links and e-mail.
     pub accounts: AccountsConfig,
     pub projector: ProjectorConfig,
+    pub decision_log: DecisionLogConfig,
     /// The name of a new installation.
     pub installation_name: Option<DisplayName>,
     /// How many historical policies are cached, fewer if they are large: each may be as large as the current one.
@@ -39,6 +41,7 @@ impl Default for Config {
             engine: EngineConfig::default(),
             accounts: AccountsConfig::default(),
             projector: ProjectorConfig::default(),
+            decision_log: DecisionLogConfig::default(),
             installation_name: None,
             historical_policies_max: 4,
             historical_wait: Duration::from_secs(20),

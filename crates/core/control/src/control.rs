@@ -2,6 +2,7 @@
 
 use crate::{config::Config, keys::Keys, replays::HistoricalPolicies, transparency_log::TransparencyLog};
 use charter_accounts::{Accounts, SecretText};
+use charter_decision_log::DecisionLog;
 use charter_engine::{BlockingPool, Engine, Operations};
 use charter_events::{Offset, Timestamp};
 use charter_projector::Projector;
@@ -47,6 +48,7 @@ pub(crate) struct ControlState {
     pub(crate) config: Config,
     pub(crate) accounts: Arc<Accounts>,
     pub(crate) projector: Arc<Projector>,
+    pub(crate) decision_log: Arc<DecisionLog>,
     pub(crate) operations: Operations,
     pub(crate) transparency_log: Arc<TransparencyLog>,
     pub(crate) historical_policies: Arc<HistoricalPolicies>,
@@ -84,6 +86,11 @@ impl ControlPlane {
         &self.inner.projector
     }
 
+    /// Returns what records decisions, and reports on them.
+    pub fn decision_log(&self) -> &Arc<DecisionLog> {
+        &self.inner.decision_log
+    }
+
     /// Returns the long-running operations of all servers.
     pub fn operations(&self) -> &Operations {
         &self.inner.operations
@@ -106,6 +113,7 @@ impl ControlPlane {
         drop(self.inner.housekeeping_lead.lock().await.take());
         self.accounts().flush_last_uses().await;
         self.accounts().flush_sign_ins().await;
+        self.decision_log().stop().await;
         self.close().await;
     }
 }

@@ -11,6 +11,7 @@ use crate::{
 };
 use charter_accounts::{Accounts, SecretText};
 use charter_commands::{Code, CreateInstallation};
+use charter_decision_log::DecisionLog;
 use charter_engine::{CommandError, Engine, OperationError, Operations, Request, RequestMeta, StartError};
 use charter_events::{DisplayName, KeyPurpose, Offset, Via};
 use charter_policy::Caller;
@@ -67,6 +68,7 @@ async fn assemble(engine: &Engine, config: Config) -> Result<ControlPlane, Start
         transparency_log: Arc::new(TransparencyLog::new(engine, Arc::clone(&keys))?),
         accounts: Accounts::start(engine, config.accounts.clone(), secrets.tag_key),
         projector: Arc::new(Projector::new(engine, operations.clone(), config.projector.clone())),
+        decision_log: Arc::new(DecisionLog::new(engine, config.decision_log.clone())),
         historical_policies: Arc::new(HistoricalPolicies::new(engine, &config)),
         diffs: diff::pool(),
         keys,

@@ -21,12 +21,24 @@ pub enum RecordKind {
     DroppedSignIns,
     /// A key of the installation.
     Key,
+    /// A block of recorded decisions.
+    Decisions,
+    /// The time that a server's blocks of decisions cover.
+    DecisionPeriod,
 }
 
 impl RecordKind {
     /// All kinds.
-    pub const ALL: [Self; 6] =
-        [Self::Factor, Self::Challenge, Self::Spent, Self::SignIn, Self::DroppedSignIns, Self::Key];
+    pub const ALL: [Self; 8] = [
+        Self::Factor,
+        Self::Challenge,
+        Self::Spent,
+        Self::SignIn,
+        Self::DroppedSignIns,
+        Self::Key,
+        Self::Decisions,
+        Self::DecisionPeriod,
+    ];
 
     /// The text that stores save.
     pub const fn as_str(self) -> &'static str {
@@ -37,6 +49,8 @@ impl RecordKind {
             Self::SignIn => "sign_in",
             Self::DroppedSignIns => "dropped_sign_ins",
             Self::Key => "key",
+            Self::Decisions => "decisions",
+            Self::DecisionPeriod => "decision_period",
         }
     }
 
