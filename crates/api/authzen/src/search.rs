@@ -177,10 +177,11 @@ fn allowed_actions(
     let found = request.resolve_object_of(&resource.kind, &resource.id);
     let scope = Scope::Object(found.ok_or_else(Problem::not_found)?);
     let object_type = request.policy.object_type(&resource.kind).ok_or_else(Problem::not_found)?;
-    let (_, entries) = views::effective(request, Some(&subject.id), scope)?;
+    let (about, entries) = views::effective(request, Some(&subject.id), scope)?;
     if !names::is_user(&request.app.config, &subject.kind) {
         return Ok(no_results());
     }
+    request.record_effective(about.user, scope, &entries);
     let allowed = entries.iter().filter(|entry| entry.state == EffectiveState::Allowed);
     let of_type = allowed.filter(|entry| {
         request

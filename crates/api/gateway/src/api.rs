@@ -1,7 +1,7 @@
 //! Explains the routes that gateways are answered by, and signs browsers in to the applications behind them.
 
 use crate::{
-    permission::{is_allowed, scope_of},
+    permission::{Purpose, is_allowed, scope_of},
     routes::{Access, Match, Routes},
     sign_in::SignInRequest,
 };
@@ -49,7 +49,7 @@ fn require_visible(request: &AuthenticatedRequest, access: &Access) -> Result<()
     let control = &request.app.control;
     let policy = &request.policy;
     let scope = scope_of(control, policy, access).unwrap_or(Scope::Global);
-    if is_allowed(control, policy, &request.caller, access)
+    if is_allowed(control, policy, &request.caller, access, Purpose::Describe)
         || request.has_core_permission(READ_DECISIONS, scope)
     {
         return Ok(());

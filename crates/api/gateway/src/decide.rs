@@ -5,7 +5,7 @@ use crate::{
     ask_for_access,
     authorization::{Authorization, ProviderTokens},
     identify::{Proof, identify},
-    permission::is_allowed,
+    permission::{Purpose, is_allowed},
     request::{Allowed, Answer, KEEP_AUTHORIZATION, OriginalRequest, Outcome, Redirect, USER, USER_ID},
     routes::{Access, Application, Challenge, Match, Routes},
     sign_in,
@@ -101,7 +101,7 @@ impl Gateway {
         findings.version = policy.version();
         let (caller, user) = self.active_user(&policy, proof).ok_or_else(Problem::identity_unknown)?;
         findings.user = Some(user);
-        if !is_allowed(&self.app.control, &policy, &caller, &route.access) {
+        if !is_allowed(&self.app.control, &policy, &caller, &route.access, Purpose::Admit) {
             // An object that does not exist gets the same answer.
             let page = ask_for_access::page(&self.app, &route.access);
             return Err(refused("forbidden", "you are not allowed to do this").with_ask_url(page));

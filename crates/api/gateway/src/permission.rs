@@ -1,12 +1,27 @@
 //! Whether a caller has what a route needs.
 
 use crate::routes::Access;
-use charter_control::ControlPlane;
+use charter_control::{ControlPlane, decision_log::Source};
 use charter_events::{ObjectType, Pattern, Scope};
 use charter_policy::{AccessControl, Caller, Policy};
 
+/// What a decision is for.
+#[derive(Clone, Copy)]
+pub(crate) enum Purpose {
+    /// A request passes or not, which goes into the decision log.
+    Admit,
+    /// The caller may read the route or not.
+    Describe,
+}
+
 /// Whether a signed-in caller has what a route needs.
-pub(crate) fn is_allowed(control: &ControlPlane, policy: &Policy, caller: &Caller, access: &Access) -> bool {
+pub(crate) fn is_allowed(
+    control: &ControlPlane,
+    policy: &Policy,
+    caller: &Caller,
+    access: &Access,
+    purpose: Purpose,
+) -> bool {
     match access {
         Access::Public => true,
         // A token that is limited to some permissions is for those alone.
@@ -17,7 +32,13 @@ pub(crate) fn is_allowed(control: &ControlPlane, policy: &Policy, caller: &Calle
             let scope =
                 scope_of(control, policy, access).filter(|scope| policy.permission_applies(key, *scope));
             scope.is_some_and(|scope| {
-                let decision = policy.at(control.now()).is_allowed(caller, key, scope);
+                let at = policy.at(control.now());
+                let decision = match purpose {
+                    Purpose::Admit => {
+                        control.decision_log().check_caller(at, Source::Gateway, caller, key, scope)
+                    }
+                    Purpose::Describe => at.is_allowed(caller, key, scope),
+                };
                 decision.is_ok_and(|decision| decision.allowed())
             })
         }

@@ -1,6 +1,7 @@
 //! The one place where an error becomes a response: `application/problem+json` (RFC 9457) with a stable code.
 
 mod backups;
+mod decision_log;
 mod gateway;
 mod history;
 mod oidc;

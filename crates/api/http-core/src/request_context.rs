@@ -25,6 +25,7 @@ use std::{
 
 mod integration;
 mod pagination;
+mod recording;
 
 pub use pagination::PAGE_ROWS_MAX;
 pub use pagination::PageRequest;

@@ -70,6 +70,25 @@ async fn bearer_token(user: &Caller, permissions: Value) -> String {
     format!("Bearer {}", token.text("secret").unwrap())
 }
 
+#[tokio::test]
+async fn decisions_at_a_gateway_are_recorded() {
+    let installation =
+        Installation::new(DatabaseKind::Sqlite).unwrap().with_env("CHARTER_DECISION_DAYS", "1");
+    let (installation, address) = with_routes(installation, "");
+    let server = Server::start(&installation).await.unwrap();
+    let (admin, alice) = populate(&installation, &server).await;
+    let mut front = Front::envoy(&address);
+    for permission in ["minecraft.*", "minecraft.console.*"] {
+        front.send(SURVIVAL, &[("Authorization", &bearer_token(&alice, json!([permission])).await)]).await;
+    }
+    alice.get("/api/v1/gateway/route?request=GET%20/servers/survival").await.unwrap().expect(200).unwrap();
+
+    let page = admin.get("/api/v1/decisions").await.unwrap().body;
+    let rows = page["items"].as_array().unwrap().iter();
+    let found: Vec<_> = rows.map(|row| [&row["via"], &row["reason_code"], &row["count"]]).collect();
+    assert_eq!(json!(found), json!([["gateway", "token_too_narrow", 1], ["gateway", "grant", 1]]));
+}
+
 async fn gateway_enforces(program: &str) {
     let further_routes = "  - {request: GET /docs/drafts, permission: core.user.read}
   - {request: GET /docs/**, allow: anyone}";

@@ -43,6 +43,9 @@ async fn from_install_to_uninstall(module: &'static str) {
     let forbidden = fixture.call(&friend, "POST servers/survival/start", json!({}), 403).await;
     assert_eq!(fixture.call(&friend, "POST servers/missing/start", json!({}), 403).await, forbidden);
     fixture.until_printed("audit --actor finn", "module restarted server survival").await;
+    let refused = fixture.admin.get("/api/v1/decisions?user=finn&verdict=deny").await.unwrap().body;
+    let last = ["via", "permission", "count"].map(|member| &refused["items"][0][member]);
+    assert_eq!(json!(last), json!(["module", format!("{module}.server.start"), 1]));
 
     fixture.cli("role create runner --scope both -p NAME.* -p NAME.server.start");
     fixture.cli("grant allow sam --role runner --on global");

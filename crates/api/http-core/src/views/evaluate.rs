@@ -10,6 +10,7 @@ use crate::{
     request_context::{AuthenticatedRequest, READ_DECISIONS, core_key},
 };
 use charter_api_types as dto;
+use charter_control::decision_log::Asker;
 use charter_events::{InvalidName, ObjectId, ObjectType, PermissionKey, Scope, UserId};
 use charter_policy::{
     AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, Verdict,
@@ -103,6 +104,8 @@ pub struct Questions<'a> {
     name: Option<&'a str>,
     subject: QuestionSubject,
     read_decisions: PermissionKey,
+    /// Present if the decisions go into the decision log.
+    asker: Option<Asker>,
 }
 
 impl<'a> Questions<'a> {
@@ -116,7 +119,29 @@ impl<'a> Questions<'a> {
         let is_caller = user == Some(request.user);
         let may_see_accounts = is_caller || request.has_core_permission("core.user.read", Scope::Global);
         let subject = QuestionSubject { user, is_caller, may_see_accounts };
-        Ok(Self { request, name, subject, read_decisions: core_key(READ_DECISIONS)? })
+        Ok(Self {
+            request,
+            name,
+            subject,
+            read_decisions: core_key(READ_DECISIONS)?,
+            asker: request.asker_about(user),
+        })
+    }
+
+    /// Keeps the questions out of the decision log: to ask why a user has access is no use of it.
+    #[must_use]
+    pub fn unrecorded(self) -> Self {
+        Self { asker: None, ..self }
+    }
+
+    fn check_and_record(&self, permission: &PermissionKey, scope: Scope) -> Decision {
+        let decision = check(self.request, self.subject, permission, scope);
+        if let Some(asker) = self.asker
+            && let Some(user) = self.subject.user
+        {
+            self.request.app.control.decision_log().record_check(asker, user, permission, scope, &decision);
+        }
+        decision
     }
 
     fn subject_at(&self, scope: Scope) -> Result<QuestionSubject, Problem> {
@@ -148,7 +173,7 @@ impl<'a> Questions<'a> {
         require_in_catalog(self.request, permission, "permission")?;
         let Some(text) = object else {
             let subject = self.subject_at(Scope::Global)?;
-            return Ok((subject, Scope::Global, check(self.request, subject, permission, Scope::Global)));
+            return Ok((subject, Scope::Global, self.check_and_record(permission, Scope::Global)));
         };
         let id = question_object(self.request, text, "object")?;
         let (subject, decision) = self
@@ -172,7 +197,7 @@ impl<'a> Questions<'a> {
         let can_see = || request.policy.object(object).is_some_and(|view| request.can_see(&view));
         let hidden = || Problem::not_found().with_field(field);
         let subject = self.subject_at(scope).map_err(|problem| if can_see() { problem } else { hidden() })?;
-        let decision = check(request, subject, permission, scope);
+        let decision = self.check_and_record(permission, scope);
         // A caller who may ask about another user reads decisions on the object, and so can see it.
         let may_know = !subject.is_caller || decision.allowed() || can_see();
         if may_know { Ok((subject, decision)) } else { Err(hidden()) }

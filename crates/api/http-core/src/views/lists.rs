@@ -6,6 +6,7 @@ use crate::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
 };
+use charter_control::decision_log::Asked;
 use charter_events::{PermissionKey, RoleId, Scope, Subject, Timestamp};
 use charter_policy::{AccessControl, ContentView, GrantView, ObjectView, Page, Position};
 use std::collections::HashMap;
@@ -69,6 +70,7 @@ pub fn allowed_objects<'a>(
     let Some(user) = subject.user.filter(|_| token_allows) else {
         return AllowedObjectsPage { complete: true, all: false, objects: Vec::new(), next: None };
     };
+    request.record_use(Some(user), Asked::List { permission: key.clone() });
     let policy = subject.policy(request);
     let fetch = |after| {
         let request_page = Page { after, limit: page.limit.saturating_add(1) };

@@ -2,7 +2,7 @@
 //! holds the rule's key at any scope. It fails closed. Handlers get these results only from here.
 
 use super::{
-    authenticate::authenticate_and_limit, integration_routes, repeated_deletion, request::LoggedUser,
+    authenticate::authenticate_and_limit, integration_routes, repeated_deletion, request::LoggedUser, visits,
 };
 use axum::{
     RequestExt,
@@ -157,6 +157,7 @@ async fn run_handler(
             return response;
         }
     };
+    visits::record(&current);
     if repeated_deletion::may_be_repeated(context)
         && let Some(first) =
             Box::pin(repeated_deletion::first_response(&current, &mut request)).await.transpose()

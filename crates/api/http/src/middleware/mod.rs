@@ -8,6 +8,7 @@ mod request;
 mod request_metrics;
 mod route;
 mod trace;
+mod visits;
 
 pub(crate) use integration_routes::{ACTING_FOR, can_be_sent_for_user};
 pub(crate) use request::Revalidated;

@@ -1,16 +1,17 @@
 //! Permission checks and searches. All of them use the same evaluation of the policy.
 
 use crate::views::{
-    self, Questions, UserNames, eligible_access, question_details, subject_access, who_can_details,
+    self, Questions, UserNames, eligible_access,
+    explanation::{Evaluated, explanation},
+    question_details, who_can_details,
 };
 use charter_api_types as dto;
-use charter_events::{Scope, Subject};
+use charter_events::Scope;
 use charter_http_core::{
     body::Body,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
-use charter_policy::DecisionReason;
 
 /// Checks whether a user has a permission on a scope.
 ///
@@ -44,67 +45,19 @@ pub(crate) async fn explain(
     let question = body.value;
     let user = question.user.as_deref();
     let object = question.object.as_deref();
-    let questions = Questions::about(&request, user)?;
-    let (subject, scope, result) = questions.evaluate(&question.permission, object)?;
-    let decision = questions.to_response(&result, &question.permission, scope);
-    let unlimited = views::decision_without_token(&request, &result, &question.permission, scope);
-    let visible_grants: Vec<_> = unlimited
-        .as_ref()
-        .unwrap_or(&result)
-        .grants
-        .iter()
-        .filter_map(|id| request.policy.grant(*id))
-        .filter(|view| {
-            (subject.is_caller && request.reaches(view.scope)) || views::can_see_grant(&request, view)
-        })
-        .collect();
-    let known_user = subject.user.filter(|_| subject.may_see_accounts);
-    let names = UserNames::of(&request, known_user).await;
-    let object = match scope {
-        Scope::Global => None,
-        Scope::Object(id) => request.policy.object(id).map(|view| views::object_ref(&request, &view)),
-    };
+    let permission = &question.permission;
+    let questions = Questions::about(&request, user)?.unrecorded();
+    let (subject, scope, decision) = questions.evaluate(permission, object)?;
+    let shown = questions.to_response(&decision, permission, scope);
+    let without_token = views::decision_without_token(&request, &decision, permission, scope);
+    let evaluated = Evaluated { subject, permission, scope, decision: &decision, without_token };
+    let mut explanation = explanation(&request, evaluated, shown).await;
     let asks_with_limited_token = request.caller.token_permissions().is_some() && subject.is_caller;
-    let token_allows = asks_with_limited_token.then(|| request.caller.token_allows(&question.permission));
-    let decision_without_token = unlimited.as_ref().map(|decision| views::decision(&request, decision));
-    let mut summary = views::summary(&decision, &question.permission);
-    if let Some(decision) = &decision_without_token {
-        let summary_without_token = views::summary(decision, &question.permission);
-        summary.push_str(&format!("; without the limits of the token: {summary_without_token}"));
+    explanation.token_allows = asks_with_limited_token.then(|| request.caller.token_allows(permission));
+    if question_details::are_wanted(&request)? {
+        let details = question_details::of_explanation(&request, subject, permission, scope, &decision);
+        explanation.details = Some(details.await);
     }
-    let mut causes = Vec::new();
-    if result.because == DecisionReason::NotSet {
-        causes.extend(views::why_not_set(&request, subject.user, &question.permission, scope));
-    }
-    for cause in &causes {
-        summary.push_str(&format!("; {cause}"));
-    }
-    let deciding = &unlimited.as_ref().unwrap_or(&result).grants;
-    let candidates = subject
-        .user
-        .filter(|_| !deciding.is_empty())
-        .map_or_else(Vec::new, |user| subject_access::active_grants(&request, Subject::User(user), scope));
-    let overruled: Vec<_> =
-        subject_access::overruled(&request, &candidates, &question.permission, deciding).cloned().collect();
-    let details = if question_details::are_wanted(&request)? {
-        Some(question_details::of_explanation(&request, subject, &question.permission, scope, &result).await)
-    } else {
-        None
-    };
-    let explanation = dto::Explanation {
-        details,
-        scopes: views::evaluated_scopes(&request, scope),
-        overruled: views::grants(&request, &overruled).await,
-        user: known_user.map(|id| names.user(id)),
-        permission: question.permission,
-        object,
-        summary,
-        causes,
-        token_allows,
-        decision_without_token,
-        decision,
-        grants: views::grants(&request, &visible_grants).await,
-    };
     Ok(ApiResponse::ok(request.policy.version(), explanation))
 }
 
@@ -139,6 +92,8 @@ pub(crate) async fn effective(
     };
     if question_details::are_wanted(&request)? {
         question_details::add_to_permissions(&request, subject, scope, &mut answer.permissions);
+    } else {
+        request.record_effective(subject.user, scope, &entries);
     }
     Ok(ApiResponse::ok(request.policy.version(), answer))
 }

@@ -2,6 +2,7 @@
 
 use crate::views;
 use charter_api_types as dto;
+use charter_control::decision_log::Asked;
 use charter_events::{ObjectId, Scope, UserId};
 use charter_http_core::{
     body::Body,
@@ -33,6 +34,7 @@ pub(crate) async fn filter(
     let within = question.within.as_deref().map(find_folder).transpose()?;
     let scope = within.map_or(request.widest_scope(), Scope::Object);
     let subject = views::question_subject(&request, question.user.as_deref(), scope)?;
+    request.record_use(subject.user, Asked::List { permission: question.permission.clone() });
     let user = subject.user.unwrap_or(UserId::UNKNOWN);
     let permission = request.policy.permission(question.permission.as_str());
     let does_not_apply = permission.is_some_and(|known| !known.applies_to_type(&object_type));

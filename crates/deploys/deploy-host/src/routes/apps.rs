@@ -6,6 +6,7 @@ use super::{
 };
 use crate::rollback::require_current_manifest;
 use charter_api_types as dto;
+use charter_control::decision_log::Source;
 use charter_deploy_bucket::{ActorName, AppName, ClassName, VersionId};
 use charter_events::{Scope, names::APP};
 use charter_http_core::{
@@ -15,7 +16,7 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult},
     views::UserNames,
 };
-use charter_policy::{AccessControl, Position};
+use charter_policy::Position;
 use std::collections::BTreeSet;
 
 /// Lists the apps that the caller may read, by name.
@@ -151,7 +152,10 @@ pub(crate) async fn check(
             Some(Scope::Global)
         };
         scope.is_some_and(|scope| {
-            policy.at(request.now).require(&request.caller, permission.key, scope).is_ok()
+            let log = request.app.control.decision_log();
+            let decision =
+                log.check_caller(policy.at(request.now), Source::Api, &request.caller, permission.key, scope);
+            decision.is_ok_and(|decision| decision.allowed())
         })
     });
     let user = UserNames::of(&request, [request.user]).await.user(request.user);

@@ -4,6 +4,7 @@
 mod filter;
 mod names;
 mod nodes;
+mod recording;
 
 use crate::modules::error::ModuleError;
 use crate::nodes::Nodes;
@@ -50,12 +51,9 @@ impl CallContext<'_> {
             Call::AllowedObjects(call) => {
                 self.require_own_type(&call.object_type)?;
                 let page = Page { after: optional(&call.after)?.map(Position::new), limit: ITEMS_MAX };
-                let found = self.access.allowed_objects(
-                    &self.caller,
-                    &self.key(&call.permission)?,
-                    &call.object_type,
-                    page,
-                )?;
+                let key = self.key(&call.permission)?;
+                let found = self.access.allowed_objects(&self.caller, &key, &call.object_type, page)?;
+                self.record_list(key);
                 reply.objects = found.objects.into_iter().filter_map(|id| self.describe(id)).collect();
                 reply.next = found.next.map(|next| next.get().to_string()).unwrap_or_default();
             }
@@ -97,7 +95,7 @@ impl CallContext<'_> {
     /// A missing object is refused like a forbidden one, except to callers from whom no object is hidden.
     fn require(&self, key: &PermissionKey, text: &str) -> Result<Scope> {
         let scope = self.scope(text)?;
-        let decision = self.access.is_allowed(&self.caller, key, scope.unwrap_or(Scope::Global))?;
+        let decision = self.check(key, scope)?;
         let place = match scope {
             Some(scope) if decision.allowed() => return Ok(scope),
             None if decision.because == DecisionReason::Administrator => {
@@ -115,7 +113,13 @@ impl CallContext<'_> {
         }
         let found = call.scopes.iter().map(|text| self.scope(text)).collect::<Result<Vec<_>>>()?;
         let scopes: Vec<_> = found.iter().map(|scope| scope.unwrap_or(Scope::Global)).collect();
-        let decisions = self.access.is_allowed_batch(&self.caller, &self.key(&call.permission)?, &scopes)?;
+        let key = self.key(&call.permission)?;
+        let decisions = self.access.is_allowed_batch(&self.caller, &key, &scopes)?;
+        for (scope, decision) in found.iter().zip(&decisions) {
+            if let Some(scope) = scope {
+                self.record_check(&key, *scope, decision);
+            }
+        }
         Ok(found
             .iter()
             .zip(decisions)
@@ -124,7 +128,9 @@ impl CallContext<'_> {
     }
 
     fn effective(&self, text: &str) -> Result<Vec<String>> {
-        self.scope(text)?.map_or(Ok(Vec::new()), |scope| self.permissions_on(scope))
+        let Some(scope) = self.scope(text)? else { return Ok(Vec::new()) };
+        self.record_effective(scope)?;
+        self.permissions_on(scope)
     }
 
     fn effective_batch(&self, scopes: &[String]) -> Result<Vec<wire::PermissionSet>> {

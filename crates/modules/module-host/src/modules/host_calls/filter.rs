@@ -13,6 +13,7 @@ impl CallContext<'_> {
         let permission = self.key(&call.permission)?;
         // Refuses a key that the catalog or the token lacks, as the other calls do.
         self.access.is_allowed(&self.caller, &permission, Scope::Global)?;
+        self.record_list(permission.clone());
         let policy = self.access.policy();
         let policy_version = policy.version().get();
         let Some(user) = self.caller.user() else {

@@ -1,0 +1,70 @@
+//! Explains a decision: the grants that decided and those that lost, as far as the caller may see them.
+
+use crate::views::{self, QuestionSubject, UserNames, subject_access};
+use charter_api_types as dto;
+use charter_events::{PermissionKey, Scope, Subject};
+use charter_http_core::request_context::AuthenticatedRequest;
+use charter_policy::{Decision, DecisionReason};
+
+/// A check that was evaluated on the policy of the request.
+pub(crate) struct Evaluated<'a> {
+    pub(crate) subject: QuestionSubject,
+    pub(crate) permission: &'a PermissionKey,
+    pub(crate) scope: Scope,
+    pub(crate) decision: &'a Decision,
+    /// The decision without the limits of a token, if only these deny it.
+    pub(crate) without_token: Option<Decision>,
+}
+
+/// `shown` is the decision as the caller may see it.
+pub(crate) async fn explanation(
+    request: &AuthenticatedRequest,
+    evaluated: Evaluated<'_>,
+    shown: dto::Decision,
+) -> dto::Explanation {
+    let Evaluated { subject, permission, scope, decision, without_token } = evaluated;
+    let deciding = &without_token.as_ref().unwrap_or(decision).grants;
+    let visible_grants: Vec<_> = deciding
+        .iter()
+        .filter_map(|id| request.policy.grant(*id))
+        .filter(|view| {
+            (subject.is_caller && request.reaches(view.scope)) || views::can_see_grant(request, view)
+        })
+        .collect();
+    let known_user = subject.user.filter(|_| subject.may_see_accounts);
+    let names = UserNames::of(request, known_user).await;
+    let object = scope.object().and_then(|id| request.policy.object(id));
+    let decision_without_token = without_token.as_ref().map(|decision| views::decision(request, decision));
+    let mut summary = views::summary(&shown, permission);
+    if let Some(decision) = &decision_without_token {
+        let summary_without_token = views::summary(decision, permission);
+        summary.push_str(&format!("; without the limits of the token: {summary_without_token}"));
+    }
+    let mut causes = Vec::new();
+    if decision.because == DecisionReason::NotSet {
+        causes.extend(views::why_not_set(request, subject.user, permission, scope));
+    }
+    for cause in &causes {
+        summary.push_str(&format!("; {cause}"));
+    }
+    let candidates = subject
+        .user
+        .filter(|_| !deciding.is_empty())
+        .map_or_else(Vec::new, |user| subject_access::active_grants(request, Subject::User(user), scope));
+    let overruled: Vec<_> =
+        subject_access::overruled(request, &candidates, permission, deciding).cloned().collect();
+    dto::Explanation {
+        details: None,
+        scopes: views::evaluated_scopes(request, scope),
+        overruled: views::grants(request, &overruled).await,
+        user: known_user.map(|id| names.user(id)),
+        permission: permission.clone(),
+        object: object.map(|view| views::object_ref(request, &view)),
+        summary,
+        causes,
+        token_allows: None,
+        decision_without_token,
+        decision: shown,
+        grants: views::grants(request, &visible_grants).await,
+    }
+}
