@@ -1,0 +1,196 @@
+//! The routes that list recorded decisions, and explain one as it was decided.
+
+use crate::views::{
+    self, QuestionSubject,
+    explanation::{Evaluated, explanation},
+    filters,
+    recorded_decisions::{coverage, with_names},
+};
+use axum::http::StatusCode;
+use charter_api_types as dto;
+use charter_control::{
+    AsOfError, HistoricalPolicy,
+    decision_log::{Asked, Report, Row, RowFilter},
+};
+use charter_events::{ObjectId, PermissionKey, Scope, UserId};
+use charter_http_core::{
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+    rule::READ_HISTORY,
+};
+use charter_policy::{Decision, DecisionReason, GrantView, Policy, Verdict};
+use charter_store::AsOf;
+
+const GRANTS_LISTED_MAX: usize = 100;
+
+/// Lists recorded decisions, the newest period first.
+///
+/// `core.audit.read` is needed platform-wide. Those of other servers appear after about 30 seconds.
+#[utoipa::path(get, path = "/api/v1/decisions", operation_id = "list_decisions", tag = "history",
+    responses((status = 200, description = "One page of decisions", body = dto::RecordedDecisionList)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::RecordedDecisionList> {
+    request.require(READ_HISTORY, Scope::Global)?;
+    let page = request.page_from_query()?;
+    let before = match page.start.key.as_str() {
+        "" => None,
+        id => Some(id.parse().map_err(|_| Problem::invalid_cursor())?),
+    };
+    let control = &request.app.control;
+    let search = control.decision_log().search(request.share, row_filter(&request)?, before, page.limit);
+    let Report { found, coverage: covered } = search.await?;
+    // A permission that has left the catalog is still found. One that finds nothing is probably misspelt.
+    if let Some(key) = request.params.get("permission")?
+        && before.is_none()
+        && found.rows.is_empty()
+        && found.continues_before.is_none()
+    {
+        views::require_in_catalog(&request, &key, "permission")?;
+    }
+    // Nothing is hidden from a caller who may read the whole log.
+    let reader = request.with_historical_policy(control.current());
+    let list = dto::RecordedDecisionList {
+        coverage: coverage(&request, &covered),
+        items: with_names(&reader, &found.rows).await,
+        next: found.continues_before.map(|id| page.next_cursor_by_key(&id.to_string())),
+        log_id: control.log_id(),
+    };
+    Ok(ApiResponse::ok(reader.policy.version(), list))
+}
+
+fn row_filter(request: &AuthenticatedRequest) -> Result<RowFilter, Problem> {
+    let params = &request.params;
+    let user = |parameter| -> Result<Option<UserId>, Problem> {
+        let Some(name) = params.text(parameter) else { return Ok(None) };
+        Ok(Some(filters::user(request, parameter, name)?.unwrap_or(UserId::UNKNOWN)))
+    };
+    Ok(RowFilter {
+        user: user("user")?,
+        caller: user("caller")?,
+        object: params.text("object").map(|text| object_filter(request, text)).transpose()?,
+        permission: params.get("permission")?,
+        grant: params.get("grant")?,
+        allowed: params.one_of("verdict", &["allow", "deny"])?.map(|verdict| verdict == "allow"),
+        from: params.get("from")?,
+        to: params.get("to")?,
+    })
+}
+
+/// A deleted object is named by its id.
+fn object_filter(request: &AuthenticatedRequest, text: &str) -> Result<ObjectId, Problem> {
+    views::question_object(request, text, "object").or_else(|problem| {
+        let id = text.split_once(':').and_then(|(_, id)| id.parse().ok());
+        id.filter(|id| request.policy.ever_had_object(*id)).ok_or(problem)
+    })
+}
+
+/// Explains a recorded decision, at the version and the time at which it was decided.
+///
+/// `core.audit.read` is needed platform-wide. If the log no longer has that version, the request is refused with 409
+/// `other_history`.
+#[utoipa::path(get, path = "/api/v1/decisions/{id}", operation_id = "explain_decision", tag = "history",
+    params(("id" = String, Path, description = "The id of the recorded decision")),
+    responses((status = 200, description = "The decision with its explanation", body = dto::RecordedExplanation)))]
+pub(crate) async fn explain(request: AuthenticatedRequest) -> ApiResult<dto::RecordedExplanation> {
+    request.require(READ_HISTORY, Scope::Global)?;
+    let text = request.path_param("id");
+    let missing = || Problem::no_such("decision", text);
+    let id = text.parse().map_err(|_| missing())?;
+    let row = request.app.control.decision_log().row(id).await?.ok_or_else(missing)?;
+    let then = as_decided(&request, &row).await?;
+    let explanation = match &row.question.asked {
+        Asked::Check { permission, scope } => Some(explain_check(&then, &row, permission, *scope).await?),
+        _ => None,
+    };
+    let grants = grants_without_verdict(&then.policy, &row);
+    let answer = dto::RecordedExplanation {
+        recorded: with_names(&then, std::slice::from_ref(&row)).await.pop().ok_or_else(missing)?,
+        explanation,
+        grants: views::grants(&then, grants.get(..GRANTS_LISTED_MAX).unwrap_or(&grants)).await,
+        grant_count: grants.len() as u64,
+    };
+    Ok(ApiResponse::ok(request.policy.version(), answer))
+}
+
+fn other_history(detail: String) -> Problem {
+    Problem::new(StatusCode::CONFLICT, "other_history", detail)
+}
+
+/// Returns the request with the policy and the time of a row. Loading may take long, so the caller is checked again.
+async fn as_decided(request: &AuthenticatedRequest, row: &Row) -> Result<AuthenticatedRequest, Problem> {
+    let control = &request.app.control;
+    let version = row.tally.version;
+    let historical = match control.as_of_for(request.share, AsOf::Offset(version)).await {
+        Ok(historical) if historical.head.hash == row.hash => historical,
+        Ok(_) | Err(AsOfError::BeyondHead { .. }) => {
+            return Err(other_history(format!(
+                "it was decided at a version {version} that this log does not have"
+            )));
+        }
+        Err(error) => return Err(error.into()),
+    };
+    request.with_policy(control.policy(), control.now()).require(READ_HISTORY, Scope::Global)?;
+    if !control.accounts().is_still_valid(&request.authenticated).await {
+        return Err(Problem::invalid_token());
+    }
+    Ok(request.with_historical_policy(HistoricalPolicy { now: row.tally.at, ..historical }))
+}
+
+async fn explain_check(
+    then: &AuthenticatedRequest,
+    row: &Row,
+    permission: &PermissionKey,
+    scope: Scope,
+) -> Result<dto::Explanation, Problem> {
+    let evaluated = row.question.evaluate(&then.policy, permission, scope, then.now);
+    let is_limited_by_token = row.answer.reason() == Some(DecisionReason::TokenTooNarrow);
+    let hid_account = row.answer.reason() == Some(DecisionReason::NotSet)
+        && evaluated.because == DecisionReason::InactiveSubject;
+    let decision = match row.answer.reason().filter(|_| is_limited_by_token || hid_account) {
+        Some(reason) => denied(&evaluated, reason),
+        None => evaluated.clone(),
+    };
+    if row.answer.allowed() != Some(decision.allowed()) || row.answer.grants() != decision.grants.as_slice() {
+        return Err(other_history(format!(
+            "version {} does not give the recorded answer",
+            row.tally.version
+        )));
+    }
+    let does_not_apply = !then.policy.permission_applies(permission, scope);
+    let shown = dto::Decision { does_not_apply, ..views::decision(then, &decision) };
+    let subject = QuestionSubject { user: Some(row.question.user), is_caller: false, may_see_accounts: true };
+    let without_token = is_limited_by_token.then_some(evaluated);
+    let check = Evaluated { subject, permission, scope, decision: &decision, without_token };
+    let mut explained = explanation(then, check, shown).await;
+    explained.token_allows = is_limited_by_token.then_some(false);
+    if hid_account {
+        explained.summary = "not set: the user was not active, which the caller was not told".to_owned();
+    }
+    Ok(explained)
+}
+
+fn denied(decision: &Decision, because: DecisionReason) -> Decision {
+    Decision {
+        verdict: Verdict::Deny,
+        because,
+        scope: None,
+        subject: None,
+        grants: Vec::new().into(),
+        ..*decision
+    }
+}
+
+/// Returns the grants behind a list, or behind all permissions on a scope.
+fn grants_without_verdict<'a>(policy: &'a Policy, row: &Row) -> Vec<GrantView<'a>> {
+    match &row.question.asked {
+        Asked::List { permission } => {
+            let has_permission = |grant: &GrantView<'_>| {
+                policy.grant_content(grant.id).iter().any(|item| item.matches(permission))
+            };
+            let held = policy.subjects_of(row.question.user).flat_map(|subject| policy.grants_of(subject));
+            held.filter(|grant| grant.is_active(row.tally.at) && has_permission(grant)).collect()
+        }
+        Asked::Effective { .. } => row.answer.grants().iter().filter_map(|id| policy.grant(*id)).collect(),
+        Asked::Check { .. } | Asked::Visit | Asked::LogRead => Vec::new(),
+    }
+}
