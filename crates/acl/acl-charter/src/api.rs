@@ -1,7 +1,9 @@
 //! The requests of this target, and the names of objects and subjects.
 
 use charter_acl::{Error, Location};
-use charter_api_types::{AccessSummary, CurrentUser, Grant, Group, ObjectRow, ObjectVersion, User, UserRef};
+use charter_api_types::{
+    AccessSummary, CurrentUser, Grant, Group, ObjectRow, ObjectVersion, RefusedRequests, User, UserRef,
+};
 use charter_client::{Client, Method, Request, Response, Rows, StatusCode, route};
 use charter_events::ObjectId;
 use serde::{Serialize, de::DeserializeOwned};
@@ -21,6 +23,9 @@ pub trait Narrator: Send + Sync {
 
     /// Says who gains and loses. A plan keeps these lines, and is only applied while they stay the same.
     fn describe_summary(&self, summary: &AccessSummary) -> Vec<String>;
+
+    /// Says which recorded requests would be refused.
+    fn describe_refused_requests(&self, refused: &RefusedRequests) -> String;
 }
 
 pub(crate) struct Api {

@@ -14,6 +14,8 @@ const MANAGE_GRANTS: &str = "core.grant.manage";
 
 pub(crate) struct Effects {
     summary: Vec<String>,
+    /// It changes with every request, so it is no part of what has to be the same when a plan is applied.
+    refused_requests: Option<String>,
     access: Vec<AccessChange>,
     lockouts: Vec<Lockout>,
     /// Whether the server listed all changes that the caller may see.
@@ -58,7 +60,8 @@ pub(crate) async fn of(api: &Api, path: &str, body: &Value) -> Result<Effects, E
 
 async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects, Error> {
     let caller: CurrentUser = api.get("/user/me", &[]).await?;
-    let found = preview(api, path, body, None).await?;
+    let mut found = preview(api, path, body, None).await?;
+    let refused = found.summary.as_mut().and_then(|summary| summary.refused_requests.take());
     let mut rows: BTreeMap<_, (Vec<_>, Vec<_>)> = BTreeMap::new();
     let mut loses_sight = false;
     for change in found.changes.iter().filter(|change| !change.does_not_apply) {
@@ -73,6 +76,7 @@ async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects
     let summary = found.summary.iter().flat_map(|summary| api.narrator().describe_summary(summary)).collect();
     Ok(Effects {
         summary,
+        refused_requests: refused.map(|refused| api.narrator().describe_refused_requests(&refused)),
         access: access.collect(),
         lockouts: Vec::new(),
         is_complete: found.complete,
@@ -124,6 +128,8 @@ pub(crate) async fn add_to(
     ];
     let causes = causes.into_iter().flatten();
     plan.warnings.extend(causes.map(|cause| warning(format!("the list of who gains and loses {cause}"))));
+    let other = |message| Warning { kind: WarningKind::Other, path: String::new(), message };
+    plan.warnings.extend(found.refused_requests.filter(|_| !is_for_drift).map(other));
     Ok(Plan { summary: found.summary, access: found.access, lockouts: found.lockouts, ..plan })
 }
 

@@ -32,6 +32,10 @@ pub struct AccessSummary {
     /// The value of `lines_from` for the next page. Absent on the last one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<u64>,
+    /// On the first page of a preview, if the server records decisions: the recorded requests that would be refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub refused_requests: Option<crate::decision_log::RefusedRequests>,
 }
 
 impl Default for AccessSummary {
@@ -47,6 +51,7 @@ impl Default for AccessSummary {
             line_count: 0,
             lines: Vec::new(),
             next: None,
+            refused_requests: None,
         }
     }
 }

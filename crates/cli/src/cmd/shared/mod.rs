@@ -1,6 +1,7 @@
 //! What verbs of several groups use. Nothing here knows a verb.
 
 pub(crate) mod args;
+pub(crate) mod decision_log_text;
 pub(crate) mod documents;
 pub(crate) mod eligibility_layouts;
 pub(crate) mod eligible_access;

@@ -1,6 +1,6 @@
 //! Says the summary of a difference in words: who gains and loses what, where, when, and through which grants.
 
-use super::values::counted;
+use super::{decision_log_text::refused_requests, values::counted};
 use charter_api_types::{
     AccessSummary, Change, CountedUsers, Grant, ScopeRef, SummaryCause, SummaryCauseKind, SummaryException,
     SummaryExtent, SummaryLine, SummaryLineKind, SummaryPlace, UserRef,
@@ -21,6 +21,7 @@ pub(crate) fn whole(summary: &AccessSummary) -> Vec<String> {
     text.extend(summary.lines.iter().flat_map(line));
     let left_out = summary.line_count.saturating_sub(summary.lines.len() as u64);
     text.extend((left_out > 0).then(|| format!("… and {} more", counted(left_out, "line"))));
+    text.extend(summary.refused_requests.iter().flat_map(refused_requests));
     text
 }
 

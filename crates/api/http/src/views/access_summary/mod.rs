@@ -36,6 +36,8 @@ pub(crate) async fn access_summary(
         applicable_only: true,
         steps_max: SUMMARY_STEPS_MAX,
     };
+    let tries_requests = wanted.looks_ahead && wanted.filter.key.is_none() && wanted.page.first_line == 0;
+    let only_own = wanted.hides_others;
     let states = Arc::clone(sides);
     let select = move || {
         let BeforeAndAfter { before, after } = &*states;
@@ -43,7 +45,11 @@ pub(crate) async fn access_summary(
         Selector::new(&states, &wanted).select(&summary)
     };
     let selected = sides.before.app.control.run_comparison(sides.before.share, select).await?;
-    Ok(describe::with_names(sides, selected).await)
+    let mut summary = describe::with_names(sides, selected).await;
+    if tries_requests {
+        summary.refused_requests = super::refused_requests::refused_requests(sides, only_own).await;
+    }
+    Ok(summary)
 }
 
 /// Returns the first page of who would gain and lose if the policy became `after`. It hides no user, so it is for

@@ -65,6 +65,7 @@ impl<'a> Selector<'a> {
                 line_count: visible.len() as u64,
                 lines: of_page.map(|line| self.line(line)).collect(),
                 next: (end < visible.len()).then_some(end as u64),
+                refused_requests: None,
             },
         }
     }

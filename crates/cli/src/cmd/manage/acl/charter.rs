@@ -2,11 +2,11 @@
 
 use crate::{
     client::Client,
-    cmd::shared::{documents::read_text, summary_text},
+    cmd::shared::{decision_log_text, documents::read_text, summary_text},
     exit::{Failure, Outcome},
 };
 use charter_acl_charter::{CharterTarget, Mapping, Narrator};
-use charter_api_types::AccessSummary;
+use charter_api_types::{AccessSummary, RefusedRequests};
 use std::path::Path;
 
 /// What users call this target. Its plans name the server's URL.
@@ -36,5 +36,9 @@ impl Narrator for Client {
 
     fn describe_summary(&self, summary: &AccessSummary) -> Vec<String> {
         summary_text::whole(summary)
+    }
+
+    fn describe_refused_requests(&self, refused: &RefusedRequests) -> String {
+        decision_log_text::refused_requests(refused).join("\n")
     }
 }
