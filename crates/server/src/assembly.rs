@@ -156,6 +156,7 @@ async fn start_publisher_and_features(
     control: &ControlPlane,
     bus: Option<BusConnection>,
 ) -> Result<(Option<RunningPublisher>, Features)> {
+    setup.options.decision_log.start(control, bus.as_ref().map(BusConnection::bus)).await;
     let publisher = match bus {
         Some(bus) => Some(bus.publish(control, setup.options.nats_max_bytes).await?),
         None => None,
@@ -184,6 +185,7 @@ fn control_config(Setup { options, location, .. }: &Setup, reporter: &Arc<dyn Re
     config.engine.stale_decisions = Duration::from_secs(options.stale_decisions);
     config.backups =
         options.backups.folder(location).map(|folder| Arc::new(FolderBackups(folder)) as Arc<dyn Backups>);
+    config.decision_log = options.decision_log.config();
     config.wrapping_keys = options.wrapping.keys()?;
     config.accounts.mailer = options.mail.mailer()?;
     config.accounts.public_url = options.mail.public_url()?.map(|url| url.to_string());

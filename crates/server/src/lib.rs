@@ -10,6 +10,7 @@ mod accounts;
 mod assembly;
 pub mod backup;
 mod banner;
+mod decision_log;
 mod error;
 mod features;
 pub mod input;

@@ -3,6 +3,7 @@
 use crate::{
     accounts::{AccountArgs, oidc::OidcArgs, smtp_mailer::MailArgs},
     backup::FolderArgs,
+    decision_log::DecisionLogArgs,
     error::{Result, ServerError},
     features::FeatureArgs,
     listening::ListeningArgs,
@@ -50,6 +51,8 @@ pub struct Options {
     pub(crate) traces: TracesArgs,
     #[command(flatten)]
     pub(crate) features: FeatureArgs,
+    #[command(flatten)]
+    pub(crate) decision_log: DecisionLogArgs,
     /// Subject type in AuthZEN requests that also means a user, besides `user`, such as identity. Can be repeated
     #[arg(long, env = "CHARTER_AUTHZEN_SUBJECT_TYPE", value_name = "TYPE", value_delimiter = ',')]
     pub(crate) authzen_subject_type: Vec<SubjectType>,
@@ -114,6 +117,7 @@ impl Options {
         let gateway_routes = self.gateway_routes()?;
         let location = self.store.location()?;
         let nats = self.nats.config("charter server")?;
+        self.decision_log.check(nats.is_some())?;
         Ok(Setup { options: self, location, nats, tls, provider, gateway_routes })
     }
 
@@ -123,6 +127,10 @@ impl Options {
             ("database_url", self.store.location().map(drop)),
             ("migration_url", self.owner.owner().map(drop)),
             ("nats_url", self.nats.config("charter server").map(drop)),
+            (
+                "decisions_to_nats",
+                self.decision_log.check(!matches!(self.nats.config("charter server"), Ok(None))),
+            ),
             ("listen", self.listening.refuse_plaintext()),
             ("tls_certificate", self.listening.tls().map(drop)),
             ("trusted_proxy", self.listening.refuse_trust_in_all()),

@@ -52,6 +52,10 @@ pub(crate) async fn connect(
 }
 
 impl BusConnection {
+    pub(crate) const fn bus(&self) -> &Bus {
+        &self.bus
+    }
+
     /// Returns the bus, if it could be used when the server connected.
     pub(crate) fn reachable(&self) -> Option<&Bus> {
         self.error.is_none().then_some(&self.bus)

@@ -1,0 +1,83 @@
+//! The stream of recorded decisions. Unlike that of the log it forgets, and may lack messages.
+
+use crate::{bus::Bus, error::BusError};
+use async_nats::jetstream::{
+    ErrorCode,
+    response::Response,
+    stream::{Config, DiscardPolicy, StorageType},
+};
+use charter_events::LogId;
+use serde::de::IgnoredAny;
+use std::{
+    sync::atomic::{AtomicBool, Ordering},
+    time::Duration,
+};
+
+/// An erasure does not reach the stream, so a new one keeps its messages only for a day.
+const MESSAGES_KEPT_FOR: Duration = Duration::from_secs(24 * 3_600);
+
+/// Publishes on `charter-decisions.<log id>`, in the stream `CHARTER_DECISIONS_<log id without dashes>`.
+#[derive(Debug)]
+pub struct DecisionStream {
+    bus: Bus,
+    name: String,
+    subject: String,
+    bytes_max: u64,
+    is_known_to_exist: AtomicBool,
+}
+
+impl DecisionStream {
+    /// The stream is created with the first message. One that exists keeps its settings.
+    pub fn new(bus: Bus, log_id: LogId, bytes_max: u64) -> Self {
+        Self {
+            bus,
+            name: format!("CHARTER_DECISIONS_{}", log_id.as_uuid().simple()),
+            subject: format!("charter-decisions.{log_id}"),
+            bytes_max,
+            is_known_to_exist: AtomicBool::new(false),
+        }
+    }
+
+    /// Returns once the stream has stored the message.
+    ///
+    /// # Errors
+    /// At once while NATS is not connected, and otherwise within seconds.
+    pub async fn publish(&self, message: Vec<u8>) -> Result<(), BusError> {
+        if !self.bus.is_connected() {
+            return Err(self.bus.unreachable("not connected"));
+        }
+        if !self.is_known_to_exist.swap(false, Ordering::Relaxed) {
+            self.create().await?;
+        }
+        let storing =
+            async { self.bus.jetstream().publish(self.subject.clone(), message.into()).await?.await };
+        let stored = self.bus.unless_denied(&self.subject, storing).await?;
+        stored.map_err(|error| BusError::Refused {
+            asked: "to store decisions".to_owned(),
+            why: error.to_string(),
+        })?;
+        self.is_known_to_exist.store(true, Ordering::Relaxed);
+        Ok(())
+    }
+
+    async fn create(&self) -> Result<(), BusError> {
+        let config = Config {
+            name: self.name.clone(),
+            description: Some("The recorded decisions of a Charter installation.".to_owned()),
+            subjects: vec![self.subject.clone()],
+            storage: StorageType::File,
+            num_replicas: self.bus.replicas(),
+            max_age: MESSAGES_KEPT_FOR,
+            max_bytes: i64::try_from(self.bytes_max).unwrap_or(i64::MAX),
+            discard: DiscardPolicy::Old,
+            ..Config::default()
+        };
+        match self.bus.api_request::<IgnoredAny>(&format!("STREAM.CREATE.{}", self.name), &config).await? {
+            Response::Ok(_) => Ok(()),
+            Response::Err { error } if error.error_code() == ErrorCode::STREAM_NAME_EXIST => Ok(()),
+            Response::Err { error } => {
+                Err(self.bus.refused(format!("to make the stream {}", self.name), &error))
+            }
+        }
+    }
+}
