@@ -41,6 +41,11 @@ pub(crate) struct ApiResponse {
 }
 
 impl ApiResponse {
+    /// Stands for a resource that was not read, but whose `ETag` another response has named.
+    pub(crate) const fn with_etag(etag: Option<String>) -> Self {
+        Self { body: Value::Null, etag }
+    }
+
     /// Parses the body as one of the API's types.
     pub(crate) fn parse<T: DeserializeOwned>(&self) -> Outcome<T> {
         serde_json::from_value(self.body.clone())
@@ -120,6 +125,17 @@ impl Client {
     ) -> Outcome<ApiResponse> {
         let request = Request::question(path).query(query).json(body);
         self.execute(request.map_err(|error| failure_of(&error))?).await
+    }
+
+    /// Like [`Self::post_query`], for a report on a user. The decision log does not count it as their use.
+    pub(crate) async fn inspect(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+        body: &impl Serialize,
+    ) -> Outcome<ApiResponse> {
+        let request = Request::question(path).header(header::HeaderName::from_static("prefer"), "unrecorded");
+        self.execute(request.query(query).json(body).map_err(|error| failure_of(&error))?).await
     }
 
     /// Sends a `POST` request with JSON that may be large, and waits long for its response. It is never previewed.

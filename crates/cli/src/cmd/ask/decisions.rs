@@ -210,7 +210,7 @@ pub(crate) async fn what(app: &App, args: What) -> Outcome {
         user: user_unless_me(&args.user),
         object: resolve_optional(&app.client()?, args.object).await?,
     };
-    let answer = app.client()?.post_query("/effective", &args.as_of.query(), &request).await?;
+    let answer = app.client()?.inspect("/effective", &args.as_of.query(), &request).await?;
     let rows = answer.body.get("permissions").and_then(Value::as_array).cloned().unwrap_or_default();
     let rows: Vec<Value> = rows.into_iter().filter(|row| !is_true(row, "does_not_apply")).collect();
     let count = rows.len();
@@ -267,7 +267,7 @@ async fn fetch_rows<R: Serialize>(
     let mut eligibilities = EligibleAccess::default();
     loop {
         let is_first = cursor.is_none();
-        let mut page = client.post_query(query.path, &query.query, &request(cursor)).await?.body;
+        let mut page = client.inspect(query.path, &query.query, &request(cursor)).await?.body;
         if is_first {
             eligibilities = eligible_access::of_response(&page)?;
         }

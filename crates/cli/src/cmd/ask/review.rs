@@ -226,8 +226,7 @@ async fn places(
     for (done, object) in (0..).zip(objects) {
         let place = object.clone().unwrap_or_else(|| "global".to_owned());
         let request = EffectiveRequest { user: user.map(str::to_owned), object };
-        let answer =
-            client.post_query("/effective", &as_of.query(), &request).await.map(|answer| answer.body);
+        let answer = client.inspect("/effective", &as_of.query(), &request).await.map(|answer| answer.body);
         let answer =
             report.optional_part(Section::Permissions, &format!("permissions on {place}"), answer)?;
         bar.set_position(done);

@@ -1,8 +1,10 @@
 //! The verbs under "See and undo changes" in `charter --help`.
 
 pub(crate) mod audit;
+pub(crate) mod decisions;
 pub(crate) mod diff;
 pub(crate) mod events;
+pub(crate) mod findings;
 pub(crate) mod follow;
 pub(crate) mod log;
 pub(crate) mod sign_ins;

@@ -1,0 +1,253 @@
+//! `charter decisions`: lists, explains and exports recorded decisions.
+
+mod ocsf;
+
+use crate::{
+    app::App,
+    client::Client,
+    cmd::shared::{
+        args::LimitArgs,
+        decision_log_text::{user_text, what_is_missing},
+        lists::note_more,
+        names::{parse_permission, user_name},
+        table_layouts::{GRANT, scope_name},
+        times::{parse_first_version, parse_last_version},
+        values::counted,
+    },
+    example::example,
+    exit::{Exit, Failure, Outcome},
+    output::{Format, TableLayout, column},
+};
+use charter_api_types::{RecordedDecisionList, RecordedExplanation};
+use charter_events::{GrantId, PermissionKey, Timestamp};
+use charter_store::AsOf;
+use serde_json::{Value, json};
+use std::borrow::Cow;
+use uuid::Uuid;
+
+const ROWS_PER_REQUEST: usize = 500;
+
+const DECISION: TableLayout = TableLayout {
+    columns: &[
+        column("DECISION", "/id"),
+        column("LAST", "/last_at"),
+        column("TIMES", "/count"),
+        column("USER", "/user/username /user/id"),
+        column("PERMISSION", "/permission"),
+        column("ON", "/on"),
+        column("ANSWER", "/answer"),
+        column("CALLER", "/caller/username /caller/id"),
+    ],
+    name: "/id",
+    view: in_words,
+};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&["charter decisions --user chiara --verdict deny --from 7d"]))]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    verb: Option<Verb>,
+    #[command(flatten)]
+    filter: DecisionFilterArgs,
+    #[command(flatten)]
+    limit: LimitArgs,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Verb {
+    /// List recorded decisions, which is the default
+    #[command(after_help = example(&["charter decisions ls --object server:survival"]))]
+    Ls {
+        #[command(flatten)]
+        filter: DecisionFilterArgs,
+        #[command(flatten)]
+        limit: LimitArgs,
+    },
+    /// Explain a recorded decision as it was decided
+    #[command(after_help = example(&["charter decisions why 019b6a3c-51e0-7d42-9a17-3c5e0f000007"]))]
+    Why {
+        /// Its id, as `charter decisions` shows it
+        decision: Uuid,
+    },
+    /// Print recorded decisions as OCSF API Activity events, one a line
+    #[command(after_help = example(&["charter decisions export --from 2h > decisions.ndjson"]))]
+    Export {
+        #[command(flatten)]
+        filter: DecisionFilterArgs,
+    },
+}
+
+#[derive(Debug, Default, PartialEq, clap::Args)]
+struct DecisionFilterArgs {
+    /// Only those about this user
+    #[arg(long)]
+    user: Option<String>,
+    /// Only those that this user or service asked for
+    #[arg(long, value_name = "USER")]
+    caller: Option<String>,
+    /// Only those on this object, as `type:id`
+    #[arg(long)]
+    object: Option<String>,
+    /// Only those about this permission
+    #[arg(long, value_parser = parse_permission::<PermissionKey>)]
+    permission: Option<PermissionKey>,
+    /// Only those that this grant decided
+    #[arg(long, value_name = "ID")]
+    grant: Option<GrantId>,
+    /// Only checks with this answer
+    #[arg(long, value_parser = ["allow", "deny"])]
+    verdict: Option<String>,
+    /// Start at a date, a time, or some time ago, such as `12h` or `30d`
+    #[arg(long, value_parser = |text: &str| only_time(parse_first_version(text)?), value_name = "TIME")]
+    from: Option<Timestamp>,
+    /// End at a date, a time, or some time ago
+    #[arg(long, value_parser = |text: &str| only_time(parse_last_version(text)?), value_name = "TIME")]
+    to: Option<Timestamp>,
+}
+
+fn only_time(bound: AsOf) -> Result<Timestamp, String> {
+    match bound {
+        AsOf::Time(time) => Ok(time),
+        AsOf::Offset(_) => Err("decisions have no offsets: give a date, a time, or some time ago".to_owned()),
+    }
+}
+
+impl DecisionFilterArgs {
+    async fn into_query(self, client: &Client) -> Outcome<Vec<(&'static str, String)>> {
+        let mut query = Vec::new();
+        if let Some(user) = &self.user {
+            query.push(("user", user_name(client, user).await?));
+        }
+        if let Some(caller) = &self.caller {
+            query.push(("caller", user_name(client, caller).await?));
+        }
+        query.extend(self.object.map(|object| ("object", object)));
+        query.extend(self.permission.map(|key| ("permission", key.to_string())));
+        query.extend(self.grant.map(|grant| ("grant", grant.to_string())));
+        query.extend(self.verdict.map(|verdict| ("verdict", verdict)));
+        query.extend(self.from.map(|from| ("from", from.to_string())));
+        query.extend(self.to.map(|to| ("to", to.to_string())));
+        Ok(query)
+    }
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    if args.verb.is_some() && args.filter != DecisionFilterArgs::default() {
+        return Err(Failure::usage("filters come after `ls` or `export`"));
+    }
+    let client = app.client()?;
+    match args.verb {
+        None => list(app, &client, args.filter, args.limit.limit).await?,
+        Some(Verb::Ls { filter, limit }) => list(app, &client, filter, limit.limit).await?,
+        Some(Verb::Why { decision }) => explain(app, &client, decision).await?,
+        Some(Verb::Export { filter }) => {
+            let print = |page: &RecordedDecisionList| {
+                page.items
+                    .iter()
+                    .try_for_each(|item| app.out.line(&ocsf::api_activity(item, page.log_id).to_string()))
+            };
+            read_pages(app, &client, filter, usize::MAX, print).await?;
+        }
+    }
+    Ok(Exit::Done)
+}
+
+async fn list(app: &App, client: &Client, filter: DecisionFilterArgs, rows_max: usize) -> Outcome<()> {
+    let mut rows = Vec::new();
+    let collect = |page: &RecordedDecisionList| {
+        rows.extend(page.items.iter().map(|item| json!(item)));
+        Ok(())
+    };
+    let has_more = read_pages(app, client, filter, rows_max, collect).await?;
+    app.out.rows(&DECISION, &rows)?;
+    if has_more {
+        note_more(app, rows_max);
+    }
+    Ok(())
+}
+
+/// Says what is missing, and hands over the pages. Returns whether there may be more rows.
+async fn read_pages(
+    app: &App,
+    client: &Client,
+    filter: DecisionFilterArgs,
+    mut rows_left: usize,
+    mut take: impl FnMut(&RecordedDecisionList) -> Outcome<()>,
+) -> Outcome<bool> {
+    let filters = filter.into_query(client).await?;
+    let mut cursor = None;
+    loop {
+        let mut query = filters.clone();
+        query.push(("limit", rows_left.clamp(1, ROWS_PER_REQUEST).to_string()));
+        query.extend(cursor.clone().map(|cursor| ("cursor", cursor)));
+        let page: RecordedDecisionList = client.get("/decisions", &query).await?.parse()?;
+        if cursor.is_none() {
+            app.out.warn(&what_is_missing(&page.coverage).join("\n"));
+        }
+        take(&page)?;
+        rows_left = rows_left.saturating_sub(page.items.len());
+        cursor = page.next;
+        if cursor.is_none() || rows_left == 0 {
+            return Ok(cursor.is_some());
+        }
+    }
+}
+
+fn place_of(row: &Value) -> Option<String> {
+    let deleted = || Some(format!("{} (deleted)", row.get("object_id")?.as_str()?));
+    row.get("scope").map(scope_name).or_else(deleted)
+}
+
+fn in_words(row: &Value) -> Cow<'_, Value> {
+    let verdict = row.get("allowed").map(|allowed| json!(if allowed == true { "allow" } else { "deny" }));
+    let mut members = row.as_object().cloned().unwrap_or_default();
+    members.insert("on".to_owned(), json!(place_of(row)));
+    members.insert("answer".to_owned(), json!(verdict.as_ref().or(row.get("kind"))));
+    Cow::Owned(members.into())
+}
+
+async fn explain(app: &App, client: &Client, id: Uuid) -> Outcome<()> {
+    let response = client.get(&format!("/decisions/{id}"), &[]).await?;
+    let explained: RecordedExplanation = response.parse()?;
+    app.out.value(&response.body, || explanation_text(app, &explained))?;
+    let grants = response.body.pointer("/explanation/grants").or(response.body.get("grants"));
+    let grants = grants.and_then(Value::as_array).filter(|grants| !grants.is_empty());
+    if let Some(grants) = grants.filter(|_| app.out.format() == Format::Table) {
+        app.out.line("")?;
+        app.out.rows(&GRANT, grants)?;
+    }
+    Ok(())
+}
+
+fn explanation_text(app: &App, explained: &RecordedExplanation) -> String {
+    let recorded = &explained.recorded;
+    let caller = recorded.caller.as_ref().map_or_else(|| "An erased user".to_owned(), user_text);
+    let user = user_text(&recorded.user);
+    let question = match (&recorded.permission, place_of(&json!(recorded))) {
+        (Some(key), Some(place)) => format!("whether {user} has {key} on {place}"),
+        (Some(key), None) => format!("where {user} has {key}"),
+        (None, place) => format!("for all permissions of {user} on {}", place.unwrap_or_default()),
+    };
+    let grants = counted(explained.grant_count, "grant");
+    let answer = match &explained.explanation {
+        Some(explanation) => {
+            let is_allowed = explanation.decision.allowed;
+            format!(
+                "{}, {}",
+                app.out.mark(if is_allowed { "yes" } else { "no" }, is_allowed),
+                explanation.summary
+            )
+        }
+        None if explained.grant_count > explained.grants.len() as u64 => {
+            format!(
+                "Only the first {} are shown of the {grants} that it depended on.",
+                explained.grants.len()
+            )
+        }
+        None => format!("It depended on {grants}."),
+    };
+    format!(
+        "{caller} asked {question}, at {} and version {}:\n{answer}",
+        recorded.at, recorded.policy_version
+    )
+}

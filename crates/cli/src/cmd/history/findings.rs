@@ -1,0 +1,210 @@
+//! `charter findings`: lists access that is probably not needed, and fixes it after a preview.
+
+use crate::{
+    app::App,
+    client::{ApiResponse, Client},
+    cmd::shared::{
+        args::{ConfirmArgs, LimitArgs},
+        decision_log_text::{user_text, what_is_missing},
+        eligible_access,
+        lists::note_more,
+        previews::{preview_text, show_preview},
+        table_layouts::grant_in_words,
+        values::counted,
+    },
+    example::example,
+    exit::{Exit, Failure, Outcome, ResultExt},
+    output::{TableLayout, column},
+};
+use charter_api_types::{FindingKind, FindingList, FixStep, PreviewResponse};
+use charter_events::Pattern;
+use reqwest::Method;
+use serde_json::{Value, json};
+use std::borrow::Cow;
+
+const ROWS_PER_REQUEST: usize = 500;
+
+const FINDING: TableLayout = TableLayout {
+    columns: &[
+        column("FINDING", "/id"),
+        column("TO", "/to"),
+        column("WHAT", "/what"),
+        column("ON", "/on"),
+        column("UNUSED", "/unused").if_set(),
+        column("DAYS USED", "/days_used").if_set(),
+    ],
+    name: "/id",
+    view: in_words,
+};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = example(&["charter findings --days 90 --kind unused_grant"]))]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    verb: Option<Verb>,
+    /// Look at the use of this many days
+    #[arg(long, global = true, default_value_t = 30, value_parser = clap::value_parser!(u16).range(1..=3650))]
+    days: u16,
+    /// Only findings of this kind
+    #[arg(long, value_parser = FindingKind::ALL.map(FindingKind::as_str))]
+    kind: Option<String>,
+    #[command(flatten)]
+    limit: LimitArgs,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Verb {
+    /// Show what the fix of a finding would do, and then do it
+    #[command(after_help = example(&["charter findings fix unused_grant:019b6a3c-51e0-7d42-9a17-3c5e0f41b2c7"]))]
+    Fix {
+        /// Its id, as `charter findings` shows it
+        finding: String,
+        /// The group that approves, if the fix is an eligibility
+        #[arg(long, value_name = "GROUP")]
+        approvers: Option<String>,
+        #[command(flatten)]
+        confirm: ConfirmArgs,
+    },
+}
+
+pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+    let client = app.client()?;
+    let mut query = vec![("days", args.days.to_string())];
+    query.extend(args.kind.map(|kind| ("kind", kind)));
+    let Some(Verb::Fix { finding, approvers, confirm }) = args.verb else {
+        return list(app, &client, &query, args.limit.limit).await;
+    };
+    query.push(("id", finding.clone()));
+    query.extend(approvers.map(|group| ("approvers", group.trim_start_matches("group:").to_owned())));
+    let page: FindingList = client.get("/findings", &query).await?.parse()?;
+    let Some(found) = page.items.first() else {
+        let days = counted(args.days, "day");
+        return Err(Failure::error(format!("there is no finding `{finding}` for the last {days}"))
+            .hint("`charter findings` lists them; give both commands the same `--days`"));
+    };
+    match found.fix.as_slice() {
+        [] if found.needs_approvers => {
+            Err(Failure::usage("this fix is an eligibility that needs approval")
+                .hint("add `--approvers GROUP`"))
+        }
+        [] => Err(Failure::error("this grant has no fix: no administrator would be left without it")),
+        steps => fix(app, &client, steps, confirm.yes).await,
+    }
+}
+
+async fn list(app: &App, client: &Client, filters: &[(&str, String)], rows_max: usize) -> Outcome {
+    let mut rows = Vec::new();
+    let mut cursor = None;
+    loop {
+        let mut query = filters.to_vec();
+        query.push(("limit", (rows_max - rows.len()).clamp(1, ROWS_PER_REQUEST).to_string()));
+        query.extend(cursor.clone().map(|cursor| ("cursor", cursor)));
+        let page: FindingList = client.get("/findings", &query).await?.parse()?;
+        if cursor.is_none() {
+            app.out.warn(&what_is_not_known(&page).join("\n"));
+        }
+        rows.extend(page.items.iter().map(|item| json!(item)));
+        cursor = page.next;
+        if cursor.is_none() || rows.len() >= rows_max {
+            break;
+        }
+    }
+    app.out.rows(&FINDING, &rows)?;
+    if cursor.is_some() {
+        note_more(app, rows_max);
+    }
+    Ok(Exit::Done)
+}
+
+fn what_is_not_known(page: &FindingList) -> Vec<String> {
+    let mut lines = Vec::new();
+    if !page.use_is_known {
+        let days = counted(page.days, "day");
+        lines
+            .push(format!("Unused access was not looked for: that needs {days} of decisions without a gap."));
+    }
+    lines.extend(what_is_missing(&page.coverage));
+    let followers = &page.followers;
+    if !followers.permissions.is_empty() {
+        let permissions: Vec<_> = followers.permissions.iter().map(Pattern::as_str).collect();
+        lines.push(format!("Followers may decide `{}`, so that use is not known.", permissions.join("`, `")));
+    }
+    if followers.permissions.contains(&Pattern::all()) && followers.log_reader_count > 0 {
+        let names: Vec<_> = followers.log_readers.iter().map(user_text).collect();
+        let users = counted(followers.log_reader_count, "user");
+        lines.push(format!("  {users} read the log with a token, among them {}.", names.join(", ")));
+        lines.push("  `charter serve --follower-permissions` says what they decide.".to_owned());
+    }
+    if page.grants_of_unknown_use > 0 {
+        let grants = counted(page.grants_of_unknown_use, "grant");
+        lines.push(format!(
+            "The use of {grants} is not known: followers or Charter itself may have checked it."
+        ));
+    }
+    if page.denies_not_examined > 0 {
+        lines.push(format!(
+            "Denies that were too large or too many to be examined: {}.",
+            page.denies_not_examined
+        ));
+    }
+    lines
+}
+
+fn in_words(row: &Value) -> Cow<'_, Value> {
+    let given = row.get("grant").or(row.get("eligibility")).map(grant_in_words).unwrap_or_default();
+    let role = row.pointer("/role/slug").or(row.pointer("/eligibility/role")).and_then(Value::as_str);
+    let role = role.map(|slug| json!(format!("role {slug}")));
+    Cow::Owned(json!({
+        "id": row.get("id"),
+        "to": given.get("to"),
+        "what": role.as_ref().or(given.get("what")),
+        "on": row.pointer("/eligibility/scope").or(given.get("on")),
+        "unused": row.get("role").and(row.get("permissions")),
+        "days_used": row.get("days_used"),
+    }))
+}
+
+/// A step of a fix, as the client sends it.
+struct Change<'a> {
+    method: Method,
+    path: &'a str,
+    seen: ApiResponse,
+    body: Option<&'a Value>,
+}
+
+impl<'a> Change<'a> {
+    fn of(step: &'a FixStep) -> Outcome<Self> {
+        Ok(Self {
+            method: step.method.parse::<Method>().context("understand the fix")?,
+            path: step.path.trim_start_matches("/api/v1"),
+            seen: ApiResponse::with_etag(step.if_match.clone()),
+            body: step.body.as_ref(),
+        })
+    }
+}
+
+async fn fix(app: &App, client: &Client, steps: &[FixStep], is_confirmed: bool) -> Outcome {
+    let changes = steps.iter().map(Change::of).collect::<Outcome<Vec<_>>>()?;
+    for Change { method, path, seen, body } in &changes {
+        let response = client.preview(method.clone(), path, Some(seen), *body).await?;
+        if app.is_preview() {
+            show_preview(app, &response.body)?;
+            continue;
+        }
+        let preview: PreviewResponse = response.parse()?;
+        app.out.warn(&preview_text(&preview));
+        if let Some(changes) = &preview.eligibilities {
+            eligible_access::print_changes(app, changes)?;
+        }
+        preview.warnings.iter().for_each(|warning| app.out.warn(&format!("warning: {warning}")));
+    }
+    if app.is_preview() {
+        return Ok(Exit::Done);
+    }
+    app.confirm(is_confirmed, &format!("make {}", counted(steps.len(), "change")), "fix")?;
+    for (number, Change { method, path, seen, body }) in (1..).zip(changes) {
+        client.send_or_preview(method, path, Some(&seen), body.cloned()).await?;
+        app.out.note(&format!("Made change {number} of {}.", steps.len()));
+    }
+    Ok(Exit::Done)
+}
