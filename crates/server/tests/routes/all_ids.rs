@@ -178,7 +178,9 @@ async fn existing_and_missing_id_in_path_get_the_same_response() {
 }
 
 /// Query parameters that name a resource, with an existing and a missing one.
-const NAMING_PARAMETERS: [(&str, &str, &str); 9] = [
+const NAMING_PARAMETERS: [(&str, &str, &str); 11] = [
+    ("caller", "olga", "ghost"),
+    ("approvers", "night-shift", "ghost"),
     ("subject", "user:olga", "user:ghost"),
     ("scope", "server:s1", "server:ghost"),
     ("role", "administrator", "ghost"),
@@ -217,6 +219,10 @@ const OTHER_PARAMETERS: &[&str] = &[
     "inherited",
     "words",
     "digest",
+    "grant",
+    "verdict",
+    "days",
+    "id",
     "offset",
     "filter",
     "sortBy",

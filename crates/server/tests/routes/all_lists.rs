@@ -1,6 +1,7 @@
 //! A list holds exactly the resources that its caller may read one by one.
 
 use crate::support::{Api, Reply, access_table};
+use charter_control::Config;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -175,7 +176,8 @@ async fn list_holds_exactly_the_rows_its_caller_may_read() {
                 let reply = api.by(secret, "GET", &row_path(one, row), Value::Null).await;
                 assert!([200, 403, 404].contains(&reply.status), "{caller} {one}: {}", reply.text);
                 if reply.status == 200 {
-                    assert_eq!(reply.body["id"], row["id"], "{caller} {one}");
+                    let single = reply.body.get("recorded").unwrap_or(&reply.body);
+                    assert_eq!(single["id"], row["id"], "{caller} {one}");
                     expected.insert(id(row).to_owned());
                 }
             }
@@ -219,7 +221,8 @@ async fn own_grants_are_listed_without_permission_to_read_grants() {
 }
 
 async fn with_rows_in_every_list() -> Api {
-    let api = Api::populated().await;
+    let api = Api::populated_with(Config::default().with(|config| config.decision_log.days = 1)).await;
+    crate::decision_log::record_one(&api).await;
     crate::modules::register(&api).await;
     for name in ["one", "two", "three"] {
         crate::escalations::make_eligible(&api, name, ["ada", "ada"], json!({"approvals": 0})).await;

@@ -5,11 +5,10 @@ use crate::{
     authzen::question,
     support::{Api, Reply},
 };
-use charter_testkit::Rng;
+use charter_testkit::{Rng, short_or_full};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-const SEEDS: u64 = 24;
 const GRANTS: usize = 14;
 pub(crate) const USERS: [&str; 4] = ["u0", "u1", "u2", "u3"];
 /// Permission keys with their aliases on a `doc`: two, one or none.
@@ -39,7 +38,10 @@ pub(crate) struct RandomInstallation {
 
 impl RandomInstallation {
     pub(crate) async fn new(seed: u64) -> Self {
-        let api = Api::new().await;
+        Self::on(Api::new().await, seed).await
+    }
+
+    pub(crate) async fn on(api: Api, seed: u64) -> Self {
         api.admin("PUT", "/catalog/lib", catalog()).await.ok(200);
         for (kind, name) in OBJECTS {
             let parent = match name {
@@ -124,7 +126,7 @@ fn catalog() -> Value {
     })
 }
 
-fn grant(rng: &mut Rng) -> Value {
+pub(crate) fn grant(rng: &mut Rng) -> Value {
     let (kind, name) = *rng.pick(&OBJECTS);
     let scope = if rng.percent(15) { "global".to_owned() } else { format!("{kind}:{name}") };
     let subject = *rng.pick(&["user:u0", "user:u1", "user:u2", "user:u3", "group:g0", "group:g1"]);
@@ -275,7 +277,7 @@ fn searchable_action_names(kind: &str, key: &str) -> Vec<String> {
 async fn authzen_decisions_agree_with_native_checks() {
     let mut permitted_count = 0;
     let mut callers_tested = 0;
-    for seed in 0..SEEDS {
+    for seed in 0..short_or_full(6, 24) {
         let installation = RandomInstallation::new(seed).await;
         for caller in &installation.callers {
             if !installation.may_evaluate(caller).await {
@@ -288,7 +290,7 @@ async fn authzen_decisions_agree_with_native_checks() {
         }
     }
     assert!(
-        permitted_count > 1_000 && callers_tested > 40,
+        permitted_count > short_or_full(200, 1_000) && callers_tested > short_or_full(8, 40),
         "too few cases: {permitted_count} permitted, {callers_tested} callers"
     );
 }

@@ -38,6 +38,7 @@ mod decision_log;
 mod decisions;
 mod diff;
 mod eligible_access;
+mod endless_backups;
 mod escalations;
 mod event_stream;
 mod event_stream_end;

@@ -4,20 +4,18 @@
 
 use crate::protocol_bodies::{authzen_body, documented_body, scim_body};
 use crate::{
-    agents, apps, integrations,
+    agents, apps, decision_log,
+    endless_backups::EndlessBackups,
+    integrations,
     invitations::RecordingMailer,
     projections::GROUPS,
     scim::USER,
     support::{Api, Call, PASSWORD, catalog},
 };
-use async_trait::async_trait;
-use charter_control::{
-    BackupWatch, Backups, Clock, CompletedBackup, Config, KeyFileStatus, NewToken, RequestMeta,
-};
+use charter_control::{Clock, Config, NewToken, RequestMeta};
 use charter_events::{Timestamp, UserId, Via};
 use charter_http::RouteRule;
 use charter_policy::Caller;
-use charter_store::{BoxError, Store};
 use serde_json::{Value, json};
 use std::{
     sync::{
@@ -54,32 +52,6 @@ impl Clock for OffsetClock {
         let host = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_micros();
         let micros = i64::try_from(host).unwrap() + self.0.load(Ordering::SeqCst);
         Timestamp::from_micros(micros).unwrap()
-    }
-}
-
-/// Backups that run until they are cancelled.
-struct EndlessBackups;
-
-#[async_trait]
-impl Backups for EndlessBackups {
-    async fn take(
-        &self,
-        _: Arc<dyn Store>,
-        _: Timestamp,
-        watch: Arc<BackupWatch>,
-    ) -> Result<CompletedBackup, BoxError> {
-        while watch.report(0, 1) {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-        Err("the backup was cancelled".into())
-    }
-
-    async fn key_file_status(&self, _: Arc<dyn Store>) -> Result<KeyFileStatus, BoxError> {
-        Ok(KeyFileStatus::ThisInstallation { missing: Vec::new() })
-    }
-
-    async fn refresh_keys(&self, _: Arc<dyn Store>, _: Timestamp) -> Result<(), BoxError> {
-        Ok(())
     }
 }
 
@@ -150,6 +122,7 @@ impl RouteFixture {
             config.engine.limits.access_requests_a_day = 1_000;
             config.accounts.mailer = Some(mailer.clone());
             config.accounts.public_url = Some("https://charter.example".to_owned());
+            config.decision_log.days = 7;
             config.backups = Some(Arc::new(EndlessBackups));
             config.projector.projections =
                 charter_tables::PROJECTIONS.iter().copied().chain([&GROUPS as _]).collect();
@@ -246,6 +219,7 @@ impl RouteFixture {
             }
             "catalog" if row.method == "DELETE" => self.prepare_spare_namespace(&mut prepared).await,
             "catalog" => prepared.set("{namespace}", "minecraft"),
+            "decisions" => prepared.set("{id}", decision_log::record_one(&self.api).await),
             "assets" => prepared.set("{file}", "icon.svg"),
             "log" => prepared.set("{*tile}", "0/000.p/1"),
             "projections" if row.method == "POST" => self.prepare_projection(path, &mut prepared).await,
