@@ -57,6 +57,25 @@ impl Fleet {
         Ok(self.admin.with_url(&self.server(number)?.url))
     }
 
+    /// Waits until each running server has all that any of them has acknowledged. Only a command catches up by itself:
+    /// a read that names no version may miss what another server has just written.
+    ///
+    /// # Errors
+    /// Fails if a server does not answer.
+    pub async fn catch_up(&self) -> anyhow::Result<()> {
+        let admins: Vec<_> =
+            self.servers.iter().flatten().map(|server| self.admin.with_url(&server.url)).collect();
+        let mut newest = 0;
+        for admin in &admins {
+            let response = admin.get("/api/v1/user/me").await?.expect(200)?;
+            newest = newest.max(response.version.context("the response has no version")?);
+        }
+        for admin in &admins {
+            admin.get_with_version_min("/api/v1/user/me", newest).await?.expect(200)?;
+        }
+        Ok(())
+    }
+
     /// Creates a load on all servers.
     pub fn load(&self, name: &str) -> Load {
         Load::new(name, self.urls.clone(), &self.admin)

@@ -150,6 +150,7 @@ async fn keys_are_replaced_under_running_servers_and_nodes(installation: Install
     let _late_running = late.run(address);
     until_connected(&admin, "eu-2").await;
     until_connected(&admin, "eu-1").await;
+    fleet.catch_up().await.unwrap();
     at_other.get(&next_page).await.unwrap().expect(200).unwrap();
     let new_key = verifier_key(&at_other).await;
     save_checkpoint(&at_other, &new).await;

@@ -116,6 +116,7 @@ async fn name_created_on_two_servers_at_once_exists_once() {
         statuses.sort_unstable();
         assert_eq!(statuses, [201, 409], "round {round}");
     }
+    servers.fleet.catch_up().await.unwrap();
     let listed = servers.admin_b.get("/scim/v2/Users?filter=userName%20sw%20%22user%22").await.unwrap();
     assert_eq!(listed.expect(200).unwrap().body["totalResults"], 20);
 }

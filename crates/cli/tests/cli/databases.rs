@@ -4,8 +4,8 @@ use crate::support::{Home, PASSWORD, Server};
 use charter_test_services::Database;
 use std::time::{Duration, Instant};
 
-/// How long a server may take to notice another.
-const LEASES_SECONDS_MAX: u64 = 60;
+/// How long a server may take to notice another, or its changes.
+const NOTICE_SECONDS_MAX: u64 = 60;
 
 /// Creates a migrated database.
 pub(crate) fn migrated_database(home: &Home) -> Database {
@@ -25,10 +25,15 @@ fn server_variables(database: &Database) -> [(&'static str, &str); 1] {
 
 /// Waits until a server knows this many servers. It only updates their number when it renews its lease.
 fn wait_for_servers(home: &Home, count: usize) {
-    let deadline = Instant::now() + Duration::from_secs(LEASES_SECONDS_MAX);
+    wait_for_lines(home, "servers -o name", count);
+}
+
+fn wait_for_lines(home: &Home, command: &str, count: usize) {
+    let deadline = Instant::now() + Duration::from_secs(NOTICE_SECONDS_MAX);
     loop {
-        let ran = home.run("servers -o name").done();
+        let ran = home.run(command);
         if ran.stdout.lines().count() == count {
+            ran.done();
             return;
         }
         assert!(Instant::now() < deadline, "{ran:?}");
@@ -99,6 +104,8 @@ fn servers_on_one_database_share_state() {
     second_home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
     second_home.run("group create ops").done();
 
+    // A read that names no version is answered from what its server has so far.
+    wait_for_lines(&ada, "group get ops -o name", 1);
     ada.run("group get ops -o name").is(0, "ops\n", "");
     ada.run(&format!("whoami --server {}", second.url)).fails(4, &format!("is not sent to {}", second.url));
     wait_for_servers(&ada, 2);

@@ -94,6 +94,7 @@ impl Fixture {
             .unwrap()
             .with_agents(servers)
             .unwrap()
+            .with_env("CHARTER_DECISION_DAYS", "1")
             .with_env("CHARTER_MODULE_FOLDER", folder.path().to_str().unwrap());
         let fleet = Fleet::start(installation, servers).await.unwrap();
         Self { admin: fleet.admin(0).unwrap(), fleet, module, folder }
@@ -111,6 +112,7 @@ impl Fixture {
         let local = if has_key { " -p NAME.node.local" } else { "" };
         fixture.cli(&format!("grant allow olga -p NAME.server.create{local} --on global"));
         fixture.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
+        fixture.fleet.catch_up().await.unwrap();
         (fixture, olga)
     }
 

@@ -67,7 +67,8 @@ impl AppUser {
         let confirmation = json!({"enrolment": enrolment["id"], "code": first_code});
         let added = post(&session.with_url(site.url(1)), "/user/me/factors", confirmation).await.accepted();
         let recovery_codes = added["recovery_codes"].as_array().unwrap().iter().map(text).collect();
-        Self { session: site.caller(&added["session"]), app, first_code, recovery_codes }
+        let session = site.caller_caught_up(&added["session"]).await;
+        Self { session, app, first_code, recovery_codes }
     }
 
     pub(super) fn code_proof(&mut self, site: &Site) -> Value {

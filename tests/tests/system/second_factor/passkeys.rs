@@ -25,7 +25,8 @@ impl PasskeyUser {
         let key = Authenticator::new();
         let request = key.register(&enrolment(session).await, Ceremony::at(&site.origin));
         let added = post(&session.with_url(site.url(1)), FACTORS, request).await.accepted();
-        Self { session: site.caller(&added["session"]), key, recovery_codes: added["recovery_codes"].clone() }
+        let session = site.caller_caught_up(&added["session"]).await;
+        Self { session, key, recovery_codes: added["recovery_codes"].clone() }
     }
 }
 

@@ -107,6 +107,14 @@ impl Site {
         self.caller(&post(caller, "/session/step-up", proof).await.accepted())
     }
 
+    /// Returns a caller with a session that another server has begun. Its first use makes their server catch up, so
+    /// what ended with its beginning has ended there too.
+    pub(super) async fn caller_caught_up(&self, session: &Value) -> Caller {
+        let caller = self.caller(session);
+        caller.get("/api/v1/user/me").await.unwrap().accepted();
+        caller
+    }
+
     /// Sends one proof to all servers at once. Exactly one sign-in has to succeed.
     pub(super) async fn race(&self, username: &str, proof: Value) {
         let sign_ins = (0..RACERS).map(|server| self.sign_in(server, username, Some(proof.clone())));

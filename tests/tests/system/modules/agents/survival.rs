@@ -44,6 +44,7 @@ async fn uninstallation_names_what_it_cannot_reach_and_what_it_leaves() {
     let shown = fixture.cli("agent show eu-1");
     assert!(shown.contains(" until 2") && !shown.contains('{'), "{shown}");
 
+    fixture.fleet.catch_up().await.unwrap();
     // This server does not run the module.
     fixture.admin = fixture.fleet.admin(1).unwrap();
     fixture.cli("agent revoke eu-1 --yes");
