@@ -39,7 +39,9 @@ pub(super) struct Fixture {
 
 impl Fixture {
     /// Starts the servers, and creates what the load needs. The load is paused.
-    pub(super) async fn start(machines: Machines) -> anyhow::Result<Self> {
+    pub(super) async fn start(mut machines: Machines) -> anyhow::Result<Self> {
+        // The set-up relies on what a seeded bug breaks, so a server without the bug does it.
+        let seeded_bug = machines.seeded_bug.take();
         let nats = Nats::start()?;
         let ports = (0..machines.count()).map(|_| free_port()).collect::<anyhow::Result<Vec<_>>>()?;
         let first = Server::start_command(command(&machines, &nats, 0)?, ports[0]).await?;
@@ -58,6 +60,10 @@ impl Fixture {
         let mut fixture =
             Self { load: Load::new(Arc::clone(&api)), api, log_id, servers, ports, nats, machines };
         fixture.create_policy().await?;
+        if seeded_bug.is_some() {
+            fixture.kill(0)?;
+            fixture.machines.seeded_bug = seeded_bug;
+        }
         fixture.start_all().await?;
         fixture.wait_until_ready().await?;
         Ok(fixture)

@@ -67,7 +67,10 @@ impl Seen {
 
     async fn read_log(&mut self, fixture: &Fixture) -> anyhow::Result<()> {
         let read = patiently("the log is read", async || {
-            fixture.api.read(0, "/api/v1/log").await?;
+            let acknowledged = fixture.api.record().version();
+            let state = fixture.api.read(0, "/api/v1/log").await?;
+            // Otherwise a server that ignores the required version would seem to have lost commands.
+            ensure!(state.version >= Some(acknowledged), "the server is behind {acknowledged}: {state:?}");
             self.log.read_more(&fixture.api.admins[0]).await
         });
         read.await.context(Invariant::ChainVerifies)

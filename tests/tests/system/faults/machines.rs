@@ -30,7 +30,8 @@ pub(super) struct Machines {
     pub(super) small_disk: Option<SmallDisk>,
     /// Whether processes get the libraries that control their clocks and syncs.
     can_fail: bool,
-    seeded_bug: Option<Bug>,
+    /// Servers that start from now on have it.
+    pub(super) seeded_bug: Option<Bug>,
     failovers: usize,
 }
 
