@@ -5,6 +5,7 @@ import type { Options } from "./tests/support/test";
 const SCREENS = "screens/*.spec.ts";
 // A test by keyboard takes half as long again as by mouse. These two pass through most screens, and behind the proxy.
 const KEYBOARD_SCREENS = process.env.CHARTER_TEST_FULL ? SCREENS : /screens\/(quickstart|gateway)\.spec/;
+const KEYBOARD_JOURNEYS = process.env.CHARTER_TEST_FULL ? /./ : /an owner shares/;
 const JOURNEYS = { testMatch: "journeys/*.spec.ts", dependencies: ["company-data"] };
 
 // In `make test-long` every test of a screen runs twice: with both inputs, both databases and both themes.
@@ -47,7 +48,12 @@ export default defineConfig<Options>({
     { name: "company-data", testMatch: "company.setup.ts" },
     { name: "company", testMatch: "company/*.spec.ts", dependencies: ["company-data"], use: { colorScheme: "light" } },
     { name: "journeys-mouse", ...JOURNEYS, use: { colorScheme: "light" } },
-    { name: "journeys-keyboard", ...JOURNEYS, use: { input: "keyboard", colorScheme: "dark" } },
+    {
+      name: "journeys-keyboard",
+      ...JOURNEYS,
+      grep: KEYBOARD_JOURNEYS,
+      use: { input: "keyboard", colorScheme: "dark" },
+    },
     { name: "routes", testMatch: "routes.spec.ts", dependencies: ["mouse", "keyboard", "company", "journeys-mouse"] },
   ],
 });

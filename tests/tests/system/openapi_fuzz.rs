@@ -9,7 +9,7 @@ use std::process::Stdio;
 /// a schema can't express, such as a name that is taken.
 const EXCLUDED_CHECK: &str = "positive_data_acceptance";
 /// The random requests for each operation. `CHARTER_TEST_FULL=1` takes the numbers of `schemathesis.toml`.
-const SHORT_EXAMPLES: &str = "4";
+const SHORT_EXAMPLES: &str = "2";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn generated_requests_get_documented_responses() {

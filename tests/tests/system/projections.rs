@@ -9,7 +9,7 @@ use charter_store_postgres::PostgresStore;
 use charter_store_sqlite::SqliteStore;
 use charter_tables::{PROJECTIONS, Projection, Spec, Value, projection};
 use charter_test_services::free_port;
-use charter_testkit::Rng;
+use charter_testkit::{Rng, short_or_full};
 use charter_tests::{
     Caller, DatabaseKind, Installation, Load, Log, Response, Server, Urls, eventually, on_both_databases,
 };
@@ -24,15 +24,16 @@ use std::{
 };
 
 const CALLERS: usize = 16;
-const COMMANDS_EACH: usize = 300;
-/// Three of four commands create a group. All groups fit into one page.
-const GROUPS_MAX: usize = CALLERS * COMMANDS_EACH * 3 / 4;
 const SECONDS_MAX: u64 = 120;
 const READ_EVERY: Duration = Duration::from_millis(20);
 /// One of so many actions is to kill the server.
 const KILL_ONCE_IN: usize = 6;
 /// How often the reader must see another generation.
 const SWITCHES_MIN: usize = 2;
+
+fn commands_each() -> usize {
+    short_or_full(100, 300)
+}
 
 fn directory_spec() -> &'static Spec {
     projection("directory").unwrap().spec()
@@ -164,10 +165,10 @@ async fn disturb(
     let mut kills = 0;
     let needs_switches = || switches.load(Ordering::Relaxed) < SWITCHES_MIN;
     let started = std::time::Instant::now();
-    while load.count() < CALLERS * COMMANDS_EACH || kills < 3 || needs_switches() {
+    while load.count() < CALLERS * commands_each() || kills < 3 || needs_switches() {
         assert!(!needs_switches() || started.elapsed().as_secs() < SECONDS_MAX, "no rebuild is activated");
         // Rebuilds yield to commands. So half of the load waits for them, however fast the server is.
-        load.set_throttled(needs_switches() && load.count() > CALLERS * COMMANDS_EACH / 2);
+        load.set_throttled(needs_switches() && load.count() > CALLERS * commands_each() / 2);
         tokio::time::sleep(Duration::from_millis(20 + u64::try_from(rng.below(250)).unwrap())).await;
         if rng.below(KILL_ONCE_IN) == 0 {
             server.kill().unwrap();
@@ -235,7 +236,9 @@ async fn digests(of: &'static dyn Projection, store: &dyn Store) -> Vec<[u8; 32]
 }
 
 async fn rebuilds_under_load_always_show_consistent_rows(installation: Installation) {
-    const { assert!(GROUPS_MAX < TABLE_ROWS_MAX) };
+    // Three of four commands create a group. All groups fit into one page.
+    let groups = CALLERS * commands_each() * 3 / 4;
+    assert!(groups < TABLE_ROWS_MAX);
     let port = free_port().unwrap();
     let server = Server::start_nth(&installation, 0, port).await.unwrap();
     let admin = server.set_up().await.unwrap();
@@ -245,7 +248,7 @@ async fn rebuilds_under_load_always_show_consistent_rows(installation: Installat
     let switches = Arc::new(AtomicUsize::new(0));
     let reading = tokio::spawn(reader(Arc::clone(&store), Arc::clone(&stop), Arc::clone(&switches)));
     let load = Load::new("g", Urls::new([server.url.clone()]), &admin);
-    let callers = load.start(CALLERS, COMMANDS_EACH);
+    let callers = load.start(CALLERS, commands_each());
     let server = disturb(&installation, &admin, &load, server, port, &switches).await;
     Load::join(callers).await.unwrap();
     wait_until_idle(&admin).await;
@@ -256,7 +259,7 @@ async fn rebuilds_under_load_always_show_consistent_rows(installation: Installat
     let log = Log::read(&admin, last).await.unwrap();
     log.check_commands(&acknowledged, load.name()).unwrap();
     check_pages(&pages, &log);
-    assert_eq!(read_groups(store.as_ref()).await.unwrap().rows.len(), GROUPS_MAX);
+    assert_eq!(read_groups(store.as_ref()).await.unwrap().rows.len(), groups);
     check_generations_are_equal(&admin, store.as_ref()).await;
     server.stop().unwrap();
     installation.verify().unwrap();

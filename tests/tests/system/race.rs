@@ -15,7 +15,10 @@ use charter_policy::{Caller, Policy};
 use charter_store::{LogStore, Store};
 use charter_store_postgres::{Access, PostgresStore, SecretUrl, migrate};
 use charter_test_services::Database;
-use charter_testkit::ids::{profile, shown, user};
+use charter_testkit::{
+    ids::{profile, shown, user},
+    short_or_full,
+};
 use std::{sync::Arc, time::Duration};
 
 /// A database that two servers share.
@@ -135,10 +138,11 @@ async fn race(orders: impl Iterator<Item = u32>, resignations: &[[Resignation; 2
     shared.remove(racers).await;
 }
 
+/// The short run takes every fifth order.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_administrator_remains_in_every_order_of_steps() {
     assert_eq!(orders().count(), 924);
-    race(orders(), &[[Resignation::GiveUpGrant, Resignation::Suspend]]).await;
+    race(orders().step_by(short_or_full(5, 1)), &[[Resignation::GiveUpGrant, Resignation::Suspend]]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -146,7 +150,7 @@ async fn one_administrator_remains_after_any_two_resignations() {
     let resignations = [Resignation::GiveUpGrant, Resignation::Suspend, Resignation::RemovePassword];
     let pairs: Vec<[Resignation; 2]> =
         resignations.iter().flat_map(|a| resignations.iter().map(|b| [*a, *b])).collect();
-    race(orders().step_by(61), &pairs).await;
+    race(orders().step_by(short_or_full(183, 61)), &pairs).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -14,13 +14,12 @@ use charter_testkit::{
     Rng, at,
     clock::START,
     random::{History, Step},
+    short_or_full,
 };
 use charter_tests::eventually;
 use std::{sync::Arc, time::Duration};
 use uuid::Uuid;
 
-/// The number of commands in a history.
-const COMMANDS: usize = 5_000;
 /// The number of commands before the server starts.
 const BEFORE_THE_SERVER: usize = 10;
 /// The most commands that are appended in one transaction.
@@ -74,7 +73,7 @@ async fn all_at_head(store: &dyn Store) -> bool {
 
 /// Appends a history while a server updates the projections. Then rebuilds all of them and compares the rows.
 async fn check_rebuilt_projections(seed: u64, store: Arc<dyn Store>) {
-    let history = History::long(seed, COMMANDS);
+    let history = History::long(seed, short_or_full(1_500, 5_000));
     let mut rng = Rng::new(seed);
     let (first, rest) = history.steps.split_at(BEFORE_THE_SERVER);
     append(store.as_ref(), first).await;

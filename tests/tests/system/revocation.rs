@@ -7,11 +7,11 @@
     reason = "a test that measures"
 )]
 
+use charter_testkit::short_or_full;
 use charter_tests::{Caller, DatabaseKind, Fleet, Installation, Response};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
-const ROUNDS: usize = 1_000;
 /// The time that is promised for 99 of 100 revocations.
 const DENIED_WITHIN: Duration = Duration::from_millis(100);
 /// A busy machine distorts the measurement, so it is repeated up to this many times.
@@ -62,9 +62,10 @@ impl TwoServers {
 
 /// Revokes a permission repeatedly and checks it until it is denied. Returns the 99th percentile of the times.
 async fn measure_p99(servers: &TwoServers) -> Duration {
-    let mut times = Vec::with_capacity(ROUNDS);
+    let rounds = short_or_full(300, 1_000);
+    let mut times = Vec::with_capacity(rounds);
     let mut polls = 0_usize;
-    for round in 0..ROUNDS {
+    for round in 0..rounds {
         let grant = servers.grant().await;
         servers.revoke(&grant).await;
         let acknowledged = Instant::now();
@@ -79,9 +80,9 @@ async fn measure_p99(servers: &TwoServers) -> Duration {
         times.push(acknowledged.elapsed());
     }
     times.sort();
-    let [p50, p90, p99] = [50, 90, 99].map(|percent| times[ROUNDS * percent / 100]);
-    let max = times[ROUNDS - 1];
-    eprintln!("{ROUNDS} revocations: p50 {p50:?}, p90 {p90:?}, p99 {p99:?}, max {max:?}, {polls} checks");
+    let [p50, p90, p99] = [50, 90, 99].map(|percent| times[rounds * percent / 100]);
+    let max = times[rounds - 1];
+    eprintln!("{rounds} revocations: p50 {p50:?}, p90 {p90:?}, p99 {p99:?}, max {max:?}, {polls} checks");
     p99
 }
 

@@ -4,6 +4,7 @@
 use charter_bus_nats::NatsConfig;
 use charter_follower::{Follower, FollowerConfig, Token};
 use charter_test_services::Nats;
+use charter_testkit::short_or_full;
 use charter_tests::{Caller, DatabaseKind, Fleet, Installation, Load, Log, PASSWORD};
 use serde_json::json;
 use std::time::Duration;
@@ -75,7 +76,6 @@ async fn command_repeated_on_another_server_runs_once() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn administrators_suspending_each_other_leave_one_active() {
-    const ROUNDS: usize = 20;
     let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
     let mut ada = fleet.admin(0).unwrap();
     let body = json!({"username": "bob", "password": PASSWORD});
@@ -92,7 +92,7 @@ async fn administrators_suspending_each_other_leave_one_active() {
         .unwrap();
     let mut bob = fleet.server(1).unwrap().sign_in("bob", PASSWORD).await.unwrap();
 
-    for round in 0..ROUNDS {
+    for round in 0..short_or_full(8, 20) {
         let nothing = json!({});
         let (by_ada, by_bob) = tokio::join!(
             ada.post("/api/v1/users/bob/suspend", &nothing),
@@ -126,12 +126,11 @@ async fn administrators_suspending_each_other_leave_one_active() {
 /// Several clients accept an invitation at once. Only one succeeds, and the account has only that client's password.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn link_used_on_two_servers_at_once_works_once() {
-    const ROUNDS: usize = 10;
     const CLIENTS: usize = 6;
     let mut fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
     let urls = [0, 1].map(|number| fleet.server(number).unwrap().url.clone());
     let mut used_links = Vec::new();
-    for round in 0..ROUNDS {
+    for round in 0..short_or_full(4, 10) {
         let name = format!("guest{round}");
         let ada = fleet.admin(round % 2).unwrap();
         let invited = ada.post("/api/v1/invitations", &json!({"username": name})).await.unwrap();

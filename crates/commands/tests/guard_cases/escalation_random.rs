@@ -9,7 +9,7 @@ use crate::{
 use charter_commands::{EscalationAction::*, *};
 use charter_events::{EscalationId, EscalationRules, Event, Scope, Subject, Timestamp, UserId};
 use charter_policy::Policy;
-use charter_testkit::{Rng, ids, model};
+use charter_testkit::{Rng, ids, model, short_or_full};
 use std::collections::{BTreeMap, BTreeSet};
 
 const USERS: [&str; 4] = ["a", "b", "c", "d"];
@@ -123,7 +123,7 @@ impl Running {
 #[test]
 fn no_access_outlasts_the_escalations_that_it_comes_from() {
     let mut seen = BTreeMap::<_, usize>::new();
-    for seed in 0..3_000 {
+    for seed in 0..short_or_full(1_000, 3_000) {
         let mut w = world(rules());
         let mut rng = Rng::new(seed);
         let mut running = Running::default();
@@ -174,7 +174,7 @@ fn no_access_outlasts_the_escalations_that_it_comes_from() {
     for name in
         ["approved", "denied", "activated", "extended", "revoked", "cancelled", "expired", "alarm_raised"]
     {
-        assert!(seen[format!("escalation.{name}").as_str()] > 100, "{seen:?}");
+        assert!(seen[format!("escalation.{name}").as_str()] > short_or_full(30, 100), "{seen:?}");
     }
-    assert!(seen["grant.issued"] > seen["escalation.activated"] + 1_000, "{seen:?}");
+    assert!(seen["grant.issued"] > seen["escalation.activated"] + short_or_full(300, 1_000), "{seen:?}");
 }

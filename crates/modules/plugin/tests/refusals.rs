@@ -73,10 +73,10 @@ fn open_descriptors() -> usize {
     fs::read_dir("/proc/self/fd").unwrap().count()
 }
 
-/// 500 starts, and 10,000 with `CHARTER_TEST_FULL=1`.
+/// 150 starts, and 10,000 with `CHARTER_TEST_FULL=1`.
 #[tokio::test]
 async fn failed_starts_name_their_reason_and_leak_nothing() {
-    let starts = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 10_000 } else { 500 };
+    let starts = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 10_000 } else { 150 };
     let home = tempfile::tempdir().unwrap();
     let cases = cases().await;
     // The first start opens what the runtime keeps.

@@ -4,10 +4,10 @@ use crate::{
     authzen_agreement::{KEYS, RandomInstallation, USERS},
     support::Api,
 };
+use charter_testkit::short_or_full;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-const SEEDS: u64 = 10;
 const RESTART: &str = "minecraft.server.restart";
 
 fn list(value: &Value) -> &[Value] {
@@ -50,7 +50,7 @@ fn row_names(map: &Value) -> Vec<&str> {
 #[tokio::test]
 async fn cells_equal_checks() {
     let mut totals = [0; 2];
-    for seed in 0..SEEDS {
+    for seed in 0..short_or_full(5, 10) {
         let api = &RandomInstallation::new(seed).await.api;
         let mut subjects: Vec<_> =
             USERS.iter().map(|user| (format!("user:{user}"), (*user).to_owned())).collect();
@@ -91,7 +91,7 @@ async fn cells_equal_checks() {
             }
         }
     }
-    assert!(totals.iter().all(|total| *total > 10), "{totals:?}");
+    assert!(totals.iter().all(|total| *total > short_or_full(4, 10)), "{totals:?}");
 }
 
 /// Returns the users and groups that "who can" names as allowed, and the users that it names as denied.
@@ -108,7 +108,7 @@ fn named_by(who: &Value) -> [BTreeSet<String>; 2] {
 #[tokio::test]
 async fn map_shows_a_caller_only_what_who_can_shows() {
     let mut shown = 0;
-    for seed in 0..SEEDS {
+    for seed in 0..short_or_full(5, 10) {
         let api = &RandomInstallation::new(seed).await.api;
         let reader = api.user("reader").await;
         let scope = ["global", "folder:top", "folder:inner"][seed as usize % 3];
@@ -141,7 +141,7 @@ async fn map_shows_a_caller_only_what_who_can_shows() {
             );
         }
     }
-    assert!(shown > 40, "{shown}");
+    assert!(shown > short_or_full(15, 40), "{shown}");
 }
 
 /// Europe has Production and Staging, and Production has Lobbies. The crew restarts servers in Production.

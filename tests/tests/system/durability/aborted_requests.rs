@@ -1,6 +1,7 @@
 //! Clients that disconnect at any time of a request leave no open transaction and no gap in the log, and no
 //! acknowledged command is lost.
 
+use charter_testkit::short_or_full;
 use charter_tests::{Caller, Installation, Log, Server, eventually, on_both_databases};
 use serde_json::json;
 use std::{
@@ -13,7 +14,6 @@ use tokio::{
     net::TcpStream,
 };
 
-const REQUESTS: usize = 10_000;
 const CALLERS: usize = 64;
 /// The test proves something only if at least so many commands are acknowledged, and so many aborted ones are carried
 /// out.
@@ -81,7 +81,7 @@ fn version_of(response: &str) -> Option<u64> {
 /// Sends the requests of one caller, which are distributed evenly over all callers.
 async fn send_and_abort(caller: usize, admin: Caller, acknowledged: Acknowledged) {
     let address = admin.url().trim_start_matches("http://").to_owned();
-    for number in (caller..REQUESTS).step_by(CALLERS) {
+    for number in (caller..short_or_full(2_000, 10_000)).step_by(CALLERS) {
         let name = format!("a{number}");
         let body = json!({"slug": name, "name": name}).to_string();
         let request = format!(

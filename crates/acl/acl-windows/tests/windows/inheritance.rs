@@ -80,7 +80,7 @@ async fn random_trees_inherit_and_grant_as_computed() {
         clients.push((lab.client(name).await, token));
     }
     let mut objects = 0;
-    for seed in 0..count("trees", 200, 10_000) {
+    for seed in 0..count("trees", 60, 10_000) {
         let top = format!("/{seed}");
         for (path, created) in lab.random_tree(&top, &mut Random(seed)).await {
             let parent = lab.setup.get(path.rsplit_once('/').unwrap().0).await;

@@ -73,7 +73,7 @@ async fn plans_predict_what_the_server_grants() {
     for (name, _) in users() {
         clients.push((format!(r"LAB\{name}"), lab.client(name).await));
     }
-    for seed in 0..count("plans", 60, 1000) / 2 {
+    for seed in 0..count("plans", 24, 1000) / 2 {
         let mut random = Random(seed);
         let tree = lab.random_tree(&format!("/{seed}"), &mut random).await;
         let paths: Vec<String> = tree.into_iter().map(|(path, _)| path).collect();
@@ -106,5 +106,5 @@ async fn plans_predict_what_the_server_grants() {
         }
     }
     eprintln!("{differences} gains and losses");
-    assert!(differences > 100);
+    assert!(differences > 40);
 }

@@ -9,7 +9,7 @@ use charter_testkit::{
     ids,
     model::{Difference, World},
     random::History,
-    to_group, to_user,
+    short_or_full, to_group, to_user,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -112,14 +112,15 @@ fn assert_matches_model(cut: &SplitHistory) {
 #[test]
 fn diff_lists_exactly_the_changed_decisions() {
     let mut non_empty = 0;
-    for seed in 0..6_000 {
+    let worlds = short_or_full(1_500, 6_000);
+    for seed in 0..worlds {
         let cut = SplitHistory::of(seed, false);
         assert_matches_model(&cut);
         let [before, after] = cut.policies();
         let diff = before.diff(cut.at[0], &after, cut.at[1], &DiffFilter::default(), UNBOUNDED);
-        non_empty += usize::from(!diff.is_empty());
+        non_empty += u64::from(!diff.is_empty());
     }
-    assert!(non_empty > 3_000, "only {non_empty} of 6,000 worlds have a difference");
+    assert!(non_empty > worlds / 2, "only {non_empty} of {worlds} worlds have a difference");
 }
 
 #[test]
@@ -171,7 +172,7 @@ fn diff_of_states_without_shared_pages_is_the_same() {
 
 #[test]
 fn filtered_diff_contains_only_the_matching_rows() {
-    for seed in 0..1_500 {
+    for seed in 0..short_or_full(400, 1_500) {
         let cut = SplitHistory::of(seed, false);
         let [before, after] = cut.policies();
         let diff = |filter: &DiffFilter| before.diff(cut.at[0], &after, cut.at[1], filter, UNBOUNDED);

@@ -10,16 +10,17 @@ use charter_testkit::{
     at,
     model::{Mutation, World},
     random::History,
+    short_or_full,
     workload::{Conflict, RbacW, Size},
 };
 
-/// The number of histories of a run, over all parts.
-const WORLDS: u64 = 100_000;
 /// The number of tests that the histories are split over, so that they run in parallel.
 const PARTS: u64 = 4;
 
+/// The number of histories of a run, over all parts.
 fn worlds() -> u64 {
-    std::env::var("CHARTER_WORLDS").ok().and_then(|text| text.parse().ok()).unwrap_or(WORLDS)
+    let usual = short_or_full(20_000, 100_000);
+    std::env::var("CHARTER_WORLDS").ok().and_then(|text| text.parse().ok()).unwrap_or(usual)
 }
 
 fn part(number: u64) {

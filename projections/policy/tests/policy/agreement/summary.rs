@@ -12,7 +12,7 @@ use charter_policy::{
 use charter_testkit::{
     History, at, ids,
     model::{Difference, Reason, World},
-    to_group, to_user,
+    short_or_full, to_group, to_user,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -153,7 +153,7 @@ fn summary_of_crowded_worlds_equals_the_model() {
 #[test]
 fn summary_that_looks_ahead_equals_the_model_at_every_later_time() {
     let mut with_later_lines = 0;
-    for seed in 0..1_000 {
+    for seed in 0..short_or_full(300, 1_000) {
         let cut = SplitHistory::of(seed, false);
         let [before, after] = cut.policies();
         let [world, later] = cut.worlds();
@@ -173,12 +173,12 @@ fn summary_that_looks_ahead_equals_the_model_at_every_later_time() {
         assert_eq!(summary.totals, totals_of(&ever), "seed {seed}");
         with_later_lines += usize::from(summary.lines().any(|line| line.from().is_some()));
     }
-    assert!(with_later_lines > 100, "{with_later_lines}");
+    assert!(with_later_lines > short_or_full(25, 100), "{with_later_lines}");
 }
 
 #[test]
 fn summary_leaves_out_only_what_its_options_say() {
-    for seed in 0..1_500 {
+    for seed in 0..short_or_full(400, 1_500) {
         let cut = SplitHistory::of(seed, false);
         let [before, after] = cut.policies();
         let [world, later] = cut.worlds();
