@@ -10,6 +10,7 @@ import { asSentence } from "../components/states";
 import { fullTime } from "../i18n/format";
 import { t } from "../i18n/texts";
 import { PreviewMap } from "../screens/map/PreviewMap";
+import { RefusedRequests } from "./RefusedRequests";
 import { SummaryLines } from "./Summary";
 import { numbers } from "./summaryWords";
 
@@ -35,6 +36,7 @@ export function usePreview(request: ApiRequest | undefined, isAutomatic = true) 
 
 /** Whether a preview has something that the user should read before they save. */
 export function hasConsequences({ summary, warnings = [] }: Preview): boolean {
+  if (summary?.refused_requests?.requests) return true;
   return !summary?.exact || summary.line_count + summary.hidden_lines + warnings.length > 0;
 }
 
@@ -65,6 +67,10 @@ export function Consequences(props: {
 }) {
   const { request, result, isChecking, object } = props;
   const { describe } = usePermissions(object);
+  const refused = result?.summary?.refused_requests;
+  const lastWeek = refused && <RefusedRequests refused={refused} describe={describe} />;
+  // Refused requests are a warning. That there are none must not push who gains out of sight.
+  const refusesRequests = !!refused?.requests;
   return (
     <div className="consequences" aria-live="polite" aria-busy={isChecking}>
       {isChecking && <p className="quiet">{t("Checking who gains and who loses…")}</p>}
@@ -73,6 +79,7 @@ export function Consequences(props: {
           <strong className="marked">{asSentence(warning)}</strong>
         </p>
       ))}
+      {refusesRequests && lastWeek}
       {result?.others_hidden && <p>{t("You may not see the members of groups.")}</p>}
       {result?.summary && (
         <SummaryLines
@@ -86,6 +93,7 @@ export function Consequences(props: {
         <PreviewMap request={request} describe={describe} />
       )}
       {result && timesOfGrants(result).map((text) => <p key={text}>{text}</p>)}
+      {!refusesRequests && lastWeek}
     </div>
   );
 }

@@ -5,6 +5,7 @@ import { createPortal } from "react-dom";
 import { refresh } from "../api/queries";
 import type { ApiRequest } from "../api/requests";
 import type { CharterObject } from "../api/types";
+import { useSaveKey } from "../components/hooks";
 import { errorMessage, Note } from "../components/states";
 import { rich, t } from "../i18n/texts";
 import { leaveGuard, split } from "../shell/history";
@@ -26,8 +27,8 @@ interface DockProps<Response> {
   request: ApiRequest<Response>;
   object?: CharterObject;
   inverse?: (response: Response) => ApiRequest;
-  /** A parameter of the address that can change without losing the edits. */
-  harmless?: string;
+  /** The parameters of the address that can change without losing the edits. */
+  harmless?: string[];
   onSaved: () => void;
   onDiscard: () => void;
 }
@@ -42,15 +43,7 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
   useLeaveWarning(!isSaved, harmless);
   // Its undo would seem to be about the new edits.
   useEffect(() => notice.set(undefined), []);
-  useEffect(() => {
-    const onKey = (event: KeyboardEvent) => {
-      if (event.key !== "s" || !(event.ctrlKey || event.metaKey)) return;
-      event.preventDefault();
-      form.current?.requestSubmit();
-    };
-    addEventListener("keydown", onKey);
-    return () => removeEventListener("keydown", onKey);
-  }, []);
+  useSaveKey(() => form.current?.requestSubmit());
 
   const submit = async () => {
     const receipt = await save.mutateAsync({ request, reason });
@@ -141,12 +134,12 @@ function askToLeave(leave: () => void) {
   );
 }
 
-function useLeaveWarning(isUnsaved: boolean, harmless: string | undefined) {
+export function useLeaveWarning(isUnsaved: boolean, harmless: string[] | undefined) {
   useEffect(() => {
     if (!isUnsaved) return;
     const page = (address: string) => {
       const { path, parameters } = split(address);
-      return JSON.stringify([path, Object.entries(parameters).filter(([name]) => name !== harmless)]);
+      return JSON.stringify([path, Object.entries(parameters).filter(([name]) => !harmless?.includes(name))]);
     };
     leaveGuard.set((from, to, leave) => {
       const isLeaving = page(from) !== page(to);

@@ -124,3 +124,20 @@ export function TimeFilter({ label, value, onChange }: Pick<FilterProps, "label"
     </label>
   );
 }
+
+export function SelectFilter(
+  props: Pick<FilterProps, "label" | "value" | "onChange"> & { options: Record<string, string> },
+) {
+  return (
+    <label>
+      <span className="label">{props.label}</span>
+      <select className="in" value={props.value ?? ""} onChange={({ target }) => props.onChange(target.value)}>
+        {Object.entries(props.options).map(([value, name]) => (
+          <option key={value} value={value}>
+            {name}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}

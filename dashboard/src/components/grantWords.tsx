@@ -18,7 +18,7 @@ export const reaches = (): Record<Schema<"Affects">, string> => ({
 
 export const isDeny = (grant: Pick<Grant, "effect">) => grant.effect === "deny";
 
-export function period({ not_before, expires_at }: Grant): string {
+export function period({ not_before, expires_at }: Pick<Grant, "not_before" | "expires_at">): string {
   const parts = [
     not_before && t("from {time}", { time: shortTime(not_before) }),
     expires_at && t("until {time}", { time: shortTime(expires_at) }),

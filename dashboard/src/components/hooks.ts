@@ -1,6 +1,6 @@
-// Values that follow the clock.
+// Hooks that follow the clock and the keyboard.
 
-import { useEffect, useState } from "react";
+import { useEffect, useEffectEvent, useState } from "react";
 
 /** Returns a value once it has stayed the same for a while. */
 export function useSettled<Value extends string | undefined>(
@@ -23,4 +23,18 @@ export function useNow(everyMilliseconds = 15_000): number {
     return () => clearInterval(timer);
   }, [everyMilliseconds]);
   return now;
+}
+
+/** Takes `Ctrl+S` from the browser. */
+export function useSaveKey(action: () => void) {
+  const act = useEffectEvent(action);
+  useEffect(() => {
+    const onKey = (event: KeyboardEvent) => {
+      if (event.key !== "s" || !(event.ctrlKey || event.metaKey)) return;
+      event.preventDefault();
+      act();
+    };
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  }, []);
 }

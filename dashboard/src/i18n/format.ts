@@ -19,6 +19,7 @@ function formatter(options: Intl.DateTimeFormatOptions) {
 
 export const fullTime = formatter(FULL);
 export const shortTime = formatter(SHORT);
+export const shortDate = formatter({ day: "numeric", month: "short" });
 export const exactTime = formatter({ ...SHORT, second: "2-digit" });
 export const clockTime = formatter(CLOCK);
 const dayName = formatter({ weekday: "short" });

@@ -4,7 +4,7 @@ import { changeGrants } from "../api/grants";
 import { objectReference, pathOf, scopeReference, subjectReference } from "../api/references";
 import { useRead } from "../api/queries";
 import { get, post } from "../api/requests";
-import type { CharterObject, Grant, Schema } from "../api/types";
+import type { CharterObject, Grant, Schema, UserRef } from "../api/types";
 import { Change } from "../changes/Change";
 import { usePermissions } from "../components/catalog";
 import {
@@ -49,7 +49,15 @@ interface Answer {
   /** The user as the request named them, and for people. */
   user: { id: string; name: string };
   object?: CharterObject;
+  /** Whether it is from the decision log, and so is told as past. */
+  isRecorded?: boolean;
 }
+
+function outcomeOf({ decision, grants, overruled = [] }: Explanation): Outcome {
+  return { state: stateOfDecision(decision), reason: decision.reason_code, scope: decision.scope, grants, overruled };
+}
+
+const hasCheckedScopes = ({ reason }: Outcome) => reason === "grant" || reason === "not_set";
 
 const saying = (grant: Grant) =>
   grant.effect === "allow"
@@ -82,13 +90,17 @@ function Verdict(answer: Answer) {
   const where = onScope(explanation.object ? { kind: "object", object: explanation.object } : { kind: "global" });
   const values = { user: user.name, permission: usePermissions(object).describe(explanation.permission), where };
   const shown = explanation.decision.does_not_apply ? "not_set" : state;
-  const title = explanation.decision.does_not_apply
+  const presentTitle = explanation.decision.does_not_apply
     ? t("“{permission}” means nothing {where}.", values)
     : {
         allowed: t("Yes, {user} has “{permission}” {where}.", values),
         denied: t("No, {user} is denied “{permission}” {where}.", values),
         not_set: t("No, {user} does not have “{permission}” {where}.", values),
       }[state];
+  const pastTitle = explanation.decision.allowed
+    ? t("{user} was allowed “{permission}” {where}.", values)
+    : t("{user} was refused “{permission}” {where}.", values);
+  const title = answer.isRecorded ? pastTitle : presentTitle;
   useTitle(title);
   const because = () => {
     if (reason === "inactive_subject") return t("The account is not active, so no grant counts.");
@@ -96,6 +108,7 @@ function Verdict(answer: Answer) {
       return rich("{role} is granted platform-wide with a wildcard. No scope is checked, and no deny counts.", {
         role: <span className="marked">{grant?.role?.name ?? t("A role")}</span>,
       });
+    if (!scope && answer.isRecorded) return t("No grant applied.");
     if (!scope) return t("No grant allows or denies it now, so the answer is no.");
     const rule = (
       <span className="marked">{`${grant ? saying(grant) : state === "allowed" ? t("Allowed") : t("Denied")} ${onScope(scope)}`}</span>
@@ -318,6 +331,19 @@ function Remedies({ explanation: { permission }, outcome, user, object }: Answer
   );
 }
 
+/** The explanation of a recorded decision. It offers no remedy, because the grants may be others by now. */
+export function AsDecided({ explanation, user }: { explanation: Explanation; user: UserRef }) {
+  const outcome = outcomeOf(explanation);
+  const answer = { explanation, outcome, user: { id: user.id, name: userName(user) }, isRecorded: true };
+  return (
+    <>
+      <Verdict {...answer} />
+      {hasCheckedScopes(outcome) && <Chain {...answer} />}
+      {outcome.grants.length > 0 && <Rules {...answer} />}
+    </>
+  );
+}
+
 export function Why() {
   const caller = useCaller();
   const as_of = useMoment();
@@ -371,14 +397,8 @@ export function Why() {
         <div aria-live="polite">
           <Loaded query={query}>
             {(explanation) => {
-              const { decision, grants, overruled = [] } = explanation;
-              const outcome = {
-                state: stateOfDecision(decision),
-                reason: decision.reason_code,
-                scope: decision.scope,
-                grants,
-                overruled,
-              };
+              const { decision } = explanation;
+              const outcome = outcomeOf(explanation);
               const answer = {
                 explanation,
                 details,
@@ -386,7 +406,7 @@ export function Why() {
                 object,
                 user: { id: user, name: name ?? t("this user") },
               };
-              const hasLine = outcome.reason === "grant" || outcome.reason === "not_set";
+              const hasLine = hasCheckedScopes(outcome);
               const isLacking =
                 !as_of && !query.isPlaceholderData && hasLine && !decision.allowed && !decision.does_not_apply;
               const mayChange = caller.can("core.grant.manage", object);

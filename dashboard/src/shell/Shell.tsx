@@ -8,6 +8,7 @@ import { Brand, Icon } from "../components/Icon";
 import { Note } from "../components/states";
 import { t } from "../i18n/texts";
 import { useMayReadApps } from "../screens/apps/app";
+import { useWaitingReviews } from "../screens/reviews/review";
 import { providerFailure } from "../screens/sign-in/Provider";
 import { useWaiting } from "../screens/today/waiting";
 import { AccountMenu } from "./AccountMenu";
@@ -48,6 +49,7 @@ const itemGroups = (home: string): Item[][] => [
   [
     { name: t("Why"), screens: { "/why": undefined } },
     { name: t("History"), screens: { "/history": "core.audit.read" } },
+    { name: t("Reviews"), screens: { "/reviews": undefined, "/findings": "core.audit.read" }, presentOnly: true },
     { name: t("Requests"), screens: { "/requests": undefined, "/access-requests": undefined, "/ask": undefined } },
   ],
   [
@@ -69,7 +71,10 @@ const itemGroups = (home: string): Item[][] => [
 function Navigation() {
   const caller = useCaller();
   const isPast = useMoment() !== undefined;
-  const waiting = useWaiting().items.length;
+  const waiting: Partial<Record<string, number>> = {
+    "/today": useWaiting().items.length,
+    "/reviews": useWaitingReviews().reviews.length,
+  };
   const mayReadApps = useMayReadApps();
   const home = useHome();
   const section = `/${useScreenPath().split("/")[1] ?? ""}`;
@@ -84,9 +89,9 @@ function Navigation() {
       <li key={to}>
         <Link to={to === home ? "/" : to} aria-current={section in screens ? "page" : undefined}>
           {name}
-          {to === "/today" && waiting > 0 && (
+          {!!waiting[to] && (
             <b className="marked-n">
-              {waiting}
+              {waiting[to]}
               <span className="vh"> {t("waiting")}</span>
             </b>
           )}

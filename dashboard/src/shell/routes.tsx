@@ -10,7 +10,10 @@ import { Account, Appearance, OwnSignIns } from "../screens/Account";
 import { AppPage } from "../screens/apps/AppPage";
 import { Apps } from "../screens/apps/Apps";
 import { Differences } from "../screens/apps/Differences";
+import { DecisionPage } from "../screens/decisions/DecisionPage";
+import { Decisions } from "../screens/decisions/Decisions";
 import { Find } from "../screens/find/Find";
+import { Findings } from "../screens/findings/Findings";
 import { Audit } from "../screens/history/Audit";
 import { Compare } from "../screens/history/Compare";
 import { Proofs } from "../screens/history/Proofs";
@@ -30,6 +33,8 @@ import { Invitations, Users } from "../screens/people/Users";
 import { Eligibilities } from "../screens/requests/Eligibilities";
 import { RequestPage } from "../screens/requests/RequestPage";
 import { Requests } from "../screens/requests/Requests";
+import { ReviewPage } from "../screens/reviews/ReviewPage";
+import { Reviews } from "../screens/reviews/Reviews";
 import { RolePage, Roles } from "../screens/roles/Roles";
 import { Why } from "../screens/Why";
 import { SegmentsContext, usePath, useSegments } from "./address";
@@ -67,6 +72,11 @@ const SCREENS = [
   screen("/history/sets", <Sets />, present("core.audit.read")),
   screen("/history/proofs", <Proofs />, present("core.audit.read")),
   screen("/history/sign-ins", <SignInRecord />, present("core.audit.read")),
+  screen("/history/decisions", <Decisions />, present("core.audit.read")),
+  screen("/history/decisions/:id", <DecisionPage />, present("core.audit.read")),
+  screen("/findings", <Findings />, present("core.audit.read")),
+  screen("/reviews", <Reviews />, present()),
+  screen("/reviews/:id", <ReviewPage />, present()),
   screen("/requests", <Requests />),
   screen("/requests/eligibilities", <Eligibilities />),
   screen("/requests/:id", <RequestPage />),

@@ -85,6 +85,7 @@ test("an owner without any other permission shares, undoes, and sees nothing els
     "Today",
     "Objects",
     "Why",
+    "Reviews",
     "Requests",
     "Settings",
   ]);

@@ -29,6 +29,7 @@ const AREAS = {
   factor: t("Second factor"),
   object: t("Objects"),
   escalation: t("Requests"),
+  access_review: t("Access reviews"),
   catalog: t("Catalog"),
   module: t("Modules"),
   agent: t("Agents"),
@@ -46,6 +47,7 @@ export function HistoryHeading({ title, children }: { title: string; children?: 
         tabs={[
           ["/history", t("Changes")],
           ["/history/compare", t("Then and now")],
+          !isPast && ["/history/decisions", t("Decisions")],
           !isPast && ["/history/sign-ins", t("Sign-ins")],
           !isPast && ["/history/sets", t("Access in files")],
           !isPast && ["/history/proofs", t("Proofs")],

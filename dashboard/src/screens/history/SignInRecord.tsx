@@ -1,6 +1,6 @@
 // The sign-ins and failures of all users.
 
-import { UserFilter } from "../../components/filters";
+import { SelectFilter, UserFilter } from "../../components/filters";
 import { t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { OUTCOMES, SignIns } from "../people/SignIns";
@@ -16,16 +16,12 @@ export function SignInRecord() {
       <HistoryHeading title={t("Sign-ins")} />
       <div className="filters">
         <UserFilter label={t("Person")} value={user} onChange={(user) => setAddress({ user })} />
-        <label>
-          <span className="label">{t("Result")}</span>
-          <select className="in" value={outcome ?? ""} onChange={({ target }) => setAddress({ outcome: target.value })}>
-            {Object.entries({ "": t("Everything"), ...OUTCOMES }).map(([value, name]) => (
-              <option key={value} value={value}>
-                {name}
-              </option>
-            ))}
-          </select>
-        </label>
+        <SelectFilter
+          label={t("Result")}
+          options={{ "": t("Everything"), ...OUTCOMES }}
+          value={outcome}
+          onChange={(outcome) => setAddress({ outcome })}
+        />
       </div>
       <SignIns of={{ user, outcome }} />
     </>

@@ -7,11 +7,12 @@ import { useNow } from "../../components/hooks";
 import { Heading, Option, Section } from "../../components/layout";
 import { groupName } from "../../components/names";
 import { Loaded, More, Note } from "../../components/states";
-import { DAY_MILLISECONDS, fullTime } from "../../i18n/format";
+import { DAY_MILLISECONDS, fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { AskByEligibility } from "../requests/Ask";
 import { rulesText, target } from "../requests/words";
+import { reviewPage, useWaitingReviews } from "../reviews/review";
 import { useWaiting, WEEK_DAYS } from "../today/waiting";
 import { OwnGrants } from "./OwnGrants";
 import { OwnRequests } from "./OwnRequests";
@@ -42,6 +43,28 @@ function Waiting() {
         <strong className="marked">{t("{count} thing waits for you|{count} things wait for you", { count })}</strong>
       </Note>
     )
+  );
+}
+
+function WaitingReviews() {
+  const { reviews } = useWaitingReviews();
+  if (reviews.length === 0) return null;
+  return (
+    <Section title={t("Access reviews")}>
+      <ul className="lines">
+        {reviews.map((it) => (
+          <li key={it.id}>
+            <Link to={reviewPage(it)}>{it.name}</Link>
+            <p className="small">
+              {t("{count} item waits for your decision|{count} items wait for your decision", {
+                count: it.counts.waiting_for_you,
+              })}
+              , {t("due {time}", { time: shortTime(it.due_at) })}
+            </p>
+          </li>
+        ))}
+      </ul>
+    </Section>
   );
 }
 
@@ -111,6 +134,7 @@ export function MyAccess() {
                   <CanAskFor />
                 </div>
                 <div>
+                  <WaitingReviews />
                   <OwnRequests />
                   <Groups groups={pages[0].groups} />
                 </div>

@@ -11,6 +11,7 @@ import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { AskForAccess } from "../access-requests/AskDialog";
 import { APP_TYPE, appPage } from "../apps/app";
+import { DecisionList } from "../decisions/Decisions";
 import { AuditList } from "../history/Audit";
 import { useModuleTabs } from "../modules/ObjectTabs";
 import { NewObject } from "./Browser";
@@ -69,6 +70,8 @@ export function ObjectPage() {
         ) : (
           <NoPermission missing={["core.grant.read"]} />
         );
+      case "decisions":
+        return <DecisionList about={{ object: objectReference(object) }} />;
       case "history":
         return <AuditList filter={{ object: objectReference(object) }} />;
       case "settings":
@@ -109,6 +112,7 @@ export function ObjectPage() {
             may("core.decision.read") ? t("Who may do what") : t("What you may do"),
           ],
           may("core.grant.read") && [`${page}/sharing`, t("Advanced")],
+          !isPast && caller.can("core.audit.read") && [`${page}/decisions`, t("Decisions")],
           may("core.audit.read") && [`${page}/history`, t("History")],
           [`${page}/settings`, t("Settings")],
         ]}

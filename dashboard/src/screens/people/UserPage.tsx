@@ -18,6 +18,7 @@ import { current, Loaded, More, NoPermission, Note } from "../../components/stat
 import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { DecisionList } from "../decisions/Decisions";
 import { AuditList } from "../history/Audit";
 import { AccessReport, GroupGrants } from "./AccessReport";
 import { RemoveMember } from "./Groups";
@@ -237,6 +238,7 @@ export function UserPage() {
           sessions: <Sessions user={user.id === caller.user.id ? undefined : user} />,
           "sign-ins": <SignIns of={{ user: user.id }} />,
           tokens: <Tokens user={user} />,
+          decisions: <DecisionList about={{ user: user.id }} />,
           history: <AuditList filter={{ subject: `user:${user.id}` }} />,
           settings: <UserSettings user={user} />,
         };
@@ -259,6 +261,7 @@ export function UserPage() {
                 showsSessions && [`${page}/sessions`, t("Sessions")],
                 showsSignIns && [`${page}/sign-ins`, t("Sign-ins")],
                 showsTokens && [`${page}/tokens`, t("Tokens")],
+                !as_of && caller.can("core.audit.read") && [`${page}/decisions`, t("Decisions")],
                 caller.can("core.audit.read") && [`${page}/history`, t("History")],
                 [`${page}/settings`, t("Account")],
               ]}

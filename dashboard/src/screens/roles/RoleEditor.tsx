@@ -211,7 +211,7 @@ export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
       {changed.length > 0 && (
         <Dock
           count={changed.length}
-          harmless="compare"
+          harmless={["compare"]}
           request={patch("/roles/{id}", {
             path: { id: role.id },
             version: role.changed_at,

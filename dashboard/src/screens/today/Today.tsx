@@ -11,7 +11,7 @@ import { Icon } from "../../components/Icon";
 import { Heading, Option, Section } from "../../components/layout";
 import { grantContent, onScope, SubjectLink } from "../../components/names";
 import { Failure, Loaded, Loading } from "../../components/states";
-import { clockTime, DAY_MILLISECONDS, fullTime, shortTime, weekday } from "../../i18n/format";
+import { clockTime, DAY_MILLISECONDS, fullTime, shortDate, shortTime, weekday } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -26,6 +26,7 @@ const ENDS_SHOWN = 50;
 const DENIES_PREVIEWED = 5;
 
 function WaitingItem({ item: { kind, due, title, detail, action }, isFirst }: { item: Waiting; isFirst: boolean }) {
+  const now = useNow(60_000);
   return (
     <li className={isFirst ? "todo todo--next" : "todo"}>
       <p className="todo-when">
@@ -37,7 +38,7 @@ function WaitingItem({ item: { kind, due, title, detail, action }, isFirst }: { 
         ) : due ? (
           <>
             {clockTime(due)}
-            <small>{weekday(due)}</small>
+            <small>{Date.parse(due) < now + WEEK_DAYS * DAY_MILLISECONDS ? weekday(due) : shortDate(due)}</small>
           </>
         ) : (
           <span className="quiet">{t("No date")}</span>

@@ -9,6 +9,7 @@ import { useCaller } from "../../shell/caller";
 import { headlineOf, requestPage, useRequestsToAnswer } from "../access-requests/words";
 import { useAgents, useModules, useProjections, useStream } from "../operations/status";
 import { awaitsDecision, headline, isOpen, useOpenEscalations } from "../requests/words";
+import { type Review, reviewPage, useWaitingReviews } from "../reviews/review";
 
 const KINDS = ["alarm", "decision", "failure"] as const;
 
@@ -41,12 +42,31 @@ export function useEndingGrants() {
   return { grants, isComplete: !data?.next };
 }
 
+function waitingReview(review: Review): Waiting {
+  const count = review.counts.waiting_for_you;
+  return {
+    key: review.id,
+    kind: "decision",
+    due: review.due_at,
+    title: t("Access review: {name}", { name: review.name }),
+    detail: t("{count} item waits for your decision|{count} items wait for your decision", { count }),
+    action: { label: t("Review"), to: reviewPage(review) },
+  };
+}
+
 export function useWaiting() {
   const caller = useCaller();
   const stream = useStream();
-  const queries = [useOpenEscalations(), useModules(), useAgents(), useProjections(), useRequestsToAnswer()] as const;
-  const [{ data: escalations = [] }, modules, agents, projections, requests] = queries;
-  const items: Waiting[] = [];
+  const queries = [
+    useOpenEscalations(),
+    useModules(),
+    useAgents(),
+    useProjections(),
+    useRequestsToAnswer(),
+    useWaitingReviews(),
+  ] as const;
+  const [{ data: escalations = [] }, modules, agents, projections, requests, { reviews }] = queries;
+  const items: Waiting[] = reviews.map(waitingReview);
   const open = (to: string, label = t("Look")) => ({ label, to });
 
   for (const it of escalations) {

@@ -1,0 +1,111 @@
+// One access review: how far it is, its terms, its items, and at the end its evidence.
+
+import { useRead } from "../../api/queries";
+import { get, post } from "../../api/requests";
+import { Change } from "../../changes/Change";
+import { Heading, Resource } from "../../components/layout";
+import { ScopeLink, userName } from "../../components/names";
+import { Note } from "../../components/states";
+import { rich, t } from "../../i18n/texts";
+import { useAddress, useSegments } from "../../shell/address";
+import { Evidence } from "./Evidence";
+import { Items } from "./Items";
+import { useMarks } from "./marks";
+import type { Review } from "./review";
+import { Progress } from "./Reviews";
+
+function titleOf({ state, counts, complete }: Review): string {
+  const { kept, unanswered, open, waiting_for_you: count } = counts;
+  const revoked = counts.revoked + counts.revoked_unanswered;
+  if (state === "closed")
+    return t("{kept} kept, {revoked} revoked, {unanswered} not reviewed", { kept, revoked, unanswered });
+  if (state === "closing") return t("The date has passed, and the review is closing");
+  if (count > 0) return t("{count} item waits for your decision|{count} items wait for your decision", { count });
+  if (!complete) return t("Nothing waits for your decision");
+  return open > 0
+    ? t("{count} item is still open|{count} items are still open", { count: open })
+    : t("No item is open");
+}
+
+function Terms({ review }: { review: Review }) {
+  const atTheDate = review.revoke_unanswered
+    ? t("Allows without an answer are revoked at the date.")
+    : t("What is left open stays, and is reported as not reviewed.");
+  const sentences = [
+    !review.complete && t("Only the items that you may see are counted."),
+    review.only_scope && t("What is granted below the scope is left out."),
+    review.only_changed && t("It has only what changed since its last review."),
+    review.left_out && t("{count} item is left out.|{count} items are left out.", { count: review.left_out }),
+    review.state === "open" && atTheDate,
+    review.closed_by && t("{name} closed it.", { name: userName(review.closed_by) }),
+  ];
+  return (
+    <p className="intro">
+      {rich("{name}: a review of {scope}, started by {user}.", {
+        name: <strong>{review.name}</strong>,
+        scope: <ScopeLink scope={review.scope} />,
+        user: userName(review.started_by),
+      })}{" "}
+      {sentences.filter(Boolean).join(" ")}
+    </p>
+  );
+}
+
+function Close({ review: { id, counts }, marked }: { review: Review; marked: number }) {
+  const [, setAddress] = useAddress();
+  const left = t(
+    "{count} open item stays, and is reported as not reviewed.|{count} open items stay, and are reported as not reviewed.",
+    { count: counts.open },
+  );
+  return (
+    <Change
+      main={counts.open === 0}
+      label={t("Close this review")}
+      title={t("Close this review")}
+      about={
+        <>
+          {marked > 0 && (
+            <Note icon="warn" alert>
+              {t("What you have marked is not revoked yet. Revoke it or take the marks back first.")}
+            </Note>
+          )}
+          {counts.open > 0 && <strong className="marked">{left}</strong>}{" "}
+          {t("Closing revokes nothing. The review then has its evidence, and can't be opened again.")}
+        </>
+      }
+      done={t("The access review is closed.")}
+      preview="none"
+      request={() => (marked > 0 ? undefined : post("/access-reviews/{id}/close", { path: { id } }))}
+      onDone={() => setAddress({ show: "all", kind: undefined })}
+    />
+  );
+}
+
+function Content({ review }: { review: Review }) {
+  const marks = useMarks();
+  return (
+    <div className="review">
+      <Heading title={titleOf(review)}>
+        <Progress review={review} />
+        {review.can_close && <Close marked={marks.items.length} review={review} />}
+      </Heading>
+      <Terms review={review} />
+      {review.can_close && !review.sends_reminders && (
+        <Note icon="warn">
+          {t("This server sends no e-mail. Reviewers see their items when they sign in, so tell them.")}
+        </Note>
+      )}
+      {review.state === "closed" && review.complete && <Evidence review={review} />}
+      <Items marks={marks} review={review} />
+    </div>
+  );
+}
+
+export function ReviewPage() {
+  const { id = "" } = useSegments();
+  return (
+    <Resource title={t("Access reviews")} query={useRead(get("/access-reviews/{id}", { path: { id } }))}>
+      {(review) => <Content key={`${review.id} ${review.state}`} review={review} />}
+    </Resource>
+  );
+}
