@@ -13,7 +13,6 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["it changes nothing, and is for the databases of applications", /^POST \/api\/v1\/filter$/],
   ["applications mirror their data by these", /^(POST \/api\/v1\/changes|PUT \/api\/v1\/objects\/)/],
   ["only a token can renew itself, and a page has a session", /^POST \/api\/v1\/user\/me\/tokens\/renew/],
-  ["screens revoke by `grants/batch`, whose inverse is an owner's undo", /^DELETE \/api\/v1\/grants\//],
   ["the screen offers it for a stopped projection, and no request can make an event that stops one", /\/skip$/],
   ["components are built and deployed by jobs, with the command line", /^POST \/api\/v1\/apps\/.*\/deploy$/],
   ["an operator confirms a clock on its host, with the command line", /^POST \/api\/v1\/clock\//],

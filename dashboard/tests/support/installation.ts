@@ -95,6 +95,21 @@ export class Installation {
     await this.startServer({ ...options, ...clockAhead(this.minutesAhead) });
   }
 
+  /** Starts the server again, with the decision log on. */
+  async recordDecisions() {
+    await this.stopServer();
+    await this.startServer({ CHARTER_DECISION_DAYS: "90" });
+  }
+
+  /** Waits until the decision log has so many requests. */
+  async hasRecorded(requests: number) {
+    const recorded = async () => {
+      const { items } = await this.api<{ items: { count: number }[] }>("GET", "/decisions");
+      return items.reduce((sum, it) => sum + it.count, 0);
+    };
+    await expect.poll(recorded, { timeout: 90_000 }).toBe(requests);
+  }
+
   /** Continues with a copy of the data folder of another installation on SQLite, whose administrator is `ada`. */
   async useCopyOf(data: string) {
     await this.stopServer();
