@@ -343,7 +343,7 @@ dashboard: ## build the dashboard again, into dashboard/dist, which is committed
 # takes the pictures of docs/administer/dashboard.md
 pictures:
 	PICTURES=$(CURDIR)/docs/pictures $(MAKE) --no-print-directory browser \
-	  TESTS="quickstart map.spec first-day --project mouse --project company --project journeys-mouse"
+	  TESTS="quickstart map.spec first-day review.spec --project mouse --project company --project journeys-mouse"
 
 guests: need-cc ## build the example actors and the probe again; those in Rust are committed
 	$(SETUP) guest-compiler python componentize
