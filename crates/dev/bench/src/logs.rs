@@ -106,7 +106,8 @@ pub(crate) async fn timed<T>(work: impl Future<Output = anyhow::Result<T>>) -> a
     Ok((done, start.elapsed().as_nanos() as f64))
 }
 
-async fn write(
+/// Appends events, each as a command, and returns the last offset.
+pub(crate) async fn write(
     store: &dyn Store,
     mut events: impl Iterator<Item = (EventMeta, Event)>,
 ) -> anyhow::Result<u64> {

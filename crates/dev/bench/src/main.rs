@@ -69,8 +69,22 @@ struct Cli {
 enum Part {
     /// Checks over HTTP, beside bare axum and Cerbos
     Http,
-    /// Commands over HTTP, beside bare commits
+    /// Checks over HTTP that are recorded, beside those that are not
+    DecisionLog,
+    /// Commands over HTTP on SQLite, beside bare axum that commits a row
     Commands,
+    /// The same on PostgreSQL, with one server and with three
+    Servers,
+    /// How soon a revocation reaches other servers and followers under load; at the first size only
+    Revocations,
+    /// Adding a member to a group with many grants; at the first size only
+    Members,
+    /// Later pages of a long list of allowed objects; at the first size only
+    Pages,
+    /// Searching objects by name, beside reading a page
+    Search,
+    /// Questions and diffs about the past, beside a replay
+    Past,
     /// Mirroring an application's objects over HTTP; at the first size only
     Mirror,
     /// Replaying the log
@@ -93,6 +107,21 @@ enum Part {
     Stream,
 }
 
+impl Part {
+    const fn is_for_first_size_only(self) -> bool {
+        matches!(
+            self,
+            Self::Lists
+                | Self::Mirror
+                | Self::Appends
+                | Self::Stream
+                | Self::Revocations
+                | Self::Members
+                | Self::Pages
+        )
+    }
+}
+
 /// Runs in a process of its own.
 #[derive(Subcommand)]
 enum Child {
@@ -111,6 +140,9 @@ enum Child {
     /// Commit one row for each command without deciding anything
     #[command(hide = true)]
     BareCommands { port: u16, file: PathBuf },
+    /// Do the same in PostgreSQL
+    #[command(hide = true)]
+    BarePostgres { port: u16, url: String },
 }
 
 impl Cli {
@@ -120,7 +152,7 @@ impl Cli {
             _ if self.logs_alone => &[Part::Replay, Part::Tables],
             _ if !self.only.is_empty() => &self.only,
             Size::Xs | Size::S | Size::M => Part::value_variants(),
-            Size::L => &[Part::Start, Part::Summaries, Part::Map, Part::Process],
+            Size::L => &[Part::Search, Part::Past, Part::Start, Part::Summaries, Part::Map, Part::Process],
             Size::Xl => &[Part::Start],
         }
     }
@@ -136,6 +168,7 @@ fn main() -> anyhow::Result<()> {
         Some(Child::Load(plan)) => println!("{}", serde_json::to_string(&served::load::send(plan)?)?),
         Some(Child::Bare { port }) => served::bare::serve(*port)?,
         Some(Child::BareCommands { port, file }) => served::bare_commands::serve(*port, file)?,
+        Some(Child::BarePostgres { port, url }) => served::bare_commands::serve_on_postgres(*port, url)?,
         None => bench(&cli)?,
     }
     Ok(())
@@ -156,13 +189,20 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
         let is_first = index == 0;
         world.clear()?;
         for part in cli.parts(world.size) {
-            if matches!(part, Part::Lists | Part::Mirror | Part::Appends | Part::Stream) && !is_first {
+            if part.is_for_first_size_only() && !is_first {
                 continue;
             }
             println!("{:.0} s: {part:?} at {}", started.elapsed().as_secs_f64(), world.name);
             match part {
                 Part::Http => served::checks::run(&mut report, world)?,
+                Part::DecisionLog => served::decision_log::run(&mut report, world)?,
                 Part::Commands => served::commands::run(&mut report, world)?,
+                Part::Servers => served::commands::run_on_postgres(&mut report, world)?,
+                Part::Revocations => served::revocations::run(&mut report, world)?,
+                Part::Members => served::members::run(&mut report, world)?,
+                Part::Pages => served::pages::run(&mut report, world)?,
+                Part::Search => served::search::run(&mut report, world)?,
+                Part::Past => served::past::run(&mut report, world)?,
                 Part::Mirror => served::mirror::run(&mut report, world)?,
                 Part::Replay => replay::run(&mut report, world)?,
                 Part::Tables => tables::run(&mut report, world)?,

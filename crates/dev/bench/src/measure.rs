@@ -94,6 +94,10 @@ pub(crate) fn count(value: f64) -> String {
 
 /// Formats a ratio.
 pub(crate) fn ratio(value: f64) -> String {
-    let decimals = if value < 10.0 { 2 } else { 1 };
+    let decimals = match value {
+        ..0.1 => 3,
+        0.1..10.0 => 2,
+        _ => 1,
+    };
     format!("{value:.decimals$}")
 }

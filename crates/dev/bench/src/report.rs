@@ -1,5 +1,6 @@
 //! The report: measurements, the machine, and the goals. Must not know how values were measured.
 
+use crate::measure::{Spread, ratio};
 use std::{fmt::Write, path::Path, process::Command};
 
 /// One line of the report's table of goals.
@@ -47,6 +48,16 @@ impl Report {
             measured: measured.to_owned(),
             met,
         });
+    }
+
+    /// Adds the goal that the median of a ratio to a limit is at least `min`.
+    pub(crate) fn at_least(&mut self, what: &str, min: f64, limit: &str, share: Spread) {
+        self.goal(what, &format!("≥ {min} × {limit}"), &share.text(ratio), share.median >= min);
+    }
+
+    /// Adds the goal that the median of a ratio to a limit is at most `max`.
+    pub(crate) fn at_most(&mut self, what: &str, max: f64, limit: &str, share: Spread) {
+        self.goal(what, &format!("≤ {max} × {limit}"), &share.text(ratio), share.median <= max);
     }
 
     /// Returns the whole report. The goals come last, where a terminal shows them.

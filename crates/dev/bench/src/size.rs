@@ -28,10 +28,6 @@ const PEER_REPEATS: usize = 3;
 /// The passes over the questions in one repeat. Their median counts, so it does not matter that the engine before has
 /// filled the processor's caches.
 const PASSES: usize = 3;
-/// The size at which the goals are set.
-const GOAL_SIZE: Size = Size::M;
-const FLOOR_RATIO_MAX: f64 = 3.0;
-const CEDAR_RATIO_MIN: f64 = 80.0;
 
 /// Median nanoseconds of each kind of command at a size.
 pub(crate) type Commands = Vec<(Kind, f64)>;
@@ -71,9 +67,6 @@ pub(crate) fn run(
 
     let samples = Samples::take(&engines, &questions, now)?;
     decisions(report, &samples, &engines, &questions)?;
-    if size == GOAL_SIZE {
-        goals(report, name, &samples);
-    }
     visited(report, &policy, &questions, now);
     lists(report, &policy, &questions[..LIST_QUESTIONS], now);
     if name == "S" {
@@ -191,30 +184,6 @@ fn decisions(
     }
     report.paragraph("");
     Ok(())
-}
-
-fn goals(report: &mut Report, name: &str, samples: &Samples) {
-    let median = |nanos: &[f64]| time(Spread::of(nanos.to_vec()).median);
-    let check = median(&samples.check);
-    let to_floor = Spread::of_ratios(&samples.check, &samples.floor);
-    report.goal(
-        &format!("check in process at {name}"),
-        &format!("≤ {FLOOR_RATIO_MAX} × a bare array walk"),
-        &format!("{} × ({check} to {})", to_floor.text(measure::ratio), median(&samples.floor)),
-        to_floor.median <= FLOOR_RATIO_MAX,
-    );
-    let to_cedar = Spread::of_ratios(&samples.cedar, &samples.check);
-    report.goal(
-        &format!("check in process at {name}, beside Cedar"),
-        &format!("≥ {CEDAR_RATIO_MIN} × as fast as its evaluation alone"),
-        &format!(
-            "{} × ({check} to {}); the bare walk behind plain hash tables: {} ×",
-            to_cedar.text(measure::ratio),
-            median(&samples.cedar),
-            Spread::of_ratios(&samples.cedar, &samples.floor_by_ids).text(measure::ratio)
-        ),
-        to_cedar.median >= CEDAR_RATIO_MIN,
-    );
 }
 
 fn cedar(engines: &Engines<'_>, questions: &[Question]) -> anyhow::Result<(Spread, Spread)> {

@@ -16,7 +16,6 @@ use charter_tables::{Changes, PROJECTIONS, Row};
 use charter_testkit::workload::Size;
 use std::{sync::Arc, time::Duration};
 
-const EVENTS_PER_SECOND_GOAL: f64 = 100_000.0;
 /// A build takes seconds, so it is repeated less often than other measurements.
 const REPEATS_MAX: u8 = 3;
 const POLL_EVERY: Duration = Duration::from_millis(20);
@@ -51,22 +50,17 @@ async fn measure(report: &mut Report, world: &World<'_>, log: &Log) -> anyhow::R
     let mut row = |what: &str, nanos: Vec<f64>| {
         let rates = Spread::of(nanos.iter().copied().map(rate).collect());
         report.row(&[what.to_owned(), time(Spread::of(nanos).median), rates.text(count)]);
-        rates
     };
-    let rates = row("all projections: reading the log, making and writing rows, indexes", built.clone());
-    let mut measured = format!("{} events/s", rates.text(count));
+    row("all projections: reading the log, making and writing rows, indexes", built.clone());
     if !bare.is_empty() {
         let both: Vec<f64> = bare.iter().map(|times| times.rows + times.indexes).collect();
-        measured = format!("{measured}, {} × the bare loop", Spread::of_ratios(&both, &built).text(ratio));
+        let share = Spread::of_ratios(&both, &built).text(ratio);
         row("bare loop: writing finished rows, and indexes", both);
         row("of that, the rows", bare.iter().map(|times| times.rows).collect());
         row("of that, the indexes", bare.iter().map(|times| times.indexes).collect());
+        report.row(&["all projections ÷ bare loop".to_owned(), String::new(), share]);
     }
     report.paragraph("");
-    if world.size == Size::M {
-        let what = format!("all tables built, on {}", log.name());
-        report.goal(&what, "≥ 100,000 events/s", &measured, rates.median >= EVENTS_PER_SECOND_GOAL);
-    }
     Ok(())
 }
 

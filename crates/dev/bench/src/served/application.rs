@@ -30,7 +30,9 @@ pub(super) fn start_server(world: &World<'_>) -> anyhow::Result<Server> {
 }
 
 /// Sends items by `POST /changes`, one request after the other. Fails unless each has this outcome.
-pub(super) fn send_items(server: &Server, items: &[Value], outcome: &str) -> anyhow::Result<()> {
+/// Returns the ids of those that have one.
+pub(super) fn send_items(server: &Server, items: &[Value], outcome: &str) -> anyhow::Result<Vec<String>> {
+    let mut ids = Vec::new();
     let mut client = Client::connect(server.port())?;
     for part in items.chunks(ITEMS_PER_REQUEST) {
         let body = json!({"changes": part});
@@ -41,6 +43,7 @@ pub(super) fn send_items(server: &Server, items: &[Value], outcome: &str) -> any
             results.len() == part.len() && results.iter().all(is_expected),
             "not all {outcome}: {response}"
         );
+        ids.extend(results.iter().filter_map(|result| result["id"].as_str().map(str::to_owned)));
     }
-    Ok(())
+    Ok(ids)
 }

@@ -4,6 +4,7 @@
 use axum::{Json, Router, extract::State, http::StatusCode, routing::post, serve::ListenerExt};
 use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
+use sqlx::{Connection as _, PgConnection};
 use std::{net::Ipv4Addr, path::Path, sync::mpsc};
 use tokio::{net::TcpListener, sync::oneshot};
 
@@ -52,6 +53,24 @@ impl BareLog {
 /// Serves until the process is ended.
 pub(crate) fn serve(port: u16, file: &Path) -> anyhow::Result<()> {
     let mut log = BareLog::create(file)?;
+    serve_with(port, |rows| log.commit(rows))
+}
+
+/// Serves until the process is ended, with one statement for each commit.
+pub(crate) fn serve_on_postgres(port: u16, url: &str) -> anyhow::Result<()> {
+    const CREATE: &str = "CREATE TABLE bare_events (position bigserial PRIMARY KEY, payload text NOT NULL)";
+    const INSERT: &str = "INSERT INTO bare_events (payload) SELECT unnest($1::text[])";
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let mut database = runtime.block_on(PgConnection::connect(url))?;
+    runtime.block_on(sqlx::query(CREATE).execute(&mut database))?;
+    let payload = "x".repeat(ROW_BYTES);
+    serve_with(port, |rows| {
+        runtime.block_on(sqlx::query(INSERT).bind(vec![payload.as_str(); rows]).execute(&mut database))?;
+        Ok(())
+    })
+}
+
+fn serve_with(port: u16, mut commit: impl FnMut(usize) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let (queue, waiting): (Queue, _) = mpsc::channel();
     let runtime = tokio::runtime::Runtime::new()?;
     let listener = runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, port)))?;
@@ -61,7 +80,7 @@ pub(crate) fn serve(port: u16, file: &Path) -> anyhow::Result<()> {
     runtime.spawn(async move { axum::serve(listener, router).await });
     while let Ok(first) = waiting.recv() {
         let callers: Vec<_> = std::iter::once(first).chain(waiting.try_iter()).collect();
-        log.commit(callers.len())?;
+        commit(callers.len())?;
         for caller in callers {
             let _ = caller.send(());
         }

@@ -22,12 +22,12 @@ use charter_testkit::workload::{RbacW, Size};
 use serde_json::{Value, json};
 use std::{process::Command, time::Duration};
 
-const CONNECTIONS: usize = 16;
+pub(super) const CONNECTIONS: usize = 16;
 const SECONDS: f64 = 1.5;
-const QUESTIONS: usize = 100_000;
+pub(super) const QUESTIONS: usize = 100_000;
 /// The questions that Cerbos gets, and on which all servers must agree first.
 const COMPARED_QUESTIONS: usize = 2_000;
-const BATCH_CHECKS: usize = 100;
+pub(super) const BATCH_CHECKS: usize = 100;
 /// A rebuild gets this long without load between two measurements, so that they meet its different steps.
 const REBUILD_PAUSE: Duration = Duration::from_millis(500);
 /// The most measurements during one rebuild.
@@ -105,7 +105,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
             bare.port,
             &for_whole_answers(&singles),
         )?,
-        Contender::new(world, "the same for a batch of 100", bare.port, &batch_requests)?,
+        Contender::new(world, "bare axum, with 100 such answers", bare.port, &batch_requests)?,
     ];
     let cerbos = world.options.cerbos.as_ref().map(|program| Cerbos::start(program, &index)).transpose()?;
     if let Some(cerbos) = &cerbos {
@@ -137,7 +137,7 @@ fn check(rbac: &RbacW, question: &Question) -> Value {
     json!({"permission": question.request.key, "object": object})
 }
 
-fn single(rbac: &RbacW, token: &str, question: &Question) -> Vec<u8> {
+pub(super) fn single(rbac: &RbacW, token: &str, question: &Question) -> Vec<u8> {
     let mut body = check(rbac, question);
     body["user"] = json!(question.request.user);
     request("/api/v1/check", token, Some(&body))
@@ -150,7 +150,7 @@ fn for_whole_answers(singles: &[Vec<u8>]) -> Vec<Vec<u8>> {
 }
 
 /// A batch is about one user, so all of its questions get the user of the first.
-fn batch_of_one_user(questions: &[Question]) -> Vec<Question> {
+pub(super) fn batch_of_one_user(questions: &[Question]) -> Vec<Question> {
     let mut batch = questions.to_vec();
     for question in &mut batch {
         question.user = questions[0].user;
@@ -159,7 +159,7 @@ fn batch_of_one_user(questions: &[Question]) -> Vec<Question> {
     batch
 }
 
-fn batch_request(rbac: &RbacW, token: &str, batch: &[Question]) -> Vec<u8> {
+pub(super) fn batch_request(rbac: &RbacW, token: &str, batch: &[Question]) -> Vec<u8> {
     let checks: Vec<_> = batch.iter().map(|question| check(rbac, question)).collect();
     request("/api/v1/check/batch", token, Some(&json!({"user": batch[0].request.user, "checks": checks})))
 }
@@ -201,19 +201,16 @@ fn show(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured]) 
 }
 
 fn goals(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured]) {
-    let [checks, bare, batches, _, _, cerbos @ ..] = contenders else { return };
-    let mut beside = |limit: &Contender, goal: f64| {
-        let share = Spread::of_ratios(&checks.rates(), &limit.rates());
-        let ours = count(checks.rate().median);
-        let theirs = count(limit.rate().median);
-        let measured = format!("{} ×: {ours}/s to {theirs}/s", share.text(ratio));
-        report.goal(checks.name, &format!("≥ {goal} × {}", limit.name), &measured, share.median >= goal);
+    let [checks, _, batches, bare, bare_batches, cerbos @ ..] = contenders else { return };
+    let mut beside = |ours: &Contender, limit: &Contender, goal: f64| {
+        report.at_least(ours.name, goal, limit.name, Spread::of_ratios(&ours.rates(), &limit.rates()));
     };
-    beside(bare, 0.67);
+    beside(checks, bare, 0.75);
+    beside(batches, bare_batches, 0.8);
     if let Some(better) = cerbos.iter().max_by(|a, b| a.rate().median.total_cmp(&b.rate().median)) {
-        beside(better, 10.0);
+        beside(checks, better, 10.0);
     }
-    let what = "the same while tables are built";
+    let what = "`POST /check` while tables are built";
     let goal = "≥ 0.8 × undisturbed, p99 ≤ 10 ms";
     if rebuilding.is_empty() {
         report.goal(what, goal, "the rebuild ended before a measurement did", false);
@@ -224,6 +221,4 @@ fn goals(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured])
         let measured = format!("{} ×, p99 {}", share.text(ratio), shown(p99));
         report.goal(what, goal, &measured, share.median >= 0.8 && p99.max <= 10e6);
     }
-    let decisions = batches.rate().times(BATCH_CHECKS as f64);
-    report.goal(batches.name, "≥ 1,000,000 decisions/s", &decisions.text(count), decisions.median >= 1e6);
 }

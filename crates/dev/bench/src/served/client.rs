@@ -6,14 +6,18 @@ use serde_json::Value;
 use std::{
     io::{Read, Write},
     net::{Ipv4Addr, TcpStream},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns the bytes of a request, with a JSON body for a `POST`.
 pub(super) fn request(path: &str, token: &str, body: Option<&Value>) -> Vec<u8> {
-    let method = if body.is_some() { "POST" } else { "GET" };
+    request_by(if body.is_some() { "POST" } else { "GET" }, path, token, body)
+}
+
+/// Returns the bytes of a request with any method.
+pub(super) fn request_by(method: &str, path: &str, token: &str, body: Option<&Value>) -> Vec<u8> {
     let body = body.map(Value::to_string).unwrap_or_default();
     let authorization =
         if token.is_empty() { String::new() } else { format!("authorization: Bearer {token}\r\n") };
@@ -24,6 +28,21 @@ pub(super) fn request(path: &str, token: &str, body: Option<&Value>) -> Vec<u8> 
     )
     .into_bytes()
 }
+
+/// A whole response that is no success.
+#[derive(Debug)]
+pub(super) struct Refused {
+    pub(super) problem: Value,
+    response: String,
+}
+
+impl std::fmt::Display for Refused {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "a request failed:\n{}", self.response)
+    }
+}
+
+impl std::error::Error for Refused {}
 
 /// Returns the body of a response, or `None` while it is incomplete. Fails unless the request succeeded.
 pub(super) fn body_of(received: &[u8]) -> anyhow::Result<Option<&[u8]>> {
@@ -48,11 +67,14 @@ pub(super) fn body_of(received: &[u8]) -> anyhow::Result<Option<&[u8]>> {
     let Some(body) = received.get(at..at + length.context("a response has no length")?) else {
         return Ok(None);
     };
-    ensure!(received.starts_with(b"HTTP/1.1 2"), "a request failed:\n{}", String::from_utf8_lossy(received));
+    if !received.starts_with(b"HTTP/1.1 2") {
+        let problem = serde_json::from_slice(body).unwrap_or_default();
+        return Err(Refused { problem, response: String::from_utf8_lossy(received).into_owned() }.into());
+    }
     Ok(Some(body))
 }
 
-/// One connection, for requests that are not timed.
+/// One connection, for one request at a time.
 pub(super) struct Client(TcpStream);
 
 impl Client {
@@ -66,6 +88,26 @@ impl Client {
 
     /// Sends a request, and returns the JSON of its response; null if it has no body.
     pub(super) fn ask(&mut self, request: &[u8]) -> anyhow::Result<Value> {
+        let response = self.exchange(request)?;
+        let body = body_of(&response)?.unwrap_or_default();
+        Ok(if body.is_empty() { Value::Null } else { serde_json::from_slice(body)? })
+    }
+
+    /// Sends a request, and returns the nanoseconds until its response has arrived.
+    pub(super) fn time(&mut self, request: &[u8]) -> anyhow::Result<f64> {
+        let started = Instant::now();
+        self.exchange(request)?;
+        Ok(started.elapsed().as_nanos() as f64)
+    }
+
+    /// Sends a request, and returns the policy version of its response.
+    pub(super) fn version_after(&mut self, request: &[u8]) -> anyhow::Result<u64> {
+        let response = String::from_utf8(self.exchange(request)?)?;
+        let version = response.lines().find_map(|line| line.strip_prefix("policy-version: "));
+        Ok(version.context("a response has no policy version")?.parse()?)
+    }
+
+    fn exchange(&mut self, request: &[u8]) -> anyhow::Result<Vec<u8>> {
         self.0.write_all(request)?;
         let mut received = Vec::new();
         let mut chunk = [0; 16 * 1024];
@@ -73,8 +115,8 @@ impl Client {
             let length = self.0.read(&mut chunk)?;
             ensure!(length > 0, "the server closed the connection");
             received.extend_from_slice(&chunk[..length]);
-            if let Some(body) = body_of(&received)? {
-                return Ok(if body.is_empty() { Value::Null } else { serde_json::from_slice(body)? });
+            if body_of(&received)?.is_some() {
+                return Ok(received);
             }
         }
     }

@@ -1,11 +1,11 @@
-//! Measures commands over HTTP, beside bare commits to SQLite on the same disk. Both are durable.
+//! Measures commands over HTTP, beside bare axum that commits a row to the same kind of database. Both are durable.
 
 use super::{
-    bare_commands::BareLog,
     client::request,
-    load::Requests,
+    fleet::Fleet,
+    load::{Measured, Requests},
     process::Process,
-    server::{Server, object_name},
+    server::{RAISED_RATE_LIMITS, Server, object_name, wait_for_tables},
 };
 use crate::{
     measure::{Spread, count, ratio, shown},
@@ -17,107 +17,145 @@ use charter_testkit::{
     workload::{ROLES, RbacW, Size},
 };
 use serde_json::json;
-use std::{collections::HashSet, process::Command, time::Instant};
+use std::{collections::HashSet, ffi::OsStr, process::Command};
 
 const SECONDS: f64 = 1.5;
 /// More commands than a server accepts in that time.
 const COMMANDS_MAX: usize = 100_000;
-/// The defaults would refuse most of the commands.
-const RAISED_RATE_LIMITS: [&str; 4] = ["--caller-rate", "1000000", "--credential-rate", "1000000"];
+const P99_PER_MEDIAN_MAX: f64 = 4.0;
+const THREE_SERVERS_SHARE_MIN: f64 = 0.7;
 
-/// A number of callers, and the bare commits that they are compared with.
 struct Case {
     what: &'static str,
     callers: usize,
-    limit: &'static str,
-    rows_per_commit: usize,
-    goal: f64,
+    share_min: f64,
 }
 
 const CASES: [Case; 2] = [
-    Case {
-        what: "one command at a time",
-        callers: 1,
-        limit: "commits of one row",
-        rows_per_commit: 1,
-        goal: 0.5,
-    },
-    Case {
-        what: "commands of 64 callers",
-        callers: 64,
-        limit: "rows in commits of 100",
-        rows_per_commit: 100,
-        goal: 0.25,
-    },
+    Case { what: "commands of one caller", callers: 1, share_min: 0.55 },
+    Case { what: "commands of 64 callers", callers: 64, share_min: 0.3 },
 ];
 
-/// Measures each case, in turns with its limit.
+/// Measures one server on SQLite.
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
+    report.section(&format!("Commands on SQLite at {}", world.name));
     let server = Server::start(world, &RAISED_RATE_LIMITS)?;
     let folder = world.private_folder()?;
-    let mut bare = BareLog::create(&folder.path().join("bare.db"))?;
-    let mut grants = grants(world, &server.administrator_token);
-    let port = charter_test_services::free_port()?;
-    let mut command = Command::new(std::env::current_exe()?);
-    command.args(["bare-commands", &port.to_string()]).arg(folder.path().join("served.db"));
-    let bare_server = Process::start(&mut command, port, &grants.next().unwrap_or_default())?;
-    report.section(&format!("Commands at {}", world.name));
-    report.paragraph(
-        "Each command is `POST /grants`, and the tables follow as usual. Bare axum shows what bounds it: it \
-         commits one row for each request, together with all that wait, and does nothing else.",
-    );
-    report.head(&[
-        "what",
-        "per second",
-        "median latency",
-        "p99",
-        "limit",
-        "per second",
-        "ratio",
-        "bare axum, per second",
-        "its ratio",
-    ]);
-    for case in CASES {
-        let mut loads = Vec::new();
-        let mut limits = Vec::new();
-        let mut bounds = Vec::new();
-        for _ in 0..world.options.repeats {
-            let requests: Vec<_> = grants.by_ref().take(COMMANDS_MAX).collect();
-            let requests = Requests::single_use(&world.folder, &requests)?;
-            server.wait_for_tables()?;
-            limits.push(bare_rows_per_second(&mut bare, case.rows_per_commit)?);
-            bounds.push(requests.load(bare_server.port, case.callers, SECONDS)?.per_second);
-            loads.push(requests.load(server.port(), case.callers, SECONDS)?);
-        }
-        let rates: Vec<f64> = loads.iter().map(|load| load.per_second).collect();
-        let share = Spread::of_ratios(&rates, &limits);
-        let bound_share = Spread::of_ratios(&bounds, &limits);
-        let rate = Spread::of(rates);
-        let limit = Spread::of(limits);
-        report.row(&[
-            case.what.to_owned(),
-            rate.text(count),
-            shown(Spread::of(loads.iter().map(|load| load.median).collect())),
-            shown(Spread::of(loads.iter().map(|load| load.p99).collect())),
-            case.limit.to_owned(),
-            limit.text(count),
-            share.text(ratio),
-            Spread::of(bounds).text(count),
-            bound_share.text(ratio),
-        ]);
+    let bare = start_bare("bare-commands", folder.path().join("bare.db").as_os_str())?;
+    let mut comparison = Comparison::begin(report, world, &server.administrator_token, bare);
+    for case in &CASES {
+        comparison.measure(report, case, "SQLite", &[server.port()])?;
+    }
+    report.paragraph("");
+    Ok(())
+}
+
+/// Measures one server on PostgreSQL, and then three, among which the callers are divided.
+pub(crate) fn run_on_postgres(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
+    report.section(&format!("Commands on PostgreSQL at {}", world.name));
+    let Some(mut fleet) = Fleet::install(report, world)? else { return Ok(()) };
+    let bare = start_bare("bare-postgres", fleet.postgres.admin_url().as_ref())?;
+    let token = fleet.administrator_token.clone();
+    let mut comparison = Comparison::begin(report, world, &token, bare);
+    fleet.grow_to(world, 1, &[])?;
+    let mut of_one = Vec::new();
+    for case in &CASES {
+        of_one.push(comparison.measure(report, case, "PostgreSQL, one server", &fleet.ports())?);
+    }
+    fleet.grow_to(world, 3, &[])?;
+    for (case, of_one) in CASES.iter().zip(of_one) {
+        let of_three = comparison.measure(report, case, "PostgreSQL, three servers", &fleet.ports())?;
         if world.size == Size::M {
-            let measured =
-                format!("{} ×: {}/s to {}/s", share.text(ratio), count(rate.median), count(limit.median));
-            let goal = format!("≥ {} × bare {}", case.goal, case.limit);
-            report.goal(case.what, &goal, &measured, share.median >= case.goal);
+            let what = format!("{}, three servers", case.what);
+            report.at_least(
+                &what,
+                THREE_SERVERS_SHARE_MIN,
+                "one server",
+                of_three.times(1.0 / of_one.median),
+            );
         }
     }
     report.paragraph("");
     Ok(())
 }
 
+fn start_bare(verb: &str, database: &OsStr) -> anyhow::Result<Process> {
+    let port = charter_test_services::free_port()?;
+    let mut command = Command::new(std::env::current_exe()?);
+    command.args([verb, &port.to_string()]).arg(database);
+    let probe = request("/api/v1/grants", "", Some(&json!({"subject": "", "role": "", "scope": ""})));
+    Process::start(&mut command, port, &probe)
+}
+
+/// One table of the report.
+struct Comparison<'a> {
+    world: &'a World<'a>,
+    token: &'a str,
+    grants: Box<dyn Iterator<Item = Vec<u8>> + 'a>,
+    bare: Process,
+}
+
+impl<'a> Comparison<'a> {
+    fn begin(report: &mut Report, world: &'a World<'a>, token: &'a str, bare: Process) -> Self {
+        report.paragraph(
+            "Each command is `POST /grants`, and the tables follow as usual. Bare axum shows what bounds it: it \
+             commits one row for each request, together with all that wait, and does nothing else.",
+        );
+        report.head(&[
+            "what",
+            "per second",
+            "median latency",
+            "p99",
+            "bare axum, per second",
+            "its p99 ÷ median",
+            "ratio",
+        ]);
+        Self { world, token, grants: Box::new(grants(world, token)), bare }
+    }
+
+    /// Measures a case in turns with its limit, and returns its commands a second.
+    fn measure(
+        &mut self,
+        report: &mut Report,
+        case: &Case,
+        place: &str,
+        ports: &[u16],
+    ) -> anyhow::Result<Spread> {
+        let mut loads = Vec::new();
+        let mut limits = Vec::new();
+        for _ in 0..self.world.options.repeats {
+            let requests: Vec<_> = self.grants.by_ref().take(COMMANDS_MAX).collect();
+            let requests = Requests::single_use(&self.world.folder, &requests)?;
+            wait_for_tables(ports[0], self.token)?;
+            limits.push(requests.load(self.bare.port, case.callers, SECONDS)?);
+            loads.push(requests.load_all(ports, case.callers, SECONDS)?);
+        }
+        let rates = |loads: &[Measured]| loads.iter().map(|load| load.per_second).collect::<Vec<_>>();
+        let tail = |loads: &[Measured]| Spread::of(loads.iter().map(|load| load.p99 / load.median).collect());
+        let share = Spread::of_ratios(&rates(&loads), &rates(&limits));
+        let rate = Spread::of(rates(&loads));
+        let what = format!("{}, {place}", case.what);
+        report.row(&[
+            what.clone(),
+            rate.text(count),
+            shown(Spread::of(loads.iter().map(|load| load.median).collect())),
+            shown(Spread::of(loads.iter().map(|load| load.p99).collect())),
+            Spread::of(rates(&limits)).text(count),
+            tail(&limits).text(ratio),
+            share.text(ratio),
+        ]);
+        if self.world.size == Size::M {
+            report.at_least(&what, case.share_min, "bare axum", share);
+            if case.callers > 1 {
+                report.at_most("their p99", P99_PER_MEDIAN_MAX, "their median", tail(&loads));
+            }
+        }
+        Ok(rate)
+    }
+}
+
 /// Returns requests that each grant a random role to a random user on a random object.
-fn grants<'a>(world: &World<'_>, token: &'a str) -> impl Iterator<Item = Vec<u8>> + use<'a> {
+pub(super) fn grants<'a>(world: &World<'_>, token: &'a str) -> impl Iterator<Item = Vec<u8>> + use<'a> {
     let (users, objects) = world.size.counts();
     let rbac = RbacW::new(world.size, world.options.seed);
     let mut rng = Rng::part(world.options.seed, 100, 0);
@@ -137,14 +175,4 @@ fn grants<'a>(world: &World<'_>, token: &'a str) -> impl Iterator<Item = Vec<u8>
             Some(request("/api/v1/grants", token, Some(&body)))
         },
     )
-}
-
-fn bare_rows_per_second(log: &mut BareLog, rows_per_commit: usize) -> anyhow::Result<f64> {
-    let started = Instant::now();
-    let mut rows = 0;
-    while started.elapsed().as_secs_f64() < SECONDS {
-        log.commit(rows_per_commit)?;
-        rows += rows_per_commit;
-    }
-    Ok(rows as f64 / started.elapsed().as_secs_f64())
 }

@@ -27,7 +27,9 @@ const SEPARATOR: u8 = 0;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Plan {
     requests: PathBuf,
-    port: u16,
+    /// The connections are divided among these ports
+    #[arg(long = "port", required = true)]
+    ports: Vec<u16>,
     connections: usize,
     seconds: f64,
     /// End after the last request, instead of starting again with the first
@@ -65,10 +67,21 @@ impl Requests {
 
     /// Sends them to a port for a time.
     pub(super) fn load(&self, port: u16, connections: usize, seconds: f64) -> anyhow::Result<Measured> {
+        self.load_all(&[port], connections, seconds)
+    }
+
+    /// Sends them for a time, on connections that are divided among several ports.
+    pub(super) fn load_all(
+        &self,
+        ports: &[u16],
+        connections: usize,
+        seconds: f64,
+    ) -> anyhow::Result<Measured> {
         let output = Command::new(std::env::current_exe()?)
             .arg("load")
             .arg(self.file.path())
-            .args([port.to_string(), connections.to_string(), seconds.to_string()])
+            .args(ports.iter().map(|port| format!("--port={port}")))
+            .args([connections.to_string(), seconds.to_string()])
             .args(self.once.then_some("--once"))
             .output()?;
         ensure!(output.status.success(), "the load failed: {}", String::from_utf8_lossy(&output.stderr));
@@ -88,7 +101,8 @@ pub(crate) fn send(plan: &Plan) -> anyhow::Result<Measured> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let begin = Instant::now() + WARM_UP;
     let end = begin + Duration::from_secs_f64(plan.seconds);
-    let connections = (0..plan.connections).map(|_| connection(plan.port, &next, begin, end));
+    let ports = plan.ports.iter().cycle().take(plan.connections);
+    let connections = ports.map(|port| connection(*port, &next, begin, end));
     let connections: futures_util::stream::FuturesUnordered<_> = connections.collect();
     let mut latencies: Vec<Duration> =
         runtime.block_on(futures_util::TryStreamExt::try_concat(connections))?;

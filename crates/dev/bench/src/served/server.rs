@@ -21,21 +21,23 @@ use tempfile::TempDir;
 const TABLES_TIMEOUT: Duration = Duration::from_secs(600);
 const TABLES_POLL: Duration = Duration::from_millis(50);
 /// The files of an installation's folder that hold the two tokens.
-const ADMINISTRATOR_TOKEN: &str = "administrator.token";
+pub(super) const ADMINISTRATOR_TOKEN: &str = "administrator.token";
 const SERVICE_TOKEN: &str = "service.token";
 /// The commands that create a service that may check every user's access.
-const DECIDING_SERVICE: [&str; 3] = [
+pub(super) const DECIDING_SERVICE: [&str; 3] = [
     "user create application --kind service",
     "role create deciding --scope global --permission core.decision.read",
     "grant allow application --role deciding",
 ];
+/// The defaults would refuse most requests of a load.
+pub(super) const RAISED_RATE_LIMITS: [&str; 4] = ["--caller-rate", "1000000", "--credential-rate", "1000000"];
 
 /// A server with its tables built.
 pub(super) struct Server {
     process: Process,
     pub(super) administrator_token: String,
     pub(super) service_token: String,
-    _data: TempDir,
+    data: TempDir,
 }
 
 impl Server {
@@ -76,10 +78,24 @@ impl Server {
             process: serve(data.path(), options)?,
             administrator_token: token(ADMINISTRATOR_TOKEN)?,
             service_token: token(SERVICE_TOKEN)?,
-            _data: data,
+            data,
         };
         server.wait_for_tables()?;
         Ok(server)
+    }
+
+    /// Starts the server again as after an upgrade or a restore, and returns the nanoseconds of that replay too.
+    pub(super) fn restart_without_snapshots(self) -> anyhow::Result<(Self, f64)> {
+        let folder = self.data_folder().to_owned();
+        self.process.stop()?;
+        std::fs::remove_dir_all(folder.join("snapshots"))?;
+        let process = serve(&folder, &[])?;
+        let replay = process.ready_after;
+        Ok((Self { process, ..self }, replay))
+    }
+
+    pub(super) fn data_folder(&self) -> &Path {
+        self.data.path()
     }
 
     /// Returns the port on loopback.
@@ -130,6 +146,11 @@ fn charter(data: &Path) -> anyhow::Result<Command> {
 /// Turns a log into an installation, with the commands that an operator would use. `commands` follow the sign-in, run
 /// in the folder, and create the service `application`.
 fn install(folder: &Path, commands: &[&str]) -> anyhow::Result<()> {
+    install_on(folder, &[], commands)
+}
+
+/// Does the same as [`install`], on the store that these options name.
+pub(super) fn install_on(folder: &Path, store: &[&str], commands: &[&str]) -> anyhow::Result<()> {
     let password = uuid::Uuid::new_v4().to_string();
     let run = |port: u16, arguments: &str| {
         let mut command = charter(folder)?;
@@ -139,8 +160,8 @@ fn install(folder: &Path, commands: &[&str]) -> anyhow::Result<()> {
         ensure!(output.status.success(), "`charter {arguments}` failed: {errors}");
         Ok(output.stdout)
     };
-    run(0, "recover-admin --username bench")?;
-    let process = serve(folder, &[])?;
+    run(0, &[&["recover-admin --username bench"], store].concat().join(" "))?;
+    let process = serve(folder, store)?;
     let port = process.port;
     run(port, "login bench")?;
     for command in commands {
@@ -163,7 +184,7 @@ fn projections(port: u16, token: &str) -> anyhow::Result<Vec<Value>> {
     Ok(serde_json::from_value(page["items"].take())?)
 }
 
-fn wait_for_tables(port: u16, token: &str) -> anyhow::Result<()> {
+pub(super) fn wait_for_tables(port: u16, token: &str) -> anyhow::Result<()> {
     let started = Instant::now();
     loop {
         let projections = projections(port, token)?;

@@ -1,0 +1,65 @@
+//! Real servers that share a world's log in a temporary PostgreSQL, whose commits are durable.
+
+use super::{
+    process::Process,
+    server::{ADMINISTRATOR_TOKEN, DECIDING_SERVICE, RAISED_RATE_LIMITS, install_on, serve, wait_for_tables},
+};
+use crate::{logs, report::Report, world::World};
+use charter_store_postgres::{Access, PostgresStore, migrate};
+use charter_test_services::Postgres;
+use tempfile::TempDir;
+
+/// The servers end before their folders and their database.
+pub(super) struct Fleet {
+    servers: Vec<Process>,
+    folders: Vec<TempDir>,
+    url: String,
+    pub(super) administrator_token: String,
+    pub(super) postgres: Postgres,
+}
+
+impl Fleet {
+    /// Prepares the installation, without a running server. If there is no PostgreSQL, it reports that instead.
+    pub(super) fn install(report: &mut Report, world: &World<'_>) -> anyhow::Result<Option<Self>> {
+        let postgres = match Postgres::start_durable() {
+            Ok(postgres) => postgres,
+            Err(error) => {
+                report.paragraph(&format!("PostgreSQL was not measured: {error:#}."));
+                return Ok(None);
+            }
+        };
+        let database = postgres.database("bench")?;
+        let url = database.server_url.clone();
+        let folder = world.private_folder()?;
+        tokio::runtime::Runtime::new()?.block_on(async {
+            migrate(&database.owner_url.parse()?, Some(&database.server_role)).await?;
+            let store = PostgresStore::open(&url.parse()?, folder.path(), Access::Server).await?;
+            logs::write(store.as_ref(), world.workload().events()).await
+        })?;
+        install_on(folder.path(), &["--database-url", &url], &DECIDING_SERVICE)?;
+        let administrator_token = std::fs::read_to_string(folder.path().join(ADMINISTRATOR_TOKEN))?;
+        // Otherwise the database writes all this to disk during the first measurement.
+        postgres.sql("CHECKPOINT")?;
+        Ok(Some(Self { servers: Vec::new(), folders: Vec::new(), url, administrator_token, postgres }))
+    }
+
+    /// Starts servers with further options, until so many run.
+    pub(super) fn grow_to(
+        &mut self,
+        world: &World<'_>,
+        servers: usize,
+        options: &[&str],
+    ) -> anyhow::Result<()> {
+        let options = [&["--database-url", &self.url], RAISED_RATE_LIMITS.as_slice(), options].concat();
+        while self.servers.len() < servers {
+            let folder = world.private_folder()?;
+            self.servers.push(serve(folder.path(), &options)?);
+            self.folders.push(folder);
+        }
+        wait_for_tables(self.servers[0].port, &self.administrator_token)
+    }
+
+    pub(super) fn ports(&self) -> Vec<u16> {
+        self.servers.iter().map(|server| server.port).collect()
+    }
+}
