@@ -48,11 +48,9 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let times = time_reports(&recording)?;
     drop(recording);
 
-    // Its periods are so small that every question is a new row, and that they can't wait for the store.
+    // Its periods are so small that every question is a new row, and that they fill up while the store is locked.
     let small = Server::start(world, &["--decision-days", "90", "--decision-max-mib", "16"])?;
-    turns.compare(report, "`POST /check`, with a full log and no repeats", &singles, || {
-        rate(&small, &singles)
-    })?;
+    turns.compare(report, "`POST /check`, each a new row, in 16 MiB", &singles, || rate(&small, &singles))?;
     let other_writer = rusqlite::Connection::open(small.data_folder().join("charter.db"))?;
     other_writer.execute_batch("BEGIN IMMEDIATE")?;
     turns.compare(report, "`POST /check`, while the database is locked", &singles, || {
