@@ -67,6 +67,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The logs of {{ $labels.instance }} are read too slowly, and lines are lost"
+      - alert: CharterDecisionsNotStored
+        expr: >-
+          increase(charter_decisions_dropped_total[15m]) > 0
+          or increase(charter_decision_log_failures_total[15m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} can't store all of its decisions: see the gaps in `charter decisions`"
+      - alert: CharterDecisionsUnpublished
+        expr: increase(charter_decisions_unpublished_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "NATS did not take recorded decisions of {{ $labels.instance }}"
       - alert: CharterFollowerStale
         expr: charter_follower_stale_seconds > 10
         for: 1m
