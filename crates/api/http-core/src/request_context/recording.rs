@@ -7,8 +7,8 @@ use charter_events::{Scope, UserId};
 use charter_policy::EffectiveEntry;
 
 impl AuthenticatedRequest {
-    /// Returns who asks, if that is to be recorded. A question about the past decides nothing, and neither does one that
-    /// only looks at the access of another user.
+    /// Returns who asks, if that is to be recorded. A question about the past decides nothing, and neither does one
+    /// that only looks at the access of another user.
     pub(crate) fn asker_about(&self, user: Option<UserId>) -> Option<Asker> {
         let asker = self.app.control.decision_log().asker(Source::Api, &self.caller)?;
         let inspects_other = user != Some(self.user) && self.only_inspects();
