@@ -1,7 +1,7 @@
 // The bar of an editor with unsaved changes. It says who gains and loses, and asks before the page is left.
 
-import { useEffect, useRef, useState } from "react";
-import { createPortal } from "react-dom";
+import { useEffect, useLayoutEffect, useRef, useState } from "react";
+import { createPortal, flushSync } from "react-dom";
 import { refresh } from "../api/queries";
 import type { ApiRequest } from "../api/requests";
 import type { CharterObject } from "../api/types";
@@ -39,14 +39,16 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
   const form = useRef<HTMLFormElement>(null);
   const previewed = usePreview(request, !save.isPending && !save.isSuccess);
   const isReady = previewed.result !== undefined && !save.isPending && !save.isSuccess;
-  const isSaved = save.isSuccess && JSON.stringify(save.variables.request) === JSON.stringify(request);
-  useLeaveWarning(!isSaved, harmless);
+  const [savedRequest, setSavedRequest] = useState<string>();
+  useLeaveWarning(savedRequest !== JSON.stringify(request), harmless);
   // Its undo would seem to be about the new edits.
   useEffect(() => notice.set(undefined), []);
   useSaveKey(() => form.current?.requestSubmit());
 
   const submit = async () => {
     const receipt = await save.mutateAsync({ request, reason });
+    // A user who reads the notice may leave. The mutation reports its success only later.
+    flushSync(() => setSavedRequest(JSON.stringify(request)));
     notice.set({
       message: t("{count} change saved.|{count} changes saved.", { count }),
       subject: object?.name,
@@ -57,6 +59,7 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
     await refresh();
     onSaved();
     save.reset();
+    setSavedRequest(undefined);
     setReason("");
   };
   const error = save.isPending || save.isSuccess ? undefined : (errorOf(save, request) ?? previewed.error);
@@ -135,7 +138,8 @@ function askToLeave(leave: () => void) {
 }
 
 export function useLeaveWarning(isUnsaved: boolean, harmless: string[] | undefined) {
-  useEffect(() => {
+  // The warning has to change together with the screen, and other effects run after that is drawn.
+  useLayoutEffect(() => {
     if (!isUnsaved) return;
     const page = (address: string) => {
       const { path, parameters } = split(address);

@@ -181,3 +181,21 @@ test("slow responses lose no edit, and show no answer under another question", a
   await expect(ada.main.getByRole("status", { name: "Loading" })).toBeVisible();
   await expect(ada.row(/Farah/)).toBeHidden();
 });
+
+test("a page can be left at the very moment when it says that it is saved", async ({ ada }) => {
+  await ada.open("/objects/server/survival/sharing?subject=user:jun");
+  await ada.set("Stop a server", "Denied");
+  await ada.page.evaluate(() => {
+    const observer = new MutationObserver(() => {
+      if (!document.body.innerText.includes("1 change saved.")) return;
+      observer.disconnect();
+      location.hash = "/roles";
+    });
+    observer.observe(document.body, { childList: true, characterData: true, subtree: true });
+  });
+
+  await ada.press("Save 1 change");
+
+  await ada.sees("Roles");
+  await expect(ada.dialog).toBeHidden();
+});

@@ -1,6 +1,7 @@
 // The items that the user has marked to revoke. A revocation takes effect at once, so they wait for one preview.
 
 import { useState } from "react";
+import { flushSync } from "react-dom";
 import { useLeaveWarning } from "../../changes/Dock";
 import type { Item } from "./review";
 
@@ -21,6 +22,7 @@ export function useMarks() {
     has: (item: Item) => items.some((it) => it.number === item.number),
     add: (item: Item) => setItems((before) => [...before, item]),
     remove: (item: Item) => setItems((before) => before.filter((it) => it.number !== item.number)),
-    clear: () => setItems([]),
+    // The warning must be gone when the notice says that the items are revoked.
+    clear: () => flushSync(() => setItems([])),
   };
 }
