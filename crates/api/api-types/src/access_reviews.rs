@@ -84,7 +84,7 @@ pub struct AccessReviewCounts {
     pub revoked_unanswered: u32,
     /// The open items whose reviewer is the caller.
     pub waiting_for_you: u32,
-    /// The open items that the caller can answer, whoever their reviewer is.
+    /// The open items that the caller can answer, also those of other reviewers.
     pub answerable: u32,
     /// The open items for which no owner and no administrator can answer.
     pub without_reviewer: u32,

@@ -67,7 +67,7 @@ impl Refusals {
     }
 }
 
-/// A question, whoever asked it.
+/// A question, without its caller.
 #[derive(PartialEq, Eq, Hash)]
 struct QuestionKey {
     user: UserId,

@@ -36,7 +36,7 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Access
 }
 
 impl CommandGenerator {
-    /// Takes a review one step further. An item is answered by somebody who sees it, whatever else they hold.
+    /// Takes a review one step further. An item is answered by any user who sees it.
     pub(in crate::no_escalation) fn access_review_turn(&mut self, actor: UserId) -> Turn {
         let root = Caller::of(user("root"));
         let Some(review) = self.unclosed_review() else { return Turn::of(root, self.start_review()) };
