@@ -59,6 +59,27 @@ pub(super) async fn found_by_caller_and_key(store: Arc<dyn Store>) {
     }
 }
 
+pub(super) async fn preloading_changes_no_result(store: Arc<dyn Store>) {
+    let first = store_record(&*store, "first").await;
+    let second = store_record(&*store, "'\" 馬 \0").await;
+    let not_preloaded = store_record(&*store, "not preloaded").await;
+    let of_other_caller = IdempotencyKey { caller: "other".into(), ..first.key.clone() };
+    let mut append = store.append().await.unwrap();
+    let batch = batch_with_record(&*append, "staged");
+    let staged = &batch.idempotency_records[0].key;
+    append.write(&batch).await.unwrap();
+
+    let keys = [&second.key, &of_other_caller, &first.key, staged, &first.key].map(Clone::clone);
+    append.preload_idempotency_records(&keys).await.unwrap();
+
+    for record in [first, second, not_preloaded] {
+        assert_eq!(append.idempotency_record(&record.key).await.unwrap(), Some(record));
+    }
+    for key in [&of_other_caller, staged] {
+        assert_eq!(append.idempotency_record(key).await.unwrap(), None, "{key:?}");
+    }
+}
+
 pub(super) async fn rolled_back(store: Arc<dyn Store>) {
     let mut append = store.append().await.unwrap();
     let batch = batch_with_record(&*append, "key");

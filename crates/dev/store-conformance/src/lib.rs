@@ -79,6 +79,7 @@ cases! {
     "an idempotency record is found only by its key" => idempotency::found_by_key,
     "an idempotency record of a rolled back append is not stored" => idempotency::rolled_back,
     "caller and key of an idempotency record are separate" => idempotency::found_by_caller_and_key,
+    "preloading idempotency records changes no result" => idempotency::preloading_changes_no_result,
     "an idempotency key has at most one record" => idempotency::one_per_key,
     "old idempotency records are deleted" => idempotency::old_deleted,
     "the installation's keys differ and do not change" => secrets::installation,

@@ -6,7 +6,7 @@ use crate::{idempotency, insert, read, statement::Statement, writer::Session};
 use async_trait::async_trait;
 use charter_events::{Head, Offset, StoredEvent};
 use charter_store::{Append, Batch, IdempotencyKey, IdempotencyRecord, Staging, StoreError};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 /// The most statements sent to the writer at once; those of events contain up to a thousand each.
 const STATEMENTS_A_STEP_MAX: usize = 16;
@@ -15,14 +15,14 @@ pub(crate) struct PostgresAppend {
     session: Session,
     staging: Staging,
     initial_head: Head,
-    /// Keys whose records this append wrote. They had none when it began.
-    recorded_keys: BTreeSet<IdempotencyKey>,
+    /// The records that keys had when this append began, as far as they are known. A key that it wrote had none.
+    initial_records: BTreeMap<IdempotencyKey, Option<IdempotencyRecord>>,
 }
 
 impl PostgresAppend {
     pub(crate) fn new(session: Session) -> Self {
         let initial_head = session.head;
-        Self { session, staging: Staging::new(initial_head), initial_head, recorded_keys: BTreeSet::new() }
+        Self { session, staging: Staging::new(initial_head), initial_head, initial_records: BTreeMap::new() }
     }
 }
 
@@ -44,11 +44,23 @@ impl Append for PostgresAppend {
         &mut self,
         key: &IdempotencyKey,
     ) -> Result<Option<IdempotencyRecord>, StoreError> {
-        if self.recorded_keys.contains(key) {
-            return Ok(None);
+        if let Some(record) = self.initial_records.get(key) {
+            return Ok(record.clone());
         }
         let rows = self.session.read(idempotency::READING, idempotency::find(key)?).await?;
         rows.first().map(idempotency::decode).transpose()
+    }
+
+    async fn preload_idempotency_records(&mut self, keys: &[IdempotencyKey]) -> Result<(), StoreError> {
+        let unknown: Vec<_> = keys.iter().filter(|key| !self.initial_records.contains_key(key)).collect();
+        if unknown.len() < 2 {
+            return Ok(());
+        }
+        let rows = self.session.read(idempotency::READING, idempotency::find_all(&unknown)?).await?;
+        let found: Vec<_> = rows.iter().map(idempotency::decode).collect::<Result<_, _>>()?;
+        self.initial_records.extend(unknown.into_iter().map(|key| (key.clone(), None)));
+        self.initial_records.extend(found.into_iter().map(|record| (record.key.clone(), Some(record))));
+        Ok(())
     }
 
     async fn write(&mut self, batch: &Batch) -> Result<(), StoreError> {
@@ -62,7 +74,8 @@ impl Append for PostgresAppend {
             }
             self.session.run(step).await?;
         }
-        self.recorded_keys.extend(batch.idempotency_records.iter().map(|record| record.key.clone()));
+        self.initial_records
+            .extend(batch.idempotency_records.iter().map(|record| (record.key.clone(), None)));
         self.staging.mark_written();
         Ok(())
     }

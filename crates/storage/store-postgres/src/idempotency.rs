@@ -21,6 +21,17 @@ pub(crate) fn find(key: &IdempotencyKey) -> Result<Statement, StoreError> {
     Statement::new(SQL).with(key.caller.as_bytes())?.with(key.key.as_bytes())
 }
 
+/// Returns the statement that finds the records of several keys. The limit keeps the planner from joining with the
+/// whole table: that plan would stay prepared while the table grows.
+pub(crate) fn find_all(keys: &[&IdempotencyKey]) -> Result<Statement, StoreError> {
+    const SQL: &str = "SELECT found.* FROM unnest($1::bytea[], $2::bytea[]) AS wanted (caller, key), LATERAL \
+                       (SELECT caller, key, request_hash, command_id, first, last, created, secret, at \
+                       FROM log.answers WHERE caller = wanted.caller AND key = wanted.key LIMIT 1) AS found";
+    let callers: Vec<_> = keys.iter().map(|key| key.caller.as_bytes()).collect();
+    let texts: Vec<_> = keys.iter().map(|key| key.key.as_bytes()).collect();
+    Statement::new(SQL).with(callers)?.with(texts)
+}
+
 /// Returns the statement for a page of records after a key, ordered by key.
 pub(crate) fn page_after(key: Option<&IdempotencyKey>, limit: i64) -> Result<Statement, StoreError> {
     const FIRST: &str = "SELECT caller, key, request_hash, command_id, first, last, created, secret, at \

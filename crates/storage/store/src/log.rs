@@ -127,6 +127,15 @@ pub trait Append: Send {
         key: &IdempotencyKey,
     ) -> Result<Option<IdempotencyRecord>, StoreError>;
 
+    /// Announces keys for [`Append::idempotency_record`], whose results it does not change. A store behind a network
+    /// reads them all at once, because every other writer waits for each of its requests.
+    ///
+    /// # Errors
+    /// As [`Append::idempotency_record`].
+    async fn preload_idempotency_records(&mut self, _keys: &[IdempotencyKey]) -> Result<(), StoreError> {
+        Ok(())
+    }
+
     /// Stages events, idempotency records and changes of secrets. May be called repeatedly: the next batch continues
     /// this one. Events must continue the head: offset, link, hash, time and index in their command are checked.
     ///

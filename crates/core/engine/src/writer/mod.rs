@@ -6,13 +6,12 @@
 //! 1. which servers are active, but only while one of them is of an older build;
 //! 2. the lock on the head (waits for the batches of other servers, with a timeout);
 //! 3. the events that other servers appended, in pages of 2,000; nothing if there are none;
-//! 4. for each command with an idempotency key, its idempotency record; for each undo, the events since it read the
-//!    log;
+//! 4. the idempotency records of all commands that have a key; for each undo, the events since it read the log;
 //! 5. the write of all events, idempotency records and secrets;
 //! 6. the commit. If it fails, one more lock, read and commit find out the outcome. A batch that acknowledges a request
 //!    is committed even if it writes nothing: what it has found may be visible, and not yet durable.
 //!
-//! Besides these, a refusal without the writer reads the head once, and each commit notifies the other servers once,
+//! Besides these, a refusal without the writer reads the head once, and the other servers are notified of commits,
 //! without delaying the answers.
 
 mod batch;

@@ -1,6 +1,9 @@
 //! The task that writes: takes commands from the queue, locks the head, decides the batch, commits, publishes, answers.
 
-use super::{batch::StagedBatch, follow};
+use super::{
+    batch::{StagedBatch, idempotency_key},
+    follow,
+};
 use crate::{
     boot_time::BootInstant,
     command_queue::{Job, Jobs, WriterMessage},
@@ -286,6 +289,9 @@ async fn transaction(
     let as_of = BootInstant::now();
     let state = follow::catch_up(inner, append.as_mut()).await?;
     step!(inner, Decide);
+    let keys: Vec<_> =
+        waiting.iter().filter_map(|job| idempotency_key(job.work.caller(), job.work.meta())).collect();
+    append.preload_idempotency_records(&keys).await?;
     let stage = slot.insert(StagedBatch::new(inner, &state));
     while let Some(job) = waiting.pop_front() {
         stage.process(inner, append.as_mut(), job).await?;
