@@ -234,6 +234,8 @@ pub(crate) async fn announce(inner: Arc<EngineState>) {
         while committed_head.changed().await.is_ok() {
             let head = *committed_head.borrow_and_update();
             let _ = timeout(inner.config.store_wait, inner.store.notify_head(head)).await;
+            // Each notification is a transaction that wakes every server, and they act on no more than these.
+            sleep(NOTIFICATION_INTERVAL_MIN).await;
         }
     };
     inner.stop.run_until_cancelled(task).await;
