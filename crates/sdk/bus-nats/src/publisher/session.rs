@@ -19,7 +19,7 @@ use async_nats::jetstream::{context::PublishError, message::PublishMessage, publ
 use charter_events::{Head, LogId, Offset, StoredEvent, Timestamp};
 use charter_store::{Store, StoreError, chain, chain::Verifier};
 use futures_util::{StreamExt, future::BoxFuture, stream::FuturesOrdered};
-use std::collections::VecDeque;
+use std::{collections::VecDeque, time::Duration};
 use tokio::{
     sync::watch,
     time::{Instant, sleep_until},
@@ -27,6 +27,9 @@ use tokio::{
 
 /// How many events are read from the log at once.
 const PAGE_EVENTS: usize = 256;
+/// The shortest time between two reads at the end of the log. Messages that are sent together arrive together, and cost
+/// the database, NATS and each consumer little more than one does.
+const READ_INTERVAL_MIN: Duration = Duration::from_millis(8);
 /// How many of the last messages are compared after an unconfirmed one: what two publishers may have in flight.
 const COMPARED_MESSAGES: u64 = 2 * super::IN_FLIGHT_MESSAGES_MAX as u64;
 /// How many messages are requested at the same time.
@@ -80,6 +83,8 @@ pub(super) struct Session<'a> {
     unconfirmed: bool,
     /// The number of missing messages that was logged last.
     lacking: u64,
+    /// When the log may be read again.
+    next_read_at: Instant,
 }
 
 impl<'a> Session<'a> {
@@ -100,6 +105,7 @@ impl<'a> Session<'a> {
             checked: false,
             unconfirmed: true,
             lacking: 0,
+            next_read_at: Instant::now(),
         }
     }
 
@@ -261,13 +267,26 @@ impl<'a> Session<'a> {
                 if last >= *self.versions.borrow_and_update() {
                     return Ok(());
                 }
-                page.extend(self.store.read(last, PAGE_EVENTS).await?);
+                page.extend(self.read_page(last).await?);
             }
             let Some(event) = page.pop_front() else { return Ok(()) };
             self.verifier.next(&event).map_err(StoreError::Damaged)?;
             sent.push_back(self.send(&event).await?);
         }
         Ok(())
+    }
+
+    async fn read_page(&mut self, after: Offset) -> Result<Vec<StoredEvent>, StoreError> {
+        // Even a timer that is due waits for its next tick.
+        if Instant::now() < self.next_read_at {
+            sleep_until(self.next_read_at).await;
+        }
+        let read_at = Instant::now();
+        let page = self.store.read(after, PAGE_EVENTS).await?;
+        if page.len() < PAGE_EVENTS {
+            self.next_read_at = read_at + READ_INTERVAL_MIN;
+        }
+        Ok(page)
     }
 
     async fn send(&self, event: &StoredEvent) -> Result<BoxFuture<'static, Acknowledged>, SessionError> {
