@@ -39,7 +39,9 @@ pub(crate) async fn for_grant(
     grant: &GrantView<'_>,
     subject: &str,
 ) -> Vec<String> {
-    let keys = applicable_keys(&request.policy, grant);
+    // A role may have hundreds, and for a permanent allow it only matters whether there is one.
+    let needs_all_keys = grant.expires_at.is_some() || grant.effect == Effect::Deny;
+    let keys = applicable_keys(&request.policy, grant, if needs_all_keys { usize::MAX } else { 1 });
     let mut warnings = Vec::from_iter(
         keys.is_empty().then(|| "the grant gives nothing: no permission of the role applies here".to_owned()),
     );
@@ -84,26 +86,32 @@ fn wildcard_beats_denies(policy: &Policy, grant: &GrantView<'_>) -> Option<Strin
     ))
 }
 
-/// Returns the permissions of a grant that apply to its scope, in order. Only a wildcard needs the whole catalog.
-fn applicable_keys<'a>(policy: &'a Policy, grant: &GrantView<'_>) -> Vec<&'a PermissionKey> {
-    let registered = |key: &str| policy.permission(key).map(|known| known.key);
-    let mut keys: Vec<&PermissionKey> = Vec::new();
-    match &grant.content {
-        ContentView::Keys(named) => keys.extend(named.iter().filter_map(|key| registered(key.as_str()))),
-        ContentView::Role(role) => {
-            for item in policy.role(*role).iter().flat_map(|role| role.permissions.iter()) {
-                if item.is_wildcard() {
-                    keys.extend(policy.permissions().map(|known| known.key).filter(|key| item.matches(key)));
-                } else {
-                    keys.extend(registered(item.as_str()));
-                }
-            }
+/// Returns up to `limit` permissions of a grant that apply to its scope, in order.
+fn applicable_keys<'a>(policy: &'a Policy, grant: &GrantView<'_>, limit: usize) -> Vec<&'a PermissionKey> {
+    let applies = |key: &&PermissionKey| policy.permission_applies(key, grant.scope);
+    let mut keys: Vec<&PermissionKey> = match &grant.content {
+        ContentView::Keys(named) => {
+            let known = named.iter().filter_map(|key| policy.permission(key.as_str()));
+            known.map(|known| known.key).filter(applies).take(limit).collect()
         }
-    }
+        ContentView::Role(role) => {
+            let role = policy.role(*role);
+            let patterns = role.iter().flat_map(|role| role.permissions.iter());
+            patterns.flat_map(|pattern| matching_keys(policy, pattern)).filter(applies).take(limit).collect()
+        }
+    };
     keys.sort_unstable();
     keys.dedup();
-    keys.retain(|key| policy.permission_applies(key, grant.scope));
     keys
+}
+
+/// Only a wildcard needs the whole catalog.
+fn matching_keys<'a>(policy: &'a Policy, pattern: &Pattern) -> Vec<&'a PermissionKey> {
+    if pattern.is_wildcard() {
+        policy.permissions().map(|known| known.key).filter(|key| pattern.matches(key)).collect()
+    } else {
+        Vec::from_iter(policy.permission(pattern.as_str()).map(|known| known.key))
+    }
 }
 
 fn longer_grant(
