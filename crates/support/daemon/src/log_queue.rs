@@ -3,11 +3,16 @@
 use std::{
     io::{self, BufWriter, Stderr, Write},
     sync::{Arc, OnceLock, mpsc},
-    time::Duration,
+    time::{Duration, Instant},
 };
 use tracing_appender::non_blocking::{ErrorCounter, NonBlocking, NonBlockingBuilder, WorkerGuard};
 
 const WAITING_LINES_MAX: usize = 16_384;
+/// Waking the thread costs a request more than its line does. So after this many lines in a period, the thread rests
+/// between its writes until the period ends.
+const PROMPT_LINES_MAX: usize = 200;
+const PERIOD: Duration = Duration::from_secs(1);
+const REST: Duration = Duration::from_millis(10);
 /// How long the end of a program waits for the reader of its output, for each of its two steps.
 const END_WAIT_MAX: Duration = Duration::from_secs(2);
 
@@ -27,8 +32,13 @@ impl LogQueue {
     /// Starts the thread that writes to stderr.
     pub fn start() -> (Self, LogGuard) {
         let counter = Arc::new(OnceLock::new());
-        let output =
-            Output { stderr: BufWriter::new(io::stderr()), dropped: Arc::clone(&counter), reported: 0 };
+        let output = Output {
+            stderr: BufWriter::new(io::stderr()),
+            dropped: Arc::clone(&counter),
+            reported: 0,
+            period_start: Instant::now(),
+            lines_in_period: 0,
+        };
         let queue = NonBlockingBuilder::default().lossy(true).buffered_lines_limit(WAITING_LINES_MAX);
         let (lines, guard) = queue.thread_name("logs").finish(output);
         let dropped = counter.get_or_init(|| lines.error_counter()).clone();
@@ -66,10 +76,24 @@ struct Output {
     dropped: Arc<OnceLock<ErrorCounter>>,
     /// How many dropped lines the log has mentioned.
     reported: usize,
+    period_start: Instant,
+    lines_in_period: usize,
+}
+
+impl Output {
+    fn rest_if_busy(&mut self) {
+        if self.period_start.elapsed() >= PERIOD {
+            self.period_start = Instant::now();
+            self.lines_in_period = 0;
+        } else if self.lines_in_period > PROMPT_LINES_MAX {
+            std::thread::sleep(REST);
+        }
+    }
 }
 
 impl Write for Output {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        self.lines_in_period = self.lines_in_period.saturating_add(1);
         self.stderr.write(line)
     }
 
@@ -81,6 +105,7 @@ impl Write for Output {
             tracing::error!(lines, "lines of this log were dropped, because its reader was too slow");
             self.reported = dropped;
         }
+        self.rest_if_busy();
         Ok(())
     }
 }
