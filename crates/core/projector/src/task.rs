@@ -8,15 +8,24 @@ use crate::{
 use charter_events::Offset;
 use charter_store::{Backoff, causes};
 use std::{sync::Arc, time::Duration};
-use tokio::{sync::watch, time::sleep};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep, timeout_at},
+};
 
 /// Changes that are closer together than this are processed together.
 const ROUND_INTERVAL_MIN: Duration = Duration::from_millis(10);
 /// Under a stream of commands the pause between rounds grows by this for each event of the last one. Every round has
 /// fixed costs, and writes the same pages of the database again.
 const ROUND_INTERVAL_PER_EVENT: Duration = Duration::from_millis(5);
-/// The longest pause. Readers on other servers, and with SQL, can't cut it short.
+/// It grows up to this.
 const ROUND_INTERVAL_MAX: Duration = Duration::from_millis(250);
+/// The pause is repeated if at least this many events came during it, …
+const BURST_EVENTS_MIN: u64 = 100;
+/// … but only up to this total, because readers on other servers, and with SQL, can't cut it short, …
+const BURST_PAUSE_MAX: Duration = Duration::from_secs(1);
+/// … and only until so many events wait, because a reader has to wait for all of them.
+const BURST_EVENTS_MAX: u64 = 10_000;
 /// The pause after a failure: at first, and at most.
 const FAILED_PAUSE_MIN: Duration = Duration::from_millis(100);
 const FAILED_PAUSE_MAX: Duration = Duration::from_secs(5);
@@ -91,19 +100,37 @@ async fn wait_for_work(
     versions: &mut watch::Receiver<Offset>,
     interval: Duration,
 ) {
-    let pause = sleep(interval);
     sleep(ROUND_INTERVAL_MIN).await;
-    let new_events = async {
+    let poll_every = projector.config.tables_poll_every;
+    let poll_at = Instant::now() + poll_every;
+    let interval = interval.saturating_sub(ROUND_INTERVAL_MIN).min(poll_every);
+    let next_round = async {
         tokio::select! {
-            () = pause => {}
+            () = pause(versions, interval) => {}
             () = projector.tables.awaited.notified() => {}
         }
-        versions.changed().await
+        timeout_at(poll_at, versions.changed()).await
     };
     tokio::select! {
-        _ = new_events => {}
+        _ = next_round => {}
         () = projector.operations.changed.notified() => runner.request_refresh(),
-        () = sleep(projector.config.tables_poll_every) => {}
+    }
+}
+
+/// Waits for `interval`, and longer during a burst of commands, whose rows then share the pages that are written.
+async fn pause(versions: &watch::Receiver<Offset>, interval: Duration) {
+    let until = Instant::now() + BURST_PAUSE_MAX;
+    let first = versions.borrow().get();
+    let mut previous = first;
+    while !interval.is_zero() && Instant::now() + interval <= until {
+        sleep(interval).await;
+        let newest = versions.borrow().get();
+        if newest.saturating_sub(previous) < BURST_EVENTS_MIN
+            || newest.saturating_sub(first) >= BURST_EVENTS_MAX
+        {
+            return;
+        }
+        previous = newest;
     }
 }
 
@@ -122,5 +149,26 @@ mod tests {
     fn pause_grows_only_under_a_stream_of_commands() {
         let pauses = [0, 1, 2, 10, u64::MAX].map(|events| round_interval(events).as_millis());
         assert_eq!(pauses, [10, 10, 10, 50, 250]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn pause_lasts_as_long_as_a_burst_within_its_bounds() {
+        let cases: [(&[u64], u128); 5] =
+            [(&[], 250), (&[99; 9], 250), (&[100], 500), (&[100; 9], 1_000), (&[5_000; 9], 500)];
+        for (events_by_interval, milliseconds) in cases {
+            let (log, versions) = watch::channel(Offset::ZERO);
+            tokio::spawn(async move {
+                sleep(ROUND_INTERVAL_MAX / 2).await;
+                for events in events_by_interval {
+                    log.send_modify(|version| *version = version.plus(*events).unwrap());
+                    sleep(ROUND_INTERVAL_MAX).await;
+                }
+            });
+            let began = Instant::now();
+
+            pause(&versions, ROUND_INTERVAL_MAX).await;
+
+            assert_eq!(began.elapsed().as_millis(), milliseconds, "{events_by_interval:?}");
+        }
     }
 }
